@@ -23,6 +23,9 @@ inputs:
   variant:
     description: The variant to sweep, such as search. The default is each scenario's default variant, or else all.
     default: ""
+  original:
+    description: The folder of a broker's release, or a version from `odradek install`, to run in place of the built-in broker. Such a run takes about a minute.
+    default: ""
   artifact:
     description: The unique name of the artifact and of its folder in runs/. A shard appends -I-of-N, and a test appends -test.
     default: odradek
@@ -121,6 +124,7 @@ runs:
         SHARD: ${{ inputs.shard }}
         SETTINGS: ${{ inputs.set }}
         VARIANT: ${{ inputs.variant }}
+        ORIGINAL: ${{ inputs.original }}
         ARTIFACT: ${{ inputs.artifact }}
         # On a pull request github.sha is a merge commit, which changes with the target branch.
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
@@ -146,6 +150,7 @@ runs:
         fi
         settings=()
         [ -z "$VARIANT" ] || settings+=("--variant=$VARIANT")
+        [ -z "$ORIGINAL" ] || settings+=("--original=$ORIGINAL")
         while read -r setting; do
           [ -z "$setting" ] || settings+=("--set=$setting")
         done <<<"$SETTINGS"
@@ -163,7 +168,7 @@ runs:
 
         if [ -n "$TEST" ]; then
           printf '%s\n' "results=runs" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
-          exec odradek test --junit runs/junit.xml -- "${scenarios[@]}"
+          exec odradek test "${settings[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
         fi
         out=runs/$ARTIFACT
         printf '%s\n' "seeds=$SEEDS" "results=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"

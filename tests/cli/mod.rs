@@ -9,6 +9,7 @@ mod folders;
 mod hostile_traces;
 mod input_sizes;
 mod links;
+mod originals;
 pub mod outputs;
 mod pages;
 mod records;

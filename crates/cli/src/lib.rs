@@ -36,6 +36,7 @@ mod likelihood;
 mod lines;
 mod memory;
 mod no_cluster;
+mod originals;
 mod output;
 mod profile;
 mod programs;
@@ -62,7 +63,6 @@ use sim::Verdict;
 
 use arguments::Command;
 use error::CliError;
-use kafka::settings_file::SettingsFile;
 
 // The tests of this repository compare their runs through the code of `odradek test`.
 #[doc(hidden)]
@@ -117,22 +117,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Returns the command's `--properties` files.
-fn settings_files(command: &Command) -> &[SettingsFile] {
-    match command {
-        Command::Run(run) => &run.changes.properties,
-        Command::Plan(plan) => &plan.changes.properties,
-        Command::Sweep(sweep) => &sweep.changes.properties,
-        Command::Shrink(shrink) => &shrink.changes.properties,
-        Command::Check(check) => &check.changes.properties,
-        Command::Confirm(confirm) => &confirm.changes.properties,
-        Command::Serve(serve) if serve.scenario.is_some() => &serve.properties,
-        _ => &[],
-    }
-}
-
 fn dispatch(command: Command) -> Result<Status, CliError> {
-    settings_files(&command).iter().for_each(SettingsFile::warn_of_unapplied);
     match command {
         Command::Assess(assess) => commands::assess::assess(&assess),
         Command::Run(run) => commands::run::run(&run),

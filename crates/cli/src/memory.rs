@@ -14,12 +14,38 @@ const SKIP_VARIABLE: &str = "ODRADEK_SKIP_MEMORY_CHECK";
 /// Returns the text of a file of the operating system, if it exists.
 type ReadFile<'a> = &'a dyn Fn(&Path) -> Option<String>;
 
+/// The memory that a node of an original usually takes, in bytes.
+const ORIGINAL_NODE_BYTES: u64 = 350 << 20;
+/// The memory below which no such node works.
+const MIN_ORIGINAL_NODE_BYTES: u64 = 100 << 20;
+
+static RESIDENT_LIMIT: LazyLock<Option<(u64, &str)>> =
+    LazyLock::new(|| resident_limit(&|path| String::from_utf8(peek(path, TEXT_LIMIT)?).ok()));
+
+/// The number of runs of a plan on an original for which there is memory, and at least 1. `None` for any other plan.
+pub fn originals_that_fit(plan: &Plan) -> Option<usize> {
+    let runs = RESIDENT_LIMIT.as_ref()?.0.checked_div(original_nodes(plan) * ORIGINAL_NODE_BYTES)?;
+    Some(usize::try_from(runs).unwrap_or(usize::MAX).max(1))
+}
+
+fn original_nodes(plan: &Plan) -> u64 {
+    let cluster = &plan.cluster;
+    let nodes = cluster.brokers + cluster.zookeepers + if cluster.combined { 0 } else { cluster.controllers };
+    if plan.original.is_selected() { nodes.into() } else { 0 }
+}
+
 /// Describes the limit that the run would exceed, with a line of help.
 pub fn refusal(plan: &Plan) -> Option<String> {
-    static RESIDENT_LIMIT: LazyLock<Option<(u64, &str)>> =
-        LazyLock::new(|| resident_limit(&|path| String::from_utf8(peek(path, TEXT_LIMIT)?).ok()));
     if std::env::var_os(SKIP_VARIABLE).is_some_and(|value| value == "1") {
         return None;
+    }
+    let (nodes, skip) = (original_nodes(plan), format!("{SKIP_VARIABLE}=1 starts the run anyway"));
+    if let Some((limit, source)) = RESIDENT_LIMIT.filter(|(limit, _)| nodes * MIN_ORIGINAL_NODE_BYTES > *limit) {
+        let (needed, limit) = ((nodes * ORIGINAL_NODE_BYTES) >> 20, limit >> 20);
+        return Some(format!(
+            "the {nodes} nodes of the original need about {needed} MiB of memory, above the limit of {limit} MiB \
+             ({source})\nhelp: use fewer nodes, or raise the limit; {skip}"
+        ));
     }
     // A worker streams its events, so it holds no trace.
     let traced = false;
@@ -28,7 +54,7 @@ pub fn refusal(plan: &Plan) -> Option<String> {
         || RESIDENT_LIMIT.and_then(|(limit, source)| Some((plan.exceeds_resident_memory(limit, traced)?, source)));
     let (excess, source) = address_space().or_else(resident)?;
     let help = "lower `rate` or `value`, shorten [phases], or raise the limit";
-    Some(format!("{excess} ({source})\nhelp: {help}; {SKIP_VARIABLE}=1 starts the run anyway"))
+    Some(format!("{excess} ({source})\nhelp: {help}; {skip}"))
 }
 
 /// The bytes of memory and swap that the process can get, and the source of that limit. `None` outside Linux.

@@ -141,7 +141,8 @@ pub struct RunProgress {
 impl RunProgress {
     /// Starts the display for a simulated run.
     pub fn new(label: String, plan: &Plan) -> RunProgress {
-        RunProgress::with_clock_label(label, plan, "simulated")
+        let clock_label = if plan.original.is_selected() { "simulated on the original" } else { "simulated" };
+        RunProgress::with_clock_label(label, plan, clock_label)
     }
 
     /// Starts the display for a run on real sockets.

@@ -78,10 +78,15 @@ fn default_name(scenario: &str, signature: &str) -> String {
 fn portable(plan: &Plan, name: &str, folder: &Path) -> Plan {
     let mut plan = plan.clone();
     plan.name = name.to_owned();
+    let relocate =
+        |path: &str| relative(&fs::canonicalize(path).unwrap_or_else(|_| path.into()), folder).display().to_string();
     for program in plan.all_programs_mut() {
-        let dir = fs::canonicalize(&program.dir).unwrap_or_else(|_| program.dir.clone().into());
-        program.dir = relative(&dir, folder).display().to_string();
+        program.dir = relocate(&program.dir);
         program.hashes.clear();
+    }
+    for path in scenario::original_paths(&mut plan) {
+        // Without a slash, the path could be read as a version or as the name of a plugin.
+        *path = Some(relocate(path)).filter(|it| it.contains('/')).unwrap_or_else(|| format!("./{}", relocate(path)));
     }
     plan
 }
@@ -96,7 +101,7 @@ fn relative(target: &Path, base: &Path) -> PathBuf {
 
 fn header(plan: &Plan, signature: &str, source: &str) -> String {
     let (signature, source) = (state::one_line(signature), state::one_line(source));
-    let programs = match plan.has_processes() {
+    let programs = match plan.all_programs().next().is_some() {
         false => "",
         true => {
             "# If the fix is in your program, leave this file as it is: the plan runs the current files in `dir`.\n"

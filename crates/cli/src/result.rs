@@ -161,6 +161,7 @@ fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
 fn remarks(record: &RunRecord, system: Option<System>) -> Vec<String> {
     let mut lines = system.map_or_else(Vec::new, |system| record_remarks(record, Profile::of(system)));
     lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
+    lines.extend(crate::originals::describe_unchecked(record).filter(|_| record.verdict != Verdict::Error));
     let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
     lines.extend(signatures.into_iter().map(|signature| format!("signature: {signature}")));
     lines

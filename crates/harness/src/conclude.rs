@@ -80,7 +80,8 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
         digest.title = digest.title.replacen(&plan.name, &format!("{}/{variant}", plan.name), 1);
     }
     if let Some(original) = &record.original {
-        digest.title += &format!(", on the original {}", original.releases.join(" and "));
+        let releases = original.releases.join(" and then ");
+        digest.title = digest.title.replacen(": ", &format!(", on the original {releases}: "), 1);
     }
     if is_aborted {
         let tables = "The run ended before the final read, so it has no counts.\n".into();

@@ -11,6 +11,8 @@ pub struct Adapted {
     pub oracles: Vec<String>,
     /// The removed conditions, and the removed oracles that the scenario names, each with the reason.
     pub unchecked: Vec<(String, String)>,
+    /// The entries of `expect.sometimes` that the original cannot show.
+    pub marks: Vec<String>,
 }
 
 /// Checks that the plan has nothing that exists only in the built-in brokers.
@@ -26,13 +28,18 @@ pub fn refuse_unsupported(plan: &Plan) -> Result<(), String> {
     if let Some(mark) = plan.buggify.first() {
         return Err(format!("the buggify mark `{mark}` does not exist in {original}\nhelp: add --set 'buggify=[]'"));
     }
-    for fault in &plan.faults {
+    for fault in plan.faults.iter().filter(|fault| !may_be_left_out(fault)) {
         if let Some(reason) = crate::support::unsupported_reason(plan, fault) {
             let (id, help) = (&fault.id, "change the fault, or leave out --original");
             return Err(format!("the fault `{id}` cannot be injected into {original}: {reason}\nhelp: {help}"));
         }
     }
     Ok(())
+}
+
+/// Whether `[chaos]` may have drawn the fault for the original, whose limits it does not know. It draws none at events.
+fn may_be_left_out(fault: &Fault) -> bool {
+    fault.optional && fault.id.starts_with("chaos-") && !conditions_of(fault).any(Condition::counts_events)
 }
 
 /// The conditions for which a fault waits.
@@ -69,5 +76,50 @@ pub fn remove_unobservable_checks(full_plan: &Plan, product: &dyn Product) -> Ad
     expect.violation.retain(|slug| !oracles.contains(slug));
     expect.always.retain(|slug| !oracles.contains(slug));
     expect.always.extend(oracles.iter().map(|slug| format!("-{slug}")));
-    Adapted { plan, oracles, unchecked }
+    plan.faults.retain(|fault| {
+        let reason = crate::support::unsupported_reason(full_plan, fault);
+        reason.map(|reason| unchecked.push((format!("the drawn fault {}", fault.id), reason))).is_none()
+    });
+    let marks = plan.expect.sometimes.iter().filter(|mark| !crate::support::can_show(full_plan, mark));
+    let marks = marks.map(|mark| format!("sometimes {mark}")).collect();
+    Adapted { plan, oracles, unchecked, marks }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::product;
+    use crate::testing::plan;
+
+    /// A condition that needs an event from inside a broker.
+    const HIDDEN: &str = "reached(log-truncated)";
+
+    fn crash(keys: &str) -> String {
+        format!("[[fault]]\nkind = \"crash\"\nnode = \"broker-1\"\n{keys}\n")
+    }
+
+    #[test]
+    fn flaws_buggify_marks_and_faults_at_hidden_events_are_refused_by_name() {
+        let error = |plan: &Plan| refuse_unsupported(plan).err().unwrap_or_default();
+        let mut with_flaw = plan("zookeepers = 1", &crash("at = \"1s\""));
+        assert_eq!(error(&with_flaw), "");
+        with_flaw.buggify.push("a-mark".into());
+        assert!(error(&with_flaw).starts_with("the buggify mark `a-mark`"));
+        with_flaw.cluster.flaws.push("a-flaw".into());
+        assert!(error(&with_flaw).starts_with("the flaw `a-flaw`"));
+        let written = plan("zookeepers = 1", &crash(&format!("id = \"mine\"\noptional = true\nwhen = \"{HIDDEN}\"")));
+        assert!(error(&written).starts_with("the fault `mine` cannot be injected"), "{}", error(&written));
+    }
+
+    #[test]
+    fn hidden_conditions_marks_and_drawn_faults_are_removed_and_named() {
+        let drawn = crash(&format!("id = \"chaos-1\"\noptional = true\nwhen = \"{HIDDEN}\""));
+        let expect = format!("never = [\"{HIDDEN}\"]\nsometimes = [\"leader-changed\", \"log-truncated\"]");
+        let full = plan("zookeepers = 1", &format!("{drawn}[expect]\n{expect}"));
+        assert_eq!(refuse_unsupported(&full), Ok(()));
+        let Adapted { plan, unchecked, marks, .. } = remove_unobservable_checks(&full, product::of(full.system));
+        assert!(plan.faults.is_empty() && plan.expect.never.is_empty());
+        assert!(unchecked[0].0.starts_with("never ") && unchecked[1].0 == "the drawn fault chaos-1", "{unchecked:?}");
+        assert_eq!(marks, ["sometimes log-truncated"]);
+    }
 }

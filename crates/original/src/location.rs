@@ -2,15 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use scenario::System;
+pub use scenario::is_version;
+use scenario::{Plan, System};
 
 use crate::{install, product};
-
-/// Whether a release is named by its version, such as `4.3.2`. A folder of such a name is written `./4.3.2`.
-pub fn is_version(release: &str) -> bool {
-    release.contains('.')
-        && release.split('.').all(|part| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit()))
-}
 
 /// The folder that has the releases of `odradek install`.
 ///
@@ -43,10 +38,25 @@ pub(crate) fn work_folder(folder: &Path) -> PathBuf {
 
 /// Whether a folder has a release of this kind of broker.
 pub(crate) fn has_release(system: System, folder: &Path) -> bool {
-    product::of(system).distribution().key_files.iter().any(|key_file| {
+    key_files(system, folder).next().is_some()
+}
+
+fn key_files(system: System, folder: &Path) -> impl Iterator<Item = PathBuf> {
+    product::of(system).distribution().key_files.iter().flat_map(move |key_file| {
         let (inner, beginning) = key_file.rsplit_once('/').unwrap_or(("", key_file));
-        names_in(&folder.join(inner)).any(|name| name.starts_with(beginning))
+        let inner = folder.join(inner);
+        names_in(&inner).filter(move |name| name.starts_with(beginning)).map(move |name| inner.join(name))
     })
+}
+
+/// The files that change when a release of the plan is replaced, or one of its plugins.
+pub fn identifying_files(plan: &Plan) -> Vec<PathBuf> {
+    let folders = plan.original.releases().filter_map(|release| find(plan.system, release).ok());
+    let of_releases = folders.flat_map(|folder| key_files(plan.system, &folder).collect::<Vec<_>>());
+    let with_content =
+        |path: &Path| names_in(path).map(|name| path.join(name)).chain([path.into()]).collect::<Vec<_>>();
+    let plugins = plan.original.plugins.iter().map(Path::new).filter(|path| path.is_absolute());
+    of_releases.chain(plugins.flat_map(with_content)).filter(|path| path.is_file()).collect()
 }
 
 fn names_in(folder: &Path) -> impl Iterator<Item = String> + use<> {

@@ -15,6 +15,11 @@ pub fn is_observable(plan: &Plan, condition: &Condition) -> bool {
     product::of(plan.system).unobservable_reason(plan, condition).is_none()
 }
 
+/// Whether the plan's original shows that a run has reached a mark of `expect.sometimes`.
+pub fn can_show(plan: &Plan, mark: &str) -> bool {
+    Condition::parse_for(plan.system, mark).is_ok_and(|reached| is_observable(plan, &reached))
+}
+
 /// The reason why a fault cannot be injected into the plan's original, if any.
 pub fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
     let product = product::of(plan.system);

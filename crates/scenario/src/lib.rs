@@ -73,6 +73,8 @@ pub use self::kafka::{
     DescribedCluster, DescribedTopic, Destination, Properties, Property, Topology, WRITE_ERRORS, WriteError,
     is_harmless, parse_properties, scenario_of, template,
 };
+#[doc(hidden)]
+pub use self::original::paths::{is_version, original_paths};
 pub use self::program::{ProgramTemplate, split_command};
 pub use self::rabbitmq::{QUEUE_ARGUMENTS, QueueArgument};
 pub use self::scenario::{Chaos, Scenario, Variant};

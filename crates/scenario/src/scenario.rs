@@ -34,6 +34,11 @@ impl Scenario {
         self.draft.consumers.iter().any(|consumer| consumer.group.is_some())
     }
 
+    /// The table `[original]`, with its paths as they are written.
+    pub fn original(&self) -> &crate::Original {
+        &self.draft.original
+    }
+
     /// Whether `odradek test` also tries the crash points of the programs: `expect.crash_points`.
     pub fn tests_crash_points(&self) -> bool {
         self.tests_crash_points
@@ -58,20 +63,22 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Makes the `dir` of each program absolute, if the folder of the text is known.
+    /// Makes the `dir` of each program and the paths of the original absolute, if the folder of the text is known.
     fn locate_programs(&self, plan: &mut Plan) {
         let Some(folder) = &self.folder else { return };
-        for program in plan.all_programs_mut() {
-            let (mut dir, mut rest) = (folder.clone(), Path::new(&program.dir).components().peekable());
+        let locate = |path: &mut String| {
+            let (mut absolute, mut rest) = (folder.clone(), Path::new(path).components().peekable());
             // Only a leading `..` can be removed, since any other may follow a symbolic link.
             while let Some(part) = rest.next_if(|part| matches!(part, Component::CurDir | Component::ParentDir)) {
                 if part == Component::ParentDir {
-                    dir.pop();
+                    absolute.pop();
                 }
             }
-            dir.extend(rest);
-            program.dir = dir.display().to_string();
-        }
+            absolute.extend(rest);
+            *path = absolute.display().to_string();
+        };
+        plan.all_programs_mut().for_each(|program| locate(&mut program.dir));
+        crate::original_paths(plan).for_each(locate);
     }
 }
 
@@ -145,8 +152,8 @@ impl Scenario {
         Ok(crate::read::scenario(file, text, options, &Files::new(folder, read))?.in_folder(folder))
     }
 
-    /// Names the folder of the scenario's file, by its canonical path. In the scenario's plans, the `dir` of each program is then
-    /// absolute.
+    /// Names the folder of the scenario's file, by its canonical path. In the scenario's plans, the `dir` of each program and
+    /// the paths of `[original]` are then absolute.
     #[must_use]
     pub fn in_folder(mut self, folder: &Path) -> Scenario {
         self.source.folder = Some(folder.to_owned());

@@ -73,4 +73,13 @@ mod tests {
         assert_eq!(small, expected);
         assert!(search.attempts() <= 8, "{} runs", search.attempts());
     }
+
+    #[test]
+    fn a_removed_fault_takes_its_upgrade_along() {
+        let text = BILLING.replace("node = \"broker-1\"", "node = \"broker-1\", upgrade_to = \"4.3.2\"");
+        let plan = Plan::parse("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
+        let target = ShrinkTarget { wanted: "flow/missing".into(), schedules: 1 };
+        let small = Search::new(target, vec![NeedsKill], 1_000).unwrap().shrink(plan);
+        assert_eq!(small.original.releases().collect::<Vec<_>>(), ["3.9.1"]);
+    }
 }

@@ -56,7 +56,7 @@ pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Pla
     (smaller != *plan).then_some(smaller)
 }
 
-/// Removes the entries of services and groups that the plan no longer has.
+/// Removes the entries of services, groups, topics and faults that the plan no longer has.
 fn remove_unused_entries(plan: &mut Plan) {
     let is_producer = |name: &String| plan.producers.iter().any(|it| it.name == *name);
     plan.producer_delays.retain(|name, _| is_producer(name));
@@ -67,6 +67,8 @@ fn remove_unused_entries(plan: &mut Plan) {
     let is_consumer = |name: &String| plan.consumers.iter().any(|it| it.name == *name);
     plan.consumer_options.retain(|name, _| is_consumer(name));
     plan.failure_policies.retain(|name, _| is_consumer(name));
+    plan.original.upgrades.retain(|id, _| plan.faults.iter().any(|fault| fault.id == *id));
+    plan.original.topic_configs.retain(|name, _| plan.topics.iter().any(|topic| topic.name == *name));
     // A program may be in a group that the plan does not name.
     let has_member = |name: &String| plan.consumers.iter().any(|it| it.group.as_ref() == Some(name));
     plan.groups.retain(|group| has_member(&group.name) || !plan.programs.is_empty());

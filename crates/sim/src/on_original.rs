@@ -1,7 +1,7 @@
 //! Prepares the original broker of a plan, which may take a simulation of its own.
 
 use harness::options::{Extras, RunOptions};
-use harness::outcome::Verdict;
+use harness::outcome::{OriginalRecord, Verdict};
 use harness::user_services::UserServices;
 use original::{NewOriginal, Prepared};
 use scenario::Plan;
@@ -10,12 +10,13 @@ use trace::Mode;
 use crate::run::{RunError, conclude, simulate};
 
 /// Checks that the plan's original broker can run it, and fills the cache for that release. Every run does this too, so
-/// a caller needs it only to get the errors early, or before it starts several runs at once.
+/// a caller needs it only to get the errors early, or before it starts several runs at once. Returns what the run's record
+/// will say of the original, or `None` for a plan on the built-in brokers.
 ///
 /// # Errors
 /// [`RunError::Program`] if the release or its runtime is missing, or does not fit the plan.
-pub fn prepare_original(plan: &Plan) -> Result<(), RunError> {
-    prepare(plan).map(drop)
+pub fn prepare_original(plan: &Plan) -> Result<Option<OriginalRecord>, RunError> {
+    Ok(prepare(plan)?.map(|prepared| prepared.record))
 }
 
 /// `None` for a plan on the built-in brokers.

@@ -15,13 +15,15 @@ def crash_points(
     overrides: Mapping[str, str] | None = None,
     budget: str | None = None,
     jobs: int | None = None,
+    original: str | os.PathLike[str] | None = None,
 ) -> None:
     """Runs `odradek sweep --crash-points`, and raises `ScenarioFailed` with the table if a trial fails.
 
-    The arguments are `--variant`, `--set`, `--budget` and `--jobs`. The table and the failing runs stay in `runs/crash-points`.
+    The arguments are `--variant`, `--set`, `--budget`, `--jobs` and `--original`. The table and the failing runs stay in
+    `runs/crash-points`.
     """
     __tracebackhide__ = True  # pytest then reports a failure at the caller's line
     options = [f"--set={path}={value}" for path, value in (overrides or {}).items()]
-    values = {"variant": variant, "budget": budget, "jobs": jobs}
+    values = {"variant": variant, "budget": budget, "jobs": jobs, "original": None if original is None else os.fspath(original)}
     options += [f"--{name}={value}" for name, value in values.items() if value is not None]
     run_scenarios(["sweep", "--crash-points", *options, "--", os.fspath(scenario)], heading=os.fspath(scenario))

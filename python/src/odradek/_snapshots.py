@@ -13,6 +13,7 @@ def test(
     snapshots: str | os.PathLike[str] | None = None,
     accept: bool = False,
     jobs: int | None = None,
+    original: str | os.PathLike[str] | None = None,
 ) -> None:
     """Runs `odradek test`, and raises `ScenarioFailed` if a scenario fails or its snapshot is new or changed.
 
@@ -20,6 +21,7 @@ def test(
     """
     __tracebackhide__ = True  # pytest then reports a failure at the caller's line
     values = {"filter": filter, "snapshots": None if snapshots is None else os.fspath(snapshots), "jobs": jobs}
+    values["original"] = None if original is None else os.fspath(original)
     options = [f"--{name}={value}" for name, value in values.items() if value is not None]
     options += ["--accept"] if accept else []
     run_scenarios(["test", *options, "--", *(os.fspath(path) for path in paths)])

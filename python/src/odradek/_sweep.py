@@ -16,10 +16,11 @@ def sweep(
     variant: str | None = None,
     overrides: Mapping[str, str] | None = None,
     jobs: int | None = None,
+    original: str | os.PathLike[str] | None = None,
 ) -> None:
     """Runs a scenario with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
 
-    `seeds` is a count or a range. `variant`, `overrides` and `jobs` are `--variant`, `--set` and `--jobs` of `odradek sweep`.
+    `seeds` is a count or a range. `overrides` is `--set` of `odradek sweep`, and the others are its options of the same name.
     """
     __tracebackhide__ = True  # pytest then reports a failure at the caller's line
     seeds = range(seeds) if isinstance(seeds, int) else seeds
@@ -27,7 +28,8 @@ def sweep(
         raise ValueError(f"seeds must be a positive count, or a range with step 1 that is not empty; got {seeds}")
     options = [f"--seeds={seeds.start}..{seeds.stop}", "--fail-fast"]
     options += [f"--set={path}={value}" for path, value in (overrides or {}).items()]
-    options += [f"--{name}={value}" for name, value in (("variant", variant), ("jobs", jobs)) if value is not None]
+    values = {"variant": variant, "jobs": jobs, "original": None if original is None else os.fspath(original)}
+    options += [f"--{name}={value}" for name, value in values.items() if value is not None]
     # A new folder keeps the sweep from resuming an earlier one.
     with tempfile.TemporaryDirectory() as results:
         options += [f"--out={results}", f"--ledger={results}/ledger.jsonl"]

@@ -24,6 +24,11 @@ use values::{duration, seed, seeds, shard, time};
 
 use crate::kafka::settings_file::SettingsFile;
 
+/// The default of `--timeout` for `sweep` and `test`.
+pub const LONG_TIMEOUT: Duration = Duration::from_secs(300);
+/// The default of `--timeout` for `shrink` and `likelihood`.
+pub const SHORT_TIMEOUT: Duration = Duration::from_secs(120);
+
 /// Simulate Kafka, RabbitMQ or ActiveMQ under seeded faults, and see what happens to your messages.
 #[derive(Parser)]
 #[command(name = "odradek", version, about, max_term_width = 100)]
@@ -212,9 +217,9 @@ pub struct Sweep {
     /// Start no further run after this time, such as 10m.
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub budget: Option<Duration>,
-    /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "300s")]
-    pub timeout: Duration,
+    /// Stop a run after this wall time and report it as hung; default: 300s, and more on an original.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub timeout: Option<Duration>,
     /// Stop after the first failure.
     #[arg(long)]
     pub fail_fast: bool,
@@ -280,15 +285,15 @@ pub struct Shrink {
     /// The number of schedule seeds to try for each candidate.
     #[arg(long, value_name = "K", default_value_t = 3)]
     pub schedules: u64,
-    /// The maximum number of candidates; default: 2000, or 200 for a run with programs.
+    /// The maximum number of candidates; default: 2000, 200 for a run with programs, or 30 on an original.
     #[arg(long, value_name = "N")]
     pub attempts: Option<usize>,
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
-    /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
-    pub timeout: Duration,
+    /// Stop a run after this wall time and report it as hung; default: 120s, and more on an original.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub timeout: Option<Duration>,
     /// Where to write the reduced run, instead of runs/shrunk/SCENARIO/SEED.
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
@@ -526,9 +531,9 @@ pub struct Likelihood {
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
-    /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
-    pub timeout: Duration,
+    /// Stop a run after this wall time and report it as hung; default: 120s, and more on an original.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub timeout: Option<Duration>,
     /// Print one JSON object instead of a plot.
     #[arg(long)]
     pub json: bool,

@@ -26,6 +26,13 @@ impl Release {
     pub fn change(&self) -> String {
         format!("original.release={}", toml::Value::from(self.absolute.as_str()))
     }
+
+    /// Makes the errors that [`Release::change`] caused cite the option.
+    pub fn cite(&self, error: &mut scenario::ScenarioError) {
+        let flag = format!("--set {}", self.change());
+        let caused = error.diagnostics.iter_mut().filter(|it| it.file == flag);
+        caused.for_each(|it| it.file = format!("--original {}", self.argument));
+    }
 }
 
 /// `odradek install`

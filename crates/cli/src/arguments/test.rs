@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::Args;
 
 use super::values::duration;
+use super::{Changes, Release};
 
 /// `odradek test`
 #[derive(Args)]
@@ -25,16 +26,26 @@ pub struct Test {
     /// The folder of snapshots, instead of snapshots/ beside scenarios/.
     #[arg(long, value_name = "DIR")]
     pub snapshots: Option<PathBuf>,
+    /// Run the original broker, with snapshots of its own: the folder of a release, or a version from `odradek install`.
+    #[arg(long, value_name = "DIR|VERSION", value_parser = Release::parse)]
+    pub original: Option<Release>,
     /// The number of worker processes; default: one per core.
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
-    /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "300s")]
-    pub timeout: Duration,
+    /// Stop a run after this wall time and report it as hung; default: 300s, and more on an original.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub timeout: Option<Duration>,
     /// Write a report as JUnit XML.
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
     /// Print one JSON object a test, and a summary at the end, instead of text.
     #[arg(long)]
     pub json: bool,
+}
+
+impl Test {
+    /// The changes to every scenario.
+    pub fn changes(&self) -> Changes {
+        Changes { original: self.original.clone(), ..Changes::default() }
+    }
 }

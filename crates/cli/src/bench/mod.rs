@@ -29,6 +29,13 @@ pub struct Bench {
     pub chaos: Vec<(PathBuf, Scenario)>,
 }
 
+/// Returns the plan of a scenario's first seed, unless it runs on an original.
+fn without_original(scenario: &Scenario) -> Result<scenario::Plan, CliError> {
+    let plan = scenario.resolve(0, None)?;
+    crate::originals::refuse(&plan, "only the built-in ones have flaws", "move it out of the folder")?;
+    Ok(plan)
+}
+
 impl Bench {
     /// Reads a flaw's scenarios from `flaws/` and `chaos/` in `folder`.
     pub fn read(flaw: &'static Flaw, folder: &Path) -> Result<Bench, CliError> {
@@ -47,6 +54,9 @@ impl Bench {
         let mut chaos = Vec::new();
         for path in files(&folder.join("chaos"))? {
             let scenario = Scenario::parse_with(&path.display().to_string(), &input::text(&path)?, &options)?;
+            if scenario.original().is_selected() {
+                without_original(&scenario)?;
+            }
             let reaches_group = scenario.has_group() || !flaw.needs_group();
             if reaches_group && (scenario.has_transactions() || !flaw.needs_transactions()) {
                 chaos.push((path, scenario));

@@ -2,12 +2,13 @@
 
 use std::io::Write;
 use std::path::Path;
+use std::time::Duration;
 
 use trace::Mode;
 
 use super::diff::{self, NamedTrace};
 use super::replay::temp_folder;
-use super::run::RUN_TIMEOUT;
+use super::run::run_timeout;
 use super::{several, shell_quote};
 use crate::Status;
 use crate::arguments::Check;
@@ -15,7 +16,7 @@ use crate::directory::TRACE;
 use crate::error::CliError;
 use crate::progress::RunProgress;
 use crate::worker::{Job, Worker};
-use crate::{input, output, programs};
+use crate::{input, originals, output, programs};
 
 /// Checks a scenario, or each one of a folder.
 pub fn check(arguments: &Check) -> Result<Status, CliError> {
@@ -24,20 +25,23 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
 
 /// Runs every seed in two processes, one with a full trace and one without a trace.
 fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
-    let mut traced = Worker::start()?;
-    let mut untraced = Worker::start()?;
     let mut out = output::stdout();
     let mut status = Status::Good;
     let mut equal = 0_u64;
     let variants = input::variants(path, &arguments.changes, &arguments.variants)?;
     let plan_seeds = variants[0].seed.map(|seed| seed..seed + 1);
     let seeds = arguments.seeds.clone().or(plan_seeds).unwrap_or(1..4);
+    for variant in variants.iter().filter(|it| it.original().is_selected()) {
+        originals::prepare(&input::resolve(variant, Some(seeds.start), None)?)?;
+    }
+    let (mut traced, mut untraced) = (Worker::start()?, Worker::start()?);
     let cases = seeds.flat_map(|seed| variants.iter().map(move |variant| (seed, variant)));
     let file = path.display().to_string();
     let mut total = 0_u64;
     for (seed, scenario) in cases {
         total += 1;
         let plan = input::resolve(scenario, Some(seed), None)?;
+        let timeout = run_timeout(&plan);
         let job = |trace| Job {
             plan: plan.to_toml(),
             trace,
@@ -53,9 +57,9 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         let (left, right) = std::thread::scope(|scope| {
             let left = scope.spawn(|| {
                 // Show the progress of the traced run, which is the slower one.
-                traced.run_with_progress(&job(Mode::Full), RUN_TIMEOUT, &mut |simulated| progress.reached(simulated))
+                traced.run_with_progress(&job(Mode::Full), timeout, &mut |simulated| progress.reached(simulated))
             });
-            let right = untraced.run(&job(Mode::None), RUN_TIMEOUT);
+            let right = untraced.run(&job(Mode::None), timeout);
             (left.join().expect("the thread only waits for a process"), right)
         });
         progress.finish();
@@ -63,11 +67,8 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         let warnings = left.programs.map(|programs| programs.summary.warnings.paragraphs());
         let (left, right) = (left.record, right.record);
         if warnings.is_some() && programs::fails_at_start(&left) {
-            let reason = state::one_line(&left.reason);
-            writeln!(
-                out,
-                "{name}seed {seed}: {reason}\nthe program does not work yet, so there is nothing to compare"
-            )?;
+            let (reason, subject) = (state::one_line(&left.reason), programs::subject(&plan));
+            writeln!(out, "{name}seed {seed}: {reason}\n{subject} does not work yet, so there is nothing to compare")?;
             return Ok(left.verdict.into());
         }
         if left.fingerprint == right.fingerprint && left.verdict == right.verdict {
@@ -77,9 +78,9 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         }
         status = Status::Failed;
         writeln!(out, "{name}seed {seed}: NOT DETERMINISTIC: {} and {}", left.fingerprint, right.fingerprint)?;
-        print_first_difference(&mut out, &job(Mode::Full))?;
+        print_first_difference(&mut out, &job(Mode::Full), timeout)?;
         if let Some(warnings) = warnings {
-            writeln!(out, "\n{}", programs::CAUSES_OF_DIFFERENCE)?;
+            writeln!(out, "\n{}", programs::causes_of_difference(&plan))?;
             warnings.iter().try_for_each(|warning| writeln!(out, "warning: {}", state::one_line(warning)))?;
         }
     }
@@ -89,13 +90,13 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
 }
 
 /// Repeats the job twice with full traces and prints the first difference.
-fn print_first_difference(out: &mut impl Write, job: &Job) -> Result<(), CliError> {
+fn print_first_difference(out: &mut impl Write, job: &Job, timeout: Duration) -> Result<(), CliError> {
     let mut traces = Vec::new();
     for _ in 0..2 {
         let folder = temp_folder()?;
         let file = folder.path().join(TRACE);
         let job = Job { trace_file: Some(file.clone()), ..job.clone() };
-        Worker::start()?.run(&job, RUN_TIMEOUT)?;
+        Worker::start()?.run(&job, timeout)?;
         traces.push(input::trace(&file)?.1);
     }
     let (left, right) =

@@ -5,19 +5,19 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use super::program;
-use crate::arguments::{Merge, Sweep};
+use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};
 use crate::crash_points::{self, Options, Table, store};
 use crate::error::CliError;
 use crate::sweep::markdown;
 use crate::worker_pool::WorkerPool;
-use crate::{Status, input, output};
+use crate::{Status, input, originals, output};
 
 /// Prints a table for each scenario and seed.
 pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     // All input is checked before anything runs.
     let files = input::scenario_files(&arguments.scenarios)?;
     let loaded = super::sweep::load(arguments, &files)?;
-    let mut scenarios = Vec::new();
+    let (mut scenarios, mut plans) = (Vec::new(), Vec::new());
     for (file, scenario) in &loaded.scenarios {
         let plan = input::resolve(scenario, None, None)?;
         match crash_points::check(&plan) {
@@ -27,7 +27,9 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             }
             Err(problem) => return Err(CliError::input(format!("error: {}: {problem}", file.display()))),
         }
-        input::warn([&crash_points::without_faults(&plan)].into_iter().filter(|plan| !plan.programs.is_empty()));
+        let plan = crash_points::without_faults(&plan);
+        input::warn([&plan].into_iter().filter(|plan| !plan.programs.is_empty()));
+        plans.push(plan);
     }
     if scenarios.is_empty() {
         return Err(CliError::input("error: no scenario has a service with a `command`, so there are no crash points"));
@@ -39,13 +41,13 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let invalid: Vec<Table> = loaded.invalid.iter().map(invalid).collect();
 
     let options = Options {
-        timeout: arguments.timeout,
+        timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         deadline: arguments.budget.map(|budget| Instant::now() + budget),
         fail_fast: arguments.fail_fast,
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
     };
-    let (mut pool, mut tables) = (WorkerPool::start(arguments.jobs)?, Vec::new());
+    let (mut pool, mut tables) = (WorkerPool::start(Some(originals::jobs(arguments.jobs, &plans)))?, Vec::new());
     let seeds = arguments.seeds.clone().unwrap_or(1..2);
     for (seed, (file, scenario)) in seeds.flat_map(|seed| scenarios.iter().map(move |it| (seed, it))) {
         let name = crash_points::name_of(scenario.name(), scenario.variant());

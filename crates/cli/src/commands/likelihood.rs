@@ -11,14 +11,14 @@ use trace::{Event, EventKind, Mode};
 use super::replay::temp_folder;
 use super::{main_violation, program, shell_quote};
 use crate::Status;
-use crate::arguments::{Changes, Likelihood as Arguments};
+use crate::arguments::{Changes, Likelihood as Arguments, SHORT_TIMEOUT};
 use crate::directory::{self, PLAN, TRACE};
 use crate::error::CliError;
 use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
 use crate::progress::LineThrottle;
 use crate::worker::{Job, Worker};
-use crate::worker_pool::{self, WorkerPool};
-use crate::{input, programs};
+use crate::worker_pool::WorkerPool;
+use crate::{input, originals, programs};
 
 /// Samples the failure's probability over time and prints the curves.
 pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
@@ -28,11 +28,13 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let plan = input::plan(&path, &Changes::default(), None, None)?;
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
+    originals::prepare(&plan)?;
+    let jobs = originals::jobs(arguments.jobs, [&plan]);
     let (record, events) = run_traced(&plan, arguments)?;
     if plan.has_processes() && programs::fails_at_start(&record) {
-        let reason = state::one_line(&record.reason);
+        let (reason, subject) = (state::one_line(&record.reason), programs::subject(&plan));
         return Err(CliError::input(format!(
-            "error: the program fails regardless of faults, and so at any time\n{reason}"
+            "error: {subject} fails regardless of faults, and so at any time\n{reason}"
         )));
     }
     let requested_signature = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));
@@ -49,7 +51,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
     if plan.has_processes() {
         let runs = (arguments.points + arguments.points / 2) * arguments.tails * 2;
-        let minutes = (runs as f64 * record.wall_seconds / worker_pool::size(arguments.jobs) as f64 / 60.0).ceil();
+        let minutes = (runs as f64 * record.wall_seconds / jobs as f64 / 60.0).ceil();
         errln!("note: up to {runs} runs take about {minutes} min; fewer --points and --tails take less");
     }
 
@@ -57,8 +59,8 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
         plan: &plan,
         signature: &signature,
         tails: arguments.tails,
-        timeout: arguments.timeout,
-        workers: WorkerPool::start(arguments.jobs)?,
+        timeout: originals::timeout(arguments.timeout, SHORT_TIMEOUT, [&plan]),
+        workers: WorkerPool::start(Some(jobs))?,
     };
     let mut points = sampler.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
@@ -119,7 +121,7 @@ fn run_traced(plan: &Plan, arguments: &Arguments) -> Result<(RunRecord, Vec<Even
         has_coverage: false,
         again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
     };
-    let report = Worker::start()?.run(&job, arguments.timeout)?;
+    let report = Worker::start()?.run(&job, originals::timeout(arguments.timeout, SHORT_TIMEOUT, [plan]))?;
     let (_, events) = input::trace(Path::new(&path))?;
     Ok((report.record, events))
 }

@@ -71,10 +71,10 @@ pub fn continue_option(continuations: &[Continuation]) -> String {
     if texts.is_empty() { String::new() } else { format!(" --continue {}", texts.join(",")) }
 }
 
-/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds. `variants` are the
-/// options that choose among its variants.
+/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds, or 5 on an original.
+/// `variants` are the options that choose among its variants.
 pub fn sweep_command(path: &Path, changes: &Changes, variants: &[String]) -> String {
-    sweep_with("--seeds 50", path, changes, variants)
+    sweep_with(if changes.original.is_some() { "--seeds 5" } else { "--seeds 50" }, path, changes, variants)
 }
 
 /// Like [`sweep_command`], for the scenario's crash points.

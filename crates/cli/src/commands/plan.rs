@@ -69,6 +69,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     print_variants(out, scenario)?;
     writeln!(out, "nodes     {}", plan.nodes().join(" "))?;
     (View::of(plan).print_topology)(out, plan)?;
+    print_original(out, &plan.original)?;
     print_programs(out, plan)?;
     if !plan.cluster.flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;
@@ -91,8 +92,9 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
         let lasts = fault.kind.lasts().map_or(", until settle".to_owned(), |lasts| format!(", for {lasts}"));
         let optional = if fault.optional { " (optional)" } else { "" };
         let step = plan.fault_steps.get(&fault.id).map(|step| format!(", {step} from then on")).unwrap_or_default();
+        let upgrade = plan.original.upgrades.get(&fault.id).map(|it| format!(", upgrades to {it}")).unwrap_or_default();
         let (kind, target) = (fault.kind.name(), target(&fault.kind));
-        writeln!(out, "{when:>10}  {}: {kind} {target}{lasts}{step}{optional}", fault.id)?;
+        writeln!(out, "{when:>10}  {}: {kind} {target}{lasts}{step}{upgrade}{optional}", fault.id)?;
     }
     let healed = match &plan.core {
         Core::Nodes(names) => format!("only {} healed, other faults stay", names.join(", ")),
@@ -102,6 +104,21 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     let latest = if plan.ends_early { " at the latest" } else { "" };
     writeln!(out, "{:>10}  producers stop{latest}", phases.producers_stop().to_string())?;
     writeln!(out, "{:>10}  end{latest}", phases.end().to_string())?;
+    Ok(())
+}
+
+/// Prints the release, its plugins, and the names of the settings that it gets unchecked. Their values may be secret.
+fn print_original(out: &mut impl Write, original: &scenario::Original) -> std::io::Result<()> {
+    let Some(release) = &original.release else { return Ok(()) };
+    let of_topics =
+        original.topic_configs.iter().flat_map(|(topic, it)| it.keys().map(move |name| format!("{name} of {topic}")));
+    let settings: Vec<String> = original.config.keys().cloned().chain(of_topics).collect();
+    writeln!(out, "original  {}", state::one_line(release))?;
+    for (label, names) in [("plugins", &original.plugins), ("passed", &settings)] {
+        if !names.is_empty() {
+            writeln!(out, "{label:<9} {}", state::one_line(&names.join(", ")))?;
+        }
+    }
     Ok(())
 }
 

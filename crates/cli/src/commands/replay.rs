@@ -6,7 +6,7 @@ use std::path::Path;
 use sim::RunRecord;
 
 use super::diff::{self, NamedTrace};
-use super::run::RUN_TIMEOUT;
+use super::run::run_timeout;
 use super::shell_quote;
 use crate::Status;
 use crate::arguments::{Changes, Replay};
@@ -15,7 +15,7 @@ use crate::error::CliError;
 use crate::progress::RunProgress;
 use crate::sweep::line::error_record;
 use crate::worker::{COMMIT, Job, Worker};
-use crate::{input, output, programs};
+use crate::{input, originals, output, programs};
 
 /// Runs a run directory or a plan again.
 pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
@@ -32,6 +32,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         )));
     }
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
+    originals::prepare(&plan)?;
     let folder = temp_folder()?;
     let new_trace = folder.path().join(TRACE);
     let job = Job {
@@ -50,7 +51,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     }
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
     let report =
-        Worker::start()?.try_run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
+        Worker::start()?.try_run_with_progress(&job, run_timeout(&plan), &mut |simulated| progress.reached(simulated));
     progress.finish();
     let Some(recorded) = recorded else {
         let report = report.map_err(|error| error.to_cli_error(&job))?;
@@ -69,11 +70,14 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     if commit != COMMIT {
         writeln!(out, "recorded by another build: commit {commit}, this is {COMMIT}")?;
     }
+    let other_release = originals::describe_other_release(&recorded.record, &replayed);
+    other_release.iter().try_for_each(|line| writeln!(out, "{}", state::one_line(line)))?;
+    let changes = changes.or(other_release);
     let status = compare_verdicts(&mut out, &recorded.record, &replayed)?;
     if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? && changes.is_none() {
         compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
         if plan.has_processes() {
-            writeln!(out, "\n{}", programs::CAUSES_OF_DIFFERENCE)?;
+            writeln!(out, "\n{}", programs::causes_of_difference(&plan))?;
         }
     }
     Ok(status)

@@ -19,10 +19,15 @@ use crate::profile::{Profile, cluster_system};
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
 use crate::worker::{Job, Report, Worker, is_measured};
-use crate::{input, output, programs, result, table};
+use crate::{input, originals, output, programs, result, table};
 
 /// A run that takes more wall time than this is reported as hung.
 pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
+
+/// The timeout of a command that has no `--timeout`.
+pub fn run_timeout(plan: &Plan) -> Duration {
+    originals::timeout(None, RUN_TIMEOUT, [plan])
+}
 
 /// Runs every scenario named, and every variant of it.
 pub fn run(arguments: &Run) -> Result<Status, CliError> {
@@ -68,6 +73,7 @@ fn load_cases(arguments: &Run, path: &Path) -> Result<Vec<Case>, CliError> {
     for scenario in input::variants(path, &arguments.changes, &arguments.variants)? {
         let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
         let plan = scenario.continue_plan(plan, &arguments.continuations)?;
+        originals::prepare(&plan)?;
         cases.push(Case {
             warning: RunWarning::of_empty_chaos(&scenario, &plan),
             plan,
@@ -201,6 +207,11 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         for Report { record, warnings, .. } in done.iter().map(|done| &done.report) {
             result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
         }
+        let unchecked = done.iter().filter_map(|done| originals::describe_unchecked(&done.report.record));
+        for line in unchecked.collect::<sorted::Set<_>>() {
+            screen.paragraph(Style::new(), "", &line);
+            screen.blank();
+        }
         add_programs(&mut screen, &done);
         for record in done.iter().map(|done| &done.report.record) {
             result::verdict(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), record);
@@ -294,7 +305,8 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
     let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
-    let report = Worker::start()?.run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
+    let report =
+        Worker::start()?.run_with_progress(&job, run_timeout(plan), &mut |simulated| progress.reached(simulated));
     progress.finish();
     let mut report = report?;
     report.warnings.extend(case.warning.clone());

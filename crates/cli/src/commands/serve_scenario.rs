@@ -36,6 +36,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     let scenario = load_one_variant(path, &changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
     let help = "use `odradek run`; or start a cluster with `odradek serve`, start the program yourself, and use `odradek fault`";
+    crate::originals::refuse(&plan, "`serve` starts the built-in ones", "use `odradek run` or `odradek confirm`")?;
     programs::refuse_in_real_time(&plan, "serve --scenario", help)?;
     input::warn([&plan]);
     let (plan, skipped) = sim::for_real(&plan);

@@ -2,22 +2,25 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use shrink::{ShrinkTarget, Size};
 
 use super::{program, shell_quote};
 use crate::Status;
-use crate::arguments::Shrink;
+use crate::arguments::{SHORT_TIMEOUT, Shrink};
 use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
 use crate::sweep::line::error_record;
 use crate::worker::{Job, Worker};
-use crate::{input, programs, regression, shrinking};
+use crate::{input, originals, programs, regression, shrinking};
 
 /// The default number of candidates.
 const MAX_ATTEMPTS: usize = 2_000;
 /// The default number of candidates for a plan with programs, whose runs take seconds.
 const MAX_ATTEMPTS_WITH_PROGRAMS: usize = 200;
+/// The same for a plan on an original, whose runs take minutes.
+const MAX_ATTEMPTS_ON_ORIGINAL: usize = 30;
 
 /// Shrinks a failing run.
 pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
@@ -48,7 +51,8 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     // The search may take hours, so check first that its result can be written.
     drop(Draft::begin(run_directory)?);
     arguments.save.iter().try_for_each(|name| regression::check(name.as_deref()))?;
-    let jobs = crate::worker_pool::size(arguments.jobs);
+    originals::prepare(&plan)?;
+    let jobs = originals::jobs(arguments.jobs, [&plan]);
     let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
         (Some(signature), _) => signature.clone(),
         (None, Some(signature)) => signature,
@@ -57,9 +61,17 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let target = ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
     errln!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
     let has_programs = plan.has_processes();
-    let attempts = arguments.attempts.unwrap_or(if has_programs { MAX_ATTEMPTS_WITH_PROGRAMS } else { MAX_ATTEMPTS });
+    let attempts = arguments.attempts.unwrap_or(match has_programs {
+        _ if plan.original.is_selected() => MAX_ATTEMPTS_ON_ORIGINAL,
+        true => MAX_ATTEMPTS_WITH_PROGRAMS,
+        false => MAX_ATTEMPTS,
+    });
+    if plan.original.is_selected() {
+        let runs = (attempts as u64).saturating_mul(target.schedules);
+        note_cost(runs, recorded.as_ref().map(|record| record.wall_seconds / jobs as f64));
+    }
     let shared = shrinking::Shared::new();
-    let mut search = shrinking::search(target, arguments.timeout, jobs, attempts, &shared)?;
+    let mut search = shrinking::search(target, timeout(&plan, arguments), jobs, attempts, &shared)?;
     let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
         shared.check()?;
         let message = format!(
@@ -101,18 +113,32 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     Ok(Status::Good)
 }
 
+fn timeout(plan: &scenario::Plan, arguments: &Shrink) -> Duration {
+    originals::timeout(arguments.timeout, SHORT_TIMEOUT, [plan])
+}
+
+/// Prints the most that a search on an original can cost. `seconds_per_run` is known for a recorded run.
+fn note_cost(runs: u64, seconds_per_run: Option<f64>) {
+    let time = seconds_per_run.map(|seconds| format!(", or about {} min", (runs as f64 * seconds / 60.0).ceil()));
+    errln!(
+        "note: this takes up to {runs} runs of the original{}\n\
+         help: lower --attempts and --schedules take less; if the built-in brokers fail too, shrink their run first",
+        time.unwrap_or_default()
+    );
+}
+
 fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Result<(), CliError> {
     if !plan.has_processes() || !programs::fails_at_start(record) {
         return Ok(());
     }
-    let reason = state::one_line(&record.reason);
+    let (reason, subject) = (state::one_line(&record.reason), programs::subject(plan));
     Err(CliError::input(format!(
-        "error: the program fails regardless of faults, so there is nothing to shrink\n{reason}"
+        "error: {subject} fails regardless of faults, so there is nothing to shrink\n{reason}"
     )))
 }
 
 fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {
-    match Worker::start()?.try_run(&job(plan, None), arguments.timeout) {
+    match Worker::start()?.try_run(&job(plan, None), timeout(plan, arguments)) {
         Ok(report) => {
             refuse_failure_at_start(plan, &report.record)?;
             report.record.signature().ok_or_else(|| {
@@ -144,7 +170,7 @@ fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> 
     job.again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
     draft.write(PLAN, &job.plan)?;
     // The failure being shrunk may itself be a hang or an abort.
-    let (record, warnings) = match Worker::start()?.try_run(&job, arguments.timeout) {
+    let (record, warnings) = match Worker::start()?.try_run(&job, timeout(plan, arguments)) {
         Ok(report) => {
             draft.write_report(&report)?;
             (report.record, report.warnings)

@@ -11,7 +11,7 @@ use state::one_line;
 
 use super::program;
 use crate::Status;
-use crate::arguments::{Changes, Merge, Sweep};
+use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep};
 use crate::error::CliError;
 use crate::programs::files::{self, CurrentHashes, Hashes};
 use crate::progress::SweepProgress;
@@ -22,7 +22,7 @@ use crate::sweep::pool::{Finished, PoolOptions, run_items};
 use crate::sweep::states::LowestSeeds;
 use crate::sweep::versions::Versions;
 use crate::sweep::{Aggregate, Extent, Key, Line, Summary, corpus, extent, guided, junit, ledger, markdown};
-use crate::{directory, input, output};
+use crate::{directory, input, originals, output};
 
 /// Runs the seeds that have no stored result yet, and prints the summary.
 pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
@@ -59,8 +59,8 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
     let finished_keys = aggregate.seen().clone();
     let options = PoolOptions {
-        jobs: crate::worker_pool::size(arguments.jobs),
-        timeout: arguments.timeout,
+        jobs: originals::jobs(arguments.jobs, &plans),
+        timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         deadline: arguments.budget.map(|budget| Instant::now() + budget),
         fail_fast: arguments.fail_fast,
         out: &out,
@@ -142,7 +142,8 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
             plans += 1;
             continue;
         }
-        match input::variants(path, &arguments.changes, &arguments.variants) {
+        let variants = input::variants(path, &arguments.changes, &arguments.variants);
+        match variants.and_then(|variants| prepare_originals(arguments, &variants).map(|()| variants)) {
             Ok(variants) if variants.iter().any(Scenario::is_plan) => {
                 let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
                 return Err(CliError::input(message));
@@ -162,6 +163,18 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
         return Err(CliError::input("error: there is no valid scenario to sweep"));
     }
     Ok(Loaded { scenarios, invalid })
+}
+
+/// Prepares the originals for the sweep's first seed.
+fn prepare_originals(arguments: &Sweep, variants: &[Scenario]) -> Result<(), CliError> {
+    for scenario in variants.iter().filter(|it| it.original().is_selected() && !it.is_plan()) {
+        let plan = scenario.resolve(arguments.seeds.as_ref().map_or(1, |seeds| seeds.start), None)?;
+        if arguments.guided {
+            originals::refuse(&plan, "--guided needs the events from inside the brokers", "use --seeds alone")?;
+        }
+        originals::prepare(&if arguments.crash_points { crate::crash_points::without_faults(&plan) } else { plan })?;
+    }
+    Ok(())
 }
 
 /// Opens the results file and aggregates the stored results of these items, except those of programs that may have changed.

@@ -47,6 +47,7 @@ pub fn check(plan: &Plan) -> Result<(), String> {
 pub fn without_faults(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     (plan.faults, plan.fault_steps, plan.reseeds, plan.notes, plan.buggify) = Default::default();
+    plan.original.upgrades.clear();
     (plan.bursts, plan.control, plan.core, plan.ends_early) = (Default::default(), Default::default(), Core::All, true);
     (plan.expect.never, plan.expect.eventually, plan.expect.sometimes, plan.expect.violation) = Default::default();
     (plan.phases.chaos, plan.phases.settle) = (RECORDING, plan.phases.settle.max(SETTLE));

@@ -31,13 +31,25 @@ pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result
 }
 
 fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
-    let set = changes.properties.iter().flat_map(SettingsFile::changes).chain(changes.set.iter().cloned());
-    let set = set.chain(changes.original.as_ref().map(Release::change)).collect();
-    let options = Options { set, without_flaws: changes.without_flaws, variant: variant.map(str::to_owned) };
-    source.parse(&options).map_err(|mut error| {
-        changes.properties.iter().for_each(|file| file.cite(&mut error));
-        error.into()
-    })
+    let Changes { set, properties: files, without_flaws, original } = changes;
+    let parse_after = |first: Vec<String>| {
+        let set = first.into_iter().chain(files.iter().flat_map(SettingsFile::changes)).chain(set.iter().cloned());
+        let set = set.chain(original.as_ref().map(Release::change)).collect();
+        let options = Options { set, without_flaws: *without_flaws, variant: variant.map(str::to_owned) };
+        source.parse(&options).map_err(|mut error| {
+            files.iter().for_each(|file| file.cite(&mut error));
+            original.iter().for_each(|release| release.cite(&mut error));
+            CliError::from(error)
+        })
+    };
+    let scenario = parse_after(Vec::new());
+    // The scenario itself may select an original, which takes more of the files' settings.
+    let is_on_original = original.is_some() || scenario.as_ref().is_ok_and(|it| it.original().is_selected());
+    files.iter().for_each(|file| file.warn_of_unapplied(is_on_original));
+    let scenario = scenario?;
+    let mut table = scenario.original().clone();
+    let passed: Vec<String> = files.iter().filter(|_| is_on_original).filter_map(|it| it.pass_to(&mut table)).collect();
+    if passed.is_empty() { Ok(scenario) } else { parse_after(passed) }
 }
 
 /// Loads a scenario once for each chosen variant, or once if it has none.
@@ -53,6 +65,10 @@ pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec
             .iter()
             .map(|variant| parse(&source, changes, Some(&variant.name)))
             .collect::<Result<_, _>>()?,
+    };
+    let all = match &changes.original {
+        Some(release) => crate::originals::fitting_variants(release, all)?,
+        None => all,
     };
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(&all));
     Ok(all)

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::{Arc, Once};
 
 use deployment::{Deployment, Message, Syntax};
-use scenario::{Destination, Properties, Scenario, ScenarioError, Scope};
+use scenario::{Destination, Original, Properties, Scenario, ScenarioError, Scope};
 use serve::ClusterSettings;
 
 use super::import::{self, Imported};
@@ -22,6 +23,8 @@ pub struct SettingsFile {
     properties: Properties,
     /// The warnings of the reader of another format.
     warnings: Vec<Message>,
+    /// Print the settings that are not applied once for the built-in brokers, and once for an original.
+    reports: Arc<[Once; 2]>,
 }
 
 impl SettingsFile {
@@ -41,10 +44,14 @@ impl SettingsFile {
             }
         };
         let (path, options) = (Path::new(file), deployment_files::default_options());
+        let new = |file, properties, warnings| {
+            let reports = Arc::new([Once::new(), Once::new()]);
+            SettingsFile { argument: argument.to_owned(), file, properties, warnings, reports }
+        };
         let imported = |deployment: Result<Deployment, CliError>| {
             let imported = deployment.and_then(|deployment| import::settings(&deployment, destination));
             let Imported { properties, file, warnings } = imported.map_err(without_prefix)?;
-            Ok(SettingsFile { argument: argument.to_owned(), file, properties, warnings })
+            Ok(new(file, properties, warnings))
         };
         if path.is_dir() {
             return imported(deployment_files::read(&[path.to_owned()], &options));
@@ -59,7 +66,7 @@ impl SettingsFile {
             let help = problem.help.map(|help| format!("\nhelp: {help}")).unwrap_or_default();
             format!("{file}:{line}: {}{help}", problem.message)
         })?;
-        Ok(SettingsFile { argument: argument.to_owned(), file: file.to_owned(), properties, warnings: Vec::new() })
+        Ok(new(file.to_owned(), properties, Vec::new()))
     }
 
     /// Returns the scenario path that the settings apply to, and the file name.
@@ -70,6 +77,11 @@ impl SettingsFile {
     /// Returns the settings as `PATH=VALUE`, the form that `--set` takes.
     pub fn changes(&self) -> impl Iterator<Item = String> {
         self.properties.changes(self.path_and_file().0)
+    }
+
+    /// Adds the settings that only an original applies to its table, and returns that table as `PATH=VALUE`.
+    pub fn pass_to(&self, original: &mut Original) -> Option<String> {
+        self.properties.pass_to(Destination::split(&self.argument).0, original)
     }
 
     /// Adds this file's name to the scenario errors that its settings caused.
@@ -128,15 +140,20 @@ impl SettingsFile {
     }
 
     /// Prints the settings that are not applied to a scenario: the harmless ones in a list, and a warning for each of the others.
-    pub fn warn_of_unapplied(&self) {
-        let file = self.path_and_file().1;
-        if self.properties.is_librdkafka {
-            errln!("{file}: has librdkafka's names, so its defaults apply (client = \"librdkafka\")");
-        }
-        self.print_not_simulated(self.properties.not_simulated.iter());
-        for warning in self.properties.warnings(file) {
-            errln!("warning: {warning}");
-        }
+    pub fn warn_of_unapplied(&self, is_on_original: bool) {
+        let (file, scope) = (self.path_and_file().1, Destination::split(&self.argument).0.scope);
+        let reaches_original = is_on_original && matches!(scope, Scope::Cluster | Scope::Topic);
+        self.reports[usize::from(reaches_original)].call_once(|| {
+            if self.properties.is_librdkafka {
+                errln!("{file}: has librdkafka's names, so its defaults apply (client = \"librdkafka\")");
+            }
+            self.print_not_simulated(self.properties.not_simulated.iter().filter(|_| !reaches_original));
+            let warnings = match reaches_original {
+                true => self.properties.warnings_on_original(file, scope),
+                false => self.properties.warnings(file),
+            };
+            warnings.iter().for_each(|warning| errln!("warning: {warning}"));
+        });
     }
 
     fn print_not_simulated<'a>(&self, harmless: impl Iterator<Item = &'a String>) {

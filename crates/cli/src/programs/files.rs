@@ -49,6 +49,12 @@ pub fn recorded(plan: &Plan) -> Hashes {
     hashes
 }
 
+/// Returns the hashes that a plan has recorded, and the current ones of its original.
+pub fn with_original(plan: &Plan) -> Hashes {
+    let files = original::location::identifying_files(plan).into_iter();
+    files.filter_map(|file| Some((shorten(&file), hash(&file)?))).chain(recorded(plan)).collect()
+}
+
 /// Makes a path relative to the current folder if it is below it.
 pub fn shorten(path: &Path) -> String {
     let current = std::env::current_dir().unwrap_or_else(|_| PathBuf::new());

@@ -20,6 +20,21 @@ a program repeats its run only if all that it reads is the same. Likely causes:
    - its files, its libraries or its runtime have changed, or PATH leads to others
    - the runs were on different kinds of processor";
 
+/// Explains why two runs of a plan with processes may differ.
+pub fn causes_of_difference(plan: &Plan) -> String {
+    let of_original = "\n   - the original's release, its plugins, or the installed Java or Erlang have changed";
+    CAUSES_OF_DIFFERENCE.to_owned() + if plan.original.is_selected() { of_original } else { "" }
+}
+
+/// Names the plan's processes in a sentence about their failure.
+pub fn subject(plan: &Plan) -> &'static str {
+    match (plan.all_programs().next(), plan.original.is_selected()) {
+        (_, false) => "the program",
+        (None, true) => "the original broker",
+        (Some(_), true) => "the program or the original broker",
+    }
+}
+
 /// The part of a worker's report that is about programs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ProgramReport {
@@ -50,7 +65,7 @@ impl ProgramReport {
         }
         let summary = ProgramSummary {
             // Such a failure is often cured elsewhere, for example by installing a library.
-            files: if fails_at_start(record) { Hashes::new() } else { files::recorded(plan) },
+            files: if fails_at_start(record) { Hashes::new() } else { files::with_original(plan) },
             last_lines: output::last_lines(plan, record, log),
             warnings: Warnings::of(log),
         };

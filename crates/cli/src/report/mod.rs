@@ -267,6 +267,9 @@ fn oracles(record: &RunRecord) -> Markup {
         p { (active) " oracles made checks; " (record.oracles.len() - active) " had nothing to check." }
         details { summary { "Every oracle" } (numbers(&["oracle", "checks", "violations"], rows)) }
         @if !record.vacuous.is_empty() { p.quiet { "Proved nothing: " (record.vacuous.join("; ")) } }
+        @if let Some(original) = record.original.as_ref().filter(|it| !it.unchecked.is_empty()) {
+            p { "Not checked on the original " (original.releases.join(" and ")) ": " (original.unchecked.join(", ")) }
+        }
     }
 }
 

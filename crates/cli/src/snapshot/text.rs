@@ -11,7 +11,7 @@ use super::programs;
 use crate::worker::Report;
 
 /// The beginnings of the lines about oracles, from the last one of a digest backwards.
-const ORACLE_LINES: [&[&str]; 2] = [&["not applicable: "], &["proved   ", "vacuous  "]];
+const ORACLE_LINES: [&[&str]; 3] = [&[crate::originals::UNCHECKED], &["not applicable: "], &["proved   ", "vacuous  "]];
 /// The ratio of the ends of a range of waits. A wait that doubles always shows, and jitter seldom does.
 const WAIT_FACTOR: u64 = 2;
 
@@ -29,12 +29,13 @@ pub fn render(plan: &Plan, report: &Report) -> String {
     for beginnings in ORACLE_LINES {
         lines.pop_if(|line| beginnings.iter().any(|beginning| line.starts_with(beginning)));
     }
-    let has_programs = plan.has_processes();
-    if has_programs {
+    let has_programs = plan.all_programs().next().is_some();
+    // The cluster's story is the purpose of a run on an original.
+    if has_programs && !plan.original.is_selected() {
         let services: Vec<&str> = plan.all_programs().map(|program| program.service.as_str()).collect();
         lines = programs::stable_lines(&lines, &services);
     }
-    let wait_factor = if has_programs { programs::WAIT_FACTOR } else { WAIT_FACTOR };
+    let wait_factor = if plan.has_processes() { programs::WAIT_FACTOR } else { WAIT_FACTOR };
     lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
     lines.extend(report.record.callers.iter().map(|(name, caller)| {
         format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))

@@ -11,6 +11,7 @@ use super::line::{Key, Line};
 use super::states::StateCounts;
 use super::summary::{Signature, Summary};
 use super::warnings::WarningCounts;
+use crate::originals::UNCHECKED;
 use crate::programs::warnings::Warnings;
 use crate::regression;
 use crate::table::Rows;
@@ -26,6 +27,8 @@ pub struct Aggregate {
     mismatches: Set<(String, u64, String, Key)>,
     failing: Vec<FailedRun>,
     warnings: Warnings,
+    /// The checks that could not judge some run on an original.
+    unchecked: Set<String>,
     states: StateCounts,
     /// The number of continued plans, if any run is of a guided sweep.
     continued: Option<u64>,
@@ -62,6 +65,7 @@ impl Aggregate {
             self.mismatches.insert((name.clone(), line.record.seed, option, line.key));
         }
         line.programs.iter().for_each(|programs| self.warnings.merge(&programs.warnings));
+        self.unchecked.extend(line.record.original.iter().flat_map(|original| original.unchecked.clone()));
         self.failing.extend(FailedRun::of(line));
         self.by_name.entry(name).or_default().add(line);
     }
@@ -89,6 +93,8 @@ impl Aggregate {
             marks.map(|(mark, _)| format!("{name}: {mark}")).collect::<Vec<_>>()
         };
         let warnings = self.by_name.iter().flat_map(|(name, counts)| counts.warnings.lines(name, counts.runs));
+        let unchecked: Vec<&str> = self.unchecked.iter().map(String::as_str).collect();
+        let warnings = warnings.chain((!unchecked.is_empty()).then(|| UNCHECKED.to_owned() + &unchecked.join(", ")));
         let mut variants = self.rows.finish();
         variants.sort_by_cached_key(|row| format!("{}/{}", row.scenario, row.variant));
         Summary {

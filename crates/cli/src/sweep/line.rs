@@ -28,6 +28,7 @@ impl Key {
     /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
     pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
         plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
+        scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
         Key::of(&plan.to_toml(), variant)
     }
 

@@ -150,13 +150,15 @@ impl<'a> Runner<'a> {
         let programs = summary.or(plan.has_processes().then(ProgramSummary::default));
         let fails_at_start = programs.is_some() && programs::fails_at_start(&record);
         if fails_at_start && !stop.swap(true, Ordering::Relaxed) {
-            errln!("note: the program fails regardless of faults, so no further seed is started");
+            errln!("note: {} fails regardless of faults, so no further seed is started", programs::subject(plan));
         }
+        // The summary names the marks that an original cannot show.
+        let can_show = |mark: &&String| !plan.original.is_selected() || original::support::can_show(plan, mark);
         let mut line = Line {
             key,
             commit: COMMIT.into(),
             file: item.file.display().to_string(),
-            sometimes: plan.expect.sometimes.clone(),
+            sometimes: plan.expect.sometimes.iter().filter(can_show).cloned().collect(),
             total: self.total,
             extent: options.extent.clone(),
             position: Some(item.position),

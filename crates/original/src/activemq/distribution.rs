@@ -7,8 +7,7 @@ const SLF4J_VERSION: &str = "2.0.17";
 
 pub(super) static DISTRIBUTION: Distribution = Distribution {
     key_files: &["activemq-broker-", "lib/activemq-broker-"],
-    // The first release with AMQP.
-    oldest: (5, 8),
+    oldest: (5, 16),
     example: "6.3.3",
     package,
     first_run: |_| "activemq/mail",

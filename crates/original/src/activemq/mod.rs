@@ -11,7 +11,7 @@ mod store;
 mod support;
 
 use harness::warnings::Warning;
-use scenario::{Condition, Fault, Plan, System};
+use scenario::{Condition, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train, queue};
@@ -37,10 +37,6 @@ impl Product for ActiveMqProduct {
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
         observable::unsupported_reason(plan, condition, &observable::STORE_MARKS)
-    }
-
-    fn unsupported_reason(&self, plan: &Plan, fault: &Fault) -> Option<String> {
-        support::unsupported_reason(plan, fault)
     }
 
     fn warnings(&self, plan: &Plan) -> Vec<Warning> {

@@ -1,18 +1,7 @@
-//! Lists the parts of a plan that the original ActiveMQ follows only in part, or not at all.
+//! Lists the parts of a plan that the original ActiveMQ follows only in part.
 
 use harness::warnings::Warning;
-use scenario::{ClientKind, Fault, Plan, STORE_NODE, Selector};
-
-/// The reason why a fault cannot be injected, if any.
-pub fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
-    let is_store = match fault.kind.selectors().0 {
-        Selector::Node(name) => name == STORE_NODE,
-        Selector::Group(name) => name == "store",
-        _ => false,
-    };
-    (is_store && plan.original.upgrades.contains_key(&fault.id))
-        .then(|| format!("{STORE_NODE} is a file server, and has no release for `upgrade_to`"))
-}
+use scenario::{ClientKind, Plan};
 
 /// A warning for each service that stands for the Java client. Such a service speaks AMQP, and only the built-in broker
 /// treats it as a client of OpenWire.
@@ -54,13 +43,5 @@ mod tests {
     fn only_a_service_with_the_jms_client_gets_a_warning() {
         let signatures = |rest| warnings(&plan(rest)).into_iter().map(|it| it.signature).collect::<Vec<_>>();
         assert_eq!([signatures(""), signatures("client = 'jms'")], [vec![], vec!["jms-over-amqp/shop"]]);
-    }
-
-    #[test]
-    fn an_upgrade_of_the_store_is_refused_and_that_of_a_broker_is_not() {
-        for (node, is_refused) in [("store", true), ("store-1", true), ("primary", false)] {
-            let plan = plan(&format!("[[fault]]\nat = '1s'\nkind = 'crash'\nnode = '{node}'\nupgrade_to = '6.4.0'"));
-            assert_eq!(unsupported_reason(&plan, &plan.faults[0]).is_some(), is_refused, "{node}");
-        }
     }
 }

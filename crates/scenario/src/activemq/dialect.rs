@@ -31,6 +31,11 @@ impl Reading for ActiveMqDialect {
         read::deployment(reader, root)
     }
 
+    fn check_original_setting(&self, name: &str) -> Result<(), Problem> {
+        let controlled = "transportConnector* dataDirectory* directory persistenceAdapter.directory";
+        crate::original::settings::refuse_controlled(controlled, name)
+    }
+
     fn selector_example(&self) -> &'static str {
         "leader(mail)"
     }

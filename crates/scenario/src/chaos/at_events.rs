@@ -15,7 +15,8 @@ impl Drawer<'_> {
     /// `at_events` leaves at fixed times.
     pub(super) fn fault_at_event(&mut self, slot: Slot<'_>, kind: &str) -> Option<Vec<Fault>> {
         let (plan, mut stream) = (slot.plan, slot.stream("event"));
-        if stream.below(1_000_000) >= u64::from(self.chaos.at_events.0) {
+        // An original is polled, so the instant of an event is unknown.
+        if plan.original.is_selected() || stream.below(1_000_000) >= u64::from(self.chaos.at_events.0) {
             return None;
         }
         let (event, provocation) = self.draw_event(slot, &mut stream)?;

@@ -40,8 +40,8 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         plan.expect.always.push("-liveness".into());
         plan.expect.eventually.clear();
     }
-    // Buggify marks are paths in brokers and in their built-in clients.
-    if chaos.buggify && plan.has_cluster() {
+    // Buggify marks are paths in the built-in brokers and clients.
+    if chaos.buggify && plan.has_cluster() && !plan.original.is_selected() {
         plan.buggify = draw_marks(plan.system.catalogue(), plan.seed, &plan.name);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");

@@ -5,7 +5,7 @@ use crate::names::{Names, UnknownNode};
 use crate::read::{Deployment, Reader};
 use crate::report::{Report, Span};
 use crate::table::Table;
-use crate::{Cluster, Function, Payload, Problem, Selector, System, Target};
+use crate::{Cluster, Function, Payload, Problem, Scope, Selector, System, Target};
 
 /// Reads a cluster and its services, and checks the references to them.
 pub(crate) trait Reading {
@@ -75,6 +75,21 @@ pub(crate) trait Reading {
     /// Checks that a run can measure this function of a condition.
     fn check_observable(&self, _names: &Names, _function: &Function, _target: &Target) -> Result<(), Problem> {
         Ok(())
+    }
+
+    /// Checks that a setting of the brokers can be passed to the original.
+    fn check_original_setting(&self, _name: &str) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    /// Whether the original is known to have a setting that the catalogue lacks.
+    fn has_unlisted_setting(&self, _scope: Scope, _name: &str) -> bool {
+        false
+    }
+
+    /// Whether an entry of `original.plugins` names a plugin of the release, and so is no path.
+    fn is_plugin_name(&self, _plugin: &str) -> bool {
+        false
     }
 
     /// Checks an end of a flow that is not a fact.

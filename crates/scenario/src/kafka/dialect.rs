@@ -26,6 +26,14 @@ impl Reading for KafkaDialect {
         read::deployment(reader, root, is_plan)
     }
 
+    fn check_original_setting(&self, name: &str) -> Result<(), Problem> {
+        super::original::check_setting(name)
+    }
+
+    fn has_unlisted_setting(&self, scope: Scope, name: &str) -> bool {
+        super::properties::is_unlisted_setting(scope, name)
+    }
+
     fn selector_example(&self) -> &'static str {
         "leader(orders/0)"
     }

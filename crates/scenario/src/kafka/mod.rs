@@ -5,6 +5,7 @@ pub(crate) mod chaos_operators;
 mod described;
 pub(crate) mod dialect;
 mod exits;
+mod original;
 mod program_template;
 mod programs;
 mod properties;

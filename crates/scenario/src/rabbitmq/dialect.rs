@@ -29,6 +29,17 @@ impl Reading for RabbitMqDialect {
         read::deployment(reader, root)
     }
 
+    fn check_original_setting(&self, name: &str) -> Result<(), Problem> {
+        let controlled =
+            "listeners* cluster_formation.* distribution.listener.* default_user default_pass loopback_users*
+            log.dir log.file* log.console raft.data_dir raft.wal_data_dir";
+        crate::original::settings::refuse_controlled(controlled, name)
+    }
+
+    fn is_plugin_name(&self, plugin: &str) -> bool {
+        !plugin.contains(['/', '.'])
+    }
+
     fn selector_example(&self) -> &'static str {
         "leader(mail)"
     }

@@ -19,21 +19,36 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 
 /// Reads a table of settings.
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
-    let mut config = Config::new(scope);
+    let (config, others) = settings_except(item, scope, report);
+    others.into_iter().for_each(|(_, span, _, problem)| report.error(span, problem));
+    config
+}
+
+/// A setting that is not simulated: its name, the name's span, its value, and the error for it.
+pub(crate) type OtherSetting<'d> = (String, Span, &'d Item, Problem);
+
+/// Like [`settings`], but returns the settings that are not simulated instead of reporting them.
+pub(crate) fn settings_except<'d>(
+    item: &'d Item,
+    scope: Scope,
+    report: &mut Report,
+) -> (Config, Vec<OtherSetting<'d>>) {
+    let (mut config, mut others) = (Config::new(scope), Vec::new());
     let Some(entries) = item.entries() else {
         let example = dialect::of_system(report.system).setting_example();
         report_wrong_type(item, &format!("settings must be a table such as {{ {example} }}"), report);
-        return config;
+        return (config, others);
     };
     let mut from_flag = Vec::new();
     for (name, span, item) in flatten(entries) {
         let Some(setting) = settings::find_in(report.system, scope, &name) else {
-            report.error(span, unknown_setting(report.system, scope, &name));
+            let problem = unknown_setting(report.system, scope, &name);
+            others.push((name, span, item, problem));
             continue;
         };
         if !setting.implemented() {
             let message = format!("{} setting `{name}` is not supported yet", setting.scope.name());
-            report.error(span, Problem::new(message));
+            others.push((name, span, item, Problem::new(message)));
             continue;
         }
         let Some(value) = report.check(item.span, parse_value(setting, item)) else { continue };
@@ -49,7 +64,7 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
         }
         config.set(&name, value);
     }
-    config
+    (config, others)
 }
 
 fn unknown_setting(system: System, scope: Scope, name: &str) -> Problem {

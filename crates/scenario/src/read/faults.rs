@@ -92,8 +92,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let id = id?;
     reader.record_location(format!("fault.{id}"), kind.span);
-    let upgrade = table.optional::<String>("upgrade_to", &mut reader.report);
-    reader.original.upgrades.extend(upgrade.map(|release| (id.clone(), release)));
+    crate::original::upgrades::read(reader, &mut table, &id, fault_type);
     let (kind_span, api_span) = (kind.span, table.value_span("api"));
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;

@@ -42,6 +42,7 @@ pub(crate) struct Reader {
     pub(crate) bursts: BTreeMap<String, Vec<crate::Burst>>,
     pub(crate) fault_steps: BTreeMap<String, crate::AtStep>,
     pub(crate) original: crate::Original,
+    pub(crate) original_sources: crate::original::settings::Sources,
     pub(crate) ends_early: bool,
     pub(crate) tests_crash_points: bool,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
@@ -76,6 +77,7 @@ impl Reader {
             bursts: BTreeMap::new(),
             fault_steps: BTreeMap::new(),
             original: crate::Original::default(),
+            original_sources: BTreeMap::new(),
             ends_early: false,
             tests_crash_points: false,
             inputs: BTreeMap::new(),
@@ -97,6 +99,11 @@ impl Reader {
         if let Some(location) = self.report.location(span) {
             self.locations.insert(path.into(), location);
         }
+    }
+
+    /// Records the first of these spans that is in the file, or else the file's beginning.
+    pub(crate) fn record_first_location(&mut self, path: String, spans: [Span; 2]) {
+        self.record_location(path, spans.into_iter().find(|span| span.source == 0).unwrap_or(Span::new(0, 0..0)));
     }
 
     /// Records the locations of a table and of the settings under its `key`, below `path`.
@@ -145,12 +152,14 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options, files: &Files)
             let without_flaws = options.without_flaws || *control;
             // `--set` is meant for the default variant, and may name a key that the others lack.
             let is_selected = variant == options.variant || scenario.default_variant().is_none();
-            let set = if is_selected { options.set.clone() } else { Vec::new() };
+            // The release decides which settings and faults are valid in all of them.
+            let set =
+                options.set.iter().filter(|set| is_selected || set.starts_with("original.release=")).cloned().collect();
             let other = Options { set, without_flaws, variant: variant.clone() };
             if other == *options {
                 continue; // read above
             }
-            let report = read(file, document.clone(), &other, &[], Report::new(file, text, &options.set, files)).1;
+            let report = read(file, document.clone(), &other, &[], Report::new(file, text, &other.set, files)).1;
             if !report.is_empty() {
                 return Err(report.into_error());
             }
@@ -308,6 +317,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let services = program::read::services::services(reader, &mut table);
     let Deployment { cluster, topics, queueing, producers, consumers } =
         dialect.deployment(reader, &mut table, seed.is_some());
+    crate::original::read::topic_configs(reader, document, &topics);
     let servers = crate::server::read::servers(reader, &mut table);
     let callers = crate::caller::read::callers(reader, &mut table);
     let network = cluster::network(reader, &mut table);
@@ -370,6 +380,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     draft.derive_routes();
     program::read::endpoints::check(&draft, &reader.mentions, &mut reader.report);
     crate::caller::check::check(document, &draft, &mut reader.report);
+    crate::original::upgrades::check_targets(document, &draft, &mut reader.report);
     size::check_volume(document, &draft, &mut reader.report)?;
     crate::input::check(document, &draft, &mut reader.report)?;
     Some(Scenario {

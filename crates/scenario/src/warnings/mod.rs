@@ -13,6 +13,7 @@ pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let mut found = Warnings { plan, warnings: Vec::new() };
     let dialect = dialect::of_plan(plan);
     dialect.check_settings(plan, &mut found);
+    crate::original::warnings::check(plan, &mut found);
     crate::memory::warn(plan, &mut found);
     crate::program::warnings::check(plan, &mut found);
     expectations::check(plan, &mut found);

@@ -20,6 +20,7 @@ const REFERENCE_PAGES: &[&str] = &[
     "scenario",
     "programs",
     "servers",
+    "original",
     "faults",
     "conditions",
     "expectations",

@@ -16,6 +16,7 @@ mod groups;
 mod input;
 mod libraries;
 mod no_cluster;
+mod original;
 mod programs;
 mod properties;
 mod rabbitmq;

@@ -29,7 +29,8 @@ impl ScenarioSet {
             for scenario in
                 input::variants(&file, &Changes::default(), &Variants { variant: None, all_variants: false })?
             {
-                if scenario.resolve(0, None)?.system == system {
+                let plan = crate::bench::without_original(&scenario)?;
+                if plan.system == system {
                     set.text += &text;
                     set.scenarios.push(scenario);
                 }

@@ -25,7 +25,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     plan.original.release = Some(release(arguments, &plan)?);
     let drafts = arguments.data.iter().flat_map(|data| FOLDERS.map(|folder| Draft::begin(&data.join(folder))));
     let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
-    sim::prepare_original(&RealPlan::for_original(&plan, &[]).plan).map_err(run_error)?;
+    crate::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
     let built_in = Plan { original: Default::default(), ..plan.clone() };
     let ours = confirm::simulate(&mut plan).map_err(|error| match error {
         ConfirmError::Run(error) => run_error(error),
@@ -36,7 +36,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
         errln!("not in both runs: {obstacle}");
     }
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let progress = RunProgress::new(format!("{} seed {}, on the original", plan.name, plan.seed), &plan);
+    let progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
     let run = || sim::run_plan_with_warnings(&real.plan, &options, &Default::default());
     let (theirs, warnings) = run_with_progress(progress, &options, run)?.map_err(run_error)?;
     let mut comparison = Comparison::new(&real, &ours, &theirs);

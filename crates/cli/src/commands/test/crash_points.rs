@@ -6,9 +6,10 @@ use super::result::{State, TestResult};
 use super::runner::{RUNS, compare};
 use super::suite::Case;
 use crate::Status;
-use crate::arguments::{Changes, Test};
+use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::commands::{crash_points_command, program};
-use crate::crash_points::{Options, explore};
+use crate::crash_points::{Options, explore, without_faults};
+use crate::originals;
 use crate::programs::files::shorten;
 use crate::worker_pool::WorkerPool;
 
@@ -18,9 +19,9 @@ pub fn run_case(pool: &mut WorkerPool, case: &Case, arguments: &Test) -> TestRes
     let mut result = TestResult::new(&case.name, &case.file);
     (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
     result.snapshot = case.snapshot.as_deref().map(shorten);
-    result.again = Some(format!("{} {}", program(), crash_points_command(&case.file, &Changes::default(), &variant)));
-    let options =
-        Options { timeout: arguments.timeout, deadline: None, fail_fast: false, shard: (0, 1), out: Path::new(RUNS) };
+    result.again = Some(format!("{} {}", program(), crash_points_command(&case.file, &arguments.changes(), &variant)));
+    let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&without_faults(&case.plan)]);
+    let options = Options { timeout, deadline: None, fail_fast: false, shard: (0, 1), out: Path::new(RUNS) };
     let judged = explore(pool, (&case.file, case.variant.as_deref()), &case.plan, &options).and_then(|table| {
         (result.reason, result.wall_seconds) = (table.verdict_line(), table.wall_seconds);
         result.state = match table.status() {

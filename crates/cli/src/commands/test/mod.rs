@@ -17,8 +17,8 @@ use crate::arguments::Test;
 use crate::error::CliError;
 use crate::progress::SweepProgress;
 use crate::worker::Worker;
-use crate::worker_pool::{self, WorkerPool};
-use crate::{Status, input, output};
+use crate::worker_pool::WorkerPool;
+use crate::{Status, input, originals, output};
 
 /// Runs the tests, and reports them.
 pub fn test(arguments: &Test) -> Result<Status, CliError> {
@@ -33,7 +33,8 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     let (of_crash_points, cases): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(|case| case.is_crash_points);
     tests.extend(run_cases(&cases, arguments)?);
     for case in &of_crash_points {
-        let result = crash_points::run_case(&mut WorkerPool::start(arguments.jobs)?, case, arguments);
+        let jobs = originals::jobs(arguments.jobs, [&case.plan]);
+        let result = crash_points::run_case(&mut WorkerPool::start(Some(jobs))?, case, arguments);
         if !arguments.json {
             terminal::line(&result).print()?;
         }
@@ -62,7 +63,8 @@ fn invalid_result(invalid: &InvalidFile) -> TestResult {
 
 /// Runs the tests in parallel, and prints a line as each one ends.
 fn run_cases(cases: &[Case], arguments: &Test) -> Result<Vec<TestResult>, CliError> {
-    let mut pool = WorkerPool::start(Some(worker_pool::size(arguments.jobs).min(cases.len())))?;
+    let jobs = originals::jobs(arguments.jobs, cases.iter().map(|case| &case.plan));
+    let mut pool = WorkerPool::start(Some(jobs.min(cases.len())))?;
     let progress = Mutex::new((SweepProgress::new(cases.len() as u64), 0));
     let run = |worker: &mut Worker, case: &Case| -> Result<TestResult, CliError> {
         let result = runner::run_case(worker, case, arguments);

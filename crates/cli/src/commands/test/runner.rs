@@ -7,10 +7,11 @@ use trace::Mode;
 
 use super::result::{State, TestResult};
 use super::suite::Case;
-use crate::arguments::{Changes, Test};
+use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::commands::{program, run, run_command, shell_quote};
 use crate::directory::{self, Draft, Location, PLAN, VERDICT};
 use crate::error::CliError;
+use crate::originals;
 use crate::programs::files::shorten;
 use crate::snapshot::file::{Comparison, remove_pending};
 use crate::snapshot::text;
@@ -21,7 +22,7 @@ pub const RUNS: &str = "runs/test";
 
 /// Runs a test. An error ends only this test.
 pub fn run_case(worker: &mut Worker, case: &Case, arguments: &Test) -> TestResult {
-    let again = run_command(&case.file, &Changes::default(), case.variant.as_deref(), case.plan.seed, None);
+    let again = run_command(&case.file, &arguments.changes(), case.variant.as_deref(), case.plan.seed, None);
     let job = Job {
         plan: case.plan.to_toml(),
         trace: Mode::None,
@@ -35,13 +36,14 @@ pub fn run_case(worker: &mut Worker, case: &Case, arguments: &Test) -> TestResul
     (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
     result.snapshot = case.snapshot.as_deref().map(shorten);
     result.again = Some(format!("{} {again}", program()));
-    let report = worker.try_run(&job, arguments.timeout).map_err(|error| {
-        result.wall_seconds = error.seconds();
-        match error {
-            WorkerError::TooLarge(_) | WorkerError::Program(_) => error.to_cli_error(&job),
-            _ => CliError::broken(format!("error: {error}")),
-        }
-    });
+    let report =
+        worker.try_run(&job, originals::timeout(arguments.timeout, LONG_TIMEOUT, [&case.plan])).map_err(|error| {
+            result.wall_seconds = error.seconds();
+            match error {
+                WorkerError::TooLarge(_) | WorkerError::Program(_) => error.to_cli_error(&job),
+                _ => CliError::broken(format!("error: {error}")),
+            }
+        });
     if let Err(error) = report.and_then(|report| {
         judge(case, &report, arguments.accept, &mut result)?;
         if !result.is_good() {
@@ -61,6 +63,7 @@ fn judge(case: &Case, report: &Report, accepts: bool, result: &mut TestResult) -
     (result.reason, result.wall_seconds) = (report.record.verdict_line(), report.record.wall_seconds);
     result.flows = crate::result::outcome(&report.record).describe_flows();
     result.warnings.extend(report.warnings.iter().map(|warning| warning.message.clone()));
+    result.warnings.extend(originals::describe_unchecked(&report.record));
     if let Some(programs) = &report.programs {
         result.warnings.extend(programs.summary.warnings.paragraphs());
         result.output.clone_from(&programs.summary.last_lines);
@@ -116,7 +119,7 @@ fn keep(
         if case.name_is_taken { location.with_suffix(root) } else { location.or_with_suffix(root, &job.plan) };
     let draft = Draft::for_plan(&location.directory, &job.plan)?;
     let job = Job { trace: Mode::Full, trace_file: Some(draft.trace()), ..job.clone() };
-    let report = worker.run(&job, arguments.timeout)?;
+    let report = worker.run(&job, originals::timeout(arguments.timeout, LONG_TIMEOUT, [&case.plan]))?;
     if report.record.fingerprint != first.record.fingerprint {
         result.warnings.push("a second run of this test differs from the first; `odradek check` shows where".into());
     }

@@ -5,14 +5,18 @@ use std::path::{Path, PathBuf};
 
 use scenario::{Plan, Scenario};
 
-use crate::arguments::{Changes, Test, Variants};
+use crate::arguments::{Changes, Release, Test, Variants};
 use crate::error::CliError;
 use crate::programs::files::shorten;
 use crate::snapshot::project::{self, Project, Subject, VerdictOnly};
-use crate::{input, snapshot, source};
+use crate::{input, originals, snapshot, source};
 
 /// The end of the name of a test of crash points.
 const CRASH_POINTS: &str = "crash-points";
+/// Precedes the release in the name of a snapshot of `--original`.
+const ORIGINAL: &str = "@original-";
+
+const ALL_VARIANTS: Variants = Variants { variant: None, all_variants: true };
 
 /// A scenario or one of its variants, with its seed.
 pub struct Case {
@@ -49,14 +53,18 @@ impl Suite {
     /// Loads the scenarios. Fails if no test is selected.
     pub fn load(arguments: &Test) -> Result<Suite, CliError> {
         let (paths, folder) = (paths(arguments)?, arguments.snapshots.as_deref());
-        let mut suite = Suite::default();
+        let (mut suite, mut skipped) = (Suite::default(), Vec::new());
         let (mut projects, mut files, mut invalid_files) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for file in input::scenario_files(&paths)? {
             let subject = Subject::of(&file)?;
             if !files.insert(subject.file.clone()) {
                 continue;
             }
-            match cases(&file, &subject, folder) {
+            if arguments.original.as_ref().is_some_and(|release| is_for_others(&file, release)) {
+                skipped.push(subject.name(None));
+                continue;
+            }
+            match cases(&file, &subject, arguments) {
                 Ok(cases) => suite.cases.extend(cases),
                 Err(error) => {
                     suite.invalid.push(InvalidFile { name: subject.name(None), file, error });
@@ -65,10 +73,18 @@ impl Suite {
             }
             projects.insert(subject.project);
         }
+        if !skipped.is_empty() {
+            let skipped = crate::programs::files::list(&skipped);
+            errln!("note: these scenarios are left out, because --original is not their kind of broker: {skipped}");
+            if suite.cases.is_empty() && suite.invalid.is_empty() {
+                return Err(CliError::input("error: no scenario is left\nhelp: `odradek install` lists the releases"));
+            }
+        }
         suite.mark_taken_names();
         let used = suite.used_snapshots()?;
         match &arguments.filter {
             Some(filter) => suite.retain(filter)?,
+            None if arguments.original.is_some() => {}
             None => {
                 let paths: Vec<PathBuf> = paths.iter().map(|path| project::absolute(path)).collect::<Result<_, _>>()?;
                 // The variants of an invalid file are unknown.
@@ -77,7 +93,26 @@ impl Suite {
                 suite.orphans = orphans(&projects, folder, &used, is_covered);
             }
         }
+        suite.prepare_originals(arguments.original.is_some());
         Ok(suite)
+    }
+
+    /// Makes the tests invalid that their original cannot run. With `renames`, names the snapshots after the release.
+    fn prepare_originals(&mut self, renames: bool) {
+        self.cases.retain_mut(|case| {
+            let of_crash_points = case.is_crash_points.then(|| crate::crash_points::without_faults(&case.plan));
+            match originals::prepare(of_crash_points.as_ref().unwrap_or(&case.plan)) {
+                Ok(Some(original)) if renames => {
+                    case.snapshot = case.snapshot.as_deref().map(|path| on_release(path, &original.releases[0]));
+                }
+                Ok(_) => {}
+                Err(error) => {
+                    self.invalid.push(InvalidFile { name: case.name.clone(), file: case.file.clone(), error });
+                    return false;
+                }
+            }
+            true
+        });
     }
 
     fn mark_taken_names(&mut self) {
@@ -140,9 +175,23 @@ fn paths(arguments: &Test) -> Result<Vec<PathBuf>, CliError> {
     arguments.paths.iter().map(resolve).collect()
 }
 
-fn cases(file: &Path, subject: &Subject, folder: Option<&Path>) -> Result<Vec<Case>, CliError> {
+/// The path of a snapshot for a release with this title, such as `mail@original-kafka-4.3.2.snap`.
+fn on_release(snapshot: &Path, title: &str) -> PathBuf {
+    let release = title.to_lowercase().replace(|it: char| !it.is_ascii_alphanumeric() && it != '.', "-");
+    snapshot.with_file_name(format!("{}{ORIGINAL}{release}.snap", snapshot.file_stem().unwrap_or_default().display()))
+}
+
+/// Whether a valid scenario has no variant with a cluster that the release can run.
+fn is_for_others(file: &Path, release: &Release) -> bool {
+    let is_other = |plan: Plan| !plan.has_cluster() || !originals::fits(release, plan.system);
+    let variants = input::variants(file, &Changes::default(), &ALL_VARIANTS);
+    variants.is_ok_and(|all| all.iter().all(|it| input::resolve(it, None, None).is_ok_and(is_other)))
+}
+
+fn cases(file: &Path, subject: &Subject, arguments: &Test) -> Result<Vec<Case>, CliError> {
+    let folder = arguments.snapshots.as_deref();
     let verdict_only = VerdictOnly::read(&subject.project.snapshots(folder))?;
-    let scenarios = input::variants(file, &Changes::default(), &Variants { variant: None, all_variants: true })?;
+    let scenarios = input::variants(file, &arguments.changes(), &ALL_VARIANTS)?;
     let case = |(scenario, is_crash_points): (&Scenario, bool)| {
         let (plan, variant) = (input::resolve(scenario, None, None)?, scenario.variant());
         let label = |separator| {
@@ -171,6 +220,9 @@ fn orphans(
 ) -> Vec<String> {
     let stored = projects.iter().flat_map(|project| project.stored(folder));
     let unused = stored.filter(|(path, scenario)| !used.contains(path) && is_covered(scenario));
+    // A snapshot of `--original` is in use while its scenario exists.
+    let is_of_original = |path: &Path| path.file_name().is_some_and(|it| it.to_string_lossy().contains(ORIGINAL));
+    let unused = unused.filter(|(path, scenario)| !(is_of_original(path) && scenario.exists()));
     let orphans = unused.filter(|(path, _)| snapshot::file::read(path).is_some()).map(|(path, _)| shorten(&path));
     orphans.collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -76,6 +76,18 @@ pub fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
     is_one_directory || lists.iter().any(|list| is_listed(list, name, value))
 }
 
+/// Whether these lists show that brokers or topics have a setting, whatever its value.
+pub(crate) fn is_unlisted_setting(scope: Scope, name: &str) -> bool {
+    let lists: &[&str] = if scope == Scope::Topic { &[TOPIC_SETTINGS] } else { &[COMMON_SETTINGS, BROKER_SETTINGS] };
+    let mut names = lists.iter().flat_map(|list| list.split_whitespace()).filter_map(|entry| entry.split('=').next());
+    names.any(|entry| is_listed(entry, name, "")) || (scope != Scope::Topic && name == "log.dir")
+}
+
+/// Whether a setting of the cluster is ZooKeeper's. The names of Kafka's own have dots.
+pub(crate) fn is_zookeeper_setting(name: &str) -> bool {
+    !name.contains('.') || is_listed(ZOOKEEPER_SETTINGS, name, "") || find(Scope::ZooKeeper, name).is_some()
+}
+
 /// Whether any entry of `list` matches this setting. The module header describes the entries.
 pub(super) fn is_listed(list: &str, name: &str, value: &str) -> bool {
     list.split_whitespace().any(|entry| {

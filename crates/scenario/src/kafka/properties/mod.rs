@@ -4,6 +4,7 @@ mod conflicts;
 mod format;
 mod harmless;
 mod librdkafka;
+mod original;
 mod other_formats;
 mod spring;
 mod topology;
@@ -13,6 +14,7 @@ use std::collections::BTreeMap;
 
 pub use self::format::{Property, parse as parse_properties};
 pub use self::harmless::is_harmless;
+pub(super) use self::harmless::{is_unlisted_setting, is_zookeeper_setting};
 pub(crate) use self::librdkafka::java_name;
 use self::spring::Translation;
 pub use self::topology::Topology;

@@ -3,6 +3,7 @@
 use super::version::{self, ELR};
 use crate::document::Node;
 use crate::kafka::swarm::TOPOLOGY;
+use crate::original::settings::{self, Owner};
 use crate::read::Reader;
 use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
@@ -58,7 +59,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
     reader.record_location("cluster.zookeepers", table.value_span("zookeepers"));
-    cluster.config = config(&mut table, "config", Scope::Cluster, &mut reader.report);
+    cluster.config = settings::config(reader, &mut table, Owner::Cluster);
     crate::program::read::endpoints::cluster_aliases(reader, &mut table);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
     cluster.restart = restart(reader, &mut table, Cluster::RESTART);

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::original::settings::{self, Owner};
 use crate::read::Reader;
 use crate::read::clients::is_valid_name;
-use crate::read::config::config;
-use crate::settings::Scope;
 use crate::table::{Spanned, Table};
 use crate::{Cluster, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
@@ -65,7 +64,7 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &s
             check_assignment(assignment, partitions, replication, cluster.brokers),
         );
     }
-    let mut config = config(table, "config", Scope::Topic, report);
+    let mut config = settings::config(reader, table, Owner::Topic(name));
     if name == TRANSACTIONS_TOPIC && !config.gives("min.insync.replicas") {
         config.set("min.insync.replicas", cluster.config.value("transaction.state.log.min.isr"));
     }

@@ -5,6 +5,7 @@ pub(crate) mod topology;
 
 use std::collections::BTreeMap;
 
+use crate::original::settings::{self, Owner};
 use crate::read::Reader;
 use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
@@ -31,7 +32,7 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
         controllers: 0,
         combined: false,
         flaws: flaws(reader, &mut table, false),
-        config: config(&mut table, "config", Scope::Cluster, &mut reader.report),
+        config: settings::config(reader, &mut table, Owner::Cluster),
         restart: restart(reader, &mut table, Cluster::RESTART),
         overrides: Vec::new(),
     };
