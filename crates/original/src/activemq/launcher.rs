@@ -30,6 +30,8 @@ const JAR: &str = "launcher.jar";
 pub fn compile_command(class_path: &str, folder: &Path) -> Command {
     let mut javac = Command::new("javac");
     javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:-UsePerfData", "-proc:none", "-cp", class_path]);
+    // The first error names the missing package or method.
+    javac.args(["-Xmaxerrs", "1"]);
     javac.args(SOURCES.map(|(name, _)| name)).current_dir(folder);
     javac
 }

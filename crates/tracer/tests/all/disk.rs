@@ -230,6 +230,15 @@ fn a_failed_folder_refuses_changes_and_its_neighbour_does_not() {
 }
 
 #[test]
+fn a_full_disk_refuses_only_the_pages_of_a_sparse_file_that_were_never_written() {
+    let write = "w() { printf x | dd of=f bs=1 seek=$1 status=none conv=notrunc 2>/dev/null && echo $1; }";
+    let mut machine = Machine::new();
+    machine.run(&format!("{write}; w 0; w 20000; w 4096"));
+    machine.overlay.set_device(Rc::new(FaultyDevice { is_full: true, ..FaultyDevice::default() }));
+    assert_eq!(machine.run(&format!("{write}; w 8191; w 8192; w 16383; w 16384")), "8191\n16384\n");
+}
+
+#[test]
 fn an_exported_image_is_a_private_copy_with_its_modes_and_returns_with_a_new_disk() {
     let (mut first, mut second, scratch) = (Machine::new(), Machine::new(), tempfile::tempdir().unwrap());
     let image = scratch.path().join("image");

@@ -149,6 +149,9 @@ impl Program {
             return Ok(wait);
         }
         let mut disk = self.disk();
+        if disk.writes_to_hole(file.number, start..end) && disk.device.is_full() {
+            return errno(libc::ENOSPC);
+        }
         // An error without a number ends the run, so that it does not look like an error of the write.
         disk.before_write(file.number, &path, status.len(), start..end).map_err(io::Error::other)?;
         if is_synchronous {

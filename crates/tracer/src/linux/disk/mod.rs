@@ -24,6 +24,7 @@ use std::rc::Rc;
 pub use self::dirty::{Dirty, Rollback};
 pub use self::journal::{Change, Journal, Retained};
 use super::clock::SECOND;
+use super::layout::PAGE_SIZE;
 use crate::Device;
 
 /// The time after which a dirty file is written back.
@@ -70,6 +71,9 @@ pub struct Inode {
     pub is_removed: bool,
     /// Whether the file was truncated to 0 and has not been closed since.
     is_rewritten: bool,
+    /// The pages that the latest write beyond the end has skipped, and that no write has reached since. KahaDB
+    /// preallocates its journal in this way. Other holes count as allocated.
+    hole: Range<u64>,
 }
 
 struct HealthyDevice;
@@ -167,7 +171,14 @@ impl Disk {
     pub fn add(&mut self, file: &Metadata, time: i64) -> Number {
         let number = FIRST_NUMBER + self.inodes.len() as u64;
         let (times, is_removed) = (Times::all(time), file.nlink() == 0);
-        self.inodes.push(Inode { times, mapping: Mapping::None, retained_links: 0, is_removed, is_rewritten: false });
+        self.inodes.push(Inode {
+            times,
+            mapping: Mapping::None,
+            retained_links: 0,
+            is_removed,
+            is_rewritten: false,
+            hole: 0..0,
+        });
         self.numbers.insert(file.ino(), number);
         number
     }
@@ -191,9 +202,21 @@ impl Disk {
         self.inode(number).times.changed = self.wall_time;
     }
 
+    /// Whether a write within a file needs space.
+    pub fn writes_to_hole(&mut self, number: Number, range: Range<u64>) -> bool {
+        let hole = &self.inode(number).hole;
+        range.start.max(hole.start) < range.end.min(hole.end)
+    }
+
     /// Prepares for a write to the file at `path`, which has `length` bytes.
     pub fn before_write(&mut self, number: Number, path: &Path, length: u64, range: Range<u64>) -> io::Result<()> {
         self.on_modified(number);
+        let skipped = length.next_multiple_of(PAGE_SIZE)..range.start - range.start % PAGE_SIZE;
+        if !skipped.is_empty() {
+            self.inode(number).hole = skipped;
+        } else if self.writes_to_hole(number, range.clone()) {
+            self.inode(number).hole.start = range.end.next_multiple_of(PAGE_SIZE);
+        }
         if self.inode(number).mapping == Mapping::Writable {
             return Ok(());
         }
@@ -211,6 +234,7 @@ impl Disk {
     pub fn on_resized(&mut self, number: Number, length: u64) {
         self.on_modified(number);
         self.inode(number).is_rewritten |= length == 0;
+        self.inode(number).hole = 0..0;
         if let Some(dirty) = self.dirty.get_mut(&number) {
             dirty.resize(length);
         }
