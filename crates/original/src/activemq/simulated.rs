@@ -29,7 +29,7 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
     let (plugins, mut releases) = (java::plugin_jars(plan)?, Releases::new());
     for ((name, _), release) in folders.iter().zip(&found) {
-        let help = "use ActiveMQ Classic 5.18 or later with the jars of all its dependencies, and a complete JDK";
+        let help = "use ActiveMQ Classic 5.16 or later with the jars of all its dependencies, and a complete JDK";
         let mut runnable = with_archive(release, train)
             .map_err(|error| format!("cannot prepare {}: {error}\nhelp: {help}", release.title()))?;
         runnable.jars.extend(plugins.clone());
