@@ -130,6 +130,12 @@ impl Thread {
         (self.has_new_registers, self.state) = (true, State::Runnable);
     }
 
+    /// Notes a write, which shows that the thread is not idle.
+    pub fn on_write(&mut self) {
+        self.empty_polls = 0;
+        self.slack.on_write();
+    }
+
     /// Makes a waiting thread attempt its call again.
     pub fn retry(&mut self) {
         if matches!(self.state, State::Waiting(_)) {

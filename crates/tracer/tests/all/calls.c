@@ -24,6 +24,7 @@
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/sendfile.h>
 #include <sys/shm.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -298,6 +299,12 @@ static void loopback(void) {
     SHOW(is_readable(listener));
     SHOW(read(server, bytes, 4) == 4 && !strcmp(bytes, "ping"));
     SHOW(write(server, "pong", 4) == 4 && read(client, bytes, 4) == 4 && !strcmp(bytes, "pong"));
+    int file = open("file", O_RDWR | O_CREAT, 0600);
+    off_t offset = 2;
+    SHOW(write(file, "..data", 6) == 6 ? sendfile(server, file, &offset, 3) : 0);
+    SHOW(sendfile(server, file, &offset, 100));
+    SHOW(sendfile(server, file, &offset, 100) ?: offset);
+    SHOW(recv(client, bytes, 4, MSG_WAITALL) == 4 && !strcmp(bytes, "data"));
     close(server);
     SHOW(read(client, bytes, 4));
 }

@@ -97,8 +97,12 @@ impl Program {
         Ok(failure(libc::ENODEV))
     }
 
-    /// Lets the kernel copy between files. For other descriptors, the error makes callers read and write instead.
+    /// Lets the kernel copy between files. Except for [`Program::send_file`], other descriptors get an error, which
+    /// makes callers read and write instead.
     pub(super) fn copy_file(&mut self, call: Call) -> io::Result<Response> {
+        if let Some(response) = self.send_file(call)? {
+            return Ok(response);
+        }
         for index in [0, if call.is(Sysno::sendfile) { 1 } else { 2 }] {
             if !matches!(self.descriptor(call.thread, call.int(index))?, Some(Descriptor::File) | None) {
                 return Ok(failure(libc::EINVAL));

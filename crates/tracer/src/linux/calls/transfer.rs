@@ -1,13 +1,16 @@
 //! Handles reading and writing. A call that would block waits in the tracer instead.
 
+use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
+use std::os::unix::fs::FileExt;
 use std::rc::Rc;
 
 use rand::Rng;
 use rustix::event::PollFlags;
 use syscalls::Sysno;
 
+use super::durability::descriptor_path;
 use super::{Call, Response, failure};
 use crate::linux::Program;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
@@ -103,9 +106,7 @@ impl Program {
     }
 
     pub(super) fn write(&mut self, call: Call) -> io::Result<Response> {
-        let thread = self.thread(call.thread);
-        thread.empty_polls = 0;
-        thread.slack.on_write();
+        self.thread(call.thread).on_write();
         match self.descriptor(call.thread, call.int(0))? {
             Some(Descriptor::Output(stream)) => {
                 let bytes = Buffers::of(call)?.read(call, 0, MAX_CHUNK)?;
@@ -113,7 +114,10 @@ impl Program {
                 self.outputs.push(Output::Printed(stream, bytes));
                 Ok(Response::Return(length))
             }
-            Some(Descriptor::Socket(id, copy)) => self.write_to_socket(call, id, copy),
+            Some(Descriptor::Socket(id, copy)) => {
+                let buffers = Buffers::of(call)?;
+                self.write_to_socket(call, id, copy, buffers.length(), |skip| buffers.read(call, skip, MAX_CHUNK))
+            }
             Some(Descriptor::Waitable(copy)) if may_wait(call, &copy)? => self.write_blocking(call, copy),
             Some(Descriptor::File) if call.is(Sysno::write) || call.is(Sysno::writev) => {
                 super::paths::or_failure(self.write_file(call))
@@ -122,19 +126,49 @@ impl Program {
         }
     }
 
-    fn write_to_socket(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
-        let buffers = Buffers::of(call)?;
+    /// Handles `sendfile` with an offset from a regular file to a socket. Returns `None` for any other call.
+    ///
+    /// A JVM would otherwise map the file for each call, and the disk's model syncs mapped files at every `msync`.
+    pub(super) fn send_file(&mut self, call: Call) -> io::Result<Option<Response>> {
+        let [_, _, address, count, ..] = call.arguments;
+        let Some(Descriptor::Socket(id, copy)) = self.descriptor(call.thread, call.int(0))? else { return Ok(None) };
+        let source = descriptor_path(call, call.int(1));
+        let status = source.metadata().ok().filter(|it| it.is_file() && call.is(Sysno::sendfile) && address != 0);
+        let Some((status, Ok(file))) = status.map(|status| (status, File::open(source))) else { return Ok(None) };
+        let [offset] = call.tracee.read_words(address)?;
+        let length = count.min(status.len().saturating_sub(offset));
+        let read = |skip: u64| {
+            let mut bytes = vec![0; (length - skip).min(MAX_CHUNK) as usize];
+            file.read_exact_at(&mut bytes, offset + skip).map(|()| bytes)
+        };
+        self.thread(call.thread).on_write();
+        let response = self.write_to_socket(call, id, copy, length, read)?;
+        if let Response::Return(sent @ 1..) | Response::Nothing(sent @ 1..) = response {
+            call.tracee.write(address, &(offset + sent as u64).to_le_bytes())?;
+        }
+        Ok(Some(response))
+    }
+
+    /// Writes `length` bytes. `read` returns some of those after a number of bytes.
+    fn write_to_socket(
+        &mut self,
+        call: Call,
+        id: ConnectionId,
+        copy: Rc<OwnedFd>,
+        length: u64,
+        read: impl Fn(u64) -> io::Result<Vec<u8>>,
+    ) -> io::Result<Response> {
         loop {
             let written = self.thread(call.thread).attempt.written;
             match self.network.socket(id).writability(&copy)? {
-                Writability::Ready if written < buffers.length() => {
-                    let bytes = buffers.read(call, written, MAX_CHUNK)?;
+                Writability::Ready if written < length => {
+                    let bytes = read(written)?;
                     self.thread(call.thread).attempt.written += bytes.len() as u64;
                     self.network.write(id, bytes, &mut self.outputs);
                 }
                 Writability::Ready => return Ok(Response::Return(written as i64)),
-                Writability::Datagrams => return self.drop_datagram(call, id, buffers.length()),
-                Writability::Full if written < buffers.length() && may_wait(call, &copy)? => {
+                Writability::Datagrams => return self.drop_datagram(call, id, length),
+                Writability::Full if written < length && may_wait(call, &copy)? => {
                     let timeout = self.network.socket(id).timeout(libc::SO_SNDTIMEO);
                     return Ok(self.wait_until_ready(call, copy, PollFlags::OUT, timeout));
                 }
