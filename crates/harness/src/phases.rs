@@ -184,7 +184,10 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
     judge.catch_up();
     run.meter.iter().for_each(|meter| meter.borrow_mut().observe_reads(&reads));
     let cluster = run.components.cluster();
-    let disks = cluster.map(|cluster| cluster.scan_disks(&run)).unwrap_or_default();
+    let disks = match &run.original {
+        Some(original) => original.scan_disks(&run),
+        None => cluster.map(|cluster| cluster.scan_disks(&run)).unwrap_or_default(),
+    };
     let simulated_ns = run.world.now_ns();
     let (program_failure, violation) = program::failure(&run);
     let is_judged =

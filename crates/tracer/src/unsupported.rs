@@ -60,6 +60,10 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn take_modified(&self) -> Vec<u64> {
+        match self.0 {}
+    }
+
     pub fn working_directory(&self) -> io::Result<PathBuf> {
         match self.0 {}
     }

@@ -37,6 +37,9 @@ pub trait Observer {
     /// Notes a new connection.
     fn on_opened(&mut self, connection: u32, broker: Name, cause: EventId) -> EventId;
 
+    /// May replace a frame before [`Observer::on_sent`] reads it.
+    fn rewrite(&mut self, _connection: u32, _frame: &mut Bytes) {}
+
     /// Reads a frame just before it is sent.
     fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId;
 

@@ -29,6 +29,8 @@ pub struct Connections {
 struct Shared {
     /// By the index of the listener.
     observers: Vec<Option<Box<dyn Observer>>>,
+    /// The index of the observer of the connections that other nodes open.
+    accepted_observer: Option<usize>,
     /// The events that the program has yet to get.
     inputs: Vec<Input>,
     /// The event of the latest input, which counts as the cause of the program's actions.
@@ -92,6 +94,7 @@ impl Connections {
     pub fn new(observers: Vec<Option<Box<dyn Observer>>>, cause: EventId) -> Connections {
         let shared = Shared {
             observers,
+            accepted_observer: None,
             inputs: Vec::new(),
             cause,
             has_reached_broker: false,
@@ -101,9 +104,12 @@ impl Connections {
         Connections { sockets: Map::new(), shared }
     }
 
-    /// The connections of an original broker, which is no client of the run's `listeners`.
-    pub fn of_original(listeners: usize, cause: EventId) -> Connections {
-        let mut connections = Connections::new(std::iter::repeat_with(|| None).take(listeners).collect(), cause);
+    /// The connections of an original broker, which is no client of the run's `listeners`. The observer reads those
+    /// that other nodes open.
+    pub fn of_original(listeners: usize, observer: Option<Box<dyn Observer>>, cause: EventId) -> Connections {
+        let observers = std::iter::repeat_with(|| None).take(listeners).chain([observer]);
+        let mut connections = Connections::new(observers.collect(), cause);
+        connections.shared.accepted_observer = Some(listeners);
         connections.shared.checks_signatures = false;
         connections
     }
@@ -145,7 +151,8 @@ impl Connections {
     /// Adds a connection that another node has opened.
     pub fn add_accepted(&mut self, id: ConnectionId, connection: Connection, framing: Framing) {
         let address = connection.peer.to_string();
-        let state = State::Open(Box::new(Open::new(connection, framing, None, &mut self.shared)));
+        let state =
+            State::Open(Box::new(Open::new(connection, framing, self.shared.accepted_observer, &mut self.shared)));
         self.sockets.insert(id, Socket { address, framing, listener: None, is_accepted: true, state });
     }
 
@@ -305,10 +312,13 @@ impl Open {
     }
 
     fn send(&mut self, id: ConnectionId, shared: &mut Shared, cx: &mut Context<'_>) -> Result<(), CloseReason> {
-        while let Some(frame) = self.unsent.front() {
+        while let Some(frame) = self.unsent.front_mut() {
             let cause = *self.observed.get_or_insert_with(|| {
                 match observer_of(&mut shared.observers, self.observed_listener) {
-                    Some(observer) => observer.on_sent(self.connection.id, frame, shared.cause),
+                    Some(observer) => {
+                        observer.rewrite(self.connection.id, frame);
+                        observer.on_sent(self.connection.id, frame, shared.cause)
+                    }
                     None => shared.cause,
                 }
             });

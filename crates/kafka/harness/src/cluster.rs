@@ -51,6 +51,7 @@ impl Component for Kafka {
         *context = context::context(&run.plan);
         // External brokers report no events, and their machine's speed is unknown.
         context.recovery.take_if(|_| run.has_external_brokers());
+        context.verifies_transactions &= !run.has_external_brokers();
         if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
             recovery.ignore_client_settings();
         }

@@ -37,6 +37,7 @@ use plan::Plan;
 
 use self::cluster::Kafka;
 pub use self::marks::MarkDetector;
+pub use self::retention::expires;
 use self::services::Tools;
 pub use self::services::settings;
 

@@ -47,7 +47,7 @@ fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> 
 
 /// Whether retention on any broker may delete records of the topic before the run ends. Allows a minute for the final
 /// read.
-pub(crate) fn expires(plan: &Plan, topic: &Topic) -> bool {
+pub fn expires(plan: &Plan, topic: &Topic) -> bool {
     let run_ms = plan.phases.end().millis() + 60_000;
     limits(plan, topic).any(|it| it.bytes.is_some() || it.age_ms.is_some_and(|age| age < run_ms))
 }

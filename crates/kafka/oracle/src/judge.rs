@@ -113,7 +113,7 @@ impl KafkaJudge {
             || (self.context.core.is_some()
                 && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))
             || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
-            || matches!(kind, EventKind::ProgramWarned { .. })
+            || matches!(kind, EventKind::ProgramWarned { .. } | EventKind::ReleaseStarted { .. })
         {
             self.dispatch_other(range, findings);
         } else {

@@ -49,6 +49,8 @@ pub(crate) struct ProgramReads {
     offset_fetches: Table<(Name, Name, Name), EventId>,
     /// Each client with a group that it has joined.
     members: Set<(Name, Name)>,
+    /// Whether the brokers are Apache Kafka's own processes, which do not report their groups' members.
+    is_original: bool,
     /// By group and partition.
     committed: Table<(Name, Partition), i64>,
     /// By group and topic: the largest advance of a partition's offset by one commit.
@@ -101,7 +103,9 @@ impl ProgramReads {
                 let sent = self.sent.entry((client, partition)).or_default();
                 sent.furthest = sent.furthest.max(offset);
                 self.offset_fetches.insert((client, group, partition.topic), event.id);
+                self.members.extend(self.is_original.then_some((client, group)));
             }
+            EventKind::ReleaseStarted { .. } => self.is_original = true,
             EventKind::NodeStarted { .. } => drop(self.stopped.remove(&event.node)),
             EventKind::NodeStopped { .. } => drop(self.stopped.insert(event.node)),
             EventKind::MemberJoined { group, client, .. } => drop(self.members.insert((client, group))),

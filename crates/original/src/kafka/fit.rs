@@ -3,12 +3,17 @@
 use scenario::Plan;
 
 use super::release::Kafka;
-use super::version::{OLDEST_KRAFT, parse_version};
+use super::version::{ELR, OLDEST_KRAFT, VERSION, elr_level, parse_version, planned_version, supported_version};
 
 /// The oldest release that the observer can poll: Metadata has topic ids from here on (KIP-516).
 const OLDEST: (u32, u32) = (2, 8);
 
-/// Checks that the release has the plan's kind of metadata nodes, and its kinds of groups.
+/// The version of a KRaft cluster whose scenario states none. An older release then runs with its own.
+const DEFAULT_KRAFT_VERSION: &str = "4.3";
+/// The settings that would move the files which the observer reads.
+const DIRECTORY_SETTINGS: [&str; 2] = ["log.dirs", "log.dir"];
+
+/// Checks that the release has the plan's kind of metadata nodes, its kinds of groups and its settings.
 ///
 /// # Errors
 /// The reason, and a line with `help:`.
@@ -28,6 +33,36 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
         Some((_, (major, minor), user)) => {
             Err(format!("{title} is too old for this scenario\nhelp: {user} needs Kafka {major}.{minor} or later"))
         }
+        None => check_settings(plan, kafka),
+    }
+}
+
+/// Refuses the settings that the release would ignore.
+fn check_settings(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
+    let (title, release, is_kraft) = (kafka.title(), parse_version(&kafka.version), plan.cluster.controllers > 0);
+    for broker in (1..=plan.cluster.brokers).filter(|broker| supported_version(plan, kafka, *broker).is_none()) {
+        let version = planned_version(plan, broker);
+        let is_default = is_kraft && version == DEFAULT_KRAFT_VERSION && version == planned_version(plan, 1);
+        // A plan has 3.6 for all versions from 3.1.
+        let is_own = version == "3.6" && ((3, 1)..(3, 6)).contains(&release);
+        if !is_default && !is_own && plan.cluster.broker_config(broker).gives(VERSION) {
+            let help = format!("leave out `{VERSION}`, or use another release");
+            return Err(format!("{title} cannot run broker-{broker} as version {version}\nhelp: {help}"));
+        }
+    }
+    // Without a version of the plan, the directories are formatted with the release's default features.
+    let differs = elr_level(plan).is_some_and(|level| (level != "0") != (release >= (4, 1)));
+    let feature = differs.then_some(ELR).or((plan.has_share_groups() && release < (4, 2)).then_some("share groups"));
+    if let Some(feature) = feature.filter(|_| supported_version(plan, kafka, 1).is_none()) {
+        let help = format!("set `{VERSION}` to the version of the release, which must be 4.0 or later");
+        return Err(format!("{title} cannot be formatted for {feature} as the scenario has it\nhelp: {help}"));
+    }
+    let acks = "offsets.commit.required.acks";
+    if kafka.major() >= 4 && (1..=plan.cluster.brokers).any(|id| plan.cluster.broker_config(id).integer(acks) != -1) {
+        return Err(format!("{title} has no setting `{acks}`\nhelp: leave it out, or use Kafka 3"));
+    }
+    match plan.original.config.iter().find(|(name, _)| DIRECTORY_SETTINGS.contains(&name.as_str())) {
+        Some((name, _)) => Err(format!("`{name}` cannot be changed\nhelp: leave it out of `original.config`")),
         None => Ok(()),
     }
 }
@@ -43,5 +78,20 @@ mod tests {
         assert_eq!([error("zookeepers = 1", "3.6.1"), error("controllers = 3", "3.6.1")], ["", ""]);
         assert!(error("zookeepers = 1", "4.0.0").ends_with("--set cluster.controllers=3, or use Kafka 3"));
         assert!(error("controllers = 3", "3.2.3").ends_with("a cluster with controllers needs Kafka 3.3 or later"));
+    }
+
+    #[test]
+    fn a_setting_that_the_release_would_ignore_is_refused() {
+        let error = |mode, setting: &str, version| {
+            let plan = plan(&format!("{mode} = 1\nconfig = {{ {setting} }}"), "");
+            check(&plan, &kafka(version)).err().unwrap_or_default().lines().next().unwrap_or_default().to_owned()
+        };
+        let version = |version| format!("inter.broker.protocol.version = '{version}'");
+        assert_eq!(error("zookeepers", &version("3.9"), "3.6.1"), "Kafka 3.6.1 cannot run broker-1 as version 3.9");
+        assert_eq!([error("zookeepers", &version("3.5"), "3.5.2"), error("zookeepers", "", "2.8.2")], ["", ""]);
+        let no_elr = "eligible.leader.replicas.version = 0";
+        assert_eq!([error("controllers", no_elr, "3.9.1"), error("controllers", no_elr, "4.3.2")], ["", ""]);
+        assert!(error("controllers", no_elr, "4.1.0").contains("cannot be formatted for eligible.leader"));
+        assert!(error("controllers", "offsets.commit.required.acks = 1", "4.3.2").contains("has no setting"));
     }
 }

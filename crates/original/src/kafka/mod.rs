@@ -35,10 +35,10 @@ impl Product for KafkaProduct {
     }
 
     fn can_judge(&self, plan: &Plan, oracle: &str) -> bool {
-        observable::can_judge(plan, oracle)
+        observable::simulated::can_judge(plan, oracle)
     }
 
     fn unobservable_reason(&self, plan: &Plan, condition: &Condition) -> Option<String> {
-        observable::unsupported_reason(plan, condition)
+        observable::simulated::unsupported_reason(plan, condition)
     }
 }

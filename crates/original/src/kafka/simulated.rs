@@ -4,17 +4,19 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use harness::component::Observer;
 use harness::program::original::{Launch, Original, Probe};
 use harness::run_state::RunContext;
-use host::{Framing, LocalBoxFuture};
+use host::{Framing, Host, LocalBoxFuture};
+use oracle::ScannedReplica;
 use scenario::{Options, Plan, Scenario};
-use trace::Name;
+use trace::{EventId, Name};
 
 use super::election::first_vote;
 use super::fit;
 use super::format::Formatted;
 use super::launch::{Runnable, launch};
-use super::observer::{Observer, simulated::observe};
+use super::observer::{monitor::Monitor, simulated::observe};
 use super::properties::{BROKER_PORT, CONTROLLER_PORT, Role, ZOOKEEPER_PORT};
 use super::release::Kafka;
 use crate::java::{self, archive::ClassArchive};
@@ -30,7 +32,7 @@ struct Releases {
 impl Releases {
     fn into_new(self) -> NewOriginal {
         let releases = Arc::new(self);
-        Arc::new(move |plan| Rc::new(Cluster { releases: releases.clone(), observer: Rc::new(Observer::new(plan)) }))
+        Arc::new(move |plan| Rc::new(Cluster { releases: releases.clone(), monitor: Rc::new(Monitor::new(plan)) }))
     }
 }
 
@@ -70,7 +72,7 @@ fn with_archive(plan: &Plan, kafka: Kafka, train: Train<'_>) -> Result<Runnable,
 /// The original Kafka of one run.
 struct Cluster {
     releases: Arc<Releases>,
-    observer: Rc<Observer>,
+    monitor: Rc<Monitor>,
 }
 
 fn role_of(plan: &Plan, node: Name) -> Role {
@@ -98,7 +100,24 @@ impl Original for Cluster {
 
     fn observe(self: Rc<Self>, probe: Probe) -> LocalBoxFuture<()> {
         let role = role_of(&probe.run.plan, probe.host.name());
-        Box::pin(observe(self.observer.clone(), probe, role))
+        Box::pin(observe(self.monitor.clone(), probe, role))
+    }
+
+    fn read_status(&self, host: &Host, line: &str) -> bool {
+        self.monitor.on_line(host, line);
+        false
+    }
+
+    fn on_started(self: Rc<Self>, run: &RunContext, host: &Host) -> Option<Box<dyn Observer>> {
+        self.monitor.clone().on_started(run, host)
+    }
+
+    fn on_step(&self, run: &RunContext, host: &Host, modified: &[u64], cause: EventId) {
+        self.monitor.on_step(run, host, modified, cause);
+    }
+
+    fn scan_disks(&self, run: &RunContext) -> Vec<ScannedReplica> {
+        self.monitor.scan_disks(run)
     }
 
     /// After a power loss, Kafka rebuilds the indexes of all segments above the recovery point.

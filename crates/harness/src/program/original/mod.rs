@@ -17,8 +17,9 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use host::{Framing, Host, LocalBoxFuture};
+use oracle::ScannedReplica;
 use sorted::Map;
-use trace::Name;
+use trace::{EventId, Name};
 
 pub(super) use self::bit_rot::BitRot;
 pub use self::local::LocalConnection;
@@ -29,6 +30,7 @@ pub use self::shared::SharedFolder;
 use super::listeners::tcp_framing;
 use super::server::cache::{Cache, Image};
 use super::server::inputs::Inputs;
+use crate::component::Observer;
 use crate::run_state::RunContext;
 
 /// The original of one kind of broker, for one run.
@@ -48,6 +50,20 @@ pub trait Original {
     /// Reads a line of a process's output. Returns true for a line that only reports its state, and stays out of the log.
     fn read_status(&self, _host: &Host, _line: &str) -> bool {
         false
+    }
+
+    /// Called before the first step of a process. Returns the observer of the connections that other nodes open to it.
+    fn on_started(self: Rc<Self>, _run: &RunContext, _host: &Host) -> Option<Box<dyn Observer>> {
+        None
+    }
+
+    /// Called after each step of a process: after [`Original::read_status`] for its lines, and before its frames are
+    /// sent. `modified` has the real inode numbers of the files and folders that the step has changed.
+    fn on_step(&self, _run: &RunContext, _host: &Host, _modified: &[u64], _cause: EventId) {}
+
+    /// Parses the replicas on the nodes' disks at the end of the run.
+    fn scan_disks(&self, _run: &RunContext) -> Vec<ScannedReplica> {
+        Vec::new()
     }
 
     /// Whether the original is known to work in spite of this warning; see [`super::ProgramWarning`].

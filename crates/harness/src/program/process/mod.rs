@@ -66,8 +66,10 @@ pub async fn execute(
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
     folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
     let local = node.original().map(OriginalNode::local_sockets);
-    let connections = match local {
-        Some(_) => Connections::of_original(run.listeners.len(), host.started()),
+    let connections = match node.original() {
+        Some(node) => {
+            Connections::of_original(run.listeners.len(), node.original.clone().on_started(run, host), host.started())
+        }
         None => {
             let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
             Connections::new(observers.collect(), host.started())
@@ -152,6 +154,10 @@ impl<'a> Process<'a> {
                 step.inspect_err(|_| program.take_outputs().into_iter().for_each(|output| self.apply(output)))?;
             self.interrupt().await;
             step.outputs.into_iter().for_each(|output| self.apply(output));
+            if let Some(node) = self.node.original() {
+                let modified = self.folder.overlay.take_modified();
+                node.original.on_step(self.run, self.host, &modified, self.connections.cause());
+            }
             for file in program.take_unseeded_files() {
                 self.warn("unseeded-random", file.display().to_string());
             }

@@ -73,6 +73,7 @@ impl World {
         self.observe_causes(event);
         match &event.kind {
             EventKind::QuorumRoleChanged { .. } => self.is_kraft = true,
+            EventKind::ReleaseStarted { .. } => self.is_original = true,
             EventKind::LogsClosed => self.node_mut(event.node).closed_logs = true,
             EventKind::PhaseBegan { phase } => {
                 self.phase = Some(*phase);
@@ -331,6 +332,8 @@ impl World {
     }
 
     fn load(&mut self, event: EventId, index: usize, broker: i32, (start, end): (i64, i64)) {
+        // An original's log is compared with its files when it is loaded, so that all its content is known.
+        let is_verified = self.is_original;
         let replica = self.partitions[index].replica_mut(broker);
         let before = replica.log.end;
         if end < before {
@@ -338,7 +341,7 @@ impl World {
             replica.losses.push(Loss { event, to: end, from: before, cause });
             replica.lost_data = true;
         }
-        replica.log.load(start, end, replica.power_lost && !replica.deleted);
+        replica.log.load(start, end, replica.power_lost && !replica.deleted && !is_verified);
         (replica.loaded, replica.opened_at) = (true, end);
         replica.power_lost = false;
         replica.deleted = false;

@@ -71,6 +71,9 @@ pub(crate) struct World {
     pub faults: Health,
     /// Whether a node has taken a role in KRaft's quorum.
     is_kraft: bool,
+    /// Whether the brokers are Apache Kafka's own processes. Their events come from their files, log lines and
+    /// responses, and lack the decisions that only their memory has.
+    pub is_original: bool,
     /// Whether any fault has begun.
     has_faults: bool,
     pub causes: known_causes::Causes,

@@ -52,7 +52,10 @@ impl Oracle for ProducerFencing {
     }
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
-        self.states.observe(ctx, findings);
+        // An original's states are reported when they are appended, and an election may still undo them.
+        if !ctx.world.is_original {
+            self.states.observe(ctx, findings);
+        }
         // A program may have one id for each input partition, which moves between its nodes with the partition.
         if let EventKind::TransactionBegan { id } = &ctx.event.kind
             && !ctx.context.programs.contains(&ctx.event.node)

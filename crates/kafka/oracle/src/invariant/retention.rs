@@ -25,7 +25,8 @@ pub(crate) struct Retention;
 
 impl Oracle for Retention {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
-        let Some(index) = ctx.partition_index else { return };
+        // An original's high watermarks are known only late, and only on leaders.
+        let Some(index) = ctx.partition_index.filter(|_| !ctx.world.is_original) else { return };
         let Some(replica) = ctx.world.replica(index, ctx.event.node) else { return };
         let partition = ctx.world.partitions[index].partition;
         let problem = match &ctx.event.kind {
@@ -145,6 +146,12 @@ mod tests {
     #[test]
     fn compaction_above_the_high_watermark_is_reported() {
         new_run().commit(2).produce(1, 2).clean(1, 4).assert_violations(&["cleaned/above-high-watermark"]);
+    }
+
+    #[test]
+    fn an_originals_late_high_watermark_is_not_held_against_its_cleaner() {
+        new_run().use_original().commit(2).produce(1, 2).clean(1, 4).assert_vacuous();
+        cleaned().use_original().read(&[(2, 2)]).assert_violations(&["latest-value/lost"]);
     }
 
     #[test]

@@ -211,6 +211,12 @@ mod tests {
     }
 
     #[test]
+    fn an_originals_appended_state_may_be_undone() {
+        let mut run = new_run();
+        run.use_original().store_state(PrepareCommit, 3, &[0, 1]).store_state(PrepareAbort, 4, &[0, 1]).assert_passes();
+    }
+
+    #[test]
     fn any_state_may_follow_a_reload() {
         new_run().reload_transactions().store_state(Empty, 2, &[]).assert_passes();
     }

@@ -8,6 +8,11 @@ use crate::fold::Batch;
 
 /// Faults and time.
 impl TestRun {
+    /// Makes the brokers Apache Kafka's own processes.
+    pub fn use_original(&mut self) -> &mut TestRun {
+        self.emit_on_broker(1, EventKind::ReleaseStarted { release: Name::new("Kafka 4.3.2") })
+    }
+
     pub fn crash(&mut self, id: i32) -> &mut TestRun {
         self.emit_on_broker(id, EventKind::NodeStopped { reason: StopReason::Crash })
     }

@@ -1,9 +1,19 @@
 //! Polls Kafka's processes and records changes as events, so that conditions, selectors and oracles work as on the
 //! built-in brokers. [`super::observable`] lists the checks that these events support.
+//!
+//! In simulated time, `monitor` adds the events that the processes' log lines, files and responses to clients show.
 
+mod connections;
+mod decisions;
 mod groups;
+mod lines;
+mod log_files;
+pub(super) mod monitor;
 mod observed;
+mod replicas;
+mod responses;
 pub(super) mod simulated;
+mod transactions;
 
 use std::cell::RefCell;
 
@@ -23,7 +33,7 @@ pub type Record<'a> = &'a dyn Fn(&dyn Fn(&mut ObservedState) -> NodeEvents);
 
 /// The requests that observe a cluster. Each poll returns `None` if its connection has failed.
 pub struct Observer {
-    groups: Map<Name, GroupType>,
+    groups: RefCell<Map<Name, GroupType>>,
     /// The state that has been reported so far.
     pub observed: RefCell<ObservedState>,
 }
@@ -31,7 +41,7 @@ pub struct Observer {
 impl Observer {
     /// Creates the observer of the plan's cluster.
     pub fn new(plan: &Plan) -> Observer {
-        Observer { groups: group_types(plan), observed: ObservedState::new(plan.cluster.controllers > 0).into() }
+        Observer { groups: group_types(plan).into(), observed: ObservedState::new(plan.cluster.controllers > 0).into() }
     }
 
     /// Lists the offsets at `timestamp` of the partitions that broker `id` leads.
@@ -52,7 +62,8 @@ impl Observer {
 
     /// The groups that broker `id` coordinates.
     fn groups_of(&self, id: i32) -> Vec<(Name, GroupType)> {
-        let groups = self.groups.iter().map(|(group, group_type)| (*group, *group_type));
+        let groups = self.groups.borrow();
+        let groups = groups.iter().map(|(group, group_type)| (*group, *group_type));
         groups.filter(|(group, _)| self.observed.borrow().coordinator(*group) == Some(id)).collect()
     }
 
@@ -68,9 +79,21 @@ impl Observer {
 
     /// Fetches the committed offsets of the groups that broker `id` coordinates.
     pub async fn poll_commits(&self, connection: &mut impl Requests, id: i32, record: Record<'_>) -> Option<()> {
+        self.fetch_commits(connection, id, false, record).await
+    }
+
+    /// With `is_stable`, the offsets that an open transaction may change are left out (KIP-447).
+    async fn fetch_commits(
+        &self,
+        connection: &mut impl Requests,
+        id: i32,
+        is_stable: bool,
+        record: Record<'_>,
+    ) -> Option<()> {
         for (group, _) in self.groups_of(id).into_iter().filter(|(_, group_type)| *group_type != GroupType::Share) {
             let request = OffsetFetchRequest::default().with_group_id(GroupId(text(group.as_str()))).with_topics(None);
-            let Response::OffsetFetch(response) = connection.call(5, request).await? else { return None };
+            let (version, request) = (if is_stable { 7 } else { 5 }, request.with_require_stable(is_stable));
+            let Response::OffsetFetch(response) = connection.call(version, request).await? else { return None };
             record(&|observed| observed.on_commits(id, group, &response));
         }
         Some(())

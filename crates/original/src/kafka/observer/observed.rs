@@ -59,7 +59,14 @@ impl ObservedState {
     }
 
     /// Handles a broker's Metadata response for all topics.
-    pub fn on_metadata(&mut self, broker: i32, mut response: MetadataResponse) -> NodeEvents {
+    pub fn on_metadata(&mut self, broker: i32, response: MetadataResponse) -> NodeEvents {
+        let mut events = self.on_cluster_metadata(broker, response);
+        self.update_replicas(broker, &mut events);
+        events
+    }
+
+    /// The same without the roles of the broker's own replicas.
+    pub(super) fn on_cluster_metadata(&mut self, broker: i32, mut response: MetadataResponse) -> NodeEvents {
         response.topics.retain(|topic| !self.deleted_topic_ids.contains(&topic.topic_id.as_u128()));
         // A broker that does not list itself has not registered yet, or is fenced.
         if response.brokers.iter().all(|it| it.node_id.0 != broker) || self.metadata.get(&broker) == Some(&response) {
@@ -72,8 +79,9 @@ impl ObservedState {
         self.detect_deletions(broker, &response, &mut events);
         self.metadata.insert(broker, response);
         self.update_controller(&mut events);
-        self.update_partitions(&mut events);
-        self.update_replicas(broker, &mut events);
+        for (partition, info) in newest_partitions(&self.metadata) {
+            self.update_partition(partition, info, &mut events);
+        }
         events
     }
 
@@ -107,39 +115,96 @@ impl ObservedState {
         }
     }
 
-    fn update_partitions(&mut self, events: &mut NodeEvents) {
+    fn update_partition(&mut self, partition: Partition, info: PartitionMetadata, events: &mut NodeEvents) {
         let node = Name::new("world");
-        for (partition, info) in newest_partitions(&self.metadata) {
-            let PartitionMetadata { leader, epoch: leader_epoch, isr, replicas } = info;
-            let before = self.partitions.get(&partition).copied();
-            match before {
-                None => events.push((node, EventKind::PartitionCreated { partition, replicas })),
-                Some((old, _)) if old.epoch > leader_epoch || old == info => continue,
-                Some((old, _)) if old.replicas != replicas => {
-                    let (adding, removing) = Default::default();
-                    events.push((node, EventKind::ReplicasPlaced { partition, replicas, adding, removing }));
-                }
-                Some(_) => {}
+        let PartitionMetadata { leader, epoch: leader_epoch, isr, replicas } = info;
+        let before = self.partitions.get(&partition).copied();
+        match before {
+            None => events.push((node, EventKind::PartitionCreated { partition, replicas })),
+            Some((old, _)) if old.epoch > leader_epoch || old == info => return,
+            Some((old, _)) if old.replicas != replicas => {
+                let (adding, removing) = Default::default();
+                events.push((node, EventKind::ReplicasPlaced { partition, replicas, adding, removing }));
             }
-            let partition_epoch = before.map_or(0, |(_, changes)| changes + 1);
-            self.partitions.insert(partition, (info, partition_epoch));
-            let decided = EventKind::LeadershipDecided {
-                partition,
-                leader,
-                leader_epoch,
-                isr,
-                partition_epoch,
-                controller_epoch: self.controller_epoch,
-                unclean: false,
-            };
-            events.push((node, decided));
+            Some(_) => {}
         }
+        let partition_epoch = before.map_or(0, |(_, changes)| changes + 1);
+        self.partitions.insert(partition, (info, partition_epoch));
+        let decided = EventKind::LeadershipDecided {
+            partition,
+            leader,
+            leader_epoch,
+            isr,
+            partition_epoch,
+            controller_epoch: self.controller_epoch,
+            unclean: false,
+        };
+        events.push((node, decided));
+    }
+
+    /// Handles an election that the new leader has logged before any poll has shown it.
+    pub(super) fn on_election(&mut self, partition: Partition, leader: i32, epoch: i32, isr: BrokerList) -> NodeEvents {
+        let mut events = Vec::new();
+        if let Some(&(old, _)) = self.partitions.get(&partition).filter(|(old, _)| old.epoch < epoch) {
+            self.update_partition(partition, PartitionMetadata { leader, epoch, isr, ..old }, &mut events);
+        }
+        events
+    }
+
+    pub(super) fn partition_epoch(&self, partition: Partition) -> i32 {
+        self.partitions.get(&partition).map_or(0, |(_, changes)| *changes)
+    }
+
+    pub(super) fn leader(&self, partition: Partition) -> Option<i32> {
+        Some(self.partitions.get(&partition)?.0.leader)
+    }
+
+    pub(super) fn is_deleted(&self, topic_id: u128) -> bool {
+        self.deleted_topic_ids.contains(&topic_id)
+    }
+
+    /// Whether the partition does not exist, or has no replica on the broker.
+    pub(super) fn is_moved_off(&self, partition: Partition, broker: i32) -> bool {
+        self.partitions.get(&partition).is_none_or(|(info, _)| !info.replicas.contains(broker))
+    }
+
+    pub(super) fn topic_name(&self, topic_id: u128) -> Option<Name> {
+        let mut topics = self.metadata.values().flat_map(|response| &response.topics);
+        Some(Name::new(topics.find(|topic| topic.topic_id.as_u128() == topic_id)?.name.as_ref()?))
+    }
+
+    /// The replicas that a broker has by its own metadata, each with its topic id.
+    pub(super) fn replicas_listed_by(&self, broker: i32) -> Vec<(Partition, u128)> {
+        let mut replicas = Vec::new();
+        for topic in self.metadata.get(&broker).into_iter().flat_map(|response| &response.topics) {
+            let name = Name::new(topic.name.as_ref().map_or("", |name| name.as_str()));
+            let own = topic.partitions.iter().filter(|it| it.replica_nodes.iter().any(|id| id.0 == broker));
+            replicas
+                .extend(own.map(|it| (Partition { topic: name, index: it.partition_index }, topic.topic_id.as_u128())));
+        }
+        replicas
+    }
+
+    /// Each known broker, whether it lists itself, and the number of other brokers that list it less that of those that
+    /// do not. The number is `None` without other brokers.
+    pub(super) fn broker_listings(&self) -> impl Iterator<Item = (i32, bool, Option<i32>)> {
+        self.brokers.iter().map(|&broker| {
+            let others = self.metadata.iter().filter(|(id, _)| **id != broker);
+            let votes = others.map(|(_, it)| if it.brokers.iter().any(|it| it.node_id.0 == broker) { 1 } else { -1 });
+            (broker, self.metadata.contains_key(&broker), votes.reduce(|sum, vote| sum + vote))
+        })
+    }
+
+    /// Notes a commit that has been reported, so that no poll reports it again.
+    pub(super) fn note_commit(&mut self, group: Name, partition: Partition, offset: i64) {
+        self.commits.insert((group, partition), offset);
     }
 
     /// Reports a replica as running once its own broker describes the partition. `in-sync()` waits for that, because
     /// the ISR may still include a killed process.
     fn update_replicas(&mut self, broker: i32, events: &mut NodeEvents) {
-        let local_partitions = partitions(&self.metadata[&broker]).filter(|(_, info)| info.replicas.contains(broker));
+        let Some(response) = self.metadata.get(&broker) else { return };
+        let local_partitions = partitions(response).filter(|(_, info)| info.replicas.contains(broker));
         for (partition, PartitionMetadata { leader, epoch: leader_epoch, isr, .. }) in local_partitions {
             if self.replicas.insert((broker, partition), (leader, leader_epoch)) == Some((leader, leader_epoch)) {
                 continue;
@@ -269,7 +334,7 @@ fn newest_partitions(responses: &Map<i32, MetadataResponse>) -> Map<Partition, P
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use state::{ClusterState, ReplicaRole};
     use trace::{Event, EventId, StopReason};
     use wire::kafka::messages::metadata_response::{
@@ -279,7 +344,7 @@ mod tests {
 
     use super::*;
 
-    fn metadata_response(leader: i32, epoch: i32, isr: &[i32]) -> MetadataResponse {
+    pub fn metadata_response(leader: i32, epoch: i32, isr: &[i32]) -> MetadataResponse {
         let ids = |ids: &[i32]| ids.iter().map(|id| BrokerId(*id)).collect::<Vec<_>>();
         let partition = MetadataResponsePartition::default()
             .with_leader_id(BrokerId(leader))

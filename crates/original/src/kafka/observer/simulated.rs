@@ -4,19 +4,22 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use harness::program::original::{LocalConnection, Probe};
-use trace::{EventId, Name};
+use trace::{EventId, Name, Partition};
 use wire::kafka::MAXIMUM_FRAME;
 
-use super::{NodeEvents, ObservedState, Observer};
+use super::monitor::Monitor;
+use super::{NodeEvents, ObservedState, Record};
 use crate::adapt::conditions_of;
-use crate::kafka::connection::{EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, Requests};
+use crate::kafka::connection::{CONSUMER_REPLICA_ID, LATEST_TIMESTAMP, Requests};
 use crate::kafka::properties::{BROKER_PORT, CONTROLLER_PORT, Role, ZOOKEEPER_PORT};
 
 /// The time after a line of the log at which roles are polled. The process has applied the change by then.
 const DELAY: Duration = Duration::from_millis(20);
 /// The interval at which roles are polled while the log has no new line.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
-/// The interval at which offsets are polled.
+/// The interval at which commits are polled. A poll only adds those whose response was never sent.
+const COMMITS_INTERVAL: Duration = Duration::from_secs(2);
+/// The interval at which high watermarks are polled.
 const OFFSETS_INTERVAL: Duration = Duration::from_millis(500);
 /// The same, if a fault waits for an offset.
 const SHORT_OFFSETS_INTERVAL: Duration = Duration::from_millis(100);
@@ -31,10 +34,10 @@ impl Requests for LocalConnection {
 }
 
 /// Observes one process for as long as it runs.
-pub async fn observe(observer: Rc<Observer>, probe: Probe, role: Role) {
+pub async fn observe(monitor: Rc<Monitor>, probe: Probe, role: Role) {
     let (host, cluster) = (probe.host.clone(), &probe.run.plan.cluster);
     let is_controller = role.id() <= cluster.controllers && cluster.combined || matches!(role, Role::Controller(_));
-    let process = Rc::new(Process { observer, probe });
+    let process = Rc::new(Process { monitor, probe });
     if is_controller {
         let process = process.clone();
         host.spawn(
@@ -47,7 +50,7 @@ pub async fn observe(observer: Rc<Observer>, probe: Probe, role: Role) {
         Role::Controller(_) => {}
         Role::Broker(id) => {
             let (id, of_offsets) = (id as i32, process.clone());
-            process.observer.observed.borrow_mut().on_disconnect(id);
+            process.monitor.observer.observed.borrow_mut().on_disconnect(id);
             host.spawn("offsets observer", async move {
                 of_offsets.repeat(async || of_offsets.poll_offsets(id).await).await
             });
@@ -57,7 +60,7 @@ pub async fn observe(observer: Rc<Observer>, probe: Probe, role: Role) {
 }
 
 struct Process {
-    observer: Rc<Observer>,
+    monitor: Rc<Monitor>,
     probe: Probe,
 }
 
@@ -67,8 +70,12 @@ impl Process {
     }
 
     fn record(&self, events: &dyn Fn(&mut ObservedState) -> NodeEvents) {
-        let events = events(&mut self.observer.observed.borrow_mut());
-        events.into_iter().for_each(|(node, kind)| _ = self.probe.emit(node, kind));
+        let events = events(&mut self.monitor.observer.observed.borrow_mut());
+        self.emit(events);
+    }
+
+    fn emit(&self, events: NodeEvents) {
+        self.monitor.emit(&self.probe.run, &self.probe.host, self.probe.last_line(), events);
     }
 
     /// Repeats a loop of polls whenever its connection has failed.
@@ -98,10 +105,9 @@ impl Process {
             let world = &self.probe.run.world;
             let stopped =
                 (1..=self.probe.run.plan.cluster.brokers as i32).filter(|id| !world.is_up(trace::broker_name(*id)));
-            stopped.for_each(|id| self.observer.observed.borrow_mut().on_disconnect(id));
-            self.record(&|observed| observed.on_metadata(id, metadata.clone()));
-            self.observer.poll_offsets(&mut connection, id, EARLIEST_TIMESTAMP, &|it| self.record(it)).await?;
-            self.observer.poll_groups(&mut connection, id, &|it| self.record(it)).await?;
+            stopped.for_each(|id| self.monitor.observer.observed.borrow_mut().on_disconnect(id));
+            self.emit(self.monitor.on_metadata(id, metadata));
+            self.monitor.observer.poll_groups(&mut connection, id, &|it| self.record(it)).await?;
         }
     }
 
@@ -111,17 +117,46 @@ impl Process {
         let interval = if is_awaited { SHORT_OFFSETS_INTERVAL } else { OFFSETS_INTERVAL };
         let mut connection = self.connect_to_broker().await;
         loop {
-            self.probe.host.sleep(interval).await;
-            self.observer.poll_offsets(&mut connection, id, LATEST_TIMESTAMP, &|it| self.record(it)).await?;
-            self.observer.poll_commits(&mut connection, id, &|it| self.record(it)).await?;
+            for _ in 0..COMMITS_INTERVAL.as_millis() / interval.as_millis() {
+                self.probe.host.sleep(interval).await;
+                self.poll_high_watermarks(&mut connection, id).await?;
+            }
+            let commit_count = || self.monitor.decisions.borrow().commit_count;
+            let before = commit_count();
+            let record: Record<'_> = &|events| {
+                if commit_count() == before {
+                    self.record(events);
+                }
+            };
+            self.monitor.observer.fetch_commits(&mut connection, id, true, record).await?;
         }
+    }
+
+    /// Polls the partitions of which the responses to clients have not shown that all records are committed.
+    async fn poll_high_watermarks(&self, connection: &mut LocalConnection, id: i32) -> Option<()> {
+        let partitions = self.monitor.replicas(id).led_with_uncommitted_records();
+        if partitions.is_empty() {
+            return Some(());
+        }
+        for topic in connection.list_offsets(CONSUMER_REPLICA_ID, &partitions, LATEST_TIMESTAMP).await?.topics {
+            for listed in topic.partitions.iter().filter(|listed| listed.error_code == 0) {
+                let partition = Partition::new(topic.name.as_str(), listed.partition_index);
+                let moved = self
+                    .monitor
+                    .replicas(id)
+                    .loaded(partition)
+                    .and_then(|it| it.on_high_watermark(partition, listed.offset));
+                self.emit(moved.map(|kind| (self.name(), kind)).into_iter().collect());
+            }
+        }
+        Some(())
     }
 
     async fn poll_controller(&self) -> Option<()> {
         let (mut connection, mut seen) = (self.probe.connect(CONTROLLER_PORT).await, EventId::ROOT);
         loop {
             self.wait_for_change(&mut seen).await;
-            self.observer.poll_quorum(&mut connection, self.name(), &|it| self.record(it)).await?;
+            self.monitor.observer.poll_quorum(&mut connection, self.name(), &|it| self.record(it)).await?;
         }
     }
 

@@ -13,7 +13,7 @@
 mod dirty;
 mod journal;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::Metadata;
 use std::io;
 use std::ops::Range;
@@ -63,6 +63,7 @@ pub enum Mapping {
 }
 
 pub struct Inode {
+    real_number: u64,
     pub times: Times,
     pub mapping: Mapping,
     /// The hard links that the journal holds, which programs do not see.
@@ -103,6 +104,8 @@ pub struct Disk {
     numbers: BTreeMap<u64, Number>,
     inodes: Vec<Inode>,
     dirty: BTreeMap<Number, Dirty>,
+    /// The real numbers of the files and folders whose content has changed since the set was last taken.
+    pub modified: BTreeSet<u64>,
     /// No file is due for writeback before this monotonic time.
     next_writeback: i64,
     /// The monotonic time and the wall time of the latest call.
@@ -114,9 +117,20 @@ pub struct Disk {
 
 impl Default for Disk {
     fn default() -> Disk {
-        let (journal, numbers, inodes, dirty) = Default::default();
+        let (journal, numbers, inodes, dirty, modified) = Default::default();
         let device = Rc::new(HealthyDevice);
-        Disk { device, journal, numbers, inodes, dirty, next_writeback: 0, now: 0, wall_time: 0, first_use: None }
+        Disk {
+            device,
+            journal,
+            numbers,
+            inodes,
+            dirty,
+            modified,
+            next_writeback: 0,
+            now: 0,
+            wall_time: 0,
+            first_use: None,
+        }
     }
 }
 
@@ -172,6 +186,7 @@ impl Disk {
         let number = FIRST_NUMBER + self.inodes.len() as u64;
         let (times, is_removed) = (Times::all(time), file.nlink() == 0);
         self.inodes.push(Inode {
+            real_number: file.ino(),
             times,
             mapping: Mapping::None,
             retained_links: 0,
@@ -195,6 +210,8 @@ impl Disk {
         let time = self.wall_time;
         let times = &mut self.inode(number).times;
         (times.modified, times.changed) = (time, time);
+        let real_number = self.inode(number).real_number;
+        self.modified.insert(real_number);
     }
 
     /// Records that a file has gained or lost a name, which sets only its `ctime`.

@@ -80,6 +80,12 @@ impl Overlay {
         tree.find(&dir).map(|entry| entry.real)
     }
 
+    /// Returns the real inode numbers of the files and folders whose content programs have changed since the last call.
+    /// Writes to mapped memory are not included.
+    pub fn take_modified(&self) -> Vec<u64> {
+        std::mem::take(&mut self.tree().disk.modified).into_iter().collect()
+    }
+
     pub(super) fn tree(&self) -> RefMut<'_, Tree> {
         self.0.borrow_mut()
     }

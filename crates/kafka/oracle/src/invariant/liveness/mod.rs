@@ -24,7 +24,8 @@
 //! - lag on a partition that provably has no owner (see `unassigned`).
 //!
 //! A partition that recovers and becomes unhealthy again is checked only when the clients stop.
-//! Not checked: hanging transactions (see `last-stable-offset`); other delayed operations past their deadline.
+//! Not checked: hanging transactions (see `last-stable-offset`); other delayed operations past their deadline; on
+//! Apache Kafka's own processes, `outage`, `deadlines`, `rebalance` and `shares`, which need decisions in their memory.
 
 pub(super) mod obstacles;
 mod programs;
@@ -92,7 +93,11 @@ impl Oracle for Liveness {
 
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         let event = ctx.event;
-        self.outages.observe(ctx.range, (ctx.world, ctx.records), ctx.context, findings);
+        if !ctx.world.is_original {
+            self.outages.observe(ctx.range, (ctx.world, ctx.records), ctx.context, findings);
+        } else if let EventKind::ProduceRefused { .. } = event.kind {
+            self.outages.overtaken.observe(event);
+        }
         self.deadlines.check_if_due(ctx, findings);
         self.progress.observe(ctx.range);
         if ctx.context.core.is_some() && ctx.world.settle_at.is_some() && event.at >= self.obstacles.next_check {
@@ -128,7 +133,9 @@ impl Liveness {
     #[inline(never)]
     fn observe_rare(&mut self, ctx: &EventContext, is_due: bool, findings: &mut Findings) {
         let event = ctx.event;
-        self.rebalances.observe(event, ctx.context, findings);
+        if !ctx.world.is_original {
+            self.rebalances.observe(event, ctx.context, findings);
+        }
         self.deadlines.observe(ctx);
         self.unassigned.observe(event);
         self.metadata_sources.observe(ctx);
@@ -165,6 +172,7 @@ impl Liveness {
         let is_broker = || ctx.world.node(event.node).is_some_and(|node| node.broker.is_some());
         let is_healed = || ctx.context.core.as_ref().is_none_or(|core| core.contains(&event.node));
         if has_exited
+            && !ctx.world.is_original
             && is_broker()
             && is_healed()
             && !self.shutdown_requests.contains(&event.cause)
@@ -204,6 +212,17 @@ impl Liveness {
         let out_of_reach =
             |controller| world.faults.affects_link(node, controller) || world.faults.affects_node(controller);
         ctx.context.kraft && !is_registered && self.controller.is_some_and(out_of_reach)
+    }
+}
+
+/// Reports the original's brokers that are down at the end after an exit. An original does not say why it exits, so an
+/// exit from which it recovers is not reported.
+fn check_exits(world: &World, context: &Context, event: &Event, findings: &mut Findings) {
+    for name in world.broker_names().filter(|name| context.core.as_ref().is_none_or(|core| core.contains(name))) {
+        if world.node(name).is_some_and(|node| !node.alive && node.last_stop == Some(StopReason::Exit)) {
+            let summary = format!("{name} ended by itself and is down, although {} is healed", context.healed_label());
+            findings.raise(ViolationDraft::at(event, None, "halted", summary).about(name));
+        }
     }
 }
 
@@ -321,6 +340,9 @@ impl Liveness {
             return;
         }
         self.convergence.conclude(world, context, event, findings);
+        if world.is_original {
+            check_exits(world, context, event, findings);
+        }
         if !self.deadline_passed {
             self.check_deadline(world, context, event, findings);
         } else {
@@ -344,7 +366,9 @@ impl Liveness {
         for (reader, topics) in readers(context).into_iter().filter(|(members, _)| !members.iter().any(is_stuck)) {
             self.check_lag(world, records, context, event, (reader, topics), findings);
         }
-        self.check_share_groups((world, records), context, event, findings);
+        if !world.is_original {
+            self.check_share_groups((world, records), context, event, findings);
+        }
         for reading in records.programs.readings(context) {
             self.check_commits((world, records), context, event, &reading, findings);
         }

@@ -55,6 +55,17 @@ fn live_replica_outside_the_isr_is_reported_but_not_a_dead_one() {
 }
 
 #[test]
+fn an_originals_exit_is_reported_only_if_it_is_down_at_the_end() {
+    new_run().use_original().settle().exit(3).wait(31).verify().assert_violations(&["halted"]);
+    new_run().use_original().settle().exit(3).restart(3, 0).become_follower(3).wait(31).verify().assert_passes();
+}
+
+#[test]
+fn an_originals_incomplete_isr_is_reported() {
+    new_run().use_original().isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+}
+
+#[test]
 fn broker_exit_is_reported_after_healing_but_not_before() {
     new_run().settle().exit(3).wait(31).verify().assert_violations(&["halted"]);
     new_run().exit(3).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();

@@ -1,7 +1,9 @@
-//! Lists the conditions and oracles that can be evaluated on real Kafka, from the observer's polls and the services'
-//! events.
+//! Lists the conditions and oracles that can be evaluated on real Kafka in real time, from the observer's polls and the
+//! services' events. `simulated` has the lists for simulated time.
 //!
 //! All lists are allowlists: a new function, mark or oracle makes a run not comparable until it is listed here.
+
+pub(super) mod simulated;
 
 use scenario::{Comparison, Condition, Plan, Target};
 
