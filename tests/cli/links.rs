@@ -128,7 +128,7 @@ fn every_shipped_scenario_that_a_page_names_exists() {
         for word in fs::read_to_string(&page).unwrap().split(|it: char| it.is_whitespace() || "`|,()".contains(it)) {
             let name = word.trim_start_matches("scenarios/").trim_end_matches(".toml");
             let is_scenario = name.split_once('/').is_some_and(|(folder, name)| {
-                ["chaos", "flaws", "hazards", "rabbitmq", "activemq"].contains(&folder) && is_name(name)
+                ["chaos", "flaws", "hazards", "history", "rabbitmq", "activemq"].contains(&folder) && is_name(name)
             });
             if is_scenario && !file(&format!("scenarios/{name}.toml")).exists() {
                 problems.push(format!("{}: there is no scenario {name}", page.display()));

@@ -201,6 +201,8 @@ macro_rules! caught {
 
 scenarios! {
     mail: "mail",
+    hanging_transaction: "history/hanging-transaction",
+    stray_replica: "history/stray-replica",
     mail_on_three_brokers: "mail-on-three-brokers",
     broker_outage_is_invisible: "broker-outage-is-invisible",
     broker_outage_outlasts_delivery_timeout: "broker-outage-outlasts-delivery-timeout",

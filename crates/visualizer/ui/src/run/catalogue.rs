@@ -11,12 +11,13 @@ const FEATURED: [&str; 6] =
     ["acks-one-loses", "rabbitmq/mail", "activemq/mail", "exactly-once", "rebalance-storm", "split-brain"];
 
 /// The shipped folders in the order shown, each with its title and whether it is open at first.
-const FOLDERS: [(&str, &str, bool); 8] = [
+const FOLDERS: [(&str, &str, bool); 9] = [
     ("", "More scenarios", true),
     ("rabbitmq", "RabbitMQ", true),
     ("activemq", "ActiveMQ", true),
     ("hazards", "Hazards: losses that a legal configuration permits", true),
     ("flaws", "Flaws: historical bugs, switched on", false),
+    ("history", "History: bugs that old releases of Kafka have", false),
     ("chaos", "Chaos: random faults", false),
     ("regressions", "Odradek's own regressions", true),
     ("search", "Odradek's own search plans", true),
