@@ -7,12 +7,13 @@ use std::process::Command;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
+use harness::component::Observer;
 use harness::program::original::{CachedFolder, Launch, Original, Probe, folder_of};
 use harness::run_state::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
 use scenario::Plan;
 use sorted::Set;
-use trace::Name;
+use trace::{EventId, Name};
 
 use super::{OPTIONS, class_path, installed_version, run_tool};
 use crate::{NewOriginal, Train};
@@ -103,6 +104,14 @@ impl Original for Training {
 
     fn read_status(&self, host: &Host, line: &str) -> bool {
         self.original.read_status(host, line)
+    }
+
+    fn on_started(self: Rc<Self>, run: &RunContext, host: &Host) -> Option<Box<dyn Observer>> {
+        self.original.clone().on_started(run, host)
+    }
+
+    fn on_step(&self, run: &RunContext, host: &Host, modified: &[u64], cause: EventId) {
+        self.original.on_step(run, host, modified, cause);
     }
 
     fn on_end(&self, run: &RunContext) {

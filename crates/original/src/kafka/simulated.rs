@@ -122,6 +122,7 @@ impl Original for Cluster {
 
     /// After a power loss, Kafka rebuilds the indexes of all segments above the recovery point.
     fn is_harmless(&self, problem: &str, subject: &str) -> bool {
-        problem == "mapped-file" && [".index", ".timeindex"].iter().any(|suffix| subject.ends_with(suffix))
+        // The cleaner and deletions give an index a further suffix.
+        problem == "mapped-file" && subject.rsplit('.').take(2).any(|suffix| ["index", "timeindex"].contains(&suffix))
     }
 }

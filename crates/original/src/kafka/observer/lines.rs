@@ -35,6 +35,8 @@ pub enum Line {
     LogStart(Partition, i64),
     /// The leader epoch of an unclean election by a KRaft controller, from `PartitionRegistration`.
     UncleanElection(Partition, i32),
+    /// The epoch in which a broker has become the controller in ZooKeeper, from `KafkaController.elect`.
+    ControllerElected(i32),
     /// The id of a session that ZooKeeper's leader has expired.
     SessionExpired(u64),
 }
@@ -69,6 +71,10 @@ pub fn parse(line: &str) -> Option<Line> {
             let (id, _) = rest.strip_prefix("session 0x")?.split_once(',')?;
             u64::from_str_radix(id, 16).ok().map(Line::SessionExpired)
         }
+        _ if prefix.starts_with("Controller id=") => {
+            number_after(rest, "successfully elected as the controller. Epoch incremented to ")
+                .map(Line::ControllerElected)
+        }
         _ => None,
     }
 }
@@ -87,7 +93,7 @@ fn number_after<T: std::str::FromStr>(text: &str, label: &str) -> Option<T> {
 mod tests {
     use super::*;
 
-    const MESSAGES: [&str; 7] = [
+    const MESSAGES: [&str; 8] = [
         "[Broker id=2] Leader a-b-7 with topic id Some(6JYC3OY6QHCbcGxlFlIqeA) starts at leader epoch 2 from offset 57 with \
          partition epoch 2, high watermark 57, ISR [3,2], adding replicas [] and removing replicas [] . Previous leader",
         "[Broker id=2] Leader a-b-7 starts at leader epoch 2 from offset 57 with high watermark 57 ISR [2,3] addingReplicas",
@@ -97,6 +103,7 @@ mod tests {
         "[UnifiedLog partition=a-b-7, dir=./data] Incremented log start offset to 12 due to segment deletion (UnifiedLog)",
         "[QuorumController id=1] UNCLEAN partition change for a-b-7 with topic ID x: isr: [1] -> [2], leader: -1 -> 2, \
          leaderEpoch: 3 -> 4, partitionEpoch: 5 -> 6 (ReplicationControlManager)",
+        "[Controller id=3] 3 successfully elected as the controller. Epoch incremented to 2 and epoch zk version is",
         "Expiring session 0x300001707de0000, timeout of 18000ms exceeded (ZooKeeperServer)",
     ];
 
@@ -116,6 +123,7 @@ mod tests {
             follower(None),
             Line::LogStart(partition, 12),
             Line::UncleanElection(partition, 4),
+            Line::ControllerElected(2),
             Line::SessionExpired(0x300001707de0000),
         ];
         assert_eq!(MESSAGES.map(|message| parse(&line(message))), expected.map(Some));

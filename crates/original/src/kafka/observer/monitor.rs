@@ -77,6 +77,7 @@ impl Monitor {
                 Line::UncleanElection(partition, epoch) => {
                     self.decisions.borrow_mut().unclean_epochs.insert((partition, epoch));
                 }
+                Line::ControllerElected(epoch) => events.push((node, EventKind::ControllerElected { epoch })),
                 Line::SessionExpired(session) => {
                     events.push((node, EventKind::SessionEnded { session, expired: true, zxid: 0 }));
                 }
@@ -97,7 +98,10 @@ impl Monitor {
     pub(super) fn on_metadata(&self, broker: i32, response: MetadataResponse) -> NodeEvents {
         let observed = &mut *self.observer.observed.borrow_mut();
         let mut events = observed.on_cluster_metadata(broker, response);
-        events.retain(|(_, kind)| !matches!(kind, EventKind::BrokerUnfenced { .. }));
+        // The registrations and the controller's own log line replace these.
+        events.retain(|(_, kind)| {
+            !matches!(kind, EventKind::BrokerUnfenced { .. } | EventKind::ControllerElected { .. })
+        });
         let registrations = self.decisions.borrow_mut().update_registrations(observed);
         [registrations, events, self.replicas(broker).on_metadata(observed)].concat()
     }

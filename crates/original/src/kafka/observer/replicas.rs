@@ -91,16 +91,17 @@ impl Replicas {
                 self.report_role(partition, false, observed, &mut events);
             }
         }
-        let node = broker_name(self.broker);
+        let mut changes = Vec::new();
         for (partition, replica) in self.replicas.iter_mut().filter(|(_, replica)| replica.role.is_some()) {
             let folder = replica.folder.as_ref().filter(|(_, inode)| modified.contains(inode));
             if folder.is_some() || is_modified(replica.log.active_inode()) {
                 let mut end = replica.log.end;
                 for change in replica.log.update(folder.map(|(path, _)| path.as_path())) {
-                    events.extend(replica.events_of(*partition, change, &mut end).into_iter().map(|it| (node, it)));
+                    changes.extend(replica.events_of(*partition, change, &mut end));
                 }
             }
         }
+        events.extend(transactions::in_causal_order(changes).into_iter().map(|kind| (broker_name(self.broker), kind)));
         events
     }
 

@@ -1,6 +1,7 @@
 //! Reads transaction markers, and the states that a coordinator appends to `__transaction_state`.
 
 use bytes::Bytes;
+use sorted::Set;
 use trace::{EventKind, Name, Partition, TransactionState};
 use wire::batch::{Batch, EndTransactionMarker, MarkerKind, records};
 use wire::codec::{Malformed, Reader};
@@ -37,6 +38,34 @@ pub fn events_of(partition: Partition, batch: &Batch) -> Vec<EventKind> {
     markers.map(marked).collect()
 }
 
+/// Orders the changes of one step, which the files show only partition by partition. A state precedes the records and
+/// markers that it permits, and a completion follows its markers.
+pub fn in_causal_order(events: Vec<EventKind>) -> Vec<EventKind> {
+    let (states, mut rest): (Vec<_>, Vec<_>) =
+        events.into_iter().partition(|kind| matches!(kind, EventKind::TransactionStored { .. }));
+    let mut ordered = Vec::new();
+    for stored in states {
+        if let EventKind::TransactionStored { producer_id: completed, state, .. } = stored
+            && matches!(state, TransactionState::CompleteCommit | TransactionState::CompleteAbort)
+        {
+            let marked = |kind: &EventKind| match *kind {
+                EventKind::TransactionMarked { partition, producer_id, .. } if producer_id == completed => {
+                    Some(partition)
+                }
+                _ => None,
+            };
+            let mut unmarked: Set<Partition> = rest.iter().filter_map(marked).collect();
+            ordered.extend(rest.extract_if(.., |kind| match marked(kind) {
+                Some(partition) => unmarked.remove(&partition),
+                None => kind.partition().is_some_and(|partition| unmarked.contains(&partition)),
+            }));
+        }
+        ordered.push(stored);
+    }
+    ordered.extend(rest);
+    ordered
+}
+
 /// Decodes a `TransactionLogKey` and a `TransactionLogValue`, which is flexible from version 1.
 fn decode_state(key: Bytes, value: Bytes) -> Result<EventKind, Malformed> {
     let (mut key, mut value) = (Reader::new(key), Reader::new(value));
@@ -66,6 +95,19 @@ fn decode_state(key: Bytes, value: Bytes) -> Result<EventKind, Malformed> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_marker_comes_between_the_decision_and_the_completion_of_its_step() {
+        let (id, partition) = (Name::new("shop"), Partition::new("a", 0));
+        let [ongoing, prepare, complete] = [STATES[1], STATES[2], STATES[4]].map(|state| {
+            EventKind::TransactionStored { id, producer_id: 7, producer_epoch: 0, state, partitions: [].into() }
+        });
+        let marker =
+            EventKind::TransactionMarked { partition, offset: 1, producer_id: 7, producer_epoch: 0, committed: true };
+        let [before, after] = [0, 2].map(|to| EventKind::LogStartMoved { partition, to });
+        let by_partition = [&prepare, &complete, &ongoing, &before, &marker, &after].map(Clone::clone);
+        assert_eq!(in_causal_order(by_partition.into()), [prepare, before, marker, complete, ongoing, after]);
+    }
 
     #[test]
     fn both_versions_of_a_state_are_decoded_unless_they_are_cut() {
