@@ -110,7 +110,9 @@ fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, outcom
 }
 
 /// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
-const NOT_RERUN_WITH_KRAFT: [&str; 11] = [
+const NOT_RERUN_WITH_KRAFT: [&str; 13] = [
+    "history/hanging-transaction",
+    "history/stray-replica",
     "migrate-to-consumer-protocol",
     "static-member-killed",
     "poison-record",
@@ -201,8 +203,6 @@ macro_rules! caught {
 
 scenarios! {
     mail: "mail",
-    hanging_transaction: "history/hanging-transaction",
-    stray_replica: "history/stray-replica",
     mail_on_three_brokers: "mail-on-three-brokers",
     broker_outage_is_invisible: "broker-outage-is-invisible",
     broker_outage_outlasts_delivery_timeout: "broker-outage-outlasts-delivery-timeout",
@@ -257,6 +257,8 @@ scenarios! {
     activemq_virtual_topic: "activemq/virtual-topic",
     activemq_prefetch: "activemq/prefetch",
     activemq_flow_control: "activemq/flow-control",
+    hanging_transaction: "history/hanging-transaction",
+    stray_replica: "history/stray-replica",
 }
 
 caught! {
