@@ -92,7 +92,7 @@ mod tests {
     use crate::testing::plan;
 
     /// A condition that needs an event from inside a broker.
-    const HIDDEN: &str = "reached(log-truncated)";
+    const HIDDEN: &str = "reached(lock-expired)";
 
     fn crash(keys: &str) -> String {
         format!("[[fault]]\nkind = \"crash\"\nnode = \"broker-1\"\n{keys}\n")
@@ -114,12 +114,12 @@ mod tests {
     #[test]
     fn hidden_conditions_marks_and_drawn_faults_are_removed_and_named() {
         let drawn = crash(&format!("id = \"chaos-1\"\noptional = true\nwhen = \"{HIDDEN}\""));
-        let expect = format!("never = [\"{HIDDEN}\"]\nsometimes = [\"leader-changed\", \"log-truncated\"]");
+        let expect = format!("never = [\"{HIDDEN}\"]\nsometimes = [\"leader-changed\", \"lock-expired\"]");
         let full = plan("zookeepers = 1", &format!("{drawn}[expect]\n{expect}"));
         assert_eq!(refuse_unsupported(&full), Ok(()));
         let Adapted { plan, unchecked, marks, .. } = remove_unobservable_checks(&full, product::of(full.system));
         assert!(plan.faults.is_empty() && plan.expect.never.is_empty());
         assert!(unchecked[0].0.starts_with("never ") && unchecked[1].0 == "the drawn fault chaos-1", "{unchecked:?}");
-        assert_eq!(marks, ["sometimes log-truncated"]);
+        assert_eq!(marks, ["sometimes lock-expired"]);
     }
 }

@@ -10,8 +10,6 @@ const OLDEST: (u32, u32) = (2, 8);
 
 /// The version of a KRaft cluster whose scenario states none. An older release then runs with its own.
 const DEFAULT_KRAFT_VERSION: &str = "4.3";
-/// The settings that would move the files which the observer reads.
-const DIRECTORY_SETTINGS: [&str; 2] = ["log.dirs", "log.dir"];
 
 /// Checks that the release has the plan's kind of metadata nodes, its kinds of groups and its settings.
 ///
@@ -61,10 +59,7 @@ fn check_settings(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
     if kafka.major() >= 4 && (1..=plan.cluster.brokers).any(|id| plan.cluster.broker_config(id).integer(acks) != -1) {
         return Err(format!("{title} has no setting `{acks}`\nhelp: leave it out, or use Kafka 3"));
     }
-    match plan.original.config.iter().find(|(name, _)| DIRECTORY_SETTINGS.contains(&name.as_str())) {
-        Some((name, _)) => Err(format!("`{name}` cannot be changed\nhelp: leave it out of `original.config`")),
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -179,7 +179,7 @@ fn member_events(
 #[cfg(test)]
 mod tests {
     use state::ClusterState;
-    use trace::{Event, StopReason, broker_name};
+    use trace::{Event, EventId, StopReason, broker_name};
 
     use super::*;
     use crate::testing::queue_plan;
