@@ -2,6 +2,7 @@
 
 use std::arch::x86_64::{__cpuid_count, CpuidResult};
 use std::io;
+use std::sync::LazyLock;
 
 use super::Program;
 use super::clock::READING_NS;
@@ -30,6 +31,12 @@ impl Instruction {
     }
 }
 
+/// Runs `cpuid`, which faults in the tracer too. A JVM reads leaf 0 as a barrier after safepoints, so that is cached.
+fn cpuid(leaf: u32, subleaf: u32) -> CpuidResult {
+    static VENDOR: LazyLock<CpuidResult> = LazyLock::new(|| __cpuid_count(0, 0));
+    if leaf == 0 { *VENDOR } else { __cpuid_count(leaf, subleaf) }
+}
+
 /// Removes the core's number, and the features whose results cannot be repeated.
 fn mask_cpuid(leaf: u32, subleaf: u32, mut result: CpuidResult) -> CpuidResult {
     const RDRAND: u32 = 1 << 30;
@@ -54,7 +61,7 @@ impl Program {
         let Some(instruction) = Instruction::decode(byte) else { return Ok(None) };
         if instruction == Instruction::Cpuid {
             let (leaf, subleaf) = (registers.rax as u32, registers.rcx as u32);
-            let CpuidResult { eax, ebx, ecx, edx } = mask_cpuid(leaf, subleaf, __cpuid_count(leaf, subleaf));
+            let CpuidResult { eax, ebx, ecx, edx } = mask_cpuid(leaf, subleaf, cpuid(leaf, subleaf));
             (registers.rax, registers.rbx, registers.rcx, registers.rdx) =
                 (eax.into(), ebx.into(), ecx.into(), edx.into());
         } else {
