@@ -61,7 +61,7 @@ public class Broker extends SharedFileLocker {
     public static void main(String[] arguments) {
         try {
             Broker broker;
-            // A broker that has lost its lock or its store requests a restart, which the distribution makes in the same JVM.
+            // A broker that has lost its lock or its store requests a restart in the same JVM.
             do {
                 broker = new Broker(new File(arguments[0]), Path.of(arguments[1]));
                 broker.configure(List.of(arguments).subList(2, arguments.length));
@@ -106,7 +106,7 @@ public class Broker extends SharedFileLocker {
             try {
                 passThrough(List.of(parts[0].split("\\.", -1)), parts[1]);
             } catch (IllegalArgumentException | ReflectiveOperationException error) {
-                String reason = error.getClass() == IllegalArgumentException.class ? error.getMessage() : error.toString();
+                Object reason = error.getClass() == IllegalArgumentException.class ? error.getMessage() : error;
                 System.err.println("error: cannot set `" + parts[0] + "` of original.config: " + reason);
                 System.exit(1);
             }
@@ -135,8 +135,8 @@ public class Broker extends SharedFileLocker {
             case "queuePolicy" -> List.of(queues);
             case "topicPolicy" -> List.of(topics);
             case "transportConnector" -> List.of(amqp, openWire);
-            default -> throw new IllegalArgumentException("a name begins with broker, kahaDB, policyEntry, queuePolicy, "
-                    + "topicPolicy, transportConnector or plugins.NAME");
+            default -> throw new IllegalArgumentException("a name begins with broker, kahaDB, policyEntry, "
+                    + "queuePolicy, topicPolicy, transportConnector or plugins.NAME");
         };
         for (Object bean : beans) {
             Beans.set(bean, path.subList(1, path.size()), value);

@@ -71,6 +71,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn printed_lines_change_only_their_own_queue_and_a_standby_has_none() {
+        let mut status = Status::parse("queue 3 mail\nqueue 1 jobs\nprimary\nqueue 0 mail").unwrap();
+        assert!(status.is_primary());
+        assert_eq!(status.depths, [("jobs".to_owned(), 1), ("mail".to_owned(), 0)].into());
+        status.apply("standby").unwrap();
+        assert_eq!(status, Status::default());
+    }
+
+    #[test]
     fn a_status_with_an_unknown_or_malformed_line_is_refused() {
         let expected = Status { process: 7, role: Role::Primary, depths: [("old mail".to_owned(), 12)].into() };
         assert_eq!(Status::parse("process 7\nprimary\nqueue 12 old mail\n"), Some(expected));

@@ -82,7 +82,7 @@ impl Probe {
         self.run.state.programs.originals.shared_folder()
     }
 
-    /// Gives the process the shared folder. Must be called before [`Original::observe`](super::Original::observe) returns.
+    /// Gives the process the shared folder. Must be called before [`super::Original::observe`] returns.
     pub fn mount(&self, folder: Rc<SharedFolder>, server: Rc<dyn FileServer>) {
         self.observed.mount.set(Some((folder, server)));
     }
