@@ -169,6 +169,7 @@ pub const BROKER_DEFAULT_OF: &[(&str, &str)] = &[
     ("max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"),
     ("max.message.bytes", "message.max.bytes"),
     ("message.timestamp.type", "log.message.timestamp.type"),
+    ("message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"),
     ("compression.type", "compression.type"),
 ];
 

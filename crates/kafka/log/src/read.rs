@@ -32,14 +32,18 @@ impl Log {
         self.segments[self.segment_of(from)].read(from, max_bytes, up_to, at_least_one)
     }
 
-    /// Returns the offset and timestamp (ms) of the first record at or after `timestamp`. The caller decides whether
-    /// the offset is visible to its client yet.
+    /// Returns the offset and timestamp (ms) of the first record at or after `timestamp`, from the log start on. The
+    /// caller decides whether the offset is visible to its client yet.
     ///
     /// # Errors
     /// If a segment is corrupt or the disk fails.
     pub fn offset_for_timestamp(&self, timestamp: i64) -> Result<Option<(i64, i64)>, ReadError> {
+        self.find_timestamp(timestamp, self.start_offset())
+    }
+
+    fn find_timestamp(&self, timestamp: i64, from: i64) -> Result<Option<(i64, i64)>, ReadError> {
         for segment in self.segments.iter().filter(|segment| segment.max_timestamp >= timestamp) {
-            if let Some(found) = segment.offset_for_timestamp(timestamp)? {
+            if let Some(found) = segment.offset_for_timestamp(timestamp, from)? {
                 return Ok(Some(found));
             }
         }
@@ -53,8 +57,9 @@ impl Log {
     /// If a segment is corrupt or the disk fails.
     pub fn offset_of_max_timestamp(&self) -> Result<Option<(i64, i64)>, ReadError> {
         match self.segments.iter().map(|segment| segment.max_timestamp).max() {
+            // As in Kafka, the record may lie below the log start.
             Some(largest_timestamp) if self.start_offset() < self.end_offset() => {
-                self.offset_for_timestamp(largest_timestamp)
+                self.find_timestamp(largest_timestamp, 0)
             }
             _ => Ok(None),
         }
@@ -96,7 +101,7 @@ impl Segment {
         Ok(read)
     }
 
-    fn offset_for_timestamp(&self, timestamp: i64) -> Result<Option<(i64, i64)>, ReadError> {
+    fn offset_for_timestamp(&self, timestamp: i64, from: i64) -> Result<Option<(i64, i64)>, ReadError> {
         let mut reader = self.read_headers(0);
         while let Some(entry) = reader.next()? {
             let (position, header) = entry.map_err(|error| self.corrupt(reader.position(), error))?;
@@ -107,7 +112,7 @@ impl Segment {
             let records = batch::record_iterator(&bytes).map_err(|error| self.corrupt(position, error))?;
             for record in records {
                 let record = record.map_err(|error| self.corrupt(position, error))?;
-                if record.timestamp >= timestamp {
+                if record.timestamp >= timestamp && record.offset >= from {
                     return Ok(Some((record.offset, record.timestamp)));
                 }
             }

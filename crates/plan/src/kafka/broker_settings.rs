@@ -57,6 +57,7 @@ pub(crate) static BROKER: &[Setting] = &[
     millis(B, "log.flush.start.offset.checkpoint.interval.ms", MINUTE, 1, "How often log start offsets are written to disk."),
     choice(B, "log.cleanup.policy", &["delete", "compact", "compact,delete"], "delete", "Whether old records are deleted, or compacted by key."),
     choice(B, "log.message.timestamp.type", &["CreateTime", "LogAppendTime"], "CreateTime", "Whether the producer or the broker sets a record's timestamp."),
+    Setting { default: Fallback::Unset, ..millis(B, "log.message.timestamp.after.max.ms", 0, 0, "A producer's timestamp may be this far ahead of the broker's clock; by default 1h from version 4.0, and without a limit before.") },
     bytes(B, "message.max.bytes", MIB + 12, 0, "The largest batch that is accepted."),
     choice(B, "compression.type", &["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "producer", "How batches are compressed."),
     // Cleaner

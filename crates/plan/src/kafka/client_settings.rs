@@ -31,6 +31,7 @@ pub(crate) static TOPIC: &[Setting] = &[
     millis(T, "max.compaction.lag.ms", i64::MAX, 1, "The log is compacted if an uncompacted record is older than this, regardless of its dirty ratio."),
     bytes(T, "max.message.bytes", MIB + 12, 0, "The largest batch that is accepted."),
     choice(T, "message.timestamp.type", &["CreateTime", "LogAppendTime"], "CreateTime", "Whether the producer or the broker sets a record's timestamp."),
+    Setting { default: Fallback::Unset, ..millis(T, "message.timestamp.after.max.ms", 0, 0, "A producer's timestamp may be this far ahead of the broker's clock; by default 1h from version 4.0, and without a limit before.") },
     choice(T, "compression.type", &["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "producer", "How batches are compressed."),
 ];
 

@@ -120,9 +120,9 @@ fn store_error(topic: &str, error: StoreError) -> ApiError {
 fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<ConfigOverrides, ApiError> {
     let mut settings = BTreeMap::new();
     for config in &topic.configs {
-        if let Some(value) = &config.value {
-            settings.insert(config.name.to_string(), value.to_string());
-        }
+        let missing = || format!("Null value not supported for topic configs: {}", config.name);
+        let value = config.value.as_ref().ok_or_else(|| ApiError::new(ErrorCode::InvalidConfig, missing()))?;
+        settings.insert(config.name.to_string(), value.to_string());
     }
     ConfigResource::Topic(topic.name.as_str()).validate(&settings, &topics.view.settings(), topics.catalogue())?;
     Ok(settings)
@@ -136,6 +136,10 @@ fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<ReplicaAssignme
         let replication =
             or_default(i64::from(topic.replication_factor), topics.local.settings.default_replication_factor);
         return topics.place(partitions, replication);
+    }
+    if topic.num_partitions != -1 || topic.replication_factor != -1 {
+        let message = "with a manual assignment, the number of partitions and the replication factor must be -1";
+        return Err(ApiError::new(ErrorCode::InvalidRequest, message));
     }
     let brokers = topics.view.cache();
     let mut assignment = BTreeMap::new();

@@ -23,6 +23,7 @@ pub async fn handle(topics: &Topics, context: Context, request: DeleteTopicsRequ
             let cache = topics.view.cache();
             cache.topic_by_id(id).map(|topic| crate::util::topic_name(topic.name.as_str()))
         });
+        let id = name.as_ref().and_then(|name| Some(topics.view.cache().topic(name.as_str())?.id)).unwrap_or(id);
         let error = match &name {
             None => ErrorCode::UnknownTopicId,
             Some(name) => delete(topics, name, deadline, &mut cause).await,

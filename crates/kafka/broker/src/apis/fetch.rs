@@ -246,7 +246,8 @@ fn read(
         if !known.is_nil() && requested_id.is_some_and(|requested_id| requested_id != known) {
             return Err(ErrorCode::UnknownTopicId);
         }
-        let epoch = requested.current_leader_epoch;
+        // Every negative epoch stands for none.
+        let epoch = requested.current_leader_epoch.max(-1);
         let offsets = if params.may_read_from_follower() {
             replica.readable_offsets(epoch)?
         } else {

@@ -76,7 +76,9 @@ async fn init_transactional(
             InitOutcome::Ready(next) => Ok(Some(next)),
             InitOutcome::Abort(next) => {
                 is_aborting = true;
-                Ok(Some(next))
+                // With transactions version 2, a producer that aborts its own transaction can repeat the request.
+                let previous_producer = expected.filter(|_| transactions.local.settings.has_transactions_v2());
+                Ok(Some(Transaction { previous_producer, ..next }))
             }
             InitOutcome::Exhausted => new().map(Some),
         }

@@ -51,6 +51,7 @@ pub fn handle(partitions: &Partitions, context: Context, request: &ListOffsetsRe
         let partitions = topic.partitions.iter().map(|requested| {
             let found = match repeated.contains(&name(topic, requested)) {
                 true => Err(ErrorCode::InvalidRequest),
+                false if !is_supported(requested.timestamp, context.version) => Err(ErrorCode::UnsupportedVersion),
                 false => lookup(partitions, topic.name.as_str(), requested, requester),
             };
             if let (false, Ok(found)) = (follower, &found) {
@@ -67,6 +68,17 @@ pub fn handle(partitions: &Partitions, context: Context, request: &ListOffsetsRe
         ListOffsetsTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
     });
     (ListOffsetsResponse::default().with_topics(topics.collect()).into(), cause)
+}
+
+/// Whether this version of the request can carry the timestamp, of which the negative ones have special meanings.
+fn is_supported(timestamp: i64, version: i16) -> bool {
+    match timestamp {
+        0.. | LATEST | EARLIEST => true,
+        MAX_TIMESTAMP => version >= 7,
+        EARLIEST_LOCAL => version >= 8,
+        LATEST_TIERED => version >= 9,
+        _ => false,
+    }
 }
 
 fn name<'a>(topic: &'a ListOffsetsTopic, requested: &ListOffsetsPartition) -> (&'a str, i32) {
@@ -113,7 +125,6 @@ fn lookup(
             Some(found) => found,
             None => return Ok(TimestampAndOffset { offset: -1, timestamp: -1, leader_epoch: -1 }),
         },
-        timestamp if timestamp < 0 => return Err(ErrorCode::UnsupportedForMessageFormat),
         timestamp => match replica.offset_for_timestamp(timestamp)?.filter(|(offset, _)| *offset < bound) {
             Some(found) => found,
             None if lagging => return Err(ErrorCode::OffsetNotAvailable),

@@ -89,7 +89,11 @@ async fn topic(
     if !allows_creation || !topics.local.settings.auto_create_topics_enable {
         return response(ErrorCode::UnknownTopicOrPartition);
     }
-    response(topics.auto_create(&name, context.cause).await)
+    response(match topics.auto_create(&name, context.cause).await {
+        // Kafka's broker forwards the creation to the KRaft controller, and does not wait for the result.
+        ErrorCode::LeaderNotAvailable if topics.store.has_quorum() => ErrorCode::UnknownTopicOrPartition,
+        error => error,
+    })
 }
 
 fn error_response(error: ErrorCode) -> MetadataResponseTopic {

@@ -44,8 +44,12 @@ pub(super) async fn commit_all(
     let mut parts = parts(groups, request);
     let accepted: Vec<(Partition, OffsetValue)> =
         parts.iter().filter_map(|part| Some((part.partition?, part.result.clone().ok()?))).collect();
-    if let Err(error) = commit(groups, request, context.version, &accepted, producer, &mut cause).await {
-        parts.iter_mut().filter(|part| part.result.is_ok()).for_each(|part| part.result = Err(error));
+    // Unknown partitions do not reach the coordinator, whose errors take precedence for all others.
+    let is_known = |part: &PartitionCommit| !matches!(part.result, Err(ErrorCode::UnknownTopicOrPartition));
+    if parts.iter().any(is_known)
+        && let Err(error) = commit(groups, request, context.version, &accepted, producer, &mut cause).await
+    {
+        parts.iter_mut().filter(|part| is_known(part)).for_each(|part| part.result = Err(error));
     }
     for part in &parts {
         if let (Some(partition), Err(error)) = (part.partition, &part.result) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use trace::{EventId, EventKind, Name, Partition};
-use wire::batch::records;
+use wire::batch::{BatchHeader, records};
 use wire::kafka::messages::produce_response::{
     BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse,
 };
@@ -17,8 +17,9 @@ use super::client_quota::ClientQuota;
 use super::transactional::{admission, downgrade_abortable};
 use crate::Flaw;
 use crate::coordinator::transactions::TransactionCoordinator;
-use crate::coordinator::transactions::verification::verify;
-use crate::partitions::append::{AppendInfo, Entry, transactional_producer};
+use crate::coordinator::transactions::add_partitions::Admission;
+use crate::coordinator::transactions::verification::{needs_verification, verify};
+use crate::partitions::append::{AppendInfo, Entry};
 use crate::partitions::purgatory::DelayedProduce;
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
@@ -101,13 +102,10 @@ async fn append<'a>(
     for (topic, data) in request.topic_data.iter().enumerate() {
         for (entry, partition) in data.partition_data.iter().enumerate() {
             let name = data.name.as_str();
-            let result = if matches!(acks, -1..=1) {
-                let records = partition.records.clone().unwrap_or_default();
-                let id = request.transactional_id.as_ref().map(|id| id.as_str());
-                append_one(partitions, transactions, context, (name, partition.index), (id, records), acks).await
-            } else {
-                Err(ErrorCode::InvalidRequiredAcks)
-            };
+            let records = partition.records.clone().unwrap_or_default();
+            let id = request.transactional_id.as_ref().map(|id| id.as_str());
+            let result =
+                append_one(partitions, transactions, context, (name, partition.index), (id, records), acks).await;
             parts.push(PartitionAppend { topic, entry, name, index: partition.index, result });
         }
     }
@@ -127,12 +125,23 @@ async fn append_one(
         return Err(ErrorCode::InvalidTopic);
     }
     let replica = partitions.find_or_error(topic, index)?;
+    if !matches!(acks, -1..=1) {
+        return Err(ErrorCode::InvalidRequiredAcks);
+    }
     let mut cause = context.cause;
     if let Some(id) = id
-        && let Some(producer) = transactional_producer(&records)
+        && let Some(header) = BatchHeader::parse(&records).ok().filter(BatchHeader::is_transactional)
     {
-        let verified = verify(transactions, &replica, (id, producer), admission(Api::Produce, context), cause).await;
+        let (producer, admission) = ((header.producer_id, header.producer_epoch), admission(Api::Produce, context));
+        if needs_verification(transactions, &replica, producer, admission) {
+            replica.expect_transaction(producer, header.base_sequence);
+        }
+        let verified = verify(transactions, &replica, (id, producer), admission, cause).await;
         cause = verified.map_err(|error| downgrade_abortable(error, context.version, 11))?;
+        let must_start_at_zero = admission == Admission::Join && partitions.local.settings.starts_sequences_at_zero();
+        if must_start_at_zero && header.base_sequence != 0 && !replica.has_sequence(producer.0) {
+            return Err(ErrorCode::OutOfOrderSequenceNumber);
+        }
     }
     let written = partitions.append(&replica, Entry::Produced(records), acks, cause).await?;
     Ok((replica, written))
@@ -207,27 +216,42 @@ fn emit_result(partitions: &Partitions, part: &PartitionAppend, acks: i16, cause
     }
 }
 
-/// The errors for records without a key, which a compacted topic rejects. The producer may resend the other records.
-fn refused_records(request: &ProduceRequest, part: &PartitionAppend) -> Vec<BatchIndexAndErrorMessage> {
+/// The errors for records without a key in a compacted topic, and for those whose timestamps are too far ahead. The
+/// producer may resend the other records.
+fn refused_records(
+    partitions: &Partitions,
+    request: &ProduceRequest,
+    part: &PartitionAppend,
+) -> Vec<BatchIndexAndErrorMessage> {
+    let Ok(replica) = partitions.find_or_error(part.name, part.index) else { return Vec::new() };
+    let (settings, now) = (replica.settings.borrow(), partitions.local.host.wall());
     let sent = request.topic_data[part.topic].partition_data[part.entry].records.clone();
     let sent = sent.and_then(|sent| records(&sent).ok()).unwrap_or_default();
-    let message =
-        format!("Compacted topic cannot accept message without key in topic partition {}-{}", part.name, part.index);
-    let message = StrBytes::from_string(message);
-    let refused = (0..).zip(sent).filter(|(_, record)| record.key.is_none()).map(|(entry, _)| {
-        BatchIndexAndErrorMessage::default()
-            .with_batch_index(entry)
-            .with_batch_index_error_message(Some(message.clone()))
+    let refused = (0..).zip(sent).filter_map(|(entry, record)| {
+        let message = if settings.is_compacted() && record.key.is_none() {
+            format!("Compacted topic cannot accept message without key in topic partition {}-{}", part.name, part.index)
+        } else if settings.is_too_far_ahead(record.timestamp, now) {
+            let (timestamp, offset) = (record.timestamp, record.offset);
+            let (earliest, latest) =
+                (now.wrapping_sub(i64::MAX), now.wrapping_add(settings.message_timestamp_after_max_ms));
+            format!(
+                "Timestamp {timestamp} of message with offset {offset} is out of range. The timestamp should be \
+                 within [{earliest}, {latest}]"
+            )
+        } else {
+            return None;
+        };
+        let refused = BatchIndexAndErrorMessage::default().with_batch_index(entry);
+        Some(refused.with_batch_index_error_message(Some(StrBytes::from_string(message))))
     });
     refused.collect()
 }
 
-fn is_compacted(partitions: &Partitions, part: &PartitionAppend) -> bool {
-    partitions.find_or_error(part.name, part.index).is_ok_and(|replica| replica.settings.borrow().is_compacted())
-}
-
 /// Kafka's error message for a batch with rejected records.
-fn record_errors_message(refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
+fn record_errors_message(error: ErrorCode, refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
+    if error == ErrorCode::InvalidTimestamp {
+        return StrBytes::from_static_str("One or more records have been rejected due to invalid timestamp");
+    }
     let first = refused.iter().take(3).map(|record| {
         let message = record.batch_index_error_message.as_deref().unwrap_or_default();
         format!("RecordError(batchIndex={}, message='{message}')", record.batch_index)
@@ -258,11 +282,12 @@ fn respond(
                 // The leader hint of KIP-951 (version 10) is omitted. Clients find the new leader with Metadata.
                 let refused = response.with_error_code(error.code()).with_base_offset(-1);
                 let refused = refused.with_log_append_time_ms(-1).with_log_start_offset(-1);
-                let has_record_errors = context.version >= 8 && *error == ErrorCode::InvalidRecord;
-                let compacted_part = Some(part).filter(|part| has_record_errors && is_compacted(partitions, part));
-                match compacted_part.map(|part| refused_records(request, part)).filter(|records| !records.is_empty()) {
+                let has_record_errors =
+                    context.version >= 8 && matches!(error, ErrorCode::InvalidRecord | ErrorCode::InvalidTimestamp);
+                match has_record_errors.then(|| refused_records(partitions, request, part)).filter(|it| !it.is_empty())
+                {
                     Some(records) => {
-                        let message = record_errors_message(&records);
+                        let message = record_errors_message(*error, &records);
                         refused.with_record_errors(records).with_error_message(Some(message))
                     }
                     None => refused,

@@ -26,7 +26,7 @@ pub async fn handle(
     let producer = (request.producer_id.0, request.producer_epoch);
     let context = match verify_partition(transactions, context, request, producer).await {
         Ok(cause) => Context { cause, ..context },
-        Err(error) => return refuse(context, request, error),
+        Err(error) => return refuse(transactions, context, request, error),
     };
     let (parts, cause) = commit_all(&transactions.groups, context, &to_offset_commit(request), Some(producer)).await;
     let mut topics: Vec<TxnOffsetCommitResponseTopic> =
@@ -47,6 +47,10 @@ async fn verify_partition(
     request: &TxnOffsetCommitRequest,
     producer: (i64, i16),
 ) -> Result<EventId, ErrorCode> {
+    let mut all = request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
+    if !all.any(|(topic, it)| is_known(transactions, &topic.name, it.partition_index)) {
+        return Ok(context.cause);
+    }
     let coordinator_partition = transactions.groups.partition_for(&request.group_id);
     // If another broker coordinates the group, the commit itself fails later.
     let Ok(replica) =
@@ -61,11 +65,21 @@ async fn verify_partition(
     })
 }
 
-fn refuse(context: Context, request: &TxnOffsetCommitRequest, error: ErrorCode) -> Reply {
+fn is_known(transactions: &TransactionCoordinator, topic: &str, index: i32) -> bool {
+    transactions.partitions.view.cache().partition(topic, index).is_some()
+}
+
+fn refuse(
+    transactions: &TransactionCoordinator,
+    context: Context,
+    request: &TxnOffsetCommitRequest,
+    error: ErrorCode,
+) -> Reply {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|it| {
             let response = TxnOffsetCommitResponsePartition::default().with_partition_index(it.partition_index);
-            response.with_error_code(error.code())
+            let is_known = is_known(transactions, &topic.name, it.partition_index);
+            response.with_error_code(if is_known { error } else { ErrorCode::UnknownTopicOrPartition }.code())
         });
         TxnOffsetCommitResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
     });

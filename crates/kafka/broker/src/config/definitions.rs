@@ -309,6 +309,9 @@ mod tests {
         let (new_names, names): (Vec<&str>, Vec<&str>) = names.into_iter().partition(is_new);
         assert_eq!(differing(&new_names, &catalogue(true).brokers, &|name| brokers.get(name)), Vec::<String>::new());
         let differing_broker_settings = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));
-        assert_eq!(differing_broker_settings, ["replica.selector.class", "inter.broker.protocol.version"]);
+        // The limit of timestamps is unset here, because its default depends on the version.
+        let expected =
+            ["replica.selector.class", "inter.broker.protocol.version", "log.message.timestamp.after.max.ms"];
+        assert_eq!(differing_broker_settings, expected);
     }
 }

@@ -109,6 +109,7 @@ settings! {
         log_cleaner_min_compaction_lag_ms: i64 = 0, "log.cleaner.min.compaction.lag.ms";
         log_cleaner_max_compaction_lag_ms: i64 = i64::MAX, "log.cleaner.max.compaction.lag.ms";
         log_message_timestamp_type: String = CREATE_TIME.to_owned(), "log.message.timestamp.type";
+        log_message_timestamp_after_max_ms: Option<i64> = None, "log.message.timestamp.after.max.ms";
         compression_type: String = PRODUCER_COMPRESSION.to_owned(), "compression.type";
         log_cleaner_delete_retention_ms: i64 = DAY_MS, "log.cleaner.delete.retention.ms";
         producer_id_expiration_ms: i64 = DAY_MS, "producer.id.expiration.ms";
@@ -224,6 +225,7 @@ settings! {
         leader_replication_throttled_replicas: String = String::new(), "leader.replication.throttled.replicas";
         follower_replication_throttled_replicas: String = String::new(), "follower.replication.throttled.replicas";
         message_timestamp_type: String = CREATE_TIME.to_owned(), "message.timestamp.type";
+        message_timestamp_after_max_ms: i64 = i64::MAX, "message.timestamp.after.max.ms";
         compression_type: String = PRODUCER_COMPRESSION.to_owned(), "compression.type";
     }
 }
@@ -294,6 +296,11 @@ impl Settings {
         self.is_at_least(4, 1)
     }
 
+    /// Whether a producer with transactions version 2 must begin with sequence number 0 in a partition (KAFKA-18202).
+    pub(crate) fn starts_sequences_at_zero(&self) -> bool {
+        self.is_at_least(4, 1)
+    }
+
     /// Whether leaders reject a marker of transactions version 2 in the epoch of an open transaction (KIP-1228).
     pub(crate) fn rejects_late_markers(&self) -> bool {
         self.is_at_least(4, 2)
@@ -359,6 +366,10 @@ impl Settings {
             leader_replication_throttled_replicas: String::new(),
             follower_replication_throttled_replicas: String::new(),
             message_timestamp_type: self.log_message_timestamp_type.clone(),
+            // Kafka 4.0 changed the default (KIP-1030).
+            message_timestamp_after_max_ms: self
+                .log_message_timestamp_after_max_ms
+                .unwrap_or(if self.is_at_least(4, 0) { HOUR_MS } else { i64::MAX }),
             compression_type: self.compression_type.clone(),
         }
     }
@@ -379,6 +390,11 @@ impl TopicSettings {
             }
         }
         Ok(parsed)
+    }
+
+    /// Whether `message.timestamp.after.max.ms` refuses a producer's timestamp at the wall-clock time `now`, in ms.
+    pub(crate) fn is_too_far_ahead(&self, timestamp: i64, now: i64) -> bool {
+        timestamp.saturating_sub(now) > self.message_timestamp_after_max_ms && !self.uses_log_append_time()
     }
 
     /// Whether `message.timestamp.type` is `LogAppendTime`: the leader sets the timestamps, not the producer.

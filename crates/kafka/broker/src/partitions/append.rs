@@ -22,7 +22,8 @@ pub struct AppendInfo {
     /// The first epoch of the uninterrupted leadership in which the batch was appended.
     pub first_epoch: i32,
     pub log_start: i64,
-    /// The timestamp that the leader set, in ms; -1 if the batch keeps the producer's timestamps.
+    /// The timestamp that the leader set, in ms; -1 if the batch keeps the producer's timestamps. As in Kafka, a
+    /// duplicate has the largest timestamp of the stored batch in either case.
     pub log_append_time: i64,
     /// The batch's `Appended` or `Deduplicated` event.
     pub event: EventId,
@@ -128,6 +129,21 @@ impl Partitions {
             // The transaction was not verified, or has ended since.
             return Err(ErrorCode::InvalidTxnState);
         }
+        // The producer whose first sequence number no longer matters once the entry is appended.
+        let mut ordered_producer = None;
+        if let Entry::Produced(batch) = &entry
+            && let Ok(header) = BatchHeader::parse(batch)
+        {
+            if replica.settings.borrow().is_too_far_ahead(header.max_timestamp, now) {
+                return Err(ErrorCode::InvalidTimestamp);
+            }
+            ordered_producer = header.is_transactional().then_some(header.producer_id);
+            if !state.log.has_open_transaction((header.producer_id, header.producer_epoch))
+                && replica.first_sequences.borrow().overtakes(leader_epoch, header.producer_id, header.base_sequence)
+            {
+                return Err(ErrorCode::OutOfOrderSequenceNumber);
+            }
+        }
         let appended = match entry {
             Entry::Produced(_) if self.local.host.buggify(host::DROP_RECORDS, cause) => {
                 let (base_offset, log_start, event) = (state.log.end_offset(), state.log.start_offset(), cause);
@@ -155,6 +171,8 @@ impl Partitions {
                     // The open transaction began after the one that this marker ends.
                     return Err(ErrorCode::InvalidProducerEpoch);
                 }
+                // With a new epoch, the first batches of the next transaction may be waiting already.
+                ordered_producer = Some(id).filter(|_| !marker.has_new_epoch);
                 if !self.local.flaws.is_on(Flaw::VerifyThenAppendRace) {
                     replica
                         .verified
@@ -171,6 +189,9 @@ impl Partitions {
             }
             code
         })?;
+        if let Some(id) = ordered_producer {
+            replica.first_sequences.borrow_mut().remove(id);
+        }
         let event = match appended {
             AppendOutcome::New(batch) => {
                 let event = replica.emit_appended(&self.local.host, &batch, true, cause);
@@ -186,6 +207,10 @@ impl Partitions {
         };
         let (base_offset, last_offset) = (appended.base_offset(), appended.last_offset());
         let log_start = state.log.start_offset();
+        let log_append_time = match appended {
+            AppendOutcome::New(_) => log_append_time,
+            AppendOutcome::Duplicate { timestamp, .. } => timestamp,
+        };
         Ok(AppendInfo { base_offset, last_offset, leader_epoch, first_epoch, log_start, log_append_time, event })
     }
 

@@ -21,6 +21,7 @@ pub mod directories;
 mod fetch_session;
 pub mod fetcher;
 pub mod fetcher_state;
+mod first_sequences;
 pub mod flushing;
 pub mod follower;
 pub mod idle;

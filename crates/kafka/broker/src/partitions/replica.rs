@@ -14,6 +14,7 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use super::assignment::{Assignment, check_leader_epoch};
+use super::first_sequences::FirstSequences;
 use super::idle::IdlePartitions;
 use super::leader::{Acknowledgement, IsrChange, Leader};
 use crate::config::TopicSettings;
@@ -72,6 +73,7 @@ pub struct Replica {
     /// Producers whose transaction the coordinator has verified for this partition, and that have not written here yet.
     /// Maps the producer id to an epoch: a marker with that epoch or a later one removes the entry.
     pub(crate) verified: RefCell<Map<i64, i16>>,
+    pub(super) first_sequences: RefCell<FirstSequences>,
     /// On a follower: the leader's log start offset in the last Fetch response.
     pub(crate) leader_log_start: Cell<i64>,
     /// The event of the last role change.
@@ -117,6 +119,7 @@ impl Replica {
             flushed: Notify::new(),
             append_lock: Mutex::new(()),
             verified: RefCell::default(),
+            first_sequences: RefCell::default(),
             leader_log_start: Cell::new(0),
             role_event: Cell::new(EventId::ROOT),
             deleted: Cell::new(false),
@@ -231,6 +234,17 @@ impl Replica {
     /// Whether a producer, given by id and epoch, has an open transaction here.
     pub fn has_open_transaction(&self, producer: (i64, i16)) -> bool {
         self.state.borrow().log.has_open_transaction(producer)
+    }
+
+    /// Notes the sequence number of a batch that would open a transaction here, before the batch is verified.
+    pub(crate) fn expect_transaction(&self, producer: (i64, i16), sequence: i32) {
+        let leader_epoch = self.state.borrow().leader_epoch;
+        self.first_sequences.borrow_mut().record(leader_epoch, producer, sequence);
+    }
+
+    /// Whether the log has a batch of the producer's current epoch, whose sequence the next one must continue.
+    pub(crate) fn has_sequence(&self, producer_id: i64) -> bool {
+        self.state.borrow().log.producers().get(producer_id).is_some_and(|it| !it.batches().is_empty())
     }
 
     /// Aborted transactions with records in `from..to`.

@@ -17,6 +17,7 @@ mod flaws;
 mod group_samples;
 mod groups;
 mod one_broker;
+mod original_responses;
 #[path = "../../../wire/tests/wire/quorum_samples.rs"]
 #[allow(dead_code, reason = "shared with the tests of wire")]
 mod quorum_samples;

@@ -35,8 +35,7 @@ const TOPIC_SETTINGS: &str = "
     leader.replication.throttled.replicas= follower.replication.throttled.replicas= segment.jitter.ms=0
     remote.storage.enable=false remote.log.copy.disable=false remote.log.delete.on.disable=false
     local.retention.ms=-2 local.retention.bytes=-2 message.format.version=3.0-IV1
-    message.timestamp.difference.max.ms=9223372036854775807 message.timestamp.before.max.ms=9223372036854775807
-    message.timestamp.after.max.ms=9223372036854775807 message.timestamp.after.max.ms=3600000";
+    message.timestamp.difference.max.ms=9223372036854775807 message.timestamp.before.max.ms=9223372036854775807";
 
 /// Settings of Java's clients, of librdkafka and of common serializers.
 const CLIENT_SETTINGS: &str = "

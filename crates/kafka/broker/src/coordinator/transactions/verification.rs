@@ -21,6 +21,17 @@ use crate::util::topic_name;
 const RETRY_BACKOFF: Duration = Duration::from_millis(20);
 const RETRY_TIMEOUT: Duration = Duration::from_millis(100);
 
+/// Whether the producer's next batch would open a transaction in this partition, and the coordinator must allow that.
+pub fn needs_verification(
+    coordinator: &TransactionCoordinator,
+    replica: &Replica,
+    producer: Producer,
+    admission: Admission,
+) -> bool {
+    let is_required = admission == Admission::Join || coordinator.partitions.verifies_transactions();
+    is_required && !replica.has_open_transaction(producer)
+}
+
 /// Checks with the coordinator, if required, before a batch opens a transaction in this partition. Returns the event
 /// that allows the batch.
 ///
@@ -33,8 +44,7 @@ pub async fn verify(
     admission: Admission,
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
-    let is_required = admission == Admission::Join || coordinator.partitions.verifies_transactions();
-    if !is_required || replica.has_open_transaction(producer) {
+    if !needs_verification(coordinator, replica, producer, admission) {
         return Ok(cause);
     }
     // This transaction's marker removes the entry, which invalidates the verification. With version 2 that marker has
