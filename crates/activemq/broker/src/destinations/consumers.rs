@@ -60,6 +60,7 @@ pub(super) struct Consumer {
     /// The held entries that wait for credit.
     unsent: VecDeque<u64>,
     last_acknowledged: Option<u64>,
+    dispatched_count: u64,
 }
 
 pub(super) fn parse_selector(text: &str) -> Result<Option<Selector>, Refusal> {
@@ -89,10 +90,21 @@ impl Destinations {
     fn add_consumer(&mut self, queue: QueueId, flow: Rc<Flow>, options: &ConsumerOptions) -> ConsumerId {
         let (id, &ConsumerOptions { connection, peer, is_presettled, is_openwire, .. }) = (self.next_id(), options);
         let (held, unsent) = Default::default();
-        let consumer =
-            Consumer { queue, connection, flow, is_presettled, is_openwire, held, unsent, last_acknowledged: None };
+        let consumer = Consumer {
+            queue,
+            connection,
+            flow,
+            is_presettled,
+            is_openwire,
+            held,
+            unsent,
+            last_acknowledged: None,
+            dispatched_count: 0,
+        };
         self.consumers.insert(id, consumer);
         self.queue(queue).consumers.push_back(id);
+        let page_size = self.page_size(queue);
+        self.queue(queue).ready.page_in(page_size);
         let queue = self.queues[&queue].name;
         self.emit(EventKind::ConsumerAdded { queue, consumer: id, client: peer, prefetch: 0, auto_ack: is_presettled });
         id
@@ -155,7 +167,9 @@ impl Destinations {
         queue.consumers.retain(|other| *other != id);
         assert_eq!(queue.consumers.len() + 1, count, "a queue lists each of its consumers once");
         let (name, is_subscription) = (queue.name, matches!(queue.declaration, Declaration::Subscription { .. }));
-        for (entry, (mut held, failures)) in consumer.held {
+        let mut returned: Vec<_> = consumer.held.into_iter().collect();
+        returned.sort_by_key(|(_, (held, _))| held.dispatch_index);
+        for (entry, (mut held, failures)) in returned {
             let is_counted = match departure {
                 Departure::Lost => true,
                 Departure::Detached { is_openwire: true, .. } => failures > 0,
@@ -172,7 +186,8 @@ impl Destinations {
                 by_consumer: false,
                 change: 0,
             });
-            self.queue(consumer.queue).ready.insert(entry, held);
+            let ready = &mut self.queue(consumer.queue).ready;
+            if is_subscription { ready.insert(entry, held) } else { ready.insert_redelivery(entry, held) }
         }
         assert!(!self.consumers.is_empty() || self.usage.dispatched == 0, "only held messages count as dispatched");
         self.emit(EventKind::ConsumerRemoved { queue: name, consumer: id });
@@ -263,7 +278,7 @@ impl Destinations {
 
     fn assign(&mut self, id: QueueId, entry: u64, consumer_index: usize) {
         let queue = self.queue(id);
-        let held = queue.ready.remove(entry).expect("the entry is ready");
+        let mut held = queue.ready.remove(entry).expect("the entry is ready");
         let consumer = queue.consumers.remove(consumer_index).expect("the consumer is the queue's");
         queue.consumers.push_back(consumer);
         let queue = queue.name;
@@ -272,6 +287,8 @@ impl Destinations {
         let state = self.consumers.get_mut(&consumer).expect("the consumer exists");
         assert_eq!(state.queue, id, "a consumer holds only messages of its own queue");
         assert!(state.flow.credit.get() > 0, "a message is assigned only to a consumer with credit");
+        held.dispatch_index = state.dispatched_count;
+        state.dispatched_count += 1;
         let previous = state.held.insert(entry, (held, 0));
         assert!(previous.is_none(), "an entry is never both ready and held");
         state.unsent.push_back(entry);

@@ -2,22 +2,29 @@
 //!
 //! ActiveMQ has one cursor for persistent messages and one for the others. A message gets its position when it is paged
 //! in, and paging stays with one cursor until that is empty (`StoreQueueCursor`, `StoreDurableSubscriberCursor`).
+//! In a queue, the messages of a consumer that left come first, behind those that other consumers left earlier
+//! (`QueueDispatchPendingList`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use crate::message::Message;
 
+/// The positions up to this one are for redeliveries.
+const LAST_REDELIVERY_POSITION: u64 = 1 << 62;
+
 pub struct Entry {
     pub message: Rc<Message>,
     pub delivery_count: u32,
-    /// The position in the order of dispatch, once the message is paged in. A redelivery keeps it.
+    /// The number of messages that the entry's consumer was given before this one.
+    pub dispatch_index: u64,
+    /// The position in the order of dispatch, once the message is paged in. A subscription's redelivery keeps it.
     position: Option<u64>,
 }
 
 impl Entry {
     pub fn new(message: Rc<Message>) -> Entry {
-        Entry { message, delivery_count: 0, position: None }
+        Entry { message, delivery_count: 0, dispatch_index: 0, position: None }
     }
 
     /// The index in [`Ready::cursors`].
@@ -34,7 +41,8 @@ pub struct Ready {
     /// The ids of the other entries: the persistent ones, and the rest.
     cursors: [BTreeSet<u64>; 2],
     current_cursor: usize,
-    last_position: u64,
+    paged_count: u64,
+    redelivery_count: u64,
 }
 
 impl Ready {
@@ -51,6 +59,12 @@ impl Ready {
         let previous = self.entries.insert(id, entry);
         assert!(previous.is_none(), "an entry is ready at most once in a queue");
         self.assert_counts_match();
+    }
+
+    /// Inserts an entry behind the other redeliveries, and before all entries that were never dispatched.
+    pub fn insert_redelivery(&mut self, id: u64, entry: Entry) {
+        self.redelivery_count += 1;
+        self.insert(id, Entry { position: Some(self.redelivery_count), ..entry });
     }
 
     pub fn remove(&mut self, id: u64) -> Option<Entry> {
@@ -81,9 +95,10 @@ impl Ready {
                 self.current_cursor ^= 1;
                 continue;
             };
-            self.last_position += 1;
-            self.page.insert(self.last_position, id);
-            self.entries.entry(id).and_modify(|entry| entry.position = Some(self.last_position));
+            self.paged_count += 1;
+            let position = LAST_REDELIVERY_POSITION + self.paged_count;
+            self.page.insert(position, id);
+            self.entries.entry(id).and_modify(|entry| entry.position = Some(position));
         }
     }
 

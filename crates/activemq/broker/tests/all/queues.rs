@@ -57,6 +57,27 @@ fn each_closed_connection_raises_the_delivery_count_but_a_detached_link_does_not
 }
 
 #[test]
+fn messages_that_a_consumer_leaves_go_behind_earlier_redeliveries_and_before_all_others() {
+    on_pair(async |cluster| {
+        cluster.put("q", 1..=5).await;
+        for credit in [4, 2] {
+            cluster.receiver("q", credit).await.close(ROOT).await.unwrap();
+        }
+        assert_eq!(numbers(cluster.take("q").await), [3, 4, 1, 2, 5]);
+    });
+}
+
+#[test]
+fn a_consumer_without_credit_fixes_the_order_of_the_backlog() {
+    on_pair(async |cluster| {
+        cluster.put_all("q", [transient(1), persistent(2)]).await;
+        let _idle = cluster.receiver("q", 0).await;
+        cluster.put_all("q", [persistent(3), transient(4)]).await;
+        assert_eq!(numbers(cluster.take("q").await), [2, 1, 3, 4]);
+    });
+}
+
+#[test]
 fn rejected_and_undeliverable_messages_go_to_the_dead_letter_queue_if_they_are_persistent() {
     on_pair(async |cluster| {
         cluster.put_all("q", [persistent(1), persistent(2), transient(3)]).await;
