@@ -30,6 +30,8 @@ impl Oracle for Idempotence {
         let Some(index) = ctx.partition_index else { return };
         let fold = &ctx.world.partitions[index];
         match &ctx.event.kind {
+            // Kafka's group coordinator gives every batch of transactional commits the sequence 0.
+            EventKind::Appended { .. } if ctx.world.is_original && state::is_internal(fold.partition.topic) => {}
             EventKind::Appended { leading: true, producer_id: 0.., sequence: 0.., .. } => {
                 let batch = appended_batch(&ctx.event.kind).expect("the event is Appended");
                 if let Some(replica) = ctx.world.replica(index, ctx.event.node) {
@@ -175,6 +177,25 @@ mod tests {
             .produce_as(1, 2, 9, 0, 2)
             .produce_as(1, 2, 9, 0, 0)
             .assert_violations(&["appended-twice"]);
+    }
+
+    #[test]
+    fn an_originals_coordinator_may_repeat_a_sequence_but_a_producer_may_not() {
+        let commit = |base_offset| trace::EventKind::Appended {
+            partition: trace::Partition::new("__consumer_offsets", 0),
+            base_offset,
+            producer_id: 9,
+            records: 1,
+            leader_epoch: 0,
+            crc: 1,
+            sequence: 0,
+            producer_epoch: 0,
+            leading: true,
+        };
+        let mut run = new_run();
+        run.use_original().emit_on_broker(1, commit(0)).emit_on_broker(1, commit(1));
+        run.produce_as(1, 2, 9, 0, 0).assert_passes();
+        run.produce_as(1, 2, 9, 0, 0).assert_violations(&["appended-twice"]);
     }
 
     #[test]
