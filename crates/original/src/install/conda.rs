@@ -21,8 +21,9 @@ pub(super) fn create(package: &str, work: &Path, folder: &Path, on_download: &dy
     on_download(name);
     let failed = |error: std::io::Error| format!("cannot create {}: {error}", folder.display());
     fs::write(work.join(UNFINISHED), "").map_err(failed)?;
+    // With --quiet, micromamba does not print its error either.
     let mut command = Command::new(program);
-    command.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge", "--prefix"]);
+    command.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
     let help = format!("`{name} search --channel conda-forge NAME` lists the versions of a package");
     tool::run(name, command.arg(folder).arg(package), &help)?;
     fs::remove_file(work.join(UNFINISHED)).map_err(failed)
