@@ -22,8 +22,8 @@ IGNORED = {"time", "timestamp"}
 
 @dataclass
 class Channel:
-    # The unacknowledged deliveries' tags, by body. The order of tags among consumers is not specified.
-    held: list[tuple[str, int]] = field(default_factory=list)
+    # The unacknowledged deliveries' bodies, tags and consumers. The order of tags among consumers is not specified.
+    held: list[tuple[str, int, str]] = field(default_factory=list)
     confirmed: set[int] = field(default_factory=set)
     # The delivery, or the returned message, whose content has not arrived yet.
     incomplete: Fields = field(default_factory=dict)
@@ -68,11 +68,16 @@ class Connection:
         return self.channels[number]
 
     def call(self, number: int, name: str, /, **fields: Any) -> None:
-        self.channel(number).is_get_acknowledged = fields.get("no_ack", False)
+        channel = self.channel(number)
+        channel.is_get_acknowledged = fields.get("no_ack", False)
         group, method_name = name.split(".")
         method = getattr(getattr(spec, group), method_name)(**fields)
         self.send(number, method)
-        self.sequence.record(name, {"channel": number} | fields, self.receive(method.synchronous))
+        response = self.receive(method.synchronous)
+        if number not in self.channels:
+            # The number of consumers whose messages the closed channel returns. All gets count as one consumer.
+            fields["holders"] = len({it[2] for it in channel.held})
+        self.sequence.record(name, {"channel": number} | fields, response)
 
     def settle(self, number: int, name: str, body: str, /, **fields: Any) -> None:
         """Sends an ack, nack or reject, and records it by the message's body in place of its tag."""
@@ -126,7 +131,7 @@ class Connection:
         consumer = message.pop("consumer_tag", "")
         is_acknowledged = consumer.endswith("auto") if consumer else channel.is_get_acknowledged
         if tag is not None and not is_acknowledged:
-            channel.held.append((message["body"], tag))
+            channel.held.append((message["body"], tag, consumer))
         self.awaits_reply &= method != "Basic.GetOk"
         self.streams[f"{method} {number} {consumer}".strip()].append(message)
 
@@ -228,7 +233,7 @@ class Queues:
         channel = self.broker.channel(number)
         if not channel.held:
             return
-        body, tag = self.draw.pick(*sorted(channel.held))
+        body, tag, _ = self.draw.pick(*sorted(channel.held))
         fields: Fields = {} if name == "Ack" else {"requeue": self.draw.chance(0.6)}
         if name != "Reject" and self.draw.chance(0.2):
             body, tag, fields["multiple"] = "all", 0, True
