@@ -83,7 +83,7 @@ mod tests {
         };
         let version = |version| format!("inter.broker.protocol.version = '{version}'");
         assert_eq!(error("zookeepers", &version("3.9"), "3.6.1"), "Kafka 3.6.1 cannot run broker-1 as version 3.9");
-        assert_eq!([error("zookeepers", &version("3.5"), "3.5.2"), error("zookeepers", "", "2.8.2")], ["", ""]);
+        assert_eq!([error("zookeepers", &version("3.6"), "3.5.2"), error("zookeepers", "", "2.8.2")], ["", ""]);
         let no_elr = "eligible.leader.replicas.version = 0";
         assert_eq!([error("controllers", no_elr, "3.9.1"), error("controllers", no_elr, "4.3.2")], ["", ""]);
         assert!(error("controllers", no_elr, "4.1.0").contains("cannot be formatted for eligible.leader"));

@@ -44,8 +44,8 @@ pub enum Line {
 /// Parses a line in the layout of [`crate::kafka::launch::LOG4J`].
 pub fn parse(line: &str) -> Option<Line> {
     let (_, message) = line.split_once(" INFO ")?;
-    let (prefix, message) = message.strip_prefix('[').and_then(|it| it.split_once("] ")).unwrap_or(("", message));
-    let (first_word, rest) = message.split_once(' ')?;
+    let (prefix, message) = message.strip_prefix('[').and_then(|it| it.split_once(']')).unwrap_or(("", message));
+    let (first_word, rest) = message.trim_start().split_once(' ')?;
     match first_word {
         "Leader" | "Follower" if prefix.starts_with("Broker id=") => {
             let epoch = number_after(rest, " starts at leader epoch ")?;
