@@ -94,15 +94,19 @@ mod tests {
     use super::*;
 
     const MESSAGES: [&str; 8] = [
-        "[Broker id=2] Leader a-b-7 with topic id Some(6JYC3OY6QHCbcGxlFlIqeA) starts at leader epoch 2 from offset 57 with \
-         partition epoch 2, high watermark 57, ISR [3,2], adding replicas [] and removing replicas [] . Previous leader",
-        "[Broker id=2] Leader a-b-7 starts at leader epoch 2 from offset 57 with high watermark 57 ISR [2,3] addingReplicas",
-        "[Broker id=3] Follower a-b-7 starts at leader epoch 2 from offset 57 with partition epoch 2 and high watermark 57. \
-         Current leader is -1. Previous leader Some(2) and previous leader epoch was 2. (logger)",
-        "[Broker id=3] Follower a-b-7 starts at leader epoch 2 from offset 57 with high watermark 57. Previous leader epoch",
-        "[UnifiedLog partition=a-b-7, dir=./data] Incremented log start offset to 12 due to segment deletion (UnifiedLog)",
-        "[QuorumController id=1] UNCLEAN partition change for a-b-7 with topic ID x: isr: [1] -> [2], leader: -1 -> 2, \
-         leaderEpoch: 3 -> 4, partitionEpoch: 5 -> 6 (ReplicationControlManager)",
+        "[Broker id=2] Leader a-b-7 with topic id Some(6JYC3OY6QHCbcGxlFlIqeA) starts at leader epoch 2 from offset \
+         57 with partition epoch 2, high watermark 57, ISR [3,2], adding replicas [] and removing replicas [] . \
+         Previous leader",
+        "[Broker id=2] Leader a-b-7 starts at leader epoch 2 from offset 57 with high watermark 57 ISR [2,3] \
+         addingReplicas",
+        "[Broker id=3] Follower a-b-7 starts at leader epoch 2 from offset 57 with partition epoch 2 and high \
+         watermark 57. Current leader is -1. Previous leader Some(2) and previous leader epoch was 2. (logger)",
+        "[Broker id=3] Follower a-b-7 starts at leader epoch 2 from offset 57 with high watermark 57. Previous \
+         leader epoch",
+        "[UnifiedLog partition=a-b-7, dir=./data] Incremented log start offset to 12 due to segment deletion \
+         (UnifiedLog)",
+        "[QuorumController id=1] UNCLEAN partition change for a-b-7 with topic ID x: isr: [1] -> [2], leader: -1 -> \
+         2, leaderEpoch: 3 -> 4, partitionEpoch: 5 -> 6 (ReplicationControlManager)",
         "[Controller id=3] 3 successfully elected as the controller. Epoch incremented to 2 and epoch zk version is",
         "Expiring session 0x300001707de0000, timeout of 18000ms exceeded (ZooKeeperServer)",
     ];
