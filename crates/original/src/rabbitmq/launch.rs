@@ -15,8 +15,8 @@ pub const DATA: &str = "data";
 pub const MODULES: &str = "modules";
 
 /// The flags of every Erlang process. Each wake-up of a thread is a traced call, so there is one scheduler of each kind,
-/// no busy waiting, and no scheduler that polls sockets.
-const VM_FLAGS: &str = "+S 1:1 +SDcpu 1:1 +SDio 1 +sbwt none +sbwtdcpu none +sbwtdio none +IOs false";
+/// no busy waiting, no scheduler that polls sockets, and one allocator for all threads.
+const VM_FLAGS: &str = "+S 1:1 +SDcpu 1:1 +SDio 1 +sbwt none +sbwtdcpu none +sbwtdio none +IOs false +Mut false";
 /// `+B i` ignores Ctrl-C, and the other flags shorten the search for a module.
 const SERVER_FLAGS: &str = "+B i -noinput -cache_boot_paths true -code_path_choice strict";
 /// RabbitMQ would start a second Erlang process only to start `epmd`.

@@ -24,6 +24,7 @@ use trace::{DeadLetter, EventId, Name, Partition, Phase, PublishFailure, Settlem
 use crate::accounting::{Disposition, is_readable};
 use crate::broker::Problem;
 use crate::judge::{FinalContext, Grouped, QueueOracle};
+use crate::ledger::Ledger;
 use crate::rules::rejects_when_full;
 use crate::tally::failure_label;
 use crate::{MessageLife, MessageStep, StepKind};
@@ -137,8 +138,11 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
             let reason = if is_deleted { ", because the queue was deleted" } else { "" };
             return Some(("unsubscribed", format!("{client} is not subscribed at the end of settle{reason}"), ended));
         };
-        let is_known = queue.is_some_and(|queue| queue.consumers.values().any(|it| it.client == client));
-        if ledger.context.sees_brokers() && !is_known {
+        let is_known = match ledger.context.sees_brokers() {
+            true => queue.is_some_and(|queue| queue.consumers.values().any(|it| it.client == client)),
+            false => !has_outlived_broker(ledger, client, open.began),
+        };
+        if !is_known {
             let reason = if is_deleted { "the broker has deleted the queue" } else { "the queue has no such consumer" };
             let evidence = queue.filter(|_| is_deleted).map_or(open.began, |queue| queue.event);
             let belief = ledger.context.texts().forgotten;
@@ -148,6 +152,12 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     let waiting = stalled?;
     let problem = format!("{} waits in the queue, while its consumers are idle and get nothing", waiting.label());
     Some(("no-deliveries", problem, waiting.steps[0].event))
+}
+
+/// Whether the client's broker has stopped since the event, and before the end of settle, without the client's noticing.
+fn has_outlived_broker(ledger: &Ledger, client: Name, since: EventId) -> bool {
+    let mut stops = ledger.stops.iter().filter(|stop| (since..ledger.settled().last).contains(&stop.event));
+    stops.any(|stop| ledger.connections.get(&client) == Some(&stop.name))
 }
 
 /// Whether the client's process started too recently to be judged.
