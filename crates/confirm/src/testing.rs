@@ -104,16 +104,6 @@ fn mail_plan(cluster: &str, rest: &str) -> Plan {
     ))
 }
 
-/// A temporary folder with these empty files.
-pub fn folder_with(files: &[&str]) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    for file in files.iter().map(|file| folder.path().join(file)) {
-        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-        std::fs::write(file, "").unwrap();
-    }
-    folder
-}
-
 fn resolve(text: &str) -> Plan {
     let scenario = Scenario::parse("compared.toml", text).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))

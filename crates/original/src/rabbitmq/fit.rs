@@ -6,7 +6,7 @@ use trace::BrokerList;
 use super::release::RabbitMq;
 
 /// The oldest release whose nodes `status.erl` can query.
-const OLDEST: (u32, u32) = (3, 10);
+pub const OLDEST: (u32, u32) = (3, 10);
 const WATERMARK: &str = "vm_memory_high_watermark";
 const STRATEGY: &str = "vm_memory_calculation_strategy";
 

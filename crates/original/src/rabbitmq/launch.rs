@@ -14,8 +14,8 @@ use super::status;
 pub const DATA: &str = "data";
 pub const MODULES: &str = "modules";
 
-/// The flags of every Erlang process. Each wake-up of a thread is a traced call, so there is one scheduler of each kind,
-/// no busy waiting, no scheduler that polls sockets, and one allocator for all threads.
+/// The flags of every Erlang process. Each wake-up of a thread is a traced call, so there is one scheduler of each
+/// kind, no busy waiting, no scheduler that polls sockets, and one allocator for all threads.
 const VM_FLAGS: &str = "+S 1:1 +SDcpu 1:1 +SDio 1 +sbwt none +sbwtdcpu none +sbwtdio none +IOs false +Mut false";
 /// `+B i` ignores Ctrl-C, and the other flags shorten the search for a module.
 const SERVER_FLAGS: &str = "+B i -noinput -cache_boot_paths true -code_path_choice strict";

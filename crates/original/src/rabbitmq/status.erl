@@ -60,12 +60,26 @@ end.
 
 HasKhepriModule = code:which(rabbit_khepri) =/= non_existing.
 
+%% The table of queues ends with the store's process, as on a full disk. The queues still exist then, so the last list
+%% holds.
+KhepriQueues = fun() ->
+    Table = ets:whereis(rabbit_khepri_queue),
+    Queues = rabbit_db_queue:get_all(),
+    Role = (catch ets:lookup_element(ra_state, rabbitmq_metadata, 2)),
+    IsCurrent = Table =/= undefined andalso Table =:= ets:whereis(rabbit_khepri_queue) andalso
+        is_atom(Role) andalso Role =/= recover andalso Role =/= recovered,
+    case {IsCurrent, get(queues)} of
+        {false, Last} when Last =/= undefined -> Last;
+        _ -> put(queues, Queues), Queues
+    end
+end.
+
 %% Mnesia keeps a durable queue whose node is down only in the second table.
 Metadata = fun() ->
     case HasKhepriModule andalso rabbit_khepri:is_enabled() of
         true ->
             Store = Poll(metadata, fun() -> element(2, Member("/", rabbitmq_metadata, fun erlang:is_map/1)) end),
-            {Store, nodes(), rabbit_db_queue:get_all()};
+            {Store, nodes(), KhepriQueues()};
         false ->
             Records = ets:tab2list(rabbit_queue) ++ ets:tab2list(rabbit_durable_queue),
             Unique = lists:ukeysort(1, [{amqqueue:get_name(Q), Q} || Q <- Records]),

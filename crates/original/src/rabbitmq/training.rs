@@ -28,6 +28,9 @@ pub type Files = Vec<(String, Vec<u8>)>;
 const RELEASE: &str = "training";
 /// The settings that a node applies only when it first starts.
 const SEEDED_SETTINGS: [&str; 3] = ["default_user", "default_pass", "default_vhost"];
+/// The number of errors that are quoted from the logs, and the length at which each is cut.
+const QUOTED_ERRORS: usize = 3;
+const QUOTED_CHARS: usize = 300;
 
 /// Returns the folder with the file [`MODULES`].
 ///
@@ -123,20 +126,25 @@ struct Training {
 impl Training {
     fn key(&self, release: &Runnable) -> String {
         let Launch { command, env, files, .. } = launch(&self.plan, release, 1);
-        format!("rabbitmq training 2 {command:?} {env:?} {files:?} {} {}", self.script, self.plan.to_toml())
+        format!("rabbitmq training {command:?} {env:?} {files:?} {} {}", self.script, self.plan.to_toml())
     }
 
     /// Returns each broker's files at or below `path`.
     fn run(&self, release: &Runnable, path: &'static str, train: Train<'_>) -> Result<Map<Name, Files>, String> {
         let releases = Arc::new(Releases { all: vec![(RELEASE.into(), release.clone())], disks: Map::new() });
         let result = Arc::new(Mutex::new(Err("the run did not end".to_owned())));
-        let (script, shared) = (self.script.clone(), result.clone());
+        let errors = Arc::new(Mutex::new(Vec::new()));
+        let (script, shared, logged) = (self.script.clone(), result.clone(), errors.clone());
         let new = move |plan: &Plan| -> Rc<dyn Original> {
             let cluster = Rc::new(Cluster::new(plan, releases.clone()));
-            Rc::new(Collector { cluster, script: script.clone(), path, result: shared.clone() })
+            Rc::new(Collector { cluster, script: script.clone(), path, result: shared.clone(), errors: logged.clone() })
         };
-        train(&self.plan, Arc::new(new))?;
-        result.lock().expect("the training has ended").clone()
+        let result = train(&self.plan, Arc::new(new)).and_then(|()| result.lock().expect("the run has ended").clone());
+        result.map_err(|reason| {
+            let errors = errors.lock().expect("the run has ended").join(", ");
+            let reason = if errors.is_empty() { reason } else { format!("a node logged {errors}") };
+            format!("{reason}\nhelp: check `original.config` and `original.plugins`, and the version of Erlang")
+        })
     }
 }
 
@@ -146,6 +154,15 @@ struct Collector {
     script: String,
     path: &'static str,
     result: Arc<Mutex<Result<Map<Name, Files>, String>>>,
+    /// The first errors in the nodes' logs, quoted. A failed start ends with many that do not name its reason.
+    errors: Arc<Mutex<Vec<String>>>,
+}
+
+/// The message of a log line that begins an error, or that is an item of a list in one.
+fn error_of(line: &str) -> Option<&str> {
+    let (_, message) = line.split_once(" [error] <")?.1.split_once("> ")?;
+    let is_heading = message == "BOOT FAILED" || !message.starts_with(char::is_alphabetic);
+    message.trim_start().strip_prefix("- ").or((!is_heading).then_some(message))
 }
 
 impl Original for Collector {
@@ -161,6 +178,11 @@ impl Original for Collector {
     }
 
     fn read_status(&self, host: &Host, line: &str) -> bool {
+        let mut errors = self.errors.lock().expect("only this thread has the lock");
+        let quoted =
+            error_of(line).map(|error| format!("\"{}\"", error.chars().take(QUOTED_CHARS).collect::<String>()));
+        let new = quoted.filter(|error| errors.len() < QUOTED_ERRORS && !errors.contains(error));
+        errors.extend(new);
         self.cluster.read_status(host, line)
     }
 
@@ -173,7 +195,7 @@ impl Original for Collector {
         };
         *self.result.lock().expect("only this thread has the lock") = match self.cluster.is_whole() {
             true => (1..=run.plan.cluster.brokers as i32).map(broker_name).map(read).collect(),
-            false => Err("the nodes did not join each other\nhelp: check the keys of `original.config`".into()),
+            false => Err("the nodes did not join each other".into()),
         };
     }
 }
@@ -188,6 +210,18 @@ mod tests {
         assert_eq!(mirror_policy(&queue_plan("", "")), "ok.\n");
         let plan = queue_plan("version = '3.10'", "[[queue]]\nname = 'a.b'\ntype = 'mirrored'");
         assert!(mirror_policy(&plan).contains(r#"<<"^(\\x61\\x2e\\x62)$">>"#));
+    }
+
+    #[test]
+    fn only_the_lines_of_a_log_that_state_an_error_are_quoted() {
+        let error =
+            |level: &str, text: &str| error_of(&format!("22:13:20 [{level}] <0.9.0> {text}")).map(str::to_owned);
+        assert_eq!(error("error", "You've tried to set a").as_deref(), Some("You've tried to set a"));
+        assert_eq!(error("error", "  - unknown variable: a").as_deref(), Some("unknown variable: a"));
+        assert_eq!(
+            [error("info", "Starting"), error("error", "   {id,a},"), error("error", "====")],
+            [None, None, None]
+        );
     }
 
     #[test]

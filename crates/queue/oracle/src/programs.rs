@@ -16,7 +16,8 @@ pub const NOT_PERSISTENT: &str = "not-persistent";
 /// The `problem` of the `ProgramWarned` event that reports a program's first subscription with a selector.
 pub const SELECTOR: &str = "selector";
 
-/// The `problem` of the `ProgramWarned` event that reports a program's first message with a time to live to an original.
+/// The `problem` of the `ProgramWarned` event that reports a program's first message with a time to live to an
+/// original.
 pub const EXPIRATION: &str = "expiration";
 
 /// Ids in events have 53 bits. The bits above them number the further messages with the same id.

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use host::{BoxFuture, Host};
-use plan::Plan;
+use plan::{Plan, QueueType};
 use queue_harness::audit::{Audit, CALL_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
 use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Event, FieldTable, Method, request};
@@ -30,7 +30,7 @@ impl From<Error> for Failure {
 /// Drains all queues of the plan, and records the result for each.
 pub async fn audit(host: Host, plan: &Plan) {
     let audit = &Audit::new(&host, plan);
-    let auditor = Auditor { host: &host, audit, config: login(plan) };
+    let auditor = Auditor { host: &host, plan, audit, config: login(plan) };
     let readers =
         audit.queues.iter().map(|(queue, status)| Box::pin(auditor.read(*queue, status)) as BoxFuture<'_, ()>);
     audit.run(readers.collect()).await;
@@ -38,6 +38,7 @@ pub async fn audit(host: Host, plan: &Plan) {
 
 struct Auditor<'a> {
     host: &'a Host,
+    plan: &'a Plan,
     audit: &'a Audit<'a>,
     config: ClientConfig,
 }
@@ -69,26 +70,62 @@ impl Auditor<'_> {
         queue: Name,
         status: &Cell<Status>,
     ) -> Result<std::convert::Infallible, Failure> {
-        let connection =
-            Connection::open(self.host, address(broker), self.config.clone(), CONNECT_TIMEOUT, self.host.started());
-        let connection = connection.await.map_err(|_| Failure::Unreachable)?;
-        let cause = connection.opened();
-        let mut channel = self.in_time(connection.open_channel(cause)).await?;
-        self.in_time(channel.call(cause, request::prefetch(PREFETCH))).await?;
-        self.in_time(channel.call(cause, request::consume(queue.as_str(), false, FieldTable::default()))).await?;
+        let mut channel = self.subscribe(broker, queue).await?;
+        let is_quorum = self.plan.queueing.queue(queue.as_str()).is_none_or(|it| it.queue_type == QueueType::Quorum);
+        let mut may_withhold = self.plan.original.is_selected() && is_quorum;
         loop {
             let Ok(event) = self.host.timeout(POLL_INTERVAL, channel.next()).await else {
-                status.set(self.inspect(&mut channel, queue, cause).await?);
+                let cause = channel.connection().opened();
+                match self.inspect(&mut channel, queue, cause).await? {
+                    Status::Empty if std::mem::take(&mut may_withhold) => {
+                        status.set(Status::Unfinished);
+                        self.check_nothing_is_withheld(channel, broker, queue).await?;
+                        channel = self.subscribe(broker, queue).await?;
+                    }
+                    found => status.set(found),
+                }
                 continue;
             };
             match event? {
                 (Event::Delivery(delivery), cause) => {
+                    may_withhold = false;
                     let drained = self.audit.on_message(queue, status, message::info(&delivery.content).id, cause);
                     channel.send(drained, request::ack(delivery.delivery_tag));
                 }
                 (Event::Cancelled(_), _) => return Err(Failure::Other),
                 _ => {}
             }
+        }
+    }
+
+    async fn open(&self, broker: u32) -> Result<(Channel, EventId), Failure> {
+        let connection =
+            Connection::open(self.host, address(broker), self.config.clone(), CONNECT_TIMEOUT, self.host.started());
+        let connection = connection.await.map_err(|_| Failure::Unreachable)?;
+        Ok((self.in_time(connection.open_channel(connection.opened())).await?, connection.opened()))
+    }
+
+    async fn subscribe(&self, broker: u32, queue: Name) -> Result<Channel, Failure> {
+        let (mut channel, cause) = self.open(broker).await?;
+        self.in_time(channel.call(cause, request::prefetch(PREFETCH))).await?;
+        self.in_time(channel.call(cause, request::consume(queue.as_str(), false, FieldTable::default()))).await?;
+        Ok(channel)
+    }
+
+    /// Ends the subscription, and fails if that makes messages ready.
+    ///
+    /// RabbitMQ delivers through the queue's member on the consumer's node. If that member has crashed, as it does on a
+    /// full disk, the leader assigns messages that never arrive, and the queue looks empty.
+    async fn check_nothing_is_withheld(&self, channel: Channel, broker: u32, queue: Name) -> Result<(), Failure> {
+        let connection = channel.connection();
+        self.host.timeout(CALL_TIMEOUT, connection.close(connection.opened())).await.map_err(|_| Failure::Other)?;
+        self.host.sleep(POLL_INTERVAL).await;
+        let (mut channel, cause) = self.open(broker).await?;
+        let (response, cause) = self.in_time(channel.call(cause, request::inspect_queue(queue.as_str()))).await?;
+        self.host.timeout(CALL_TIMEOUT, channel.connection().close(cause)).await.map_err(|_| Failure::Other)?;
+        match response.method {
+            Method::QueueDeclareOk { message_count: 0, consumer_count: 0, .. } => Ok(()),
+            _ => Err(Failure::Other),
         }
     }
 

@@ -46,7 +46,8 @@ pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
     }
 }
 
-/// Waits until each broker accepts clients. An original one has then joined the cluster, and can be a member of a queue.
+/// Waits until each broker accepts clients. An original one has then joined the cluster, and can be a member of a
+/// queue.
 async fn wait_for_brokers(host: &Host, plan: &Plan, state: &RunState) {
     for broker in 1..=plan.cluster.brokers {
         let report = |problem: &str| state.setup_error.replace(Some(format!("login on broker-{broker}: {problem}")));

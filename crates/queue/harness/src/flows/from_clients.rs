@@ -117,7 +117,8 @@ impl FromClients {
 }
 
 impl Seen {
-    /// Records a read of a new copy, or else of the likeliest known one. A settlement that the queue never got is undone.
+    /// Records a read of a new copy, or else of the likeliest known one. A settlement that the queue never got is
+    /// undone.
     fn read(&mut self, copy: StoredCopy, is_new: bool) {
         let known = self.copies.iter_mut().max_by_key(|it| (it.holder.is_some(), it.settled.is_none()));
         match known.filter(|_| !is_new) {

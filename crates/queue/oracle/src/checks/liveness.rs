@@ -154,7 +154,8 @@ fn check_consumers(ctx: &FinalContext, name: Name) -> Option<Problem> {
     Some(("no-deliveries", problem, waiting.steps[0].event))
 }
 
-/// Whether the client's broker has stopped since the event, and before the end of settle, without the client's noticing.
+/// Whether the client's broker has stopped since the event, and before the end of settle, without the client's
+/// noticing.
 fn has_outlived_broker(ledger: &Ledger, client: Name, since: EventId) -> bool {
     let mut stops = ledger.stops.iter().filter(|stop| (since..ledger.settled().last).contains(&stop.event));
     stops.any(|stop| ledger.connections.get(&client) == Some(&stop.name))

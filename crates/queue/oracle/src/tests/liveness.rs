@@ -57,6 +57,20 @@ fn nacks_after_healing_are_legal_only_from_a_full_queue() {
 }
 
 #[test]
+fn without_the_brokers_events_a_consumer_is_forgotten_if_it_has_outlived_its_own_broker() {
+    let crashed = |broker: &str| {
+        let mut run = settling("");
+        run.emit("mailer-0", K::ConnectionOpened { connection: 1, peer: Name::new("broker-2") });
+        run.crash(broker).store(0).drain(&[("mail", 0)]);
+        run.events.retain(|event| !matches!(event.kind, K::ConsumerAdded { .. }));
+        run.context = Context::for_queues(&run.plan, Visibility::Clients);
+        run
+    };
+    crashed("broker-2").assert_fires("liveness/consumer-forgotten");
+    crashed("broker-3").assert_fires("liveness/no-deliveries");
+}
+
+#[test]
 fn a_running_consumer_must_be_subscribed_and_get_messages_unless_it_is_busy() {
     let queue = Name::new("mail");
     let ended = K::SubscriptionEnded { queue, reason: Name::new("cancelled") };
