@@ -2,11 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use scenario::{BUGGIFY, Options, Value};
+use scenario::{BUGGIFY, Buggify, Options, Value};
 use sim::{RunOptions, Verdict};
 use trace::{EventKind, Mode, Name, Phase};
 
 use crate::support::plan;
+
+fn has_family(mark: &Buggify) -> bool {
+    mark.name.starts_with("errors/") || mark.name.starts_with("thresholds/")
+}
 
 fn fired(seed: u64, buggify: Vec<String>) -> (BTreeSet<Name>, Verdict, String) {
     let mut plan = plan("mail", seed, None, &Options::default());
@@ -30,7 +34,7 @@ fn fired(seed: u64, buggify: Vec<String>) -> (BTreeSet<Name>, Verdict, String) {
 
 #[test]
 fn every_enabled_mark_fires_and_the_cluster_tolerates_all_together() {
-    let all: Vec<String> = BUGGIFY.iter().map(|mark| mark.name.to_owned()).collect();
+    let all: Vec<String> = BUGGIFY.iter().filter(|mark| !has_family(mark)).map(|mark| mark.name.to_owned()).collect();
     let mut seen = BTreeSet::new();
     for seed in 1..=4 {
         let (fired, verdict, reason) = fired(seed, all.clone());
@@ -38,6 +42,37 @@ fn every_enabled_mark_fires_and_the_cluster_tolerates_all_together() {
         seen.extend(fired);
     }
     assert_eq!(seen, all.iter().map(|mark| Name::new(mark)).collect());
+}
+
+/// Runs each scenario of `scenarios/search` with its settings and all marks of the families.
+fn assert_all_family_marks_fire(runs: &[(&str, &[&str])]) {
+    let mut unfired = None;
+    for (name, set) in runs {
+        let set = set.iter().map(|it| (*it).to_owned()).collect();
+        let mut plan = plan(&format!("search/{name}"), 1, None, &Options { set, ..Options::default() });
+        let marks = plan.system.catalogue().buggify.iter().filter(|mark| has_family(mark));
+        plan.buggify = marks.map(|mark| mark.name.to_owned()).collect();
+        let record = sim::run_plan(&plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}")).record;
+        assert_eq!(record.verdict, Verdict::Pass, "{name}: {}", record.reason);
+        unfired.get_or_insert(plan.buggify).retain(|mark| !record.marks.contains_key(mark));
+    }
+    assert_eq!(unfired, Some(Vec::new()));
+}
+
+#[test]
+fn every_error_and_threshold_of_kafka_fires_and_is_tolerated() {
+    let snapshots = [
+        "cluster.controllers=3",
+        "cluster.config.metadata.log.max.record.bytes.between.snapshots=256",
+        "cluster.config.metadata.max.retention.bytes=1",
+    ];
+    assert_all_family_marks_fire(&[("share-groups", &snapshots), ("replication", &["cluster.controllers=0"])]);
+}
+
+#[test]
+fn every_error_and_threshold_of_the_queue_brokers_fires_and_is_tolerated() {
+    assert_all_family_marks_fire(&[("rabbitmq-quorum", &["phases.chaos=30s", "chaos.vary={}"])]);
+    assert_all_family_marks_fire(&[("activemq", &["phases.chaos=30s", "chaos.vary={}"])]);
 }
 
 #[test]

@@ -30,6 +30,9 @@ pub fn is_routine(kind: &EventKind) -> bool {
             | K::MessageRemoved { reason: RemovalReason::Acked, .. }
             | K::RaftApplied { .. }
             | K::StoreWritten { .. }
+            | K::RaftFlushed { .. }
+            | K::RaftStateHashed { .. }
+            | K::StoreFlushed { .. }
     )
 }
 

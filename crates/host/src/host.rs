@@ -2,6 +2,7 @@
 
 use std::future::{Future, poll_fn};
 use std::io;
+use std::ops::Range;
 use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
@@ -15,6 +16,16 @@ use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, Time
 /// [`Host::buggify`], it fires only during settle, when no fault can explain a loss.
 #[doc(hidden)]
 pub const DROP_RECORDS: &str = "sabotage/drop-records";
+
+/// The half of an exchange that a broken connection loses. See [`Host::buggify_loss`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Lost {
+    /// The peer does not get the request.
+    Request,
+    /// The peer acts on the request, and its response does not arrive.
+    Response,
+}
 
 /// A process's only access to the clock, network, disk, entropy, tasks and tracer. Cheap to clone, and bound to its
 /// thread.
@@ -176,6 +187,28 @@ impl Host {
             let mut entropy = self.entropy(&format!("dawdle/{mark}/{}", cause.0));
             self.sleep(Duration::from_nanos(entropy.below(nanos))).await;
         }
+    }
+
+    /// If `mark` fires, returns the half of an exchange that the caller must lose. See [`Host::buggify`].
+    pub fn buggify_loss(&self, mark: &'static str, cause: EventId) -> Option<Lost> {
+        let is_request = || self.entropy(&format!("loss/{mark}/{}", cause.0)).below(2) == 0;
+        self.buggify(mark, cause).then(|| if is_request() { Lost::Request } else { Lost::Response })
+    }
+
+    /// Returns `default`, unless the run has enabled `mark` and has not begun to settle. Then it records a `Mark`, and
+    /// returns a value of `lowered` that is drawn once for this process.
+    pub fn buggify_threshold(&self, mark: &'static str, default: u64, lowered: Range<u64>, cause: EventId) -> u64 {
+        if !on_host!(self, host => host.is_mark_enabled(mark)) {
+            return default;
+        }
+        self.emit(cause, EventKind::Mark { mark: Name::new(mark) });
+        lowered.start + self.entropy(mark).below(lowered.end - lowered.start)
+    }
+
+    /// Whether to record the events that only the oracle `preconditions` reads. Always false on the real host.
+    #[inline]
+    pub fn traces_preconditions(&self) -> bool {
+        on_host!(self, host => host.traces_preconditions())
     }
 
     /// Records an event on this node, and returns its id. A dead process records nothing and gets `cause` back.

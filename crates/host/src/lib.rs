@@ -34,7 +34,7 @@ pub use compat::{act_on, acting_on};
 pub use current::{current, current_cause, set_current_cause};
 pub use disk::{Disk, Entry, File, Open};
 pub use entropy::Entropy;
-pub use host::{DROP_RECORDS, Host, Task};
+pub use host::{DROP_RECORDS, Host, Lost, Task};
 pub use network::{
     Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener, TcpTimeouts,
 };

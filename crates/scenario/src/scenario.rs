@@ -109,6 +109,8 @@ pub struct Chaos {
     pub holds_all_apis: bool,
     /// Whether some outages outlast the timeouts and overlap: `outages = "long"`.
     pub long_outages: bool,
+    /// The share of seeds in which a node recovers from a fault, and its peers then restart so that it takes over their work.
+    pub follow_ups: Ratio,
 }
 
 /// A named set of changes to a scenario.

@@ -263,6 +263,7 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
         loss_ppm: plan.network.loss.0,
         disk_sync: latency(&plan.disk.sync),
         buggify: plan.buggify.iter().map(|mark| Name::new(mark)).collect(),
+        traces_preconditions: plan.expect.named_oracles().any(|it| it == scenario::OracleId::Preconditions.slug()),
         ..components(plan).cluster().map(Cluster::world_defaults).unwrap_or_default()
     }
 }

@@ -1970,6 +1970,49 @@ pub enum EventKind {
         /// The product and its version, such as `Kafka 4.3.2`.
         release: Name,
     },
+
+    // ---- steps that nodes record only for the oracle `preconditions`
+    /// A member of the ensemble flushed (fsynced) its transaction log. Recorded only for the oracle `preconditions`.
+    ZabFlushed {
+        /// The last durable transaction.
+        zxid: u64,
+        /// The number of members in the ensemble.
+        members: u32,
+    },
+    /// A replica takes a role with this producer state. Recorded only for the oracle `preconditions`.
+    ProducersListed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// Each producer's id, its epoch, and the offset of its last record in that epoch or -1.
+        producers: Box<[(i64, i16, i64)]>,
+    },
+    /// A Raft member's log is durable up to an entry. Recorded only for the oracle `preconditions`.
+    RaftFlushed {
+        /// The queue's name, or `khepri` for the metadata store.
+        name: Name,
+        /// The Raft group's id, as in `RaftApplied`.
+        group: u64,
+        /// The entry's index.
+        index: u64,
+        /// The entry's term.
+        term: u64,
+    },
+    /// A Raft member hashed its state machine after an entry. Recorded only for the oracle `preconditions`.
+    RaftStateHashed {
+        /// The queue's name, or `khepri` for the metadata store.
+        name: Name,
+        /// The Raft group's id, as in `RaftApplied`.
+        group: u64,
+        /// The index of the last applied entry.
+        index: u64,
+        /// A hash of the state, encoded as a snapshot.
+        hash: u64,
+    },
+    /// A shared store flushed (fsynced) a write. Recorded only for the oracle `preconditions`.
+    StoreFlushed {
+        /// The broker that sent the write.
+        writer: Name,
+    },
 }
 
 impl EventKind {

@@ -94,8 +94,9 @@ async fn become_primary(
     if config.flaws.is_on(Flaw::LostLockNotChecked) {
         store.ignore_lost_lock();
     }
-    let (journal, queues) =
+    let (mut journal, queues) =
         Journal::recover(store, &config.settings).await.map_err(|it| termination_of(it, config, cause))?;
+    journal.max_unsynced = host.buggify_threshold("thresholds/unsynced-journal", journal.max_unsynced, 50..501, cause);
     let mut destinations =
         Destinations::new(config.clone(), journal.store.epoch(), queues, journal.audit()).map_err(|it| {
             Termination::Fatal("data-file-failed", format!("cannot recover a durable subscription: {}", it.text))

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, BoxFuture, Connection, Host};
+use host::{Address, BoxFuture, Connection, Host, Lost, Time};
 use thiserror::Error;
 use trace::EventId;
 
@@ -13,6 +13,8 @@ use crate::protocol::{CHUNK, Operation, RENEW_INTERVAL, Request, Response, store
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(500);
 /// Longer than the store needs to notice a partition. Otherwise the store could get a reset, and release the lock.
 const USER_TIMEOUT: Duration = Duration::from_secs(12);
+/// The pause after a connection that buggify has reset.
+const RESET_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A failed request.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -38,20 +40,31 @@ pub struct StoreClient {
     connection: Option<Connection>,
     epoch: u64,
     needs_lock: bool,
+    /// The maximum number of bytes in one write.
+    chunk_bytes: usize,
+    /// The time from which buggify may reset the connection.
+    next_reset: Time,
     /// The cause of the next request. Each response replaces it.
     pub cause: EventId,
 }
 
 impl StoreClient {
+    fn new(host: &Host, address: Address, cause: EventId) -> StoreClient {
+        let (host, chunk_bytes, next_reset) = (host.clone(), CHUNK, Time::ZERO);
+        StoreClient { host, address, connection: None, epoch: 0, needs_lock: true, chunk_bytes, next_reset, cause }
+    }
+
     /// Tries once to take the lock, and returns `None` if another node holds it.
     ///
     /// # Errors
     /// If the store cannot record the new holder.
     pub async fn acquire(host: &Host, address: Address, cause: EventId) -> Result<Option<StoreClient>, StoreError> {
-        let mut client =
-            StoreClient { host: host.clone(), address, connection: None, epoch: 0, needs_lock: true, cause };
+        let mut client = StoreClient::new(host, address, cause);
         match client.connect(&Request::Acquire { node: host.name().to_string() }).await {
-            Response::Granted { epoch } => Ok(Some(StoreClient { epoch, ..client })),
+            Response::Granted { epoch } => {
+                let chunk_bytes = host.buggify_threshold("thresholds/store-chunk", CHUNK as u64, 200..2_001, cause);
+                Ok(Some(StoreClient { epoch, chunk_bytes: chunk_bytes as usize, ..client }))
+            }
             Response::Denied => Ok(None),
             other => Err(error_of(other)),
         }
@@ -59,8 +72,7 @@ impl StoreClient {
 
     /// Waits for a response of the store, without its lock.
     pub async fn ping_without_lock(host: &Host, address: Address, is_write: bool, cause: EventId) {
-        let mut client =
-            StoreClient { host: host.clone(), address, connection: None, epoch: 0, needs_lock: false, cause };
+        let mut client = StoreClient { needs_lock: false, ..StoreClient::new(host, address, cause) };
         client.connect(&Request::File { operation: Operation::Ping { is_write }, needs_lock: false }).await;
     }
 
@@ -120,7 +132,7 @@ impl StoreClient {
     }
 
     async fn write_chunks(&mut self, file: &str, position: u64, data: &[u8], syncs: bool) -> Result<(), StoreError> {
-        for (position, chunk) in (position..).step_by(CHUNK).zip(data.chunks(CHUNK)) {
+        for (position, chunk) in (position..).step_by(self.chunk_bytes).zip(data.chunks(self.chunk_bytes)) {
             self.call(Operation::Write { file: file.into(), position, data: Bytes::copy_from_slice(chunk), syncs })
                 .await?;
         }
@@ -153,6 +165,12 @@ impl StoreClient {
         Box::pin(async move {
             loop {
                 self.reconnect().await?;
+                let may_reset = self.host.now() >= self.next_reset;
+                if let Some(lost) = may_reset.then(|| self.host.buggify_loss("errors/store-call", self.cause)).flatten()
+                {
+                    self.reset_during(&request, lost).await;
+                    continue;
+                }
                 match self.exchange(&request).await {
                     Some(Response::Done(data)) => return Ok(data),
                     Some(other) => return Err(error_of(other)),
@@ -160,6 +178,17 @@ impl StoreClient {
                 }
             }
         })
+    }
+
+    /// Resets the connection, so that a request or its response is lost.
+    async fn reset_during(&mut self, request: &Request, lost: Lost) {
+        if lost == Lost::Response {
+            self.exchange(request).await;
+        }
+        if let Some(connection) = self.connection.take() {
+            connection.sender.reset_on_close();
+        }
+        self.next_reset = self.host.now() + RESET_INTERVAL;
     }
 
     /// Connects again and reclaims the lock, if the connection has ended.

@@ -136,7 +136,12 @@ impl Server {
     async fn execute(&mut self, operation: Operation, writer: Name) -> Response {
         let disk = self.host.disk();
         let mut on_change = |bytes| self.cause = self.host.emit(self.cause, EventKind::StoreWritten { writer, bytes });
-        files::execute(&disk, operation, &mut on_change).await.map_or_else(|it| Response::failed(&it), Response::Done)
+        let syncs = matches!(operation, Operation::Write { syncs: true, .. });
+        let result = files::execute(&disk, operation, &mut on_change).await;
+        if syncs && result.is_ok() && self.host.traces_preconditions() {
+            self.host.emit(self.cause, EventKind::StoreFlushed { writer });
+        }
+        result.map_or_else(|it| Response::failed(&it), Response::Done)
     }
 
     async fn acquire(&mut self, node: String, connection: u32) -> Response {

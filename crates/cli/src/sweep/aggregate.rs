@@ -315,6 +315,14 @@ mod tests {
     }
 
     #[test]
+    fn a_summary_prints_the_counts_of_buggify_errors_and_of_no_other_mark() {
+        let mut summary = aggregate(&[line("a", 0, true)]).summary(1);
+        summary.marks.extend([("errors/store-call".to_owned(), 7), ("broker/applies-late".to_owned(), 2)]);
+        let text = summary.text("odradek", &Default::default());
+        assert!(text.contains("\nbuggify errors: store-call 7\n") && !text.contains("applies-late"), "{text}");
+    }
+
+    #[test]
     fn reordered_and_repeated_runs_give_the_same_summary() {
         let lines: Vec<Line> = (0..9).flat_map(|seed| [line("b", seed, seed % 3 > 0), line("a", seed, true)]).collect();
         let summary = aggregate(&lines).summary(18);

@@ -189,6 +189,17 @@ impl Summary {
             let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
             textwrap::wrap(&coverage, options).into_iter().for_each(|part| text += &format!("{part}\n"));
         }
+        for family in ["errors", "thresholds"] {
+            let of_family = |(mark, count): (&String, &u64)| {
+                Some(format!("{} {count}", mark.strip_prefix(family)?.strip_prefix('/')?))
+            };
+            let counts: Vec<String> = self.marks.iter().filter_map(of_family).collect();
+            if !counts.is_empty() {
+                let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
+                let options = options.word_splitter(textwrap::WordSplitter::NoHyphenation);
+                text += &(textwrap::fill(&format!("buggify {family}: {}", counts.join(", ")), options) + "\n");
+            }
+        }
         for missing in &self.missing {
             line(&mut text, format!("missing: {missing}"));
         }

@@ -430,6 +430,14 @@ impl RealHost {
         Entropy::new(self.0.seed, &["node", self.0.options.name.as_str(), &incarnation, stream])
     }
 
+    pub fn is_mark_enabled(&self, _: &'static str) -> bool {
+        false
+    }
+
+    pub fn traces_preconditions(&self) -> bool {
+        false
+    }
+
     pub fn buggify(&self, _: &'static str, _: EventId) -> bool {
         false
     }

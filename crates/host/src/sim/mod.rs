@@ -136,6 +136,15 @@ impl SimHost {
         Entropy::new(self.0.world.options.seed, &["node", self.0.node.name.as_str(), &incarnation, stream])
     }
 
+    pub fn is_mark_enabled(&self, mark: &'static str) -> bool {
+        self.0.world.is_mark_enabled(mark)
+    }
+
+    #[inline]
+    pub fn traces_preconditions(&self) -> bool {
+        self.0.world.options.traces_preconditions
+    }
+
     #[inline]
     pub fn buggify(&self, mark: &'static str, cause: EventId) -> bool {
         let fires = !self.0.is_dead() && self.0.world.is_mark_enabled(mark) && self.0.draw_mark(mark);

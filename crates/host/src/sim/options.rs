@@ -40,6 +40,8 @@ pub struct WorldOptions {
     pub socket_buffer: usize,
     /// The enabled buggify marks. See [`crate::Host::buggify`].
     pub buggify: Vec<Name>,
+    /// The value of [`crate::Host::traces_preconditions`].
+    pub traces_preconditions: bool,
 }
 
 impl WorldOptions {
@@ -72,6 +74,7 @@ impl Default for WorldOptions {
             linux_backoff: false,
             socket_buffer: 1 << 20,
             buggify: Vec::new(),
+            traces_preconditions: false,
         }
     }
 }

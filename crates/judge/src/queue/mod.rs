@@ -80,6 +80,7 @@ impl Visibility {
             | O::Unprocessed
             | O::Skipped
             | O::OutOfOrder => Visibility::Clients,
+            O::Preconditions => Visibility::All,
         };
         self == Visibility::All || self == needed
     }

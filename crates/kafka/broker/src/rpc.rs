@@ -3,9 +3,9 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use host::{Address, Connection, Host};
+use host::{Address, Connection, Host, Lost};
 use trace::{EventId, EventKind};
-use wire::kafka::{Request, RequestHeader, Response, StrBytes, decode_response, encode_request};
+use wire::kafka::{Api, Request, RequestHeader, Response, StrBytes, decode_response, encode_request};
 
 use crate::framing::{api_name, kafka_framing};
 
@@ -104,6 +104,10 @@ async fn exchange(
         None => rpc.host.connect(rpc.peer, kafka_framing(), cause).await.map_err(|_| ())?,
     };
     let api = request.api();
+    let lost = error_mark(api).and_then(|mark| rpc.host.buggify_loss(mark, cause));
+    if lost == Some(Lost::Request) {
+        return Err(());
+    }
     let header = RequestHeader::new(api, version, correlation, Some(rpc.client_id.clone()));
     let frame = encode_request(&header, request).expect("our own requests can be encoded at their version");
     *sent = Some(connection.sender.send(cause, frame).await.map_err(|_| ())?);
@@ -111,7 +115,29 @@ async fn exchange(
         let frame = connection.receiver.next().await.map_err(|_| ())?;
         let (response_correlation, response) = decode_response(api.key(), version, frame.bytes).map_err(|_| ())?;
         if response_correlation == correlation {
-            return Ok((connection, RpcResponse { response, cause: frame.cause }));
+            return if lost.is_some() {
+                Err(())
+            } else {
+                Ok((connection, RpcResponse { response, cause: frame.cause }))
+            };
         }
     }
+}
+
+/// The buggify mark that breaks the connection during a request. Fetches and heartbeats have none: any link fault hits
+/// them, and losing a quarter of them would make a healthy node look slow.
+fn error_mark(api: Api) -> Option<&'static str> {
+    Some(match api {
+        Api::Fetch | Api::FetchSnapshot | Api::BrokerHeartbeat => return None,
+        Api::LeaderAndIsr | Api::UpdateMetadata | Api::StopReplica => "errors/request-from-controller",
+        Api::Vote | Api::BeginQuorumEpoch | Api::EndQuorumEpoch => "errors/request-to-voter",
+        Api::WriteTxnMarkers | Api::OffsetForLeaderEpoch | Api::ListOffsets => "errors/request-to-leader",
+        Api::AddPartitionsToTxn
+        | Api::InitializeShareGroupState
+        | Api::ReadShareGroupState
+        | Api::ReadShareGroupStateSummary
+        | Api::WriteShareGroupState
+        | Api::DeleteShareGroupState => "errors/request-to-coordinator",
+        _ => "errors/request-to-controller",
+    })
 }

@@ -345,8 +345,8 @@ mod tests {
         let judge = KafkaJudge::new(Context::default(), &SLUGS);
         assert_eq!(
             judge.report().len(),
-            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 3,
-            "no client is in a group, works in transactions or skips records, no topic is cleaned, and there are no controllers"
+            SLUGS.len() - GROUP_ORACLES.len() - TRANSACTION_ORACLES.len() - share::ORACLES.len() - 4,
+            "no client is in a group, works in transactions or skips records, no topic is cleaned, there are no controllers, and `preconditions` is not named"
         );
         assert!(judge.report().iter().all(|report| report.vacuous && report.facts == 0));
     }

@@ -84,6 +84,7 @@ pub(crate) fn create(id: OracleId) -> Box<dyn Oracle> {
         OracleId::Skipped => Box::<history::skipped::Skipped>::default(),
         OracleId::NeverRead => Box::<history::never_read::NeverRead>::default(),
         OracleId::OutOfOrder => Box::<history::out_of_order::OutOfOrder>::default(),
+        OracleId::Preconditions => Box::<invariant::preconditions::Preconditions>::default(),
     }
 }
 
@@ -104,6 +105,8 @@ pub(crate) fn applies(id: OracleId, context: &Context) -> bool {
         OracleId::OneHolder | OracleId::ShareWindow | OracleId::Delivery => true,
         OracleId::Unprocessed | OracleId::NeverRead if !context.share_groups.is_empty() => true,
         OracleId::Quorum => context.kraft,
+        // Nodes record the events for this oracle only if the scenario names it.
+        OracleId::Preconditions => false,
         OracleId::Skipped => context.clients.values().any(|spec| spec.may_skip),
         OracleId::Redelivery => context.forbids_redelivery(),
         OracleId::ExactlyOnce => context.clients.values().any(|spec| spec.output.is_some()),

@@ -36,7 +36,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     oracles: super::oracles::ORACLES,
     allowances: super::allowances::ACTIVEMQ_ALLOWANCES,
     marks: MARKS,
-    buggify: &[],
+    buggify: super::buggify::BUGGIFY,
     chaos_weights: &[
         (FaultType::Crash.name(), 4),
         (FaultType::Shutdown.name(), 2),

@@ -1,6 +1,7 @@
 //! The parts of a plan that only an ActiveMQ cluster has.
 
 mod allowances;
+mod buggify;
 mod catalogue;
 mod clients;
 pub mod events;

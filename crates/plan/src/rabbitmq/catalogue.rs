@@ -37,7 +37,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     oracles: crate::QUEUE_ORACLES.split_at(1).1,
     allowances: crate::QUEUE_ALLOWANCES,
     marks: MARKS,
-    buggify: &[],
+    buggify: super::buggify::BUGGIFY,
     chaos_weights: &[
         (FaultType::Crash.name(), 4),
         (FaultType::Shutdown.name(), 2),

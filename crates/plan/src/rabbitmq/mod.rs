@@ -2,6 +2,7 @@
 
 mod allowances;
 mod bounds;
+mod buggify;
 mod catalogue;
 pub mod events;
 mod login;

@@ -159,7 +159,9 @@ impl QueueJudge {
             return;
         }
         // The other oracles work on the ledger at the end.
-        for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().take_while(|it| it.id < QueueOracleId::Liveness) {
+        let reads_events =
+            |slot: &&mut OracleSlot| slot.id < QueueOracleId::Liveness || slot.id == QueueOracleId::Preconditions;
+        for OracleSlot { oracle, stats, .. } in self.slots.iter_mut().filter(reads_events) {
             oracle.observe(event, &tally.ledger, &mut Findings { stats, context, out, causes: &NoKnownCauses });
         }
         if let Some(recovery) = &mut self.recovery {

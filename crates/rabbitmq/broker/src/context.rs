@@ -17,6 +17,7 @@ use crate::config::{Config, Settings, Version};
 use crate::handle::Handle;
 use crate::mnesia::{RunningNodes, Tasks};
 use crate::node::Node;
+use crate::thresholds::Thresholds;
 use crate::timers::{Timer, Timers};
 
 pub use rabbitmq_queue::NodeId;
@@ -55,6 +56,7 @@ pub enum Internal {
 pub struct Context {
     pub host: Host,
     pub config: Rc<Config>,
+    pub thresholds: Thresholds,
     pub id: NodeId,
     pub incarnation: Incarnation,
     /// The time of the input that is being handled.
@@ -89,6 +91,7 @@ impl Context {
     ) -> Context {
         Context {
             id: config.id,
+            thresholds: Thresholds::new(&host),
             incarnation,
             now: host.now(),
             cause: host.started(),

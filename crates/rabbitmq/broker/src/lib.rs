@@ -16,6 +16,7 @@ mod node;
 mod outbox;
 mod queues;
 mod run;
+mod thresholds;
 mod timers;
 mod v10;
 

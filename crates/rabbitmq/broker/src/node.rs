@@ -209,7 +209,7 @@ impl Node {
     }
 
     pub fn on_written(&mut self, written: Written) {
-        self.update_group(written.group, |group, ctx| group.member.on_written(written.sequence, ctx.raft_now()));
+        self.update_group(written.group, |group, ctx| group.on_written(ctx, written.sequence));
     }
 
     /// Handles the timers that have expired.

@@ -9,6 +9,7 @@ mod at_events;
 mod causes;
 mod drawer;
 mod extend;
+mod follow_ups;
 pub(crate) mod generator;
 pub(crate) mod holds;
 mod outages;
@@ -42,7 +43,11 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     }
     // Buggify marks are paths in the built-in brokers and clients.
     if chaos.buggify && plan.has_cluster() && !plan.original.is_selected() {
-        plan.buggify = draw_marks(plan.system.catalogue(), plan.seed, &plan.name);
+        let catalogue = plan.system.catalogue();
+        let mut marks = draw_marks(catalogue, plan.seed, &plan.name);
+        marks.extend(swarm::draw_marks(chaos, plan));
+        marks.retain(|mark| !plan.buggify.contains(mark));
+        plan.buggify.extend(marks);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");
     // The density of faults varies per seed.
@@ -63,6 +68,8 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         let faults = drawer.draw(Slot { plan, id: &format!("chaos-{number}"), at }, kind);
         plan.faults.extend(faults);
     }
+    let follow_up = drawer.follow_up(plan, &weights);
+    plan.faults.extend(follow_up);
     declare_scratch_topics(plan);
     plan.derive_routes();
 }
@@ -116,7 +123,7 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
     if stream.one_in(2) {
         return Vec::new();
     }
-    catalogue.buggify.iter().filter(|_| stream.one_in(4)).map(|mark| mark.name.to_owned()).collect()
+    swarm::marks_of(catalogue, None).filter(|_| stream.one_in(4)).map(str::to_owned).collect()
 }
 
 /// The kinds that the scenario permits, with their weights.

@@ -9,10 +9,15 @@ use std::fmt::Display;
 use crate::dialect::{self, Dialect};
 use crate::random::Stream;
 use crate::read::effective::Effective;
-use crate::{Chaos, Duration, Plan};
+use crate::{Catalogue, Chaos, Duration, Plan};
 
 /// A family keeps its defaults in one of this many seeds, because some bugs appear only with those.
 const DEFAULTS_ONE_IN: u64 = 5;
+
+/// The family that lowers the brokers' thresholds of size, count and time.
+pub(crate) const THRESHOLDS: &str = "thresholds";
+/// The families that draw the buggify marks `FAMILY/…`. These families test the built-in brokers, and not a user's system.
+pub(crate) const MARK_FAMILIES: [&str; 2] = [THRESHOLDS, "errors"];
 
 /// One part of a family of settings.
 pub(crate) struct Step {
@@ -107,8 +112,27 @@ impl Draw<'_> {
 
 /// The names of a system's families.
 pub(crate) fn families(dialect: &dyn Dialect) -> Vec<&'static str> {
-    let names: indexmap::IndexSet<&str> = dialect.swarm_steps().iter().map(|step| step.family).collect();
+    let names: indexmap::IndexSet<&str> =
+        dialect.swarm_steps().iter().map(|step| step.family).chain(MARK_FAMILIES).collect();
     names.into_iter().collect()
+}
+
+/// The buggify marks of a family, or with `None` those of no family.
+pub(crate) fn marks_of(catalogue: &Catalogue, family: Option<&str>) -> impl Iterator<Item = &'static str> {
+    let family_of = |mark: &str| MARK_FAMILIES.into_iter().find(|it| mark.split('/').next() == Some(it));
+    catalogue.buggify.iter().map(|mark| mark.name).filter(move |mark| family_of(mark) == family)
+}
+
+/// Draws the buggify marks of the scenario's families, each in half of the seeds that draw its family.
+pub(super) fn draw_marks(chaos: &Chaos, plan: &Plan) -> Vec<String> {
+    let families = chaos.swarm.iter().filter(|family| !keeps_defaults(plan.seed, &plan.name, family));
+    let marks = families.flat_map(|family| marks_of(plan.system.catalogue(), Some(family)));
+    let is_drawn = |mark: &&str| Stream::new(plan.seed, &format!("chaos/swarm/{}/{mark}", plan.name)).one_in(2);
+    marks.filter(is_drawn).map(str::to_owned).collect()
+}
+
+fn keeps_defaults(seed: u64, scenario: &str, family: &str) -> bool {
+    Stream::new(seed, &format!("chaos/swarm/{scenario}/{family}")).one_in(DEFAULTS_ONE_IN)
 }
 
 /// Returns `draft`, which was read from `scenario`, with the settings that the seed draws.
@@ -121,8 +145,7 @@ pub(crate) fn draw_swarm(chaos: &Chaos, seed: u64, scenario: Effective<'_>, draf
         .filter(|step| chaos.swarm.iter().any(|family| family == step.family));
     let mut state = State { warnings: draft.warnings().len(), scenario, plan: draft, allowed: Vec::new() };
     for step in steps {
-        let keeps_defaults = Stream::new(seed, &format!("{prefix}/{}", step.family)).one_in(DEFAULTS_ONE_IN);
-        if keeps_defaults && !step.is_unconditional {
+        if keeps_defaults(seed, &state.plan.name, step.family) && !step.is_unconditional {
             continue;
         }
         let stream = Stream::new(seed, &format!("{prefix}/{}/{}", step.family, step.name));

@@ -1,6 +1,6 @@
 //! Writes the variant `search`, which `odradek new` adds to every scenario.
 
-use super::swarm::families;
+use super::swarm::{MARK_FAMILIES, families};
 use crate::System;
 use crate::write::string_array;
 
@@ -17,7 +17,8 @@ pub(crate) struct SearchVariant {
 /// The text of [`System::search_variant`].
 pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
     let dialect = crate::dialect::of_system(system);
-    let drawn = families(dialect).into_iter().filter(|family| !keeps_cluster || *family == "clients");
+    let families = families(dialect).into_iter().filter(|family| !MARK_FAMILIES.contains(family));
+    let drawn = families.filter(|family| !keeps_cluster || *family == "clients");
     let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
     let SearchVariant { settle, max_down, allow } = dialect.search_variant();
     format!(

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Reader;
 use super::faults::{one_of, unknown_kind};
+use crate::chaos::swarm::marks_of;
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item, Node};
 use crate::foreign::Section;
@@ -45,13 +46,16 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
             .error(table.key_span("unrestricted"), Problem::with_help("`unrestricted` has no effect here", help));
     }
     let buggify = table.optional::<bool>("buggify", &mut reader.report);
-    if buggify == Some(true) && catalogue.buggify.is_empty() {
-        let help = "leave it out: only Kafka has buggify marks";
+    let swarm = super::swarm::swarm(reader, &mut table);
+    let has_marks = |family| marks_of(catalogue, family).next().is_some();
+    if buggify == Some(true) && !has_marks(None) && !swarm.iter().any(|family| has_marks(Some(family))) {
+        let help =
+            "leave it out: only Kafka has buggify marks outside the families `errors` and `thresholds` of `swarm`";
         reader.report.error(table.key_span("buggify"), Problem::with_help("`buggify` has no effect here", help));
     }
     let buggify = buggify.unwrap_or(true);
     let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
-    let swarm = super::swarm::swarm(reader, &mut table);
+    let follow_ups = table.optional::<Ratio>("follow_ups", &mut reader.report).unwrap_or(Ratio(0));
     let at_events = table.optional::<Ratio>("at_events", &mut reader.report).unwrap_or(Ratio(0));
     let holds_all_apis = is_second(&mut table, "holds", ["common", "all"], &mut reader.report);
     if holds_all_apis && !weights.is_empty() && weights.get(FaultType::Hold.name()).is_none_or(|weight| *weight == 0) {
@@ -88,6 +92,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         at_events,
         holds_all_apis,
         long_outages,
+        follow_ups,
     })
 }
 

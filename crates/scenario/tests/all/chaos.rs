@@ -141,7 +141,9 @@ fn half_of_all_seeds_enable_a_quarter_of_the_buggify_marks() {
     let marked = plans.iter().filter(|plan| !plan.buggify.is_empty()).count();
     assert!((150..=230).contains(&marked), "{marked} of 400 seeds");
     let marks: usize = plans.iter().map(|plan| plan.buggify.len()).sum();
-    let max = 200 * odradek_scenario::BUGGIFY.len();
+    let has_family = |name: &str| name.starts_with("errors/") || name.starts_with("thresholds/");
+    assert!(!plans.iter().flat_map(|plan| &plan.buggify).any(|mark| has_family(mark)));
+    let max = 200 * odradek_scenario::BUGGIFY.iter().filter(|mark| !has_family(mark.name)).count();
     assert!((max / 5..=max / 3).contains(&marks), "{marks} of {max}");
     assert!(self::plans("buggify = false", 60).iter().all(|plan| plan.buggify.is_empty()));
 }

@@ -82,6 +82,7 @@ fn tables_and_keys_about_brokers_need_a_cluster() {
         ("expect.sometimes", "['leader-changed']"),
         ("chaos.swarm", "['timeouts']"),
         ("chaos.outages", "'long'"),
+        ("chaos.follow_ups", "'50%'"),
         ("chaos.max_down.brokers", "1"),
         ("chaos.weights.hold", "1"),
         ("chaos.weights.rebalance", "1"),

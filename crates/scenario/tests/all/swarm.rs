@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{ClientLibrary, Duration, Options, Plan, ProgramTemplate, Scenario, System};
+use odradek_scenario::{ClientLibrary, Duration, Fault, Options, Plan, ProgramTemplate, Scenario, System, Trigger};
 
-const SEARCH_SET: [&str; 7] = [
+const SEARCH_SET: [&str; 8] = [
     include_str!("../../../../scenarios/search/replication.toml"),
     include_str!("../../../../scenarios/search/operators.toml"),
     include_str!("../../../../scenarios/search/unflushed.toml"),
+    include_str!("../../../../scenarios/search/retention.toml"),
     include_str!("../../../../scenarios/search/live-core.toml"),
     include_str!("../../../../scenarios/search/groups.toml"),
     include_str!("../../../../scenarios/search/share-groups.toml"),
@@ -86,6 +87,41 @@ fn each_family_is_drawn_in_some_seeds_and_keeps_its_defaults_in_others() {
     ];
     for (index, property) in properties.iter().enumerate() {
         assert!(plans.iter().any(property) && !plans.iter().all(property), "property {index}");
+    }
+}
+
+#[test]
+fn a_family_of_marks_draws_only_its_own_and_leaves_the_other_marks_as_they_are() {
+    let marks = |set: &[&str]| plans(OPEN, set, 20).into_iter().flat_map(|plan| plan.buggify).collect::<Vec<_>>();
+    let with_errors = "chaos.swarm=['topology', 'errors']";
+    let (errors, others): (Vec<_>, Vec<_>) =
+        marks(&[with_errors]).into_iter().partition(|it| it.starts_with("errors/"));
+    assert!(!errors.is_empty());
+    assert_eq!(others, marks(&["chaos.swarm=['topology']"]));
+    assert_eq!(marks(&[with_errors, "chaos.buggify=false"]), [""; 0]);
+}
+
+#[test]
+fn a_written_mark_stays_once_beside_the_drawn_ones() {
+    for plan in plans(OPEN, &["buggify=['client/fetches-little']"], 20) {
+        assert_eq!(plan.buggify.iter().filter(|mark| *mark == "client/fetches-little").count(), 1);
+    }
+}
+
+#[test]
+fn a_follow_up_restarts_other_nodes_one_by_one_after_its_outage_and_changes_no_other_fault() {
+    let set = ["chaos.gap=5s", "phases.chaos=90s", "chaos.follow_ups=100%"];
+    for (plan, without) in plans(OPEN, &set, 10).iter().zip(plans(OPEN, &set[..2], 10)) {
+        let (others, follow_up) = plan.faults.split_at(without.faults.len());
+        assert_eq!(others, without.faults);
+        let nodes: BTreeSet<String> = follow_up.iter().map(|it| it.kind.selectors().0.to_string()).collect();
+        assert!(nodes.len() >= 3 && nodes.len() == follow_up.len(), "{follow_up:?}");
+        let start = |fault: &Fault| match fault.trigger {
+            Trigger::At(at) => at,
+            Trigger::When { .. } => panic!("{fault:?} has no fixed time"),
+        };
+        let end = |fault: &Fault| start(fault).plus(fault.kind.lasts().expect("an outage has a length"));
+        assert!(follow_up.windows(2).all(|pair| end(&pair[0]) < start(&pair[1])), "{follow_up:?}");
     }
 }
 

@@ -42,6 +42,7 @@ fn is_own_event(kind: &EventKind) -> bool {
         kind,
         EventKind::StoreLockChanged { .. }
             | EventKind::StoreWritten { .. }
+            | EventKind::StoreFlushed { .. }
             | EventKind::PrimaryChanged { .. }
             | EventKind::DuplicateSuppressed { .. }
             | EventKind::QueueDeclared { queue_type: QueueType::Shared, .. }

@@ -131,6 +131,9 @@ fn describe_broker(kind: &EventKind) -> String {
         K::RaftRoleChanged { name, role, term, last_index, last_term, .. } => {
             format!("{name}: {} in term {term}; last entry {last_index} of term {last_term}", role_label(*role))
         }
+        K::RaftFlushed { name, index, term, .. } => format!("{name}: log flushed to entry {index} of term {term}"),
+        K::RaftStateHashed { name, index, hash, .. } => format!("{name}: has state {hash:x} after entry {index}"),
+        K::StoreFlushed { writer } => format!("a write of {writer} is flushed"),
         K::RaftApplied { name, index, term, .. } => format!("{name}: applies entry {index} of term {term}"),
         K::PeerStatusChanged { peer, detector, reachable } => match (detector, reachable) {
             (Detector::Raft, false) => format!("the Raft failure detector suspects {peer}"),

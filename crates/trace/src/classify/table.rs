@@ -170,6 +170,8 @@ define_kinds! {
         TopicIdApplied:                     Replica,     Trace,     Nothing,  true;
         TopicIdDeleted:                     Controller,  Trace,     Nothing,  true;
         TransactionVerified:                Replica,     Trace,     Nothing,  true;
+        ZabFlushed:                         Quorum,      Trace,     Nothing,  true;
+        ProducersListed(partition):         Replica,     Trace,     Nothing,  true;
         RetentionApplied(partition):        Replica,     Trace,     Nothing,  true;
     }
 
@@ -210,12 +212,15 @@ define_kinds! {
         MessageRefused:                     Queue,       Warning,   Nothing,  true;
         RaftRoleChanged:                    Raft,        Warning,   Anything, true;
         RaftApplied:                        Raft,        Trace,     Traffic,  true;
+        RaftFlushed:                        Raft,        Trace,     Nothing,  true;
+        RaftStateHashed:                    Raft,        Trace,     Nothing,  true;
         PeerStatusChanged:                  Node,        Notice,    Anything, true;
         AlarmChanged:                       Node,        Notice,    Anything, true;
         MinorityPauseChanged:               Node,        Notice,    Anything, true;
         AmqpError:                          Queue,       Warning,   Anything, true;
         StoreLockChanged:                   Node,        Notice,    Anything, true;
         StoreWritten:                       Queue,       Trace,     Nothing,  true;
+        StoreFlushed:                       Queue,       Trace,     Nothing,  true;
         PrimaryChanged:                     Node,        Notice,    Anything, true;
         DuplicateSuppressed:                Queue,       Warning,   Anything, true;
         LimitReached:                       Queue,       Warning,   Anything, true;

@@ -21,7 +21,7 @@ use crate::message::Message;
 
 const NEW_FILE: &str = "db-new.tmp";
 /// The length from which unsynced batches are synced with the next one, which limits the bytes that are sent again.
-const MAX_UNSYNCED: usize = 4 << 10;
+const MAX_UNSYNCED: u64 = 4 << 10;
 
 /// The error of an operation on one of the journal's files.
 pub struct JournalError {
@@ -42,6 +42,8 @@ pub struct Journal {
     max_file_length: u64,
     /// The end of the last file that is not durable yet. Each write repeats it, since the store may have lost power.
     unsynced: Vec<u8>,
+    /// [`MAX_UNSYNCED`], unless buggify has lowered it.
+    pub max_unsynced: u64,
 }
 
 fn file_name(number: u64) -> String {
@@ -76,6 +78,7 @@ impl Journal {
             full_length: max_file_length,
             max_file_length,
             unsynced: Vec::new(),
+            max_unsynced: MAX_UNSYNCED,
         };
         let mut messages = BTreeMap::new();
         for &number in &numbers {
@@ -132,7 +135,8 @@ impl Journal {
         let (name, batch) = (file_name(number), encode_batch(records, position, self.unsynced.is_empty()));
         let (synced_length, tail) = (position - self.unsynced.len() as u64, [&self.unsynced[..], &batch].concat());
         // A full file is synced, because only the last one may have a torn tail.
-        let syncs = needs_sync || tail.len() >= MAX_UNSYNCED || position + batch.len() as u64 >= self.full_length;
+        let syncs =
+            needs_sync || tail.len() as u64 >= self.max_unsynced || position + batch.len() as u64 >= self.full_length;
         let result = match syncs {
             true => self.store.write(&name, synced_length, &tail).await,
             false => self.store.write_unsynced(&name, synced_length, &tail).await,

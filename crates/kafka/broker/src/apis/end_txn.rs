@@ -68,7 +68,8 @@ async fn end_with_epoch(
         _ => producer,
     };
     let is_exhausted = known.is_some_and(|known| known.is_exhausted() && known.producer == producer);
-    let new_producer_id = if is_exhausted { Some(next_id(ids, store, &mut cause).await?) } else { None };
+    let new_producer_id =
+        if is_exhausted { Some(next_id(ids, store, &transactions.local.host, &mut cause).await?) } else { None };
     transition(transactions, &request.transactional_id, cause, |current| {
         current.ok_or(ErrorCode::InvalidProducerIdMapping)?.end_with_epoch(
             producer,

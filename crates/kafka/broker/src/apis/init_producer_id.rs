@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
+use host::Host;
 use tokio::sync::Mutex;
 use trace::EventId;
 use wire::kafka::messages::{InitProducerIdRequest, InitProducerIdResponse};
@@ -31,9 +32,9 @@ pub async fn handle(
     let producer = match &request.transactional_id {
         Some(empty) if empty.is_empty() => Err(ErrorCode::InvalidRequest),
         Some(id) => init_transactional(ids, store, transactions, id, request, &mut cause).await,
-        None => {
-            next_id(ids, store, &mut cause).await.map(|id| (id, transactions.local.settings.first_producer_epoch()))
-        }
+        None => next_id(ids, store, &transactions.local.host, &mut cause)
+            .await
+            .map(|id| (id, transactions.local.settings.first_producer_epoch())),
     };
     let response = match producer {
         Ok((id, epoch)) => {
@@ -63,7 +64,8 @@ async fn init_transactional(
     let known = transactions.get(id)?;
     let needs_id =
         known.is_none_or(|known| known.init_producer(expected, timeout_ms, wall) == Ok(InitOutcome::Exhausted));
-    let new_producer_id = if needs_id { Some(next_id(ids, store, cause).await?) } else { None };
+    let new_producer_id =
+        if needs_id { Some(next_id(ids, store, &transactions.local.host, cause).await?) } else { None };
     let new =
         || new_producer_id.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
     let mut is_aborting = false;
@@ -95,12 +97,15 @@ async fn init_transactional(
 pub(super) async fn next_id(
     ids: &ProducerIds,
     store: &dyn MetadataStore,
+    host: &Host,
     cause: &mut EventId,
 ) -> Result<i64, ErrorCode> {
     // The lock keeps two requests from both allocating a block.
     let mut ids = ids.0.lock().await;
     if ids.is_empty() {
         *ids = store.allocate_producer_ids(cause).await?;
+        let size = ids.end.abs_diff(ids.start);
+        ids.end = ids.start + host.buggify_threshold("thresholds/producer-id-block", size, 1..4, *cause).cast_signed();
     }
     let id = ids.start;
     ids.start += 1;

@@ -59,7 +59,8 @@ pub async fn await_replicas(
 ) -> Result<EventId, ErrorCode> {
     let host = &partitions.local.host;
     let watch = partitions.produce_purgatory.watch(vec![replica.partition]);
-    let deadline = host.now() + timeout;
+    let times_out = host.buggify("errors/coordinator-replication", written.event);
+    let deadline = if times_out { host.now() } else { host.now() + timeout };
     let mut event = written.event;
     loop {
         match replica.ack_outcome(written.last_offset + 1, written.first_epoch) {

@@ -117,6 +117,11 @@ impl Partitions {
         if acks == -1 && leader.isr().len() < replica.min_isr_for_acks(leader) {
             return Err(ErrorCode::NotEnoughReplicas);
         }
+        let may_lack_replicas =
+            acks == -1 && !matches!(entry, Entry::Produced(_)) && replica.min_isr_for_acks(leader) > 1;
+        if may_lack_replicas && self.local.host.buggify("errors/coordinator-append", cause) {
+            return Err(ErrorCode::NotEnoughReplicas);
+        }
         let (leader_epoch, first_epoch) = (leader.epoch(), leader.first_epoch());
         let now = self.local.host.wall();
         let log_append_time = if replica.settings.borrow().uses_log_append_time() { now } else { -1 };

@@ -355,6 +355,7 @@ impl Replica {
             partition_epoch: assignment.partition_epoch,
         };
         self.role_event.set(host.emit(cause, became));
+        self.list_producers(host, &state.log);
         Ok(self.role_event.get())
     }
 
@@ -366,7 +367,19 @@ impl Replica {
         let log_end = state.log.end_offset();
         let became = EventKind::BecameFollower { partition: self.partition, leader_epoch, leader, log_end };
         self.role_event.set(host.emit(cause, became));
+        self.list_producers(host, &state.log);
         self.role_event.get()
+    }
+
+    /// Records the producer state with which the replica takes its role.
+    fn list_producers(&self, host: &Host, log: &log::Log) {
+        if host.traces_preconditions() {
+            let producers = log.producers().iter();
+            let producers =
+                producers.map(|(id, it)| (id, it.epoch, it.batches().last().map_or(-1, |it| it.last_offset)));
+            let listed = EventKind::ProducersListed { partition: self.partition, producers: producers.collect() };
+            host.emit(self.role_event.get(), listed);
+        }
     }
 
     /// Advances a leader's high watermark if its followers' progress allows. Returns the event if it moved.

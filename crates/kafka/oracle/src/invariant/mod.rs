@@ -21,6 +21,7 @@ pub(crate) mod log_shape;
 pub(crate) mod one_leader;
 mod outage;
 mod overtaken_retry;
+pub(crate) mod preconditions;
 pub(crate) mod producer_fencing;
 mod progress;
 pub(crate) mod quorum;

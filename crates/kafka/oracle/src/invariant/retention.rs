@@ -8,20 +8,24 @@
 //! Sources: KAFKA-5634 (retention beyond the high watermark), KAFKA-3330 (a stale cleaner checkpoint), KIP-58.
 //! Legal: disks that a fault replaced or corrupted; a log start offset that a power loss reverted; a record lost by an
 //! unclean election or to a leader that lacked it (`lost-write` and `committed-durability` report that).
-//! So is a key whose tombstone is older than `delete.retention.ms`.
+//! So is a key whose tombstone is older than `delete.retention.ms`, and after a crash the loss of a log start that a follower
+//! took from its leader: Kafka checkpoints that only every `log.flush.start.offset.checkpoint.interval.ms`.
 //! Not checked: that a deleted key stays deleted; that compaction removes all that it may.
 
 use judge::{Findings, FreshRead, ViolationDraft};
 use trace::{EventKind, Name};
 
 use crate::accounting::Disposition;
-use crate::fold::{PartitionFold, Replica};
+use crate::fold::{PartitionFold, Replica, Role};
 use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::records::{Outcome, Record};
 use crate::sparse::Table;
 
 #[derive(Default)]
-pub(crate) struct Retention;
+pub(crate) struct Retention {
+    /// By partition index and broker, the log start that survives a crash, if a follower has moved beyond it.
+    stored_starts: Table<(usize, Name), i64>,
+}
 
 impl Oracle for Retention {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
@@ -29,11 +33,25 @@ impl Oracle for Retention {
         let Some(index) = ctx.partition_index.filter(|_| !ctx.world.is_original) else { return };
         let Some(replica) = ctx.world.replica(index, ctx.event.node) else { return };
         let partition = ctx.world.partitions[index].partition;
+        let key = (index, ctx.event.node);
         let problem = match &ctx.event.kind {
-            EventKind::LogStartMoved { to, .. } => log_start_problem(replica, *to),
-            EventKind::LogLoaded { log_start, .. } if replica.log.start > 0 => {
+            EventKind::LogStartMoved { to, .. } => {
+                if matches!(replica.role, Role::Follower { .. }) {
+                    self.stored_starts.entry(key).or_insert(replica.log.start);
+                }
+                log_start_problem(replica, *to)
+            }
+            EventKind::RetentionApplied { to, .. } => {
+                self.stored_starts.entry(key).and_modify(|stored| *stored = (*to).max(*stored));
+                return;
+            }
+            EventKind::LogLoaded { log_start, clean, .. } => {
+                let stored = self.stored_starts.swap_remove(&key).filter(|_| !clean);
+                if replica.log.start == 0 {
+                    return;
+                }
                 let trusted = ctx.world.node(ctx.event.node).is_some_and(|node| !node.bad_disk);
-                (*log_start < replica.log.start && trusted && !replica.power_lost)
+                (*log_start < stored.unwrap_or(i64::MAX).min(replica.log.start) && trusted && !replica.power_lost)
                     .then(|| log_start_decreased(replica, *log_start))
             }
             EventKind::LogCleaned { upto, .. } if *upto > replica.hw => {
@@ -164,6 +182,14 @@ mod tests {
             .crash(1)
             .restart(1, 3)
             .assert_violations(&["log-start/went-back"]);
+    }
+
+    #[test]
+    fn log_start_that_a_follower_took_from_its_leader_survives_only_a_clean_shutdown() {
+        new_run().commit(2).commit(1).log_start(2, 2).crash(2).restart(2, 3).assert_passes();
+        let mut stopped = new_run();
+        stopped.commit(2).commit(1).log_start(2, 2).close_logs(2).exit(2).restart_clean(2, 3);
+        stopped.assert_violations(&["log-start/went-back"]);
     }
 
     #[test]

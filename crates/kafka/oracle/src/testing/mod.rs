@@ -148,12 +148,14 @@ impl TestRun {
         self
     }
 
-    /// Asserts that every oracle passes, except those of transactions, share groups and skipped records. The run needs
-    /// both ZooKeeper and KRaft events.
+    /// Asserts that every oracle passes, except `preconditions` and those of transactions, share groups and skipped
+    /// records. The run needs both ZooKeeper and KRaft events.
     #[track_caller]
     pub fn assert_all_oracles_pass(&mut self) {
         let applies = |id: &&OracleId| {
-            !TRANSACTION_ORACLES.contains(id) && !share::ORACLES.contains(id) && **id != OracleId::Skipped
+            !TRANSACTION_ORACLES.contains(id)
+                && !share::ORACLES.contains(id)
+                && ![OracleId::Skipped, OracleId::Preconditions].contains(id)
         };
         for id in OracleId::ALL.iter().filter(applies) {
             self.slug = id.slug();
@@ -232,6 +234,17 @@ impl TestRun {
     /// Adds the oracle to `expect.violation`.
     pub fn expect(&mut self, slug: &str) -> &mut TestRun {
         self.context.expected.insert(slug.to_owned());
+        self
+    }
+
+    /// Names the run's oracle in `expect.always`.
+    pub fn name_oracle(&mut self) -> &mut TestRun {
+        self.context.named.insert(self.slug.to_owned());
+        self
+    }
+
+    pub fn set_producer_id_expiration(&mut self, seconds: u64) -> &mut TestRun {
+        self.context.producer_id_expiration_ns = seconds * SECOND;
         self
     }
 

@@ -77,6 +77,10 @@ impl SessionState {
         frame
     }
 
+    pub(super) fn has_pending_calls(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
     /// Fails all calls in flight with `ConnectionLoss`.
     pub(super) fn on_connection_loss(&mut self) {
         for (_, call) in self.pending.drain(..) {

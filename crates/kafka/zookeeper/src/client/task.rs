@@ -19,6 +19,8 @@ use crate::types::WatchKind;
 const RECONNECT_BACKOFF_MS: std::ops::Range<u64> = 20..200;
 /// How long a closing client waits for the server to confirm `closeSession`.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The age below which buggify breaks no connection, so that a long series of calls can complete.
+const MIN_AGE_TO_BREAK: Duration = Duration::from_secs(1);
 
 /// An established connection.
 struct Link {
@@ -26,6 +28,7 @@ struct Link {
     receiver: FrameReceiver,
     /// The negotiated session timeout.
     timeout: Duration,
+    opened: Time,
     last_heard: Time,
     last_send: Time,
 }
@@ -117,7 +120,7 @@ async fn establish(
     if let Some(watches) = state.set_watches() {
         outbox.send(frame.cause, watches);
     }
-    Ok(Link { outbox, receiver, timeout: Duration::from_millis(timeout), last_heard: now, last_send: now })
+    Ok(Link { outbox, receiver, timeout: Duration::from_millis(timeout), opened: now, last_heard: now, last_send: now })
 }
 
 fn on_connected(shared: &Shared, state: &mut SessionState, response: &ConnectResponse, member: Name, cause: EventId) {
@@ -169,7 +172,9 @@ async fn run_connection(shared: &Rc<Shared>, state: &mut SessionState, link: &mu
             Wakeup::Signal => {}
             Wakeup::Frame(Ok(frame)) => {
                 link.last_heard = host.now();
-                if handle_frame(shared, state, &frame).is_err() {
+                let may_break = state.has_pending_calls() && host.now() >= link.opened + MIN_AGE_TO_BREAK;
+                let is_lost = may_break && host.buggify("errors/zookeeper-call", frame.cause);
+                if is_lost || handle_frame(shared, state, &frame).is_err() {
                     return Disconnect { cause: frame.cause, closed: close_deadline.is_some() };
                 }
             }

@@ -211,6 +211,7 @@ impl Member {
             Input::Connected(attempt, cause, None) => self.zab.on_connect_failed(now, cause, attempt),
             Input::Synced(job, cause) => {
                 if job.generation == self.storage.generation() {
+                    self.trace_flush(cause, job.last);
                     self.zab.on_synced(now, cause, job.last);
                 }
             }
@@ -324,7 +325,10 @@ impl Member {
                 self.storage.append(&entry)?;
                 self.last_append = cause;
             }
-            zab::Effect::Flush => self.storage.flush().await?,
+            zab::Effect::Flush => {
+                self.storage.flush().await?;
+                self.trace_flush(cause, self.storage.last());
+            }
             zab::Effect::Truncate(zxid) => self.storage.truncate(zxid).await?,
             zab::Effect::InstallSnapshot(zxid, state) => self.install_snapshot(cause, zxid, state).await?,
             zab::Effect::Deliver(entry) => self.deliver(cause, &entry)?,
@@ -345,6 +349,12 @@ impl Member {
             zab::Effect::FromLeader(message) => self.handle_leader_message(cause, message),
         }
         Ok(())
+    }
+
+    fn trace_flush(&self, cause: EventId, last: Zxid) {
+        if self.host.traces_preconditions() {
+            self.host.emit(cause, EventKind::ZabFlushed { zxid: last.0, members: self.config.members.len() as u32 });
+        }
     }
 
     fn send(&self, link: u64, cause: EventId, message: &Message) {

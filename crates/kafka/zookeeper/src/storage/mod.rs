@@ -201,6 +201,11 @@ impl Storage {
         self.generation
     }
 
+    /// The zxid of the last entry.
+    pub(crate) fn last(&self) -> Zxid {
+        self.last
+    }
+
     /// Fsyncs all segments now, including those that an unfinished [`FsyncJob`] covers.
     pub(crate) async fn flush(&mut self) -> io::Result<()> {
         self.dirty_segments.clear();

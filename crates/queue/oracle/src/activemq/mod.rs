@@ -12,6 +12,7 @@ mod one_primary;
 mod recovery;
 pub(crate) mod removals;
 mod steps;
+mod stored_entries;
 
 use judge::{ActiveMqSettings, Context, Fate, RecoveryTimeouts};
 use plan::{DEAD_LETTER_QUEUE, QueueOracleId as Id, System, Terms};
@@ -19,6 +20,7 @@ use state::{ClusterState, Router};
 use trace::{DeadLetter, Name};
 
 pub(crate) use self::one_primary::OnePrimary;
+pub(crate) use self::stored_entries::StoredEntries;
 use crate::accounting::Account;
 use crate::broker::{Broker, Problem, Properties, Texts};
 use crate::judge::FinalContext;

@@ -6,6 +6,7 @@ mod liveness;
 mod lost_write;
 mod one_holder;
 mod out_of_order;
+mod preconditions;
 mod prefetch;
 mod redelivery;
 mod single_active_consumer;
@@ -40,6 +41,7 @@ pub(super) fn create(id: Id) -> Box<dyn QueueOracle> {
         Id::Unprocessed => Box::new(unprocessed::Unprocessed),
         Id::Skipped => Box::new(skipped::Skipped),
         Id::OutOfOrder => Box::new(out_of_order::OutOfOrder),
+        Id::Preconditions => Box::<preconditions::Preconditions>::default(),
     }
 }
 
@@ -59,6 +61,8 @@ pub(super) fn applies(id: Id, context: &Context, queues: &BrokerContext) -> bool
                 has_no_plan || !queues.programs.is_empty() || topology.subscribers.iter().any(prefetch::is_limited)
             }
             Id::Skipped => queues.may_skip,
+            // Nodes record the events for this oracle only if the scenario names it.
+            Id::Preconditions => false,
             Id::Redelivery => context.is_requested(id.slug()),
             Id::Unseen | Id::Unprocessed => !queues.consumers.is_empty() || !queues.programs.is_empty(),
             Id::OutOfOrder => !queues.consumers.is_empty(),

@@ -3,7 +3,7 @@
 //!
 //! Sources: RabbitMQ's guide on consumers.
 //! Legal: the active consumer is gone or has cancelled, even if it still holds messages; it holds nothing, and a fault
-//! may have made it unreachable or consumers have priorities.
+//! or a lost connection between brokers may have made it unreachable, or consumers have priorities.
 
 use judge::{Findings, ViolationDraft};
 use plan::{Queue, Value};
@@ -17,6 +17,8 @@ use crate::ledger::Ledger;
 pub(super) struct SingleActiveConsumer {
     /// The consumer that got the last message and that event, by queue and by the broker of a copy without Raft.
     active: Map<(Name, Option<Name>), (u64, EventId)>,
+    /// Whether a broker has lost another, which buggify causes without a fault.
+    has_lost_peer: bool,
 }
 
 pub(crate) fn is_enabled(queue: &Queue) -> bool {
@@ -25,6 +27,7 @@ pub(crate) fn is_enabled(queue: &Queue) -> bool {
 
 impl QueueOracle for SingleActiveConsumer {
     fn observe(&mut self, event: &Event, ledger: &Ledger, findings: &mut Findings) {
+        self.has_lost_peer |= matches!(event.kind, EventKind::PeerStatusChanged { reachable: false, .. });
         let EventKind::MessageAssigned { queue, consumer: id @ 1.., change, .. } = event.kind else { return };
         let state = ledger.state.queueing.queues.get(&queue);
         let Some(state) = state.filter(|_| ledger.context.queue(queue).is_some_and(is_enabled)) else { return };
@@ -35,7 +38,7 @@ impl QueueOracle for SingleActiveConsumer {
         let is_busy = state.copy_of(event.node, change).is_some_and(|it| it.unacked.values().any(|id| *id == previous));
         let has_priorities = !ledger.context.programs.is_empty()
             || ledger.context.router.topology.subscribers.iter().any(|it| it.priority.is_some());
-        if is_busy || (ledger.state.faults.is_empty() && !has_priorities) {
+        if is_busy || (ledger.state.faults.is_empty() && !self.has_lost_peer && !has_priorities) {
             let other = state.consumers.get(&id).map_or(format!("consumer {id}"), |it| it.client.to_string());
             let summary = format!("{queue}: {other} gets a message, although {} is the active consumer", active.client);
             findings.raise(ViolationDraft::at(event, None, "two-active", summary).with_evidence([assigned]));

@@ -4,11 +4,12 @@
 
 mod accounting;
 mod liveness;
-mod local_random;
+pub(crate) mod local_random;
 mod loss;
 mod raft;
 mod raft_rules;
 mod recovery;
+mod replicas;
 mod routes;
 
 use judge::{Context, RecoveryTimeouts};
@@ -17,6 +18,7 @@ use state::{ClusterState, Router};
 use trace::Name;
 
 pub(crate) use self::raft::Raft;
+pub(crate) use self::replicas::Replicas;
 use crate::accounting::Account;
 use crate::broker::{Broker, Properties, Texts};
 use crate::judge::FinalContext;

@@ -54,12 +54,7 @@ impl RaftRules {
         else {
             return None;
         };
-        // A node that replays the metadata starts the member of a deleted queue again, from an empty log.
-        let members = match ledger.state.queueing.queues.get(&name) {
-            _ if group == 0 => ledger.context.brokers,
-            Some(queue) if queue.index == group && !queue.deleted => queue.members.len(),
-            _ => return None,
-        };
+        let members = member_count(ledger, name, group)?;
         let group = self.0.entry(group).or_default();
         let member = group.members.entry(event.node).or_default();
         // A node of version 3.10 can start its members again within one process. A member starts as a follower.
@@ -82,6 +77,16 @@ impl RaftRules {
             _ => None,
         }?;
         Some((kind, format!("{name}: {} {problem}", event.node), evidence))
+    }
+}
+
+/// The size of a group; `None` if its queue is deleted. A node that replays the metadata starts the member of such a queue
+/// again, from an empty log.
+pub(super) fn member_count(ledger: &Ledger, name: Name, group: u64) -> Option<usize> {
+    match ledger.state.queueing.queues.get(&name) {
+        _ if group == 0 => Some(ledger.context.brokers),
+        Some(queue) if queue.index == group && !queue.deleted => Some(queue.members.len()),
+        _ => None,
     }
 }
 

@@ -47,6 +47,9 @@ fn another_consumer_becomes_active_only_when_the_first_is_gone_or_cut_off() {
     busy().assign(1, 2).assert_fires("single-active-consumer/two-active");
     busy().requeue(0).assign(0, 2).assert_fires("single-active-consumer/two-active");
     busy().fault("isolate", "broker-2").requeue(0).assign(0, 2).assert_passes("single-active-consumer");
+    let lost =
+        K::PeerStatusChanged { peer: Name::new("broker-2"), detector: trace::Detector::NetTick, reachable: false };
+    busy().emit("broker-1", lost).requeue(0).assign(0, 2).assert_passes("single-active-consumer");
     let cancelled = K::ConsumerRemoved { queue: Name::new("mail"), consumer: 1 };
     busy().emit("broker-2", cancelled).assign(1, 2).assert_passes("single-active-consumer");
 }

@@ -5,6 +5,7 @@ mod brokers;
 mod clients;
 mod liveness;
 mod losses;
+mod preconditions;
 mod programs;
 mod recovery;
 mod tally;
@@ -119,6 +120,12 @@ impl TestRun {
     /// Names the oracle in `expect.violation`.
     fn request(&mut self, slug: &str) -> &mut TestRun {
         self.context.expected.insert(slug.into());
+        self
+    }
+
+    /// Names the oracle in `expect.always`.
+    fn name(&mut self, slug: &str) -> &mut TestRun {
+        self.context.named.insert(slug.into());
         self
     }
 

@@ -8,11 +8,9 @@ use super::{Key, Notice};
 use crate::cluster::{Request, Response};
 use crate::context::{Context, NodeId};
 
-/// The messages that may be on their way to the queue: RabbitMQ's initial credit of 400 from the connection to the
-/// channel, and as much from the channel to the queue.
-const CREDIT: u64 = 800;
-/// The queue grants new credit after this many messages.
-const CREDIT_BATCH: u64 = 200;
+/// The grants of credit whose messages may be on their way to the queue: RabbitMQ's initial credit of 400 from the
+/// connection to the channel, and as much from the channel to the queue.
+const CREDIT_BATCHES: u64 = 4;
 
 pub struct ClassicClient {
     key: Key,
@@ -35,8 +33,8 @@ impl ClassicClient {
         ctx.send_or_connect(self.home, self.key.message(request));
     }
 
-    fn is_blocked(&self) -> bool {
-        self.published.saturating_sub(self.received) >= CREDIT
+    fn is_blocked(&self, ctx: &Context) -> bool {
+        self.published.saturating_sub(self.received) >= CREDIT_BATCHES * ctx.thresholds.credit_batch
     }
 
     pub fn publish(&mut self, ctx: &mut Context, message: Message, tag: Option<u64>) {
@@ -46,9 +44,9 @@ impl ClassicClient {
             Publisher { channel: ctx.channel_id(self.key.channel), sequence }
         });
         self.published += 1;
-        let receipt = self.published.is_multiple_of(CREDIT_BATCH).then_some(self.published);
+        let receipt = self.published.is_multiple_of(ctx.thresholds.credit_batch).then_some(self.published);
         self.send(ctx, Request::Command { term: 0, receipt, command: Command::Enqueue { publisher, message } });
-        if self.is_blocked() {
+        if self.is_blocked(ctx) {
             self.key.notify(ctx, Notice::Blocked(true));
         }
     }
@@ -65,9 +63,9 @@ impl ClassicClient {
             }
             Response::Reply(reply) => self.key.notify(ctx, Notice::Reply(reply)),
             Response::Applied(received) => {
-                let was_blocked = self.is_blocked();
+                let was_blocked = self.is_blocked(ctx);
                 self.received = received;
-                if was_blocked && !self.is_blocked() {
+                if was_blocked && !self.is_blocked(ctx) {
                     self.key.notify(ctx, Notice::Blocked(false));
                 }
             }

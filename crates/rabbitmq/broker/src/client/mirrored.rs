@@ -11,8 +11,8 @@ use super::{Key, Notice};
 use crate::cluster::{Request, Response};
 use crate::context::{Context, NodeId};
 
-/// The unconfirmed messages at which a publisher is blocked: RabbitMQ's initial credit of 400, and one grant of 200.
-const CREDIT: usize = 600;
+/// The unconfirmed grants of credit at which a publisher is blocked: RabbitMQ's initial credit of 400, and one grant of 200.
+const CREDIT_BATCHES: u64 = 3;
 /// The bits of a delivery's sequence number that come from the master. The higher bits count failovers, so that the
 /// acknowledgement of an earlier master's delivery does not settle another message.
 const SEQUENCE_BITS: u32 = 48;
@@ -59,7 +59,7 @@ impl MirroredClient {
         let publisher = Publisher { sequence: ctx.next_id(), channel: ctx.channel_id(self.key.channel) };
         self.unconfirmed.insert(publisher.sequence, (message.clone(), tag));
         self.transmit(ctx, Request::new(Command::Enqueue { publisher: Some(publisher), message }));
-        if self.unconfirmed.len() == CREDIT {
+        if self.unconfirmed.len() as u64 == CREDIT_BATCHES * ctx.thresholds.credit_batch {
             self.key.notify(ctx, Notice::Blocked(true));
         }
     }
@@ -142,7 +142,7 @@ impl MirroredClient {
     fn resolve(&mut self, ctx: &mut Context, sequence: u64, is_confirmed: bool) {
         let Some((_, tag)) = self.unconfirmed.remove(&sequence) else { return };
         self.key.resolve(ctx, tag, is_confirmed);
-        if self.unconfirmed.len() == CREDIT - 1 {
+        if self.unconfirmed.len() as u64 == CREDIT_BATCHES * ctx.thresholds.credit_batch - 1 {
             self.key.notify(ctx, Notice::Blocked(false));
         }
     }

@@ -4,11 +4,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
+use host::Lost;
 use rabbitmq_raft::{HEARTBEAT_INTERVAL, PeerStatus};
 use trace::{Detector, EventKind};
 
-use super::message::PeerMessage;
+use super::message::{PeerMessage, Request};
 use super::peers::{Link, Session, TICKS};
+use crate::client::synchronous_sender;
 use crate::context::{Incarnation, NodeId};
 use crate::metadata::METADATA_GROUP;
 use crate::node::Node;
@@ -65,9 +67,17 @@ impl Node {
     }
 
     pub(super) fn on_link_message(&mut self, peer: NodeId, outbox: &Rc<Outbox>, message: PeerMessage) {
-        if let Some(link) = self.current_link(peer, outbox) {
-            link.silent_ticks = 0;
+        let Some(link) = self.current_link(peer, outbox) else { return };
+        link.silent_ticks = 0;
+        // Mnesia would take the lost connection for a partition.
+        let may_break = is_synchronous(&message) && !self.ctx.has_mnesia();
+        let lost =
+            may_break.then(|| self.ctx.host.buggify_loss("errors/synchronous-command", self.ctx.cause)).flatten();
+        if lost != Some(Lost::Request) {
             self.on_message(peer, message);
+        }
+        if lost.is_some() {
+            self.close_link(peer);
         }
     }
 
@@ -180,5 +190,13 @@ impl Node {
     fn record_status(&mut self, peer: NodeId, detector: Detector, reachable: bool) {
         let peer = trace::broker_name(peer);
         self.ctx.cause = self.ctx.emit(EventKind::PeerStatusChanged { peer, detector, reachable });
+    }
+}
+
+/// Whether the sender waits for the result of this message.
+fn is_synchronous(message: &PeerMessage) -> bool {
+    match message {
+        PeerMessage::Request { request: Request::Command { command, .. }, .. } => synchronous_sender(command).is_some(),
+        other => matches!(other, PeerMessage::Propose(_)),
     }
 }

@@ -24,6 +24,9 @@ pub struct WalWriter {
 impl WalWriter {
     pub async fn open(host: &Host) -> Result<Rc<WalWriter>, FatalError> {
         let wal = Wal::open(host.disk(), FILE).await.map_err(|error| FatalError::RaftLog(error.to_string()))?;
+        let default = wal.min_rollover_bytes();
+        let rollover = host.buggify_threshold("thresholds/wal-rollover", default, 1 << 10..64 << 10, host.started());
+        let wal = wal.with_min_rollover_bytes(rollover);
         Ok(Rc::new(WalWriter { wal, cause: Cell::new(None), appended: Notify::new() }))
     }
 

@@ -40,7 +40,10 @@ impl Node {
 
     fn on_metadata_event(&mut self, event: GroupEvent) -> Result<(), DecodeError> {
         match event {
-            GroupEvent::Apply { index, entry } => self.apply_metadata_entry(index, entry.command)?,
+            GroupEvent::Apply { index, entry } => {
+                self.apply_metadata_entry(index, entry.command)?;
+                self.metadata.group.iter().for_each(|it| it.trace_state(&self.ctx, || self.metadata.state.snapshot()));
+            }
             GroupEvent::Restore(snapshot) => {
                 self.metadata.restore(snapshot)?.into_iter().for_each(|id| self.stop_queue(id));
                 self.metadata.resend(&mut self.ctx);

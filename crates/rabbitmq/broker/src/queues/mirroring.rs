@@ -18,9 +18,6 @@ use crate::cluster::{PeerMessage, Response};
 use crate::context::{Context, NodeId, QueueId, incarnation_of};
 use crate::metadata::QueueInfo;
 
-/// The size below which a mirror's file is not worth compacting, in bytes.
-const MIN_COMPACTION_BYTES: u64 = 1 << 20;
-
 /// The state that a classic queue has in addition if it is mirrored.
 #[derive(Default)]
 pub(super) struct Mirroring {
@@ -177,10 +174,10 @@ impl ClassicQueue {
     }
 
     /// Whether a file of this size consists mostly of removed messages. A mirror assumes so when the size has quadrupled.
-    pub(super) fn needs_compaction(&self, file_bytes: u64) -> bool {
+    pub(super) fn needs_compaction(&self, min_bytes: u64, file_bytes: u64) -> bool {
         match self.mirroring.as_ref().filter(|mirroring| mirroring.is_mirror()) {
-            Some(mirroring) => file_bytes > MIN_COMPACTION_BYTES + 4 * mirroring.compacted_bytes,
-            None => self.queue.needs_compaction(file_bytes),
+            Some(mirroring) => file_bytes > min_bytes + 4 * mirroring.compacted_bytes,
+            None => self.queue.needs_compaction_from(min_bytes, file_bytes),
         }
     }
 

@@ -22,6 +22,8 @@ use crate::timers::Timer;
 
 /// RabbitMQ's `quorum_tick_interval`.
 const TICK_INTERVAL: Duration = Duration::from_secs(5);
+/// The number of entries between two `RaftStateHashed` events, each of which encodes the whole queue.
+const HASH_INTERVAL: u64 = 16;
 
 pub struct QuorumMember {
     info: Rc<QueueInfo>,
@@ -102,7 +104,12 @@ impl QuorumMember {
     fn on_event(&mut self, ctx: &mut Context, event: GroupEvent) -> Result<(), FatalError> {
         let name = self.info.name;
         match event {
-            GroupEvent::Apply { index, entry } => self.apply(ctx, index, entry)?,
+            GroupEvent::Apply { index, entry } => {
+                self.apply(ctx, index, entry)?;
+                if index.is_multiple_of(HASH_INTERVAL) {
+                    self.group.trace_state(ctx, || self.queue.as_ref().map(Queue::encode).unwrap_or_default());
+                }
+            }
             GroupEvent::Restore(snapshot) => {
                 self.queue = Some(Queue::decode(snapshot.data).map_err(|error| FatalError::undecodable(name, error))?);
             }

@@ -117,7 +117,7 @@ impl Store {
 }
 
 impl ClassicQueue {
-    fn take_batch(&mut self) -> Option<Batch> {
+    fn take_batch(&mut self, ctx: &Context) -> Option<Batch> {
         let store = self.store.as_mut()?;
         store.is_writing = std::mem::take(&mut store.is_due);
         if !store.is_writing {
@@ -127,7 +127,7 @@ impl ClassicQueue {
         store.buffered_records = 0;
         let (needs_sync, confirms) = (std::mem::take(&mut store.needs_sync), std::mem::take(&mut store.confirms));
         let file = if std::mem::take(&mut store.needs_rewrite) { None } else { store.file.clone() };
-        let file = file.filter(|file| !self.needs_compaction(file.len()));
+        let file = file.filter(|file| !self.needs_compaction(ctx.thresholds.min_compaction_bytes, file.len()));
         let bytes = if file.is_some() { appended } else { self.compacted() };
         if file.is_none() {
             self.on_compacted(bytes.len());
@@ -192,7 +192,7 @@ impl ClassicQueues {
 }
 
 async fn write_batches(handle: Handle, queue: QueueId) {
-    while let Some(batch) = handle.with(|node| node.classic.0.get_mut(&queue)?.take_batch()) {
+    while let Some(batch) = handle.with(|node| node.classic.0.get_mut(&queue)?.take_batch(&node.ctx)) {
         let written = match &batch.file {
             Some(file) => append(&handle.host, file, &batch).await.map(|()| file.clone()),
             None => replace(&handle.host, queue, &batch.bytes).await,

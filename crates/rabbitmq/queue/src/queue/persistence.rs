@@ -90,7 +90,12 @@ impl Queue {
 
     /// Whether a file of this size consists mostly of removed messages.
     pub fn needs_compaction(&self, file_bytes: u64) -> bool {
-        file_bytes > MIN_COMPACTION_BYTES + 4 * self.memory_bytes
+        self.needs_compaction_from(MIN_COMPACTION_BYTES, file_bytes)
+    }
+
+    /// As [`Queue::needs_compaction`], with another size below which no file is compacted.
+    pub fn needs_compaction_from(&self, min_bytes: u64, file_bytes: u64) -> bool {
+        file_bytes > min_bytes + 4 * self.memory_bytes
     }
 }
 

@@ -6,12 +6,11 @@ use super::election::Timeout;
 use super::{Member, NotLeader, Now, PeerStatus, Role};
 use crate::{Body, Entry, MemberId, Position, Record};
 
-/// The most entries in one AppendEntries, as in Ra.
-const BATCH_ENTRIES: usize = 128;
 /// A batch ends with the entry that reaches this size in bytes.
 const BATCH_BYTES: usize = 1 << 20;
-/// No further batch is sent to a follower that has this many unacknowledged entries (Ra's `max_pipeline_count`).
-const PIPELINE_ENTRIES: u64 = 4096;
+/// No further batch is sent to a follower that has not acknowledged the entries of this many full ones. Ra's
+/// `max_pipeline_count` is 4096 entries.
+const PIPELINE_BATCHES: u64 = 32;
 
 /// The leader's view of one follower.
 #[derive(Debug, Default)]
@@ -106,7 +105,7 @@ impl Member {
 
     fn can_send_entries(&self, progress: &Progress) -> bool {
         progress.sent_index < self.log().last().index
-            && progress.sent_index - progress.pipeline_start < PIPELINE_ENTRIES
+            && progress.sent_index - progress.pipeline_start < PIPELINE_BATCHES * self.config.batch_entries
     }
 
     fn send_next_batch(&mut self, peer: usize) {
@@ -118,7 +117,7 @@ impl Member {
         }
         let (mut entries, mut bytes) = (Vec::new(), 0);
         while let Some(entry) = log.entry(progress.sent_index + 1 + entries.len() as u64)
-            && entries.len() < BATCH_ENTRIES
+            && (entries.len() as u64) < self.config.batch_entries
             && bytes < BATCH_BYTES
         {
             bytes += entry.size();

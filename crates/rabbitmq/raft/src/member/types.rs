@@ -19,6 +19,8 @@ pub struct Config {
     pub poll_interval: Duration,
     /// The fewest applied entries between two snapshots, unless the entries are large (Ra's `min_snapshot_interval`).
     pub snapshot_interval: u64,
+    /// The most entries in one AppendEntries (Ra's `max_append_entries_rpc_batch_size`).
+    pub batch_entries: u64,
     /// The flaw `raft-log-divergence`: a follower adopts the leader's commit index without comparing the logs.
     pub commits_unmatched_entries: bool,
 }
@@ -33,6 +35,7 @@ impl Config {
             tick_interval,
             poll_interval: crate::POLL_INTERVAL,
             snapshot_interval: 4096,
+            batch_entries: 128,
             commits_unmatched_entries: false,
         }
     }

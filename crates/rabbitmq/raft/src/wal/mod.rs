@@ -99,6 +99,11 @@ impl Wal {
         })
     }
 
+    /// The size in bytes below which the file is not rewritten.
+    pub fn min_rollover_bytes(&self) -> u64 {
+        self.min_rollover_bytes
+    }
+
     /// Sets the size in bytes below which the file is not rewritten. The default is 8 MiB.
     pub fn with_min_rollover_bytes(self, min_rollover_bytes: u64) -> Wal {
         Wal { min_rollover_bytes, ..self }

@@ -4,10 +4,11 @@ mod clients;
 mod counters;
 mod settle;
 mod snapshots;
+mod thresholds;
 mod timeouts;
 mod topology;
 
-use crate::chaos::swarm::Step;
+use crate::chaos::swarm::{Step, THRESHOLDS};
 use crate::{Config, Consumer, Duration, Plan};
 
 /// The family with which a scenario may leave out its numbers of nodes.
@@ -30,6 +31,7 @@ pub(crate) static STEPS: &[Step] = &[
     Step::new(CLIENTS, "transactions", clients::allow_late_end_txn).in_every_seed(),
     Step::new("snapshots", "all", snapshots::draw),
     Step::new("counters", "all", counters::draw),
+    Step::new(THRESHOLDS, "settings", thresholds::draw),
     Step::new(TIMEOUTS, "settle", settle::derive).in_every_seed(),
 ];
 

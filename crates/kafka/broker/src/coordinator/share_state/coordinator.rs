@@ -82,8 +82,10 @@ impl ShareCoordinator {
         let states = Rc::new(States::new(self.partitions.clone(), replica.clone(), timeout, states));
         self.shards.borrow_mut().insert(index, Shard { leader_epoch, states: Some(states.clone()) });
         let mut pruned_end = replica.log_start();
+        let host = &self.partitions.local.host;
+        let seconds = host.buggify_threshold("thresholds/share-state-pruning", PRUNE_INTERVAL.as_secs(), 2..16, cause);
         loop {
-            self.partitions.local.host.sleep(PRUNE_INTERVAL).await;
+            host.sleep(Duration::from_secs(seconds)).await;
             if !is_current() {
                 return;
             }

@@ -124,9 +124,11 @@ async fn fetch_snapshot(metadata_log: &MetadataLog, rpc: &mut Rpc, response: &Fe
     let Some(id) = data.filter(|id| id.end_offset >= 0) else { return true };
     let end = OffsetAndEpoch { epoch: id.epoch, offset: id.end_offset };
     let (mut bytes, mut cause) = (BytesMut::new(), cause);
+    let max_bytes =
+        metadata_log.host.buggify_threshold("thresholds/snapshot-chunk", i32::MAX as u64, 200..2_001, cause);
     loop {
         let timeout = milliseconds(metadata_log.settings.controller_quorum_request_timeout_ms);
-        let request = snapshot_request(metadata_log, end, bytes.len());
+        let request = snapshot_request(metadata_log, end, bytes.len(), max_bytes as i32);
         let Ok(reply) = rpc.call(cause, &request, timeout).await else { return false };
         cause = reply.cause;
         let Response::FetchSnapshot(response) = &reply.response else { return false };
@@ -142,7 +144,7 @@ async fn fetch_snapshot(metadata_log: &MetadataLog, rpc: &mut Rpc, response: &Fe
     }
 }
 
-fn snapshot_request(metadata_log: &MetadataLog, end: OffsetAndEpoch, position: usize) -> Request {
+fn snapshot_request(metadata_log: &MetadataLog, end: OffsetAndEpoch, position: usize, max_bytes: i32) -> Request {
     let id = fetch_snapshot_request::SnapshotId::default().with_end_offset(end.offset).with_epoch(end.epoch);
     let partition = fetch_snapshot_request::PartitionSnapshot::default()
         .with_current_leader_epoch(metadata_log.with_replica(Replica::epoch))
@@ -150,7 +152,8 @@ fn snapshot_request(metadata_log: &MetadataLog, end: OffsetAndEpoch, position: u
         .with_position(position as i64);
     let topic =
         fetch_snapshot_request::TopicSnapshot::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
-    FetchSnapshotRequest::default().with_replica_id(BrokerId(metadata_log.id)).with_topics(vec![topic]).into()
+    let request = FetchSnapshotRequest::default().with_replica_id(BrokerId(metadata_log.id));
+    request.with_max_bytes(max_bytes).with_topics(vec![topic]).into()
 }
 
 fn diverging_epoch(data: &PartitionData) -> Option<OffsetAndEpoch> {
