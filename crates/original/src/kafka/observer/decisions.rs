@@ -6,12 +6,14 @@ use trace::{BrokerList, EventKind, Name, Partition, broker_name};
 
 use super::observed::{NodeEvents, ObservedState};
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Registration {
-    Unfenced,
-    Fenced,
-    /// The broker was unfenced, and has a new process.
-    Restarted,
+#[derive(Default)]
+struct Registration {
+    /// Whether the broker's current process has been reported as unfenced, and not as fenced since.
+    is_unfenced: bool,
+    /// Whether that process has ever been reported as unfenced.
+    has_joined: bool,
+    /// Whether most other brokers listed the broker, when they last had a majority.
+    is_listed: bool,
 }
 
 #[derive(Default)]
@@ -36,9 +38,8 @@ impl Decisions {
     }
 
     pub fn on_started(&mut self, broker: i32) {
-        if let Some(registration @ Registration::Unfenced) = self.registrations.get_mut(&broker) {
-            *registration = Registration::Restarted;
-        }
+        let registration = self.registrations.entry(broker).or_default();
+        (registration.is_unfenced, registration.has_joined) = (false, false);
     }
 
     /// Fills in an event, and returns those that follow from it.
@@ -70,27 +71,22 @@ impl Decisions {
         Vec::new()
     }
 
-    /// Reports the brokers that have been fenced or unfenced. Most of the others decide, since an isolated broker's
-    /// metadata is stale.
+    /// Reports the brokers that have been fenced or unfenced. A new process is unfenced once it lists itself. After that
+    /// most of the others decide, since an isolated broker's metadata is stale.
     pub fn update_registrations(&mut self, observed: &ObservedState) -> NodeEvents {
         let mut events = Vec::new();
         for (broker, lists_itself, votes) in observed.broker_listings() {
-            let (known, votes) = (self.registrations.get(&broker).copied(), votes.filter(|_| self.is_kraft));
-            let kind = match (known, votes) {
-                (Some(Registration::Unfenced | Registration::Restarted), Some(..0)) => {
-                    self.registrations.insert(broker, Registration::Fenced);
-                    EventKind::BrokerFenced { broker, broker_epoch: 0 }
-                }
-                (None | Some(Registration::Restarted), None | Some(0..))
-                | (Some(Registration::Fenced), None | Some(1..))
-                    if lists_itself =>
-                {
-                    self.registrations.insert(broker, Registration::Unfenced);
-                    EventKind::BrokerUnfenced { broker, broker_epoch: 0 }
-                }
-                _ => continue,
-            };
-            events.push((broker_name(broker), kind));
+            let known = self.registrations.entry(broker).or_default();
+            let is_listed =
+                votes.filter(|votes| self.is_kraft && *votes != 0).map_or(known.is_listed, |votes| votes > 0);
+            if std::mem::replace(&mut known.is_listed, is_listed) && !is_listed {
+                known.is_unfenced = false;
+                events.push((broker_name(broker), EventKind::BrokerFenced { broker, broker_epoch: 0 }));
+            }
+            if lists_itself && !known.is_unfenced && (is_listed || !known.has_joined) {
+                (known.is_unfenced, known.has_joined) = (true, true);
+                events.push((broker_name(broker), EventKind::BrokerUnfenced { broker, broker_epoch: 0 }));
+            }
         }
         events
     }
@@ -135,7 +131,9 @@ mod tests {
             observed.on_cluster_metadata(broker, response);
             decisions.update_registrations(&observed).into_iter().map(|(_, kind)| kind).collect::<Vec<_>>()
         };
-        assert_eq!([poll(1, 3).len(), poll(2, 3).len(), poll(3, 3).len(), poll(1, 2).len()], [1, 1, 1, 0]);
+        // A new broker does not wait for the next polls of the others.
+        assert_eq!([poll(1, 1).len(), poll(2, 2).len(), poll(3, 3).len()], [1, 1, 1]);
+        assert_eq!([poll(1, 3).len(), poll(2, 3).len(), poll(1, 2).len()], [0; 3]);
         assert_eq!(poll(2, 2), [EventKind::BrokerFenced { broker: 3, broker_epoch: 0 }]);
         assert_eq!(poll(1, 3), []);
         assert_eq!(poll(2, 3), [EventKind::BrokerUnfenced { broker: 3, broker_epoch: 0 }]);
