@@ -63,6 +63,8 @@ pub(super) fn spec(plan: &Plan, context: &Context) -> Option<RecoverySpec> {
     let names = |group: &str| plan.group(group).unwrap_or_default().iter().map(|node| Name::new(node)).collect();
     let lag = settings.longest("replica.lag.time.max.ms");
     let cleanup_interval = settings.longest("transaction.abort.timed.out.transaction.cleanup.interval.ms");
+    // Only with ZooKeeper does the controller send requests to brokers.
+    let controller_request = if context.kraft { 0 } else { settings.longest("request.timeout.ms") };
     let mut spec = RecoverySpec {
         brokers: names("brokers"),
         voters: names(cluster.metadata_nodes().group),
@@ -71,7 +73,7 @@ pub(super) fn spec(plan: &Plan, context: &Context) -> Option<RecoverySpec> {
         session_ns: control.session_ns,
         // A broker that cannot register exits, and its supervisor restarts it.
         registration_ns: control.registration_ns + cluster.restart.map_or(0, |pause| pause.nanos()),
-        control_retry_ns: settings.longest("controller.socket.timeout.ms"),
+        control_retry_ns: settings.longest("controller.socket.timeout.ms").max(controller_request),
         fetch_retry_ns: settings.longest("replica.socket.timeout.ms") + settings.longest("replica.fetch.backoff.ms"),
         // The leader checks at intervals of half the limit.
         isr_shrink_ns: lag + lag / 2,

@@ -87,7 +87,7 @@ pub(crate) static BROKER: &[Setting] = &[
     switch(B, "controlled.shutdown.enable", true, "Whether a stopping broker hands over its leaderships first."),
     count(B, "controlled.shutdown.max.retries", 3, 0, "How many times a broker attempts a controlled shutdown."),
     millis(B, "controlled.shutdown.retry.backoff.ms", 5 * SECOND, 0, "The time between two attempts at a controlled shutdown."),
-    millis(B, "controller.socket.timeout.ms", 30 * SECOND, 1, "How long the controller waits for a broker's response."),
+    millis(B, "controller.socket.timeout.ms", 30 * SECOND, 1, "How long a broker waits for the controller's response."),
     millis(B, "request.timeout.ms", 30 * SECOND, 1, "How long a request between brokers may take."),
     millis(B, "connections.max.idle.ms", 10 * MINUTE, -1, "An idle connection is closed after this long."),
     bytes(B, "socket.request.max.bytes", 100 * MIB, 1, "The largest request that is accepted."),

@@ -28,6 +28,7 @@ pub(crate) static PROFILE: Profile = Profile {
         // ZooKeeper grants no session timeout below two ticks.
         "tickTime=500",
         "controller.socket.timeout.ms=3000",
+        "request.timeout.ms=3000",
         "replica.lag.time.max.ms=3000",
         "replica.socket.timeout.ms=3000",
         "replica.fetch.backoff.ms=100",

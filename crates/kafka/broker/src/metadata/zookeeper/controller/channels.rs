@@ -79,7 +79,8 @@ async fn run_sender(
     mut queue: mpsc::UnboundedReceiver<(Request, EventId)>,
 ) {
     const RETRY_BACKOFF: Duration = Duration::from_millis(100);
-    let timeout = milliseconds(zookeeper.local.settings.controller_socket_timeout_ms);
+    // Kafka's `RequestSendThread` uses `controller.socket.timeout.ms` only for connecting.
+    let timeout = milliseconds(zookeeper.local.settings.request_timeout_ms);
     while let Some((request, mut cause)) = queue.recv().await {
         let reply = loop {
             match rpc.call(cause, &request, timeout).await {
