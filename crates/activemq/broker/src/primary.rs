@@ -24,6 +24,8 @@ pub struct Primary {
     pub tasks: BTreeMap<ConnectionId, Task>,
     /// Notified when there is something to write to the journal.
     pub has_records: Rc<Notify>,
+    /// Notified when a queue waits for the next checkpoint.
+    pub needs_checkpoint: Rc<Notify>,
     pub is_stopping: bool,
     pub cause: EventId,
 }
@@ -43,6 +45,7 @@ impl Handle {
             changed: BTreeSet::new(),
             tasks: BTreeMap::new(),
             has_records: Rc::default(),
+            needs_checkpoint: Rc::default(),
             is_stopping: false,
             cause: host.started(),
         })))
@@ -117,6 +120,7 @@ impl Primary {
                 Output::Cancelled(connection, consumer) => {
                     self.with_client(connection, |client| client.cancel(consumer))
                 }
+                Output::ConsumerQueueCreated => self.needs_checkpoint.notify_one(),
             }
         }
     }

@@ -19,6 +19,8 @@ use crate::primary::{Handle, Primary};
 
 /// The time for which a stopping primary responds to frames with an error, and writes its last acknowledgements.
 const SHUTDOWN_TIME: Duration = Duration::from_millis(200);
+/// KahaDB's `checkpointInterval`: the longest time after which a queue without persistent messages is stored.
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// The pause after a write to a full disk.
 const DISK_FULL_PAUSE: Duration = Duration::from_millis(500);
 
@@ -130,7 +132,10 @@ async fn serve(
             never = accept_clients(&handle, listener) => match never {},
         };
         stop_cause.set(Some(cause));
-        handle.on(cause, |primary| primary.is_stopping = true);
+        handle.on(cause, |primary| {
+            primary.is_stopping = true;
+            primary.destinations.store_consumer_queues();
+        });
         host.sleep(SHUTDOWN_TIME).await;
         cause
     };
@@ -140,11 +145,20 @@ async fn serve(
             handle.on(began, |primary| primary.destinations.scan_for_expired());
         }
     };
+    let checkpointing = async {
+        let needs_checkpoint = handle.on(began, |primary| primary.needs_checkpoint.clone());
+        loop {
+            needs_checkpoint.notified().await;
+            host.sleep(CHECKPOINT_INTERVAL).await;
+            handle.on(began, |primary| primary.destinations.store_consumer_queues());
+        }
+    };
     let termination = tokio::select! {
         biased;
         Err(error) = write_journal(host, config, &mut journal, &handle) => termination_of(error, config, journal.store.cause),
         cause = serving => Termination::Stopped(cause),
         () = scanning => unreachable!("the scan has no end"),
+        () = checkpointing => unreachable!("the checkpoints have no end"),
     };
     // A primary that finds its lock lost during a shutdown exits all the same. `stop` has completed, and must not be polled again.
     let termination = match (termination, stop_cause.get()) {

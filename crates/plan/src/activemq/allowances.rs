@@ -34,8 +34,8 @@ declare_allowances! {
         releases: Releases::All,
     }
     "lost-write/no-consumer-queue" {
-        meaning: "A consumer queue of a virtual topic that never held a persistent message is gone after a \
-            change of primary, and gets no copies until its consumer is back.",
+        meaning: "A consumer queue of a virtual topic is stored with its first persistent message, or at a checkpoint \
+            within 5 s. If the primary fails before that, the queue gets no copies until its consumer is back.",
         scope: "the messages that were routed without that queue",
         lasts: "while the queue does not exist",
         releases: Releases::All,

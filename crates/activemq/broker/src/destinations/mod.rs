@@ -75,6 +75,8 @@ pub enum Output {
     Completed(ConnectionId, Result<(), Refusal>),
     /// The consumer's temporary queue was deleted.
     Cancelled(ConnectionId, ConsumerId),
+    /// A virtual topic has a new consumer queue, which is not in the journal yet.
+    ConsumerQueueCreated,
 }
 
 /// Records for the journal, and the connections that wait for them.

@@ -18,6 +18,10 @@ impl Declaration {
             Declaration::Subscription { topic, .. } => Some(topic),
         }
     }
+
+    fn is_consumer_queue(&self) -> bool {
+        matches!(self, Declaration::Queue(_)) && self.topic().is_some()
+    }
 }
 
 impl Destinations {
@@ -66,6 +70,7 @@ impl Destinations {
         filter: Option<Selector>,
     ) -> QueueId {
         let id = self.next_id();
+        self.outputs.extend(declaration.is_consumer_queue().then_some(Output::ConsumerQueueCreated));
         self.open_queue(id, declaration, is_durable, filter, Vec::new());
         id
     }
@@ -132,6 +137,13 @@ impl Destinations {
             let record = Record::Declare(id, queue.declaration.clone());
             self.batch.records.push(record);
         }
+    }
+
+    /// Adds the consumer queues of virtual topics to the journal. KahaDB stores every queue at a checkpoint, but any
+    /// other is created again at its first use.
+    pub fn store_consumer_queues(&mut self) {
+        let queues = self.queues.iter().filter(|(_, queue)| queue.declaration.is_consumer_queue());
+        queues.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.store_queue(id));
     }
 
     pub(super) fn delete_queue(&mut self, id: QueueId, reason: &str) {

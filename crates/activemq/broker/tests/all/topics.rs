@@ -80,7 +80,19 @@ fn a_virtual_topic_copies_to_existing_queues_and_to_subscribers() {
 }
 
 #[test]
-fn a_consumer_queue_survives_a_failover_only_if_it_has_held_a_message() {
+fn an_empty_consumer_queue_survives_a_failover_after_a_checkpoint() {
+    on_pair(async |cluster| {
+        let (topic, queue) = ("topic://VirtualTopic.V", "Consumer.A.VirtualTopic.V");
+        cluster.take(queue).await;
+        cluster.sleep(5.0).await;
+        cluster.fail_over().await;
+        cluster.put(topic, [1]).await;
+        assert_eq!(numbers(cluster.take(queue).await), [1]);
+    });
+}
+
+#[test]
+fn before_a_checkpoint_a_consumer_queue_survives_a_failover_only_if_it_has_held_a_message() {
     on_pair(async |cluster| {
         let (topic, used, unused) =
             ("topic://VirtualTopic.V", "Consumer.A.VirtualTopic.V", "Consumer.B.VirtualTopic.V");

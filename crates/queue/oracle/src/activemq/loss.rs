@@ -134,8 +134,8 @@ fn routed_without(ledger: &Ledger, life: &MessageLife, queue: Name) -> Option<Lo
 
 fn no_consumer_queue(queue: Name, event: (EventId, u64)) -> Loss {
     let why = format!(
-        "a virtual topic copies only to queues that exist, and {queue} did not: a queue that never held a persistent message \
-         is gone after a change of primary, until its consumer is back"
+        "a virtual topic copies only to queues that exist, and {queue} did not: a new queue that has held no \
+         persistent message is gone after a change of primary, until its consumer is back"
     );
     Loss { kind: "no-consumer-queue", why, event }
 }
