@@ -1,5 +1,6 @@
 //! Tests the harness in complete runs: the shipped scenarios, determinism, faults, expectations and verdicts.
 
+mod allowance_evidence;
 mod buggify;
 mod causes;
 mod conditions;

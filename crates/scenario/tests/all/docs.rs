@@ -218,8 +218,13 @@ fn generate_table(name: &str) -> String {
             table(["oracle", "property"], rows)
         }
         "allowances" => {
-            let row = |it: &scenario::AllowanceRule| [code(it.slug), it.meaning.into(), it.releases.to_string()];
-            table(["in `allow`", "meaning", "versions"], system.allowance_rules().iter().map(row))
+            let evidence = read(&format!("../tests/external/originals/allowances/{system}.toml"));
+            let evidence: toml::Table = evidence.parse().expect("the evidence is TOML");
+            let row = |it: &scenario::AllowanceRule| {
+                let release = evidence.get(it.slug).and_then(|row| row.get("release")?.as_str());
+                [code(it.slug), it.meaning.into(), it.releases.to_string(), release.unwrap_or("unconfirmed").into()]
+            };
+            table(["in `allow`", "meaning", "versions", "shown on"], system.allowance_rules().iter().map(row))
         }
         "effects" => {
             let row = |it: &scenario::Effect| [it.name().into(), code_list(it.signatures().iter().copied())];
