@@ -20,6 +20,7 @@ impl RealPlan {
         let (mut plan, skipped) = sim::without_faults(full_plan, |fault| support::unsupported_reason(full_plan, fault));
         plan.reseeds.clone_from(&full_plan.reseeds);
         plan.cluster.flaws.clear();
+        plan.expect.violation.retain(|oracle| !support::is_unchecked(full_plan, oracle));
         plan.original.upgrades.retain(|id, _| skipped.iter().all(|it| it.fault != *id));
         system_of(full_plan).declare_choices(&mut plan, simulated);
         let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
@@ -54,10 +55,7 @@ pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
         "never" => plan.expect.never.iter().any(is_observed),
         "eventually" => plan.expect.eventually.iter().any(|eventually| is_observed(&eventually.that)),
         "panic" => false,
-        // Flows, queries and programs are judged without the brokers' events.
-        oracle => {
-            plan.system.catalogue().oracles.iter().all(|it| it.slug != oracle) || support::can_judge(plan, oracle)
-        }
+        oracle => !support::is_unchecked(plan, oracle),
     }
 }
 

@@ -4,6 +4,8 @@ use scenario::{Condition, Fault, FaultKind, Plan, Trigger, Until};
 
 use crate::product::Product;
 
+const PRECONDITIONS: &str = "preconditions";
+
 /// A plan whose checks can all judge the original.
 pub struct Adapted {
     pub plan: Plan,
@@ -27,6 +29,13 @@ pub fn refuse_unsupported(plan: &Plan) -> Result<(), String> {
     }
     if let Some(mark) = plan.buggify.first() {
         return Err(format!("the buggify mark `{mark}` does not exist in {original}\nhelp: add --set 'buggify=[]'"));
+    }
+    let expected = &plan.expect.violation;
+    if !expected.is_empty() && expected.iter().all(|slug| crate::support::is_unchecked(plan, slug)) {
+        let (oracles, help) = (expected.join(", "), "`odradek confirm --simulated` compares the rest of the run");
+        return Err(format!(
+            "the scenario expects a violation of {oracles}, which cannot judge {original}\nhelp: {help}"
+        ));
     }
     for fault in plan.faults.iter().filter(|fault| !may_be_left_out(fault)) {
         if let Some(reason) = crate::support::unsupported_reason(plan, fault) {
@@ -70,6 +79,8 @@ pub fn remove_unobservable_checks(full_plan: &Plan, product: &dyn Product) -> Ad
     expect.never.retain(|condition| is_observable("never", condition));
     expect.eventually.retain(|eventually| is_observable("eventually", &eventually.that));
     let oracles = full_plan.oracles().into_iter().filter(|slug| !product.can_judge(full_plan, slug));
+    // `default` selects this oracle, but it checks nothing unless it is named.
+    let oracles = oracles.filter(|slug| *slug != PRECONDITIONS || expect.always.iter().any(|it| it == slug));
     let oracles: Vec<String> = oracles.map(str::to_owned).collect();
     let named = oracles.iter().filter(|slug| expect.always.contains(slug) || expect.violation.contains(slug));
     unchecked.extend(named.map(|slug| (slug.clone(), "this oracle needs events from inside the brokers".to_owned())));
@@ -93,6 +104,23 @@ mod tests {
 
     /// A condition that needs an event from inside a broker.
     const HIDDEN: &str = "reached(lock-expired)";
+
+    #[test]
+    fn a_scenario_whose_only_expected_violation_cannot_be_judged_is_refused() {
+        let refusal =
+            |expected| refuse_unsupported(&plan("controllers = 3", &format!("[expect]\nviolation = {expected}")));
+        assert!(refusal("['isr-safety']").unwrap_err().starts_with("the scenario expects a violation of isr-safety"));
+        assert_eq!(refusal("['isr-safety', 'lost-write']"), Ok(()));
+    }
+
+    #[test]
+    fn preconditions_is_listed_as_unchecked_only_if_it_is_named() {
+        let is_listed = |always| {
+            let plan = plan("controllers = 3", &format!("[expect]\nalways = {always}"));
+            remove_unobservable_checks(&plan, product::of(plan.system)).oracles.contains(&PRECONDITIONS.to_owned())
+        };
+        assert_eq!([is_listed("['default']"), is_listed("['default', 'preconditions']")], [false, true]);
+    }
 
     fn crash(keys: &str) -> String {
         format!("[[fault]]\nkind = \"crash\"\nnode = \"broker-1\"\n{keys}\n")

@@ -8,6 +8,7 @@
 
 pub mod activemq;
 mod adapt;
+pub mod allowances;
 pub mod install;
 pub mod java;
 pub mod kafka;

@@ -10,6 +10,12 @@ pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
     product::of(plan.system).can_judge(plan, oracle)
 }
 
+/// Whether the name is that of an oracle in the system's catalogue which cannot judge the plan on its original. Flows,
+/// queries and conditions are no such oracles.
+pub fn is_unchecked(plan: &Plan, oracle: &str) -> bool {
+    plan.system.catalogue().oracles.iter().any(|it| it.slug == oracle) && !can_judge(plan, oracle)
+}
+
 /// Whether a condition can be evaluated on the plan's original.
 pub fn is_observable(plan: &Plan, condition: &Condition) -> bool {
     product::of(plan.system).unobservable_reason(plan, condition).is_none()

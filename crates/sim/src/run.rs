@@ -153,8 +153,12 @@ fn run_detailed(
     }
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, run_data.program_log.clone());
-    let warnings = run_data.warnings.drain(..).map(RunWarning::of).collect();
+    let mut warnings = std::mem::take(&mut run_data.warnings);
     let outcome = conclude(plan, options, run_data);
+    if original.is_some() {
+        warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
+    }
+    let warnings = warnings.into_iter().map(RunWarning::of).collect();
     Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })
 }
 

@@ -48,10 +48,11 @@ impl Injector {
             if !self.is_rolling(fault_index, restart) {
                 return;
             }
+            // A node that is down gets the new release at its next start.
+            crate::program::original::upgrade(&self.0.run, &self.0.run.plan.faults[fault_index], &[node]);
             if !world.is_up(node) {
                 continue;
             }
-            crate::program::original::upgrade(&self.0.run, &self.0.run.plan.faults[fault_index], &[node]);
             if !self.0.run.request_shutdown(node, begun) {
                 world.kill(node, begun);
             }

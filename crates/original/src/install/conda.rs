@@ -31,6 +31,10 @@ pub(super) fn create(package: &str, work: &Path, folder: &Path, on_download: &dy
 
 /// Removes the environment that a failed or interrupted [`create`] has left.
 pub(super) fn remove_unfinished(work: &Path, folder: &Path) -> std::io::Result<()> {
-    let is_unfinished = work.join(UNFINISHED).exists() && folder.join("conda-meta").is_dir();
-    if is_unfinished { fs::remove_dir_all(folder) } else { Ok(()) }
+    if is_unfinished(work, folder) { fs::remove_dir_all(folder) } else { Ok(()) }
+}
+
+/// Whether [`create`] has begun this environment, and has not finished it.
+pub(super) fn is_unfinished(work: &Path, folder: &Path) -> bool {
+    work.join(UNFINISHED).exists() && folder.join("conda-meta").is_dir()
 }

@@ -92,7 +92,13 @@ fn fill(system: System, folder: &Path, download: &dyn Fn(&Path) -> Result<(), St
         conda::remove_unfinished(&work, folder)?;
         if work.exists() { fs::remove_dir_all(&work) } else { Ok(()) }
     };
-    // With the lock held, a work folder is that of an installation that was interrupted.
+    // With the lock held, a work folder is that of an installation that was interrupted. A release beside it may lack
+    // files, or may be one that the user has put there since.
+    if conda::is_unfinished(&work, folder) && location::has_release(system, folder) {
+        let (folder, work) = (folder.display(), work.display());
+        let help = format!("remove {folder} to install it again, or {work} if the release is your own");
+        return Err(format!("the installation of {folder} was interrupted\nhelp: {help}"));
+    }
     clean_up().map_err(failed)?;
     if location::has_release(system, folder) {
         return Ok(true);

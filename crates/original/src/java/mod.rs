@@ -43,6 +43,9 @@ pub fn jars(path: &Path) -> Result<Vec<PathBuf>, String> {
     };
     jars.retain(|jar| jar.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("jar")));
     sorted::sort(&mut jars);
+    if let Some(jar) = jars.iter().find(|jar| jar.to_string_lossy().contains(':')) {
+        return Err(format!("{} has a colon, which separates the entries of Java's class path", jar.display()));
+    }
     if jars.is_empty() { Err(format!("{} is no jar, and has none", path.display())) } else { Ok(jars) }
 }
 

@@ -38,7 +38,20 @@ pub fn check(plan: &Plan, releases: &[RabbitMq]) -> Result<(), String> {
         let limit = BrokerList::CAPACITY;
         return Err(format!("the original RabbitMQ runs with at most {limit} brokers\nhelp: lower cluster.brokers"));
     }
+    check_values(plan)?;
     check_memory(plan)
+}
+
+/// A value in `rabbitmq.conf` ends at a line break, and at the `#` of a comment.
+fn check_values(plan: &Plan) -> Result<(), String> {
+    let simulated = (1..=plan.cluster.brokers).flat_map(|id| plan.cluster.broker_settings(id));
+    let mut settings = simulated.map(|(name, value)| (name.to_string(), value)).chain(plan.original.config.clone());
+    match settings.find(|(_, value)| value.contains(|it: char| it == '#' || it.is_control())) {
+        Some((name, _)) => {
+            Err(format!("rabbitmq.conf cannot hold the value of {name}\nhelp: remove its `#` or its control character"))
+        }
+        None => Ok(()),
+    }
 }
 
 /// The resident size of a traced process is constant, so a limit acts only on the memory that Erlang counts itself.
@@ -76,6 +89,13 @@ mod tests {
         assert_eq!(error("version = '3.10'", "", &["3.13.7", "4.2.5"]), "");
         assert!(error("", "", &["3.10.8"]).ends_with("use RabbitMQ 4, or add --set 'cluster.version=\"3.10\"'"));
         assert!(error("", "", &["4.2.5", "3.9.1"]).starts_with("RabbitMQ 3.9.1 is too old"));
+    }
+
+    #[test]
+    fn a_value_that_the_configuration_file_would_cut_is_refused() {
+        assert!(
+            error("", "[original]\nconfig = { cluster_name = 'a#b' }", &["4.2.5"]).contains("value of cluster_name")
+        );
     }
 
     #[test]

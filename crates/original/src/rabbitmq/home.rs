@@ -47,6 +47,12 @@ impl Plugins {
                     release.title()
                 ));
             };
+            if !application(&path).bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_') {
+                let help = "name the file after its application, as in my_plugin-1.0.0.ez";
+                return Err(format!(
+                    "the name of the plugin `{entry}` is not that of an Erlang application\nhelp: {help}"
+                ));
+            }
             names.push(application(&path).to_owned());
             paths.retain(|known| application(known) != application(&path));
             paths.push(path);

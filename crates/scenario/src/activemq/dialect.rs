@@ -32,7 +32,8 @@ impl Reading for ActiveMqDialect {
     }
 
     fn check_original_setting(&self, name: &str) -> Result<(), Problem> {
-        let controlled = "transportConnector* dataDirectory* directory persistenceAdapter.directory";
+        let controlled = "transportConnector.uri transportConnector.name broker.dataDirectory* kahaDB.directory \
+            kahaDB.locker.class broker.persistenceAdapter.directory broker.persistenceAdapter.class";
         crate::original::settings::refuse_controlled(controlled, name)
     }
 

@@ -121,8 +121,10 @@ pub(crate) fn check_name(system: System, scope: Scope, name: &str) -> Result<(),
 
 /// Refuses the settings of `list`, which has names, and beginnings of names that end with `*`.
 pub(crate) fn refuse_controlled(list: &str, name: &str) -> Result<(), Problem> {
-    let matches = |entry: &str| entry.strip_suffix('*').map_or(entry == name, |beginning| name.starts_with(beginning));
-    if list.split_whitespace().any(matches) {
+    // ActiveMQ's bean properties are found in any letter case.
+    let lower = name.to_ascii_lowercase();
+    let matches = |entry: &str| entry.strip_suffix('*').map_or(entry == lower, |start| lower.starts_with(start));
+    if list.to_ascii_lowercase().split_whitespace().any(matches) {
         let help = "leave it out: the nodes' ids, addresses, logins and folders follow from the scenario";
         return Err(Problem::with_help(format!("`{name}` is set by Odradek"), help));
     }

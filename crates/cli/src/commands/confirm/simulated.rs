@@ -55,6 +55,12 @@ fn release(arguments: &Confirm, plan: &Plan) -> Result<String, CliError> {
     let given = given_folder(arguments, plan, None).map_err(|error| CliError::input(format!("error: {error}")))?;
     let absolute = |folder: &Path| std::path::absolute(folder).map_err(|error| CliError::file(folder, "read", &error));
     Ok(match given {
+        Some(_) if arguments.changes.original.is_some() => {
+            return Err(CliError::input(format!(
+                "error: --original and --{} both name a release: leave one out",
+                plan.system
+            )));
+        }
         Some(folder) => absolute(&folder)?.display().to_string(),
         None => plan.original.release.clone().unwrap_or_else(|| (profile.modelled_release)(plan).to_owned()),
     })

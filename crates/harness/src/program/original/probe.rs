@@ -12,6 +12,9 @@ use super::SharedFolder;
 use super::local::{LocalConnection, LocalSockets};
 use crate::run_state::RunContext;
 
+/// A shared folder, and the way to its server.
+type Mount = (Rc<SharedFolder>, Rc<dyn FileServer>);
+
 /// The parts of a process that its observer sees.
 #[derive(Default)]
 pub(super) struct Observed {
@@ -23,7 +26,7 @@ pub(super) struct Observed {
     /// Notified for each line of the log, and when a port is opened or closed.
     pub changed: Notify,
     /// The folder that the process mounts when it starts.
-    pub mount: Cell<Option<(Rc<SharedFolder>, Rc<dyn FileServer>)>>,
+    pub mount: Cell<Option<Mount>>,
 }
 
 /// An observer's access to one process. Clones share it.

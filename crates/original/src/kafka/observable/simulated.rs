@@ -120,7 +120,11 @@ mod tests {
 
     fn unchecked(cluster: &str, rest: &str) -> String {
         let plan = plan(cluster, rest);
-        plan.oracles().into_iter().filter(|slug| !can_judge(&plan, slug)).collect::<Vec<_>>().join(" ")
+        plan.oracles()
+            .into_iter()
+            .filter(|slug| !can_judge(&plan, slug) && *slug != "preconditions")
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     #[test]
