@@ -105,7 +105,9 @@ impl System for ActiveMqSystem {
     fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle> {
         let late_broker = takeovers::late_broker(&real.events);
         let mut differences = queue::differences::slow_machine(plan, simulated, real, late_broker, &LABELS);
-        differences.extend(support::long_cuts(plan, &simulated.events));
+        if !plan.original.is_selected() {
+            differences.extend(support::long_cuts(plan, &simulated.events));
+        }
         // The time of a takeover explains no loss.
         if queue::differences::has_same_losses(simulated, real) {
             differences.extend(takeovers::random_difference(plan, &simulated.events, &real.events));

@@ -13,7 +13,7 @@ use std::net::IpAddr;
 use std::sync::OnceLock;
 
 use state::ClusterState;
-use trace::{Event, EventKind, FrameInfo, Name, Partition, Protocol};
+use trace::{Event, EventKind, FrameInfo, Name, NodeName, Partition, Protocol};
 
 pub(crate) use series::{Counter, Steps};
 use summary::Summary;
@@ -122,6 +122,11 @@ pub struct Traffic {
     summary: OnceLock<Summary>,
 }
 
+/// Whether the node is a broker or a metadata node. Those of an original talk to each other over plain TCP.
+fn is_in_cluster(node: Name) -> bool {
+    trace::broker_id(node).is_some() || NodeName::of(node).is_metadata_node()
+}
+
 impl Traffic {
     /// Indexes an event that `state` already reflects. `events` are the earlier ones.
     pub(super) fn push(&mut self, events: &[Event], index: usize, event: &Event, state: &ClusterState) {
@@ -139,7 +144,7 @@ impl Traffic {
         match event.kind {
             EventKind::FrameSent(FrameInfo {
                 peer, protocol: Protocol::Tcp | Protocol::Http, response: false, ..
-            }) => {
+            }) if !(is_in_cluster(event.node) && is_in_cluster(peer)) => {
                 open(&mut self.connections, (event.node, peer), index).passed.add(event.at, 1);
             }
             EventKind::CallSent { .. } => self.requests.entry(event.node).or_default().add(event.at, 1),
