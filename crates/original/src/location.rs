@@ -96,10 +96,12 @@ pub fn find(system: System, release: &str) -> Result<PathBuf, String> {
     };
     if is_version(release) && !systems.contains(&system) {
         let help = match (install::check_version(system, release), installed(system).join(", ")) {
+            _ if other.is_some() => {
+                format!("the scenario is for {product}; `odradek install` lists the installed releases")
+            }
             (Ok(()), versions) if versions.is_empty() => format!("run `odradek install {system} {release}`"),
             (Ok(()), versions) => format!("run `odradek install {system} {release}`, or use one of: {versions}"),
-            (Err(error), _) if other.is_none() => return Err(error),
-            (Err(_), _) => "`odradek install` lists the installed releases".to_owned(),
+            (Err(error), _) => return Err(error),
         };
         let other = other.map(|other| format!(" ({other} {release} is)")).unwrap_or_default();
         return Err(format!("{product} {release} is not installed{other}\nhelp: {help}"));

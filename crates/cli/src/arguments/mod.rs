@@ -362,7 +362,8 @@ pub struct Show {
     /// Follow the causes of an event id, violation:1 or mark:isr-shrunk back to the fault.
     #[arg(long, value_name = "EVENT|violation:N|mark:NAME")]
     pub why: Option<String>,
-    /// Print the output of the run's programs between the lines of the story; --from, --to and --node select a part.
+    /// Print the output of the run's programs and original brokers between the lines of the story; --from, --to and
+    /// --node select a part.
     #[arg(long, conflicts_with_all = ["at", "kind", "why"])]
     pub output: bool,
 }

@@ -39,7 +39,8 @@ impl Releases {
 /// See [`crate::product::Product::prepare`].
 pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
     let find = |folder: &Path| {
-        let kafka = Kafka::find(folder).map_err(|error| error.to_string())?;
+        let help = "`odradek install kafka VERSION` installs a release, which runs with the `java` on the PATH";
+        let kafka = Kafka::find(folder).map_err(|error| format!("{error}\nhelp: {help}"))?;
         fit::check(plan, &kafka).map(|()| kafka)
     };
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;

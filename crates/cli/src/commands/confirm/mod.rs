@@ -30,7 +30,13 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
         });
     }
     let mut plan = plan(arguments)?;
-    if plan.has_cluster() && (arguments.simulated || plan.original.is_selected()) {
+    if arguments.simulated && !plan.has_cluster() {
+        let name = &plan.name;
+        return Err(CliError::input(format!(
+            "error: {name} has no cluster, so there is no broker to compare\nhelp: use `odradek run`"
+        )));
+    }
+    if arguments.simulated || plan.original.is_selected() {
         return simulated::confirm(arguments, plan);
     }
     let help = "add --simulated, which runs the original broker beside your programs";
