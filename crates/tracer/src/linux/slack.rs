@@ -1,4 +1,8 @@
-//! Lengthens the timeouts of an idle event loop that wakes up every millisecond, as kafkajs does for as long as it runs.
+//! Lengthens two kinds of timeouts of a wait for descriptors.
+//!
+//! - Those of an idle event loop that wakes up every millisecond, as kafkajs does for as long as it runs.
+//! - Long ones, by the slack of Linux's `select_estimate_accuracy`. Kafka's client gives up on a request only if *more* than its
+//!   timeout has passed, so a wait that ends on time would be followed by a second one.
 //!
 //! No kernel promises to end a timeout on time, so a program must tolerate this. A ready descriptor still ends the wait at once.
 
@@ -8,6 +12,10 @@ const SHORT_NS: i64 = 1_000_000;
 const THRESHOLD: u32 = 1000;
 /// The length of a lengthened timeout.
 const LENGTHENED_NS: i64 = 10_000_000;
+/// The longest timeout that gets no slack. The slack of a shorter one would be below a millisecond.
+const EXACT_NS: i64 = 1_000_000_000;
+/// The most slack that Linux adds.
+const MAX_SLACK_NS: i64 = 100_000_000;
 
 /// One thread's recent waits for descriptors.
 #[derive(Default)]
@@ -27,7 +35,7 @@ impl TimerSlack {
         let is_short = timeout_ns.is_some_and(|timeout| timeout <= SHORT_NS);
         self.short_waits = if is_short { self.short_waits.saturating_add(1) } else { 0 };
         let was_idle = std::mem::take(&mut self.is_idle);
-        if was_idle && self.short_waits > THRESHOLD { Some(LENGTHENED_NS) } else { timeout_ns }
+        if was_idle && self.short_waits > THRESHOLD { Some(LENGTHENED_NS) } else { timeout_ns.map(with_slack) }
     }
 
     pub fn on_timeout(&mut self) {
@@ -37,6 +45,10 @@ impl TimerSlack {
     pub fn on_write(&mut self) {
         self.is_idle = false;
     }
+}
+
+fn with_slack(timeout_ns: i64) -> i64 {
+    if timeout_ns > EXACT_NS { timeout_ns.saturating_add((timeout_ns / 1000).min(MAX_SLACK_NS)) } else { timeout_ns }
 }
 
 #[cfg(test)]
@@ -51,6 +63,13 @@ mod tests {
             slack.on_timeout();
         }
         slack
+    }
+
+    #[test]
+    fn a_long_timeout_ends_late_by_a_thousandth_up_to_the_limit() {
+        let timeouts = [EXACT_NS, 30 * EXACT_NS, 200 * EXACT_NS, i64::MAX];
+        let expected = [EXACT_NS, 30_030_000_000, 200_100_000_000, i64::MAX];
+        assert_eq!(timeouts.map(|timeout| TimerSlack::default().begin_wait(Some(timeout))), expected.map(Some));
     }
 
     #[test]
