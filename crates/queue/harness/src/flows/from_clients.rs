@@ -154,7 +154,7 @@ impl Seen {
         MessageHistory { entries, is_drained: self.copies.iter().any(|copy| copy.holder.is_none()) }
     }
 
-    /// The rule of the queue that explains a copy which nobody settled and the final read did not find.
+    /// The rule of the queue that explains a copy which no consumer settled and the final read did not find.
     fn rule_of_removal(&self, queue: &Queue) -> Option<RemovalReason> {
         let limit = queue.integer("x-delivery-limit").unwrap_or(DEFAULT_DELIVERY_LIMIT);
         let has = |argument| queue.integer(argument).is_some();
