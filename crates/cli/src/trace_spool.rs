@@ -32,7 +32,7 @@ impl SpoolWriter {
     }
 
     fn with_file(file: File, plan: &Plan) -> io::Result<SpoolWriter> {
-        let header = Header::new(&plan.name, plan.seed, plan.to_toml(), COMMIT);
+        let header = Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), COMMIT);
         let (sink, chunks) = sync_channel(MAX_WAITING_CHUNKS);
         let thread = thread::Builder::new().name("trace".into()).spawn(|| write_chunks(file, header, chunks))?;
         Ok(SpoolWriter { sink, thread })

@@ -10,7 +10,7 @@ use std::time::Duration;
 use trace::{ConnectFailure, EventId, EventKind, Name};
 
 use crate::sleep::Sleep;
-use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, Time, real, sim};
+use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, NewTlsSession, Time, real, sim};
 
 /// The mark with which tests make brokers acknowledge records without storing them. Unlike the legal marks of
 /// [`Host::buggify`], it fires only during settle, when no fault can explain a loss.
@@ -150,6 +150,14 @@ impl Host {
     /// `AddrInUse`, or another I/O error on real sockets.
     pub async fn listen(&self, port: u16, framing: Framing) -> io::Result<Listener> {
         on_host!(self, host => host.listen(port, framing).await)
+    }
+
+    /// Makes the clients of all listeners use TLS, except the nodes of this process. A simulated host ignores this, since
+    /// the simulated network carries plain frames.
+    pub fn require_tls(&self, new_session: NewTlsSession) {
+        if let Kind::Real(host) = &self.0 {
+            host.require_tls(new_session);
+        }
     }
 
     /// Opens a connection to `to`. Times out after about 10 s; wrap it in [`Host::timeout`] for a shorter limit.

@@ -12,6 +12,7 @@ mod compat;
 mod current;
 mod disk;
 mod entropy;
+mod greeting;
 mod host;
 mod network;
 mod notify;
@@ -19,6 +20,7 @@ mod panic;
 pub mod real;
 pub mod sim;
 mod sleep;
+mod tls;
 mod world;
 
 use std::future::Future;
@@ -34,11 +36,13 @@ pub use compat::{act_on, acting_on};
 pub use current::{current, current_cause, set_current_cause};
 pub use disk::{Disk, Entry, File, Open};
 pub use entropy::Entropy;
+pub use greeting::Greeting;
 pub use host::{DROP_RECORDS, Host, Lost, Task};
 pub use network::{
     Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener, TcpTimeouts,
 };
 pub use notify::{Notified, Notify};
+pub use tls::{NewTlsSession, TlsSession};
 pub use trace::{CloseReason, ConnectFailure};
 pub use world::{DiskView, FileContent, World};
 

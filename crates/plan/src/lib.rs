@@ -37,6 +37,7 @@ pub mod rabbitmq;
 pub mod random;
 mod render;
 pub mod secrets;
+pub mod security;
 mod selector;
 mod selectors;
 mod server;
@@ -94,6 +95,7 @@ pub use queue::{
 pub use rabbitmq::QUEUE_ALLOWANCES;
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use secrets::hide_secrets;
+pub use security::{Security, User};
 pub use selector::{ClusterView, Draw, Selector};
 pub use selectors::SelectorForm;
 pub use server::{Query, Server, ServerInit, ServerPreset, ServerReady};

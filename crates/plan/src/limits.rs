@@ -40,6 +40,8 @@ pub const FACTS: usize = 100;
 pub const PATTERN_BYTES: usize = 1_000;
 /// Stubs in a scenario.
 pub const STUBS: usize = 100;
+/// The tables `[[user]]`.
+pub const USERS: usize = 100;
 /// Callers in a scenario, and nodes of one caller.
 pub const CALLERS: usize = 100;
 /// Requests of one caller in a run.
@@ -111,6 +113,7 @@ pub fn table() -> Vec<(String, String)> {
         row("`facts` of a program", &FACTS),
         row("bytes of a regular expression", &PATTERN_BYTES),
         row("stubs", &STUBS),
+        row("users", &USERS),
         row("`aliases` of one program, server, stub or cluster", &ALIASES),
         row("`routes` of a stub", &ROUTES),
         row("callers, and `count` of a caller", &CALLERS),

@@ -32,6 +32,8 @@ pub struct Plan {
     pub cluster: Cluster,
     /// The original broker that runs in place of the built-in one, if any.
     pub original: crate::Original,
+    /// The users and the encryption with which programs connect.
+    pub security: crate::Security,
     /// The declared topics, in file order.
     pub topics: Vec<Topic>,
     /// The queues, exchanges and bindings of a queue broker, and the options of its clients.

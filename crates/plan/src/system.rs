@@ -67,6 +67,10 @@ pub struct Catalogue {
     pub(crate) client_port: u16,
     /// The value of a program's `{url}` for a broker's address; `None` if the protocol has no URLs.
     pub(crate) url: fn(&crate::Plan, &str) -> Option<String>,
+    /// The placeholders that only this system has, each with its value.
+    pub(crate) placeholders: &'static [crate::program::placeholders::Placeholder],
+    /// Each plain port for clients with a customary port of the same protocol over TLS.
+    pub(crate) tls_ports: &'static [(u16, u16)],
     /// See [`Plan::node_groups`].
     pub(crate) node_groups: &'static [fn(&Cluster) -> NodeGroup],
     /// See [`System::allowance_rules`].

@@ -24,6 +24,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
     if plan.has_cluster() {
         out.cluster(plan);
         out.original(&plan.original);
+        out.users(&plan.security.users);
     }
     (plan.system.catalogue().write_deployment)(&mut out, plan);
     plan.services.iter().for_each(|service| out.service(plan, service));
@@ -120,6 +121,7 @@ impl Writer {
         self.key("brokers", cluster.brokers);
         (plan.system.catalogue().write_cluster_keys)(self, plan);
         self.aliases(&plan.cluster_aliases);
+        self.optional("tls", plan.security.tls.then_some(true));
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
             self.key("flaws", string_array(&cluster.flaws));

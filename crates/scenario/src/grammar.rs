@@ -25,6 +25,7 @@ pub static TABLES: &[TableForm] = &[
     table("cluster", "[cluster]", "The machines and their settings."),
     table("cluster.broker", "[[cluster.broker]]", "The rack and settings of a single broker."),
     table("original", "[original]", "The original broker, which runs unmodified in place of the built-in one."),
+    table("user", "[[user]]", "An account on the brokers. With any user, programs must log in: with SASL on Kafka."),
     table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets`, `__transaction_state` and `__share_group_state` can be declared too, to control where groups and transactions are stored."),
     table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
     table("consumer", "[[consumer]]", "A service that reads records."),
@@ -67,6 +68,7 @@ static KEYS: &[Key] = &[
     key("cluster", "controllers", "3", "The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer. 0 selects ZooKeeper."),
     key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, for example because its previous session has not expired; or \"never\". Default: 2s."),
     key("cluster", "aliases", "[\"kafka:29092\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does."),
+    key("cluster", "tls", "true", crate::security::TLS),
     key("cluster", "config", "{ replica.lag.time.max.ms = \"10s\" }", "Settings of all brokers and of the ensemble."),
     key("cluster", "flaws", "[\"hw-truncation-loss\"]", "Historical bugs that are switched on."),
     key("cluster", "broker", "[{ id = 1, rack = \"a\" }, { id = 2, rack = \"b\" }, { id = 3, rack = \"c\" }]", "The racks and settings of single brokers; also written [[cluster.broker]]."),
@@ -110,7 +112,8 @@ static KEYS: &[Key] = &[
     key("program", "aliases", "[\"billing.internal\"]", "Further host names of the service. In HOST:PORT, that port leads to `port`."),
     key("program", "hashes", "{ \"billing.py\" = \"9f86d081884c7d65\" }", "In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a change."),
     key("stub", "name", "\"payments\"", "The name of the node, which is also its host name."),
-    key("stub", "port", "8080", "The TCP port; default: 80, or that of the preset. `localhost` with this port leads to the stub too, unless another stub has the same port."),
+    key("stub", "port", "8080", "The TCP port; default: 80, 443 with `tls`, or that of the preset. `localhost` with this port leads to the stub too, unless another stub has the same port."),
+    key("stub", "tls", "true", "Whether programs must use TLS, as in HTTPS. Default: false."),
     key("stub", "preset", "\"smtp\"", "A built-in server in place of `routes`. \"smtp\" accepts every mail, on port 25. \"schema-registry\" is Confluent's Schema Registry, on port 8081."),
     key("stub", "fact", "\"mailed\"", "With \"smtp\": the name of the fact that each mail reports; default: the stub's name."),
     key("stub", "latency", "\"20ms\"", "With \"smtp\": the time between the end of a mail and the reply; default: 0s."),
@@ -194,6 +197,7 @@ pub fn keys() -> impl Iterator<Item = &'static Key> {
         .chain(crate::server::grammar::KEYS)
         .chain(crate::caller::grammar::KEYS)
         .chain(crate::original::grammar::KEYS)
+        .chain(crate::security::KEYS)
 }
 
 /// The keys of one table of a Kafka scenario, by its path.
@@ -240,5 +244,6 @@ pub(crate) fn has_key(system: System, path: &str, name: &str) -> bool {
     ((is_in(KEYS) || is_in(SERVICE_KEYS) || is_in(crate::server::grammar::KEYS)) && !changes.removed.contains(&path))
         || is_in(crate::caller::grammar::KEYS)
         || is_in(crate::original::grammar::KEYS)
+        || is_in(crate::security::KEYS)
         || is_in(changes.keys)
 }

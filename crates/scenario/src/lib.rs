@@ -32,6 +32,7 @@ mod rabbitmq;
 mod read;
 mod report;
 mod scenario;
+mod security;
 mod server;
 mod services;
 mod table;
@@ -53,10 +54,10 @@ pub use plan::{
     OracleId, Output, Parameter, Payload, Phases, Plan, Problem, Producer, Program, Publisher, QUEUE_ALLOWANCES,
     QUEUE_ORACLES, Queue, QueueOracleId, QueueType, Queueing, Range, Rate, Ratio, Reaction, Receiver, RedeliveryPolicy,
     Releases, Rendered, Renderer, Reseed, RetryStage, SCHEMA, SEED_LIMIT, SELECTORS, SHARE_STATE_TOPIC, STORE_NODE,
-    ScenarioError, Scope, Selector, SelectorForm, Service, Setting, Size, Source, Stub, StubPreset, StubRoute,
-    Subscriber, Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic, Transactions,
-    Trigger, Unit, Until, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent, limits, oracle,
-    setting,
+    ScenarioError, Scope, Security, Selector, SelectorForm, Service, Setting, Size, Source, Stub, StubPreset,
+    StubRoute, Subscriber, Subscription, System, TRANSACTIONS_TOPIC, TableForm, Takes, Target, Terms, Times, Topic,
+    Transactions, Trigger, Unit, Until, User, Value, consulted_flaws, fault_form, flaw, hide_secrets, is_idempotent,
+    limits, oracle, setting,
 };
 pub use plan::{AtStep, Caller, HttpUrl, Original};
 pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};

@@ -9,7 +9,7 @@ use host::real::{Addresses, LinkFault, NodeExit, NodeOptions, NodeThread, Shared
 use tokio::sync::oneshot;
 
 use crate::directory::NodeDirectory;
-use crate::{ClusterSettings, ClusterSetup, KafkaSetup, Layout, Node, ServeError};
+use crate::{Certificates, ClusterSettings, ClusterSetup, KafkaSetup, Layout, Node, ServeError};
 
 /// The interval at which [`Cluster::wait`] checks whether the node has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -39,6 +39,7 @@ pub struct Cluster {
     running: BTreeMap<Node, RunningNode>,
     /// The active link faults, which also apply to nodes that start later.
     link_faults: Vec<LinkFault>,
+    tls: Option<host::NewTlsSession>,
 }
 
 struct RunningNode {
@@ -94,7 +95,18 @@ impl Cluster {
             directories: BTreeMap::new(),
             running: BTreeMap::new(),
             link_faults: Vec::new(),
+            tls: None,
         }
+    }
+
+    /// Makes the clients of the brokers that start from now on use TLS. The keys stay in the data directory.
+    ///
+    /// # Errors
+    /// If the files with the keys cannot be read or written.
+    pub fn require_tls(&mut self) -> Result<Certificates, ServeError> {
+        let (certificates, tls) = Certificates::open(&self.data, &self.setup.bootstrap())?;
+        self.tls = Some(tls);
+        Ok(certificates)
     }
 
     pub(crate) fn setup(&self) -> Arc<dyn ClusterSetup> {
@@ -127,7 +139,7 @@ impl Cluster {
         };
         self.directories.insert(node, directory);
         let (stop, shutdown) = oneshot::channel();
-        let thread = self.setup.start(node, options, shutdown);
+        let thread = self.setup.start_with(node, options, shutdown, self.tls.clone());
         let thread = thread.map_err(|source| ServeError::Thread { node: node.to_string(), source })?;
         thread.stopper.set_link_faults(self.link_faults.clone());
         self.running.insert(node, RunningNode { thread, stop: Some(stop), exit_requested: false });

@@ -34,6 +34,8 @@ pub(crate) fn lines(events: &[Event], mut broker_message: impl FnMut(&EventKind)
         EventKind::NodeStarted { .. }
         | EventKind::NodeStopped { .. }
         | EventKind::NodePanicked { .. }
+        | EventKind::ClientDropped { .. }
+        | EventKind::RequestRefused { .. }
         | EventKind::FatalError { .. } => Some(describe(kind)),
         _ => broker_message(kind),
     };

@@ -5,6 +5,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod activemq;
+mod certificates;
 mod cluster;
 mod compat;
 pub mod control;
@@ -22,6 +23,7 @@ mod setup;
 mod trace_file;
 
 pub use activemq::{ActiveMqOptions, ActiveMqSetup};
+pub use certificates::Certificates;
 pub use cluster::{Cluster, ExitedNode, Options};
 #[allow(deprecated)]
 pub use compat::{Ended, Journal, Wishes};

@@ -1,11 +1,13 @@
 //! Polls nodes from outside, as a client would, until they are ready.
 
 use std::io::{self, Read};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
+
+use host::real::OwnStream;
 
 /// The pause between two rounds of requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -77,15 +79,12 @@ impl Drop for Probe {
 }
 
 /// Opens a blocking connection with timeouts.
-pub(crate) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {
-    let stream = TcpStream::connect_timeout(&socket, TIMEOUT)?;
-    stream.set_read_timeout(Some(TIMEOUT))?;
-    stream.set_write_timeout(Some(TIMEOUT))?;
-    Ok(stream)
+pub(crate) fn connect(socket: SocketAddr) -> io::Result<OwnStream> {
+    OwnStream::connect(socket, TIMEOUT)
 }
 
 /// Waits for the next bytes of a stream from [`connect`]. The end of the stream is an error.
-pub(crate) fn read_some(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+pub(crate) fn read_some(stream: &mut OwnStream) -> io::Result<Vec<u8>> {
     let mut bytes = [0; 1024];
     match stream.read(&mut bytes) {
         Ok(0) => Err(io::Error::other("the connection was closed")),

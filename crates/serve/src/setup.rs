@@ -4,6 +4,7 @@ use std::future::pending;
 use std::io;
 
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
+use host::{Host, LocalBoxFuture, NewTlsSession};
 use scenario::System;
 use tokio::sync::oneshot;
 use trace::EventId;
@@ -58,6 +59,20 @@ pub trait ClusterSetup: Send + Sync {
     /// If the thread cannot be spawned.
     fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread>;
 
+    /// Like [`ClusterSetup::start`], but with `tls`, the clients of the node must use TLS.
+    ///
+    /// # Errors
+    /// Also if this kind of cluster has no TLS.
+    fn start_with(
+        &self,
+        node: Node,
+        options: NodeOptions,
+        shutdown: oneshot::Receiver<()>,
+        tls: Option<NewTlsSession>,
+    ) -> io::Result<NodeThread> {
+        if tls.is_some() { Err(io::ErrorKind::Unsupported.into()) } else { self.start(node, options, shutdown) }
+    }
+
     /// Starts polling these nodes until they are ready for clients.
     fn probe(&self, nodes: &[Node]) -> Probe;
 
@@ -68,6 +83,18 @@ pub trait ClusterSetup: Send + Sync {
     fn create_topic(&self, _topic: &TopicRequest, _brokers: &[Node]) -> Result<(), String> {
         Err("only Kafka has topics to create; declare queues with your client".into())
     }
+}
+
+/// Spawns the thread of a broker. With `tls`, its clients must use TLS.
+pub(crate) fn start_broker(
+    options: NodeOptions,
+    tls: Option<NewTlsSession>,
+    boot: impl FnOnce(Host) -> LocalBoxFuture<()> + Send + 'static,
+) -> io::Result<NodeThread> {
+    NodeThread::start(options, |host| {
+        tls.into_iter().for_each(|tls| host.require_tls(tls));
+        boot(host)
+    })
 }
 
 /// Completes when a shutdown is requested, and never if the sender is dropped.

@@ -44,6 +44,8 @@ pub fn describe(kind: &EventKind) -> String {
         K::FrameDropped(info) => format!("lost {}", format_frame(info)),
         K::FrameHeld(info) => format!("held back {}", format_frame(info)),
         K::RequestTimedOut { peer, api, correlation } => format!("{api} request #{correlation} to {peer} timed out"),
+        K::ClientDropped { peer, reason } => format!("closes the connection of {peer}: {reason}"),
+        K::RequestRefused { peer, reason } => format!("refuses a request of {peer}: {reason}"),
         K::Mark { mark } => format!("mark {mark}"),
         K::Did { what, id } => format!("{what} {}", truncate_text(id)),
         trace::program_events!() => program::describe(kind),

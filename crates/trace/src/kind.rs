@@ -60,6 +60,10 @@ pub enum Protocol {
     Http,
     /// A stream of bytes in any protocol, to a program, a server or a stub. Each write is one frame.
     Tcp,
+    /// OpenWire, between ActiveMQ and its Java client.
+    OpenWire,
+    /// STOMP, between clients and ActiveMQ.
+    Stomp,
 }
 
 /// The metadata of a frame (one request or response) that is known without decoding its body.
@@ -1894,7 +1898,7 @@ pub enum EventKind {
         /// The topic's `message.timestamp.type`.
         timestamp_type: Name,
     },
-    /// A Kafka node closes a client's connection instead of responding. The protocol does not tell the client why.
+    /// A node closes a client's connection instead of responding. The protocol does not tell the client why.
     ClientDropped {
         /// The client.
         peer: Name,
@@ -2012,6 +2016,15 @@ pub enum EventKind {
     StoreFlushed {
         /// The broker that sent the write.
         writer: Name,
+    },
+
+    // ---- any broker
+    /// A broker refuses a login, or a request for a feature that Odradek does not serve.
+    RequestRefused {
+        /// The client.
+        peer: Name,
+        /// The name of the feature or the user, and the remedy. Never contains a password.
+        reason: Box<str>,
     },
 }
 

@@ -161,6 +161,8 @@ impl Value for Protocol {
             "store" => Protocol::Store,
             "http" => Protocol::Http,
             "tcp" => Protocol::Tcp,
+            "open-wire" => Protocol::OpenWire,
+            "stomp" => Protocol::Stomp,
             _ => return None,
         })
     }

@@ -20,7 +20,7 @@ use crate::profile::Profile;
 )]
 pub struct Serve {
     /// Run this scenario or plan, with its faults, in real time, and judge it as `run` does; then end.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "user", "tls", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
     pub scenario: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed, requires = "scenario")]
@@ -67,6 +67,12 @@ pub struct Serve {
     /// A virtual host besides `/` (repeatable).
     #[arg(long, value_name = "NAME")]
     pub vhost: Vec<String>,
+    /// A user that clients must log in as; on Kafka with SASL PLAIN or SCRAM (repeatable).
+    #[arg(long, value_name = "NAME:PASSWORD")]
+    pub user: Vec<String>,
+    /// Make clients use TLS. The ready block names the files with the certificate authority.
+    #[arg(long, conflicts_with = "node")]
+    pub tls: bool,
     /// The address to listen on.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
     pub bind: std::net::IpAddr,
@@ -101,6 +107,22 @@ pub struct Serve {
 }
 
 impl Serve {
+    /// The users of `--user`. clap does not parse them, because its errors repeat the argument.
+    pub fn users(&self) -> Result<Vec<scenario::User>, crate::error::CliError> {
+        let mut users: Vec<scenario::User> = Vec::new();
+        for argument in &self.user {
+            let user = match argument.split_once(':') {
+                None => Err("write NAME:PASSWORD".to_owned()),
+                Some((name, _)) if users.iter().any(|user| user.name == name) => {
+                    Err(format!("duplicate user `{name}`"))
+                }
+                Some((name, password)) => scenario::User::new(name.to_owned(), password.to_owned()),
+            };
+            users.push(user.map_err(|problem| crate::error::CliError::input(format!("error: --user: {problem}")))?);
+        }
+        Ok(users)
+    }
+
     /// The number of brokers.
     pub fn brokers(&self) -> u32 {
         self.brokers.unwrap_or_else(Profile::of(self.system).default_brokers)

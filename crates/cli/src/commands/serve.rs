@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 use host::real::SharedRecorder;
 use serve::control::Control;
 use serve::{
-    Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError, TraceFile,
+    Certificates, Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError,
+    TraceFile,
 };
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -87,6 +88,10 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let formatter = EventFormatter::for_system(setup.system());
     let mut logger = EventLogger { recorder: recorder.clone(), formatter, trace, events: Vec::new() };
     let mut cluster = Cluster::with_setup(setup.clone(), data.path().to_owned(), recorder);
+    let certificates = arguments.tls.then(|| cluster.require_tls()).transpose()?;
+    if certificates.as_ref().is_some_and(|it| it.is_replaced) {
+        errln!("note: the host name has changed, so clients need the new certificate authority");
+    }
     let interrupts = interrupts(arguments.stop_on_eof)?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;
     let probe = setup.probe(&nodes);
@@ -128,7 +133,9 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
                 }
                 print_limited("warning: ", &warnings);
                 let at = control.as_ref().map(Control::address);
-                if let Err(error) = print_ready(arguments, (&served, at), &data, &nodes, started.elapsed()) {
+                if let Err(error) =
+                    print_ready(arguments, (&served, at), (&data, certificates.as_ref()), &nodes, started.elapsed())
+                {
                     errln!("warning: {error}");
                 }
             }
@@ -239,11 +246,17 @@ impl EventLogger {
 fn print_ready(
     arguments: &Serve,
     (served, control): (&ServedCluster, Option<SocketAddr>),
-    data: &DataDirectory,
+    (data, certificates): (&DataDirectory, Option<&Certificates>),
     nodes: &[Node],
     after: Duration,
 ) -> Result<(), CliError> {
-    let ready = (served.ready)();
+    let mut ready = (served.ready)();
+    if let Some(Certificates { authority, truststore, truststore_password, .. }) = certificates {
+        let (authority, truststore) = (authority.display().to_string(), truststore.display().to_string());
+        ready.addresses.push(("ca", authority.clone()));
+        ready.addresses.push(("truststore", format!("{truststore} (for Java; password {truststore_password})")));
+        ready.fields.extend([("ca", authority.into()), ("truststore", truststore.into())]);
+    }
     let mut out = std::io::stdout().lock();
     if arguments.json {
         let nodes: Vec<String> = nodes.iter().map(Node::to_string).collect();

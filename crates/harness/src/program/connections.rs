@@ -8,9 +8,9 @@ use std::pin::pin;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use host::{CloseReason, ConnectFailure, Connection, Framing, Host, LocalBoxFuture, TcpTimeouts};
+use host::{CloseReason, ConnectFailure, Connection, Framing, Greeting, Host, LocalBoxFuture, TcpTimeouts};
 use sorted::Map;
-use trace::{EventId, Name, Protocol};
+use trace::{EventId, Name};
 use tracer::{ConnectError, ConnectionId, Input, SocketReport};
 
 use super::frames::FrameBuffer;
@@ -200,15 +200,15 @@ impl Connections {
         }
     }
 
-    /// Queues bytes for sending.
+    /// Queues bytes for sending, for which the program has `written` so many. TLS makes the two differ.
     ///
     /// # Errors
     /// A description of bytes that the connection cannot carry. The connection is reset then.
-    pub fn write(&mut self, id: ConnectionId, bytes: &[u8]) -> Result<(), String> {
+    pub fn write(&mut self, id: ConnectionId, bytes: &[u8], written: usize) -> Result<(), String> {
         let Some(Socket { address, framing, state: State::Open(open), .. }) = self.sockets.get_mut(&id) else {
             return Ok(());
         };
-        open.untaken += bytes.len();
+        open.untaken += written;
         open.buffer.push(bytes);
         let found = loop {
             match open.buffer.next_frame() {
@@ -217,14 +217,11 @@ impl Connections {
                 Err(found) => break found,
             }
         };
-        let expected = match framing.protocol {
-            Protocol::Kafka => "Kafka's protocol",
-            Protocol::Amqp => "AMQP",
-            _ => "HTTP/1.1",
-        };
+        let expected = Greeting::expected_by(framing.protocol);
         open.close = Some(CloseKind::Close);
         self.shared.inputs.push(Input::Reset(id));
-        Err(format!("{found} to {address}, which expects {expected} in plain text"))
+        let remedy = if found == Greeting::Tls.name() { " in plain text unless it has `tls = true`" } else { "" };
+        Err(format!("{found} to {address}, which expects {expected}{remedy}"))
     }
 
     pub fn end(&mut self, id: ConnectionId, close: CloseKind) {

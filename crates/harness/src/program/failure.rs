@@ -136,9 +136,9 @@ impl Failure {
         let obstacles = describe_obstacles(log, node);
         let lines = if obstacles.is_empty() { quote_last_lines(log, node, 0) } else { String::new() };
         let help = match log.warnings.iter().any(|it| it.node == node && it.problem == "openwire") {
-            true => format!("Use a client of AMQP 1.0, such as Qpid JMS, with the address {address}"),
+            true => "On ActiveMQ, give it the address {openwire}, or an alias without a port".to_owned(),
             false => {
-                format!("Give it the address {address} in `env` or `command`, or use localhost:{port}, without TLS")
+                format!("Give it the address {address} in `env` or `command`, or use localhost:{port}")
             }
         };
         let message =
@@ -162,7 +162,8 @@ pub(super) fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
         ("address-refused", "it was refused at", ", which no node of the scenario has"),
         ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),
         ("bad-protocol", "it sent", ""),
-        ("openwire", "it uses OpenWire, which is not simulated", ""),
+        ("tls-failed", "it could not connect to", ""),
+        ("openwire", "it uses OpenWire at an address that does not serve it", ""),
         ("unknown-call", "it made the system call", ", which is not simulated"),
     ];
     let describe = |(problem, before, after)| {

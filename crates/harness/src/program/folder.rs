@@ -127,6 +127,14 @@ impl Folder {
         Path::new(tracer::WORKING_DIRECTORY).join(TEMPORARY)
     }
 
+    /// Writes a file that the program sees at this path of its working folder.
+    pub fn write_shown(&self, shown: &str, content: &[u8]) -> io::Result<()> {
+        let path = Path::new(shown).strip_prefix(tracer::WORKING_DIRECTORY).expect("the path is in the working folder");
+        let path = self.overlay.working_directory()?.join(path);
+        path.parent().map(fs::create_dir_all).transpose()?;
+        fs::write(path, content)
+    }
+
     /// Discards all changes of the node's programs.
     pub fn replace_disk(&self) -> io::Result<()> {
         self.overlay.replace_disk()?;

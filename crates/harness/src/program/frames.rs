@@ -1,11 +1,8 @@
 //! Gathers the bytes that a program writes to one connection into frames, and recognises bytes of another protocol.
 
 use bytes::{Bytes, BytesMut};
-use host::Framing;
+use host::{Framing, Greeting};
 use trace::Protocol;
-
-/// The number of bytes by which the protocol of a connection is recognised.
-const SIGNATURE_LENGTH: usize = 4;
 
 /// The description of ActiveMQ's own protocol.
 pub const OPENWIRE: &str = "OpenWire";
@@ -36,12 +33,10 @@ impl FrameBuffer {
     /// A description of bytes that the connection cannot carry, such as `TLS`.
     pub fn next_frame(&mut self) -> Result<Option<Bytes>, &'static str> {
         if !self.is_recognised {
-            let Some(signature) = self.bytes.first_chunk() else { return Ok(None) };
-            // OpenWire's first frame has a length, the type of WireFormatInfo, and this magic.
-            if self.bytes[SIGNATURE_LENGTH..].starts_with(b"\x01ActiveMQ") {
-                return Err(OPENWIRE);
+            let Some(greeting) = Greeting::of(&self.bytes) else { return Ok(None) };
+            if !greeting.fits(self.framing.protocol) {
+                return Err(greeting.name());
             }
-            check_signature(self.framing.protocol, signature)?;
             self.is_recognised = true;
         }
         match (self.framing.length)(&self.bytes) {
@@ -52,18 +47,6 @@ impl FrameBuffer {
             Ok(Some(_)) | Err(_) => Err("a malformed or oversized frame"),
         }
     }
-}
-
-fn check_signature(expected: Protocol, signature: &[u8; SIGNATURE_LENGTH]) -> Result<(), &'static str> {
-    let (found, name) = match signature {
-        [0x16, 0x03, ..] => (None, "TLS"),
-        b"AMQP" => (Some(Protocol::Amqp), "AMQP"),
-        b"PRI " => (None, "HTTP/2"),
-        [b'A'..=b'Z', b'A'..=b'Z', b'A'..=b'Z', b'A'..=b'Z' | b' '] => (Some(Protocol::Http), "HTTP"),
-        // Kafka's protocol has no signature.
-        _ => (Some(Protocol::Kafka), "bytes of an unknown protocol"),
-    };
-    if found == Some(expected) { Ok(()) } else { Err(name) }
 }
 
 #[cfg(test)]

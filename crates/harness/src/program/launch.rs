@@ -46,6 +46,11 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
     env.insert("TMPDIR", Folder::shown_temporary().into());
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
+    if plan.uses_tls() && node.original().is_none() {
+        run.state.programs.tls.write_authority(run, folder).map_err(|error| Failure::of_folder(program, &error))?;
+        let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
+        env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
+    }
     let options = tracer::Options {
         command: program.command.iter().map(argument).collect(),
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),

@@ -24,6 +24,7 @@ mod routes;
 pub mod server;
 pub mod steps;
 pub(crate) mod stub;
+mod tls;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::io;
@@ -68,6 +69,7 @@ pub(crate) struct Programs {
     pub originals: original::Originals,
     root: OnceCell<Root>,
     directory: OnceCell<Directory>,
+    tls: tls::Server,
     pub disks: disk::Disks,
     pub steps: steps::Steps,
     /// The first failure, with its node and its event.

@@ -80,9 +80,13 @@ impl Route {
         // A server's `localhost` is its own machine, even on the brokers' port.
         let is_own = host == LOCALHOST && run.plan.server(from.as_str()).is_some();
         let to_brokers = || {
-            let (index, listener) = run.listeners.iter().enumerate().find(|(_, it)| it.is_balanced && !is_own)?;
-            let target = follow(&run.plan.cluster_aliases, Some(listener.port), (host, port))?;
-            (target == listener.port).then(|| Route::to_listener(balance(run, listener, turn), index, listener))
+            let mut listeners = run.listeners.iter().enumerate().filter(|(_, it)| it.is_balanced && !is_own);
+            // The port of an alias leads to the first listener.
+            let (index, listener) = listeners.find(|(_, listener)| {
+                let target = |port| follow(&run.plan.cluster_aliases, Some(listener.port), (host, port));
+                [port, run.plan.plain_port(port)].into_iter().any(|port| target(port) == Some(listener.port))
+            })?;
+            Some(Route::to_listener(balance(run, listener, turn), index, listener))
         };
         let to_node = || {
             let endpoints = &run.state.programs.directory(run).endpoints;
@@ -113,6 +117,7 @@ impl Route {
     /// The route to a broker or a stub, by the name of its node.
     fn to_component(run: &RunContext, (host, port): (&str, u16)) -> Option<Route> {
         run.listeners.iter().enumerate().find_map(|(index, listener)| {
+            let port = if listener.is_balanced { run.plan.plain_port(port) } else { port };
             let address = Address::new(*listener.nodes.iter().find(|node| node.as_str() == host)?, port);
             run.state
                 .has_had_address(address, listener.port)

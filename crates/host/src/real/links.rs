@@ -19,7 +19,9 @@ use crate::sim::{Latency, LatencyTable, WorldOptions};
 /// RabbitMQ's connections have the default of Linux, so that a partition is noticed by heartbeats and the net tick.
 pub(super) fn user_timeout(protocol: Protocol) -> Duration {
     let options = match protocol {
-        Protocol::Amqp | Protocol::Distribution | Protocol::Store => WorldOptions::default().with_linux_tcp_timeouts(),
+        Protocol::Amqp | Protocol::OpenWire | Protocol::Stomp | Protocol::Distribution | Protocol::Store => {
+            WorldOptions::default().with_linux_tcp_timeouts()
+        }
         Protocol::Kafka | Protocol::ZooKeeper | Protocol::Quorum | Protocol::Http | Protocol::Tcp | Protocol::Other => {
             WorldOptions::default()
         }

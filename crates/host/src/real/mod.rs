@@ -2,11 +2,13 @@
 //! simulation, a node's tasks interleave only at await points.
 
 mod disk;
+mod external;
 mod gate;
 mod limits;
 mod links;
 mod local;
 mod net;
+mod own_stream;
 mod port;
 mod recorder;
 mod world;
@@ -31,7 +33,7 @@ use trace::{ConnectFailure, EventId, EventKind, Name, StopReason};
 
 use crate::network::ListenerKind;
 use crate::panic::{catch, catch_poll, install_hook};
-use crate::{Address, Connection, Entropy, Framing, Host, LocalBoxFuture, Time};
+use crate::{Address, Connection, Entropy, Framing, Host, LocalBoxFuture, NewTlsSession, Time};
 use gate::ConnectionGate;
 use links::Links;
 
@@ -42,6 +44,7 @@ pub(crate) use disk::{Disk, File};
 pub use limits::Limits;
 pub use links::{Link, LinkEffect, LinkFault, LinkSelector};
 pub(crate) use net::{Listener, Receiver, Sender};
+pub use own_stream::OwnStream;
 pub use port::ReservedPort;
 pub use recorder::SharedRecorder;
 pub use world::{DiskView, ExternalFaults, RealWorld, WorldOptions, run};
@@ -218,6 +221,8 @@ pub(crate) struct Process {
     paused: Cell<bool>,
     /// The wakers of tasks that were woken while the process was paused.
     deferred_wakers: RefCell<Vec<Waker>>,
+    /// Set if external clients must use TLS.
+    tls: RefCell<Option<NewTlsSession>>,
 }
 
 impl Process {
@@ -239,6 +244,7 @@ impl Process {
             tasks: RefCell::default(),
             paused: Cell::new(false),
             deferred_wakers: RefCell::default(),
+            tls: RefCell::default(),
             options,
         });
         let incarnation = process.options.incarnation;
@@ -370,6 +376,10 @@ impl RealTask {
 pub(crate) struct RealHost(Rc<Process>);
 
 impl RealHost {
+    pub fn require_tls(&self, new_session: NewTlsSession) {
+        self.0.tls.replace(Some(new_session));
+    }
+
     pub fn name(&self) -> Name {
         self.0.options.name
     }

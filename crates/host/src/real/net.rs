@@ -16,12 +16,13 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use trace::{CloseReason, ConnectFailure, EventId, EventKind, FrameInfo, Name, Protocol};
 
-use super::Process;
+use super::external::ExternalClient;
 use super::gate::ConnectionGate;
 use super::limits::{LINGER, SEND_BUFFER, Slot, Slots};
 use super::local::{LocalHandle, next_connection_id};
+use super::{Process, own_stream};
 use crate::network::{FrameLabeler, ReceiverKind, SenderKind, assert_one_frame};
-use crate::{Address, Connection, Frame, FrameReceiver, FrameSender, Framing};
+use crate::{Address, Connection, Frame, FrameReceiver, FrameSender, Framing, TlsSession};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The backoff after an accept error such as "too many open files".
@@ -76,16 +77,20 @@ impl Listener {
         let local = recorder
             .zip(stream.local_addr().ok())
             .and_then(|(recorder, local_address)| recorder.local_connections().find(peer, local_address));
+        let is_own = stream.local_addr().is_ok_and(|local_address| own_stream::is_own(peer, local_address));
+        let is_external = local.is_none() && !is_own;
         let (peer, cause) = match &local {
             Some(handle) => (handle.connection.connector, handle.connection.cause),
+            None if is_own => (Name::new(own_stream::PEER), EventId::ROOT),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
-        // Nodes keep their connections to each other. AMQP has heartbeats, and a consumer without them may be silent for ever.
-        let closes_when_idle = !matches!(
+        // Nodes keep their connections to each other. Queue brokers have heartbeats, and a consumer without them may be silent for ever.
+        let closes_when_idle = matches!(
             self.framing.protocol,
-            Protocol::Quorum | Protocol::Distribution | Protocol::Store | Protocol::Amqp
+            Protocol::Kafka | Protocol::ZooKeeper | Protocol::Http | Protocol::Tcp | Protocol::Other
         );
-        let accepted = AcceptedLimits { idle: closes_when_idle.then_some(process.options.limits.idle), _slot: slot };
+        let accepted =
+            AcceptedLimits { idle: closes_when_idle.then_some(process.options.limits.idle), is_external, _slot: slot };
         open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }
 }
@@ -94,6 +99,8 @@ impl Listener {
 struct AcceptedLimits {
     /// The idle timeout, if one applies.
     idle: Option<Duration>,
+    /// Whether the peer is in another process.
+    is_external: bool,
     _slot: Slot,
 }
 
@@ -213,6 +220,8 @@ pub(super) struct ConnectionShared {
     /// The time since which sent data is unacknowledged because the reverse link is cut.
     unacknowledged_since: Cell<Option<Instant>>,
     last_event: Cell<EventId>,
+    /// Set on the accepting end if the peer is in another process.
+    external: Option<RefCell<ExternalClient>>,
 }
 
 #[derive(Default)]
@@ -224,6 +233,7 @@ struct State {
     closing: bool,
     broken: Option<CloseReason>,
     close_reported: bool,
+    refusal_reported: bool,
     labeler: FrameLabeler,
 }
 
@@ -239,6 +249,10 @@ fn open(
     let id = end.local.as_ref().map_or_else(next_connection_id, |handle| handle.connection.id);
     let opened = process.emit(cause, EventKind::ConnectionOpened { connection: id, peer });
     let (read, write) = stream.into_split();
+    let external = end.accepted.as_ref().is_some_and(|it| it.is_external).then(|| {
+        let tls = process.tls.borrow().as_ref().map(|new_session| new_session());
+        RefCell::new(ExternalClient::new(framing.protocol, tls))
+    });
     let shared = Rc::new(ConnectionShared {
         process: process.clone(),
         framing,
@@ -256,6 +270,7 @@ fn open(
         failed: Notify::new(),
         unacknowledged_since: Cell::new(None),
         last_event: Cell::new(opened),
+        external,
     });
     if let Some(gate) = &process.gate {
         gate.register(&shared);
@@ -454,7 +469,51 @@ impl ConnectionShared {
         }
     }
 
+    /// Queues bytes for the writer task.
+    fn enqueue(&self, bytes: Bytes) {
+        let mut state = self.state.borrow_mut();
+        state.queued_bytes += bytes.len();
+        state.queue.push_back((bytes, self.draw_send_time()));
+        self.writer_wakeup.notify_one();
+    }
+
+    /// Applies `change` to the TLS session, and queues its output. Returns false if the connection has no TLS.
+    fn update_tls(&self, change: impl FnOnce(&mut dyn TlsSession)) -> bool {
+        let Some(mut external) = self.external.as_ref().map(RefCell::borrow_mut) else { return false };
+        let Some(tls) = &mut external.tls else { return false };
+        change(&mut **tls);
+        if tls.has_output() && !self.is_closing() {
+            self.enqueue(tls.take_output().into());
+        }
+        true
+    }
+
+    /// Handles the bytes of `buffer` from `start` on, which have just arrived.
+    fn on_read(&self, buffer: &mut BytesMut, start: usize) -> Result<(), CloseReason> {
+        self.last_activity.set(Instant::now());
+        let Some(external) = &self.external else { return Ok(()) };
+        let decrypted = external.borrow_mut().decrypt(buffer, start);
+        self.update_tls(|_| {});
+        if let Err(reason) = decrypted {
+            self.explain_refusal(reason);
+            self.close();
+            return Err(self.report_closed(CloseReason::BadFrame));
+        }
+        // The node still gets the bytes, since its protocol may have a response to a wrong header.
+        let mismatch = external.borrow_mut().check_greeting(buffer);
+        mismatch.into_iter().for_each(|reason| self.explain_refusal(reason));
+        Ok(())
+    }
+
+    /// Records why an external client loses its connection, unless that is known already.
+    fn explain_refusal(&self, reason: String) {
+        if self.external.is_some() && !std::mem::replace(&mut self.state.borrow_mut().refusal_reported, true) {
+            self.emit(self.last_event.get(), EventKind::ClientDropped { peer: self.peer, reason: reason.into() });
+        }
+    }
+
     pub fn close(&self) {
+        self.update_tls(|tls| tls.close());
         self.state.borrow_mut().closing = true;
         self.writer_wakeup.notify_one();
         self.closed.notify_one();
@@ -496,10 +555,9 @@ impl Sender {
         if let Some(handle) = &shared.end.local {
             handle.connection.on_frame_sent(shared.is_connector(), sent);
         }
-        let mut state = shared.state.borrow_mut();
-        state.queued_bytes += frame.len();
-        state.queue.push_back((frame, shared.draw_send_time()));
-        shared.writer_wakeup.notify_one();
+        if !shared.update_tls(|tls| tls.encrypt(&frame)) {
+            shared.enqueue(frame);
+        }
         Ok(sent)
     }
 
@@ -543,7 +601,12 @@ impl Receiver {
                     return Ok(Frame { bytes, cause });
                 }
                 Ok(None) => {}
-                Err(reason) => return Err(shared.report_closed(reason)),
+                Err(reason) => {
+                    let maximum = shared.framing.maximum;
+                    shared
+                        .explain_refusal(format!("the client sent a malformed frame, or one of over {maximum} bytes"));
+                    return Err(shared.report_closed(reason));
+                }
             }
             let failed = async {
                 if shared.state.borrow().broken.is_none() {
@@ -564,8 +627,9 @@ impl Receiver {
             };
             let ended = match read {
                 Ok(0) => CloseReason::PeerClosed,
-                Ok(_) => {
-                    shared.last_activity.set(Instant::now());
+                Ok(count) => {
+                    let start = self.buffer.len() - count;
+                    shared.on_read(&mut self.buffer, start)?;
                     continue;
                 }
                 Err(error) => close_reason(&error),

@@ -14,7 +14,10 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         request: crate::Duration::from_secs(70),
         session: crate::Duration::from_secs(70),
     },
-    url: |_, address| Some(format!("amqp://{address}")),
+    url: |plan, address| Some(format!("{}://{address}", plan.scheme("amqp", "amqps"))),
+    placeholders: &[("openwire", failover_url), ("stomp", |plan| plan.addresses(61613).join(","))],
+    // ActiveMQ's manual has 61612 for STOMP, and Amazon MQ 61614.
+    tls_ports: &[(5672, 5671), (61616, 61617), (61613, 61612), (61613, 61614)],
     node_groups: &[NodeGroup::brokers, |_| NodeGroup { name: super::STORE, stem: super::STORE, count: 1, alias: None }],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],
@@ -71,6 +74,13 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     write_cluster_keys: |_, _| {},
     write_deployment: super::write::deployment,
 };
+
+/// The URL with which ActiveMQ's Java client finds the primary.
+fn failover_url(plan: &crate::Plan) -> String {
+    let scheme = plan.scheme("tcp", "ssl");
+    let urls: Vec<String> = plan.addresses(61616).iter().map(|address| format!("{scheme}://{address}")).collect();
+    format!("failover:({})", urls.join(","))
+}
 
 #[rustfmt::skip] // one row per line
 static FUNCTIONS: &[Function] = &[

@@ -17,6 +17,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         session: crate::Duration::from_secs(60),
     },
     url: |_, _| None,
+    placeholders: &[],
+    tls_ports: &[(9092, 9093)],
     node_groups: &[NodeGroup::brokers, metadata_nodes],
     terms: terms::TERMS,
     settings: &[

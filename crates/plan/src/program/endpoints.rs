@@ -62,7 +62,8 @@ impl Plan {
         for stub in &self.stubs {
             let endpoint = Endpoint::http(&stub.name, &stub.aliases, Some(stub.port), vec![stub.name.clone()]);
             let is_smtp = matches!(stub.preset, Some(StubPreset::Smtp { .. }));
-            let url = if is_smtp { Some(format!("smtp://{}:{}", stub.name, stub.port)) } else { endpoint.url };
+            let (scheme, suffix) = (if is_smtp { "smtp" } else { "http" }, if stub.tls { "s" } else { "" });
+            let url = Some(format!("{scheme}{suffix}://{}:{}", stub.name, stub.port));
             endpoints.push(Endpoint { url, ..endpoint });
         }
         endpoints.extend(self.servers.iter().map(crate::Server::endpoint));

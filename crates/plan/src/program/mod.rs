@@ -71,12 +71,14 @@ pub struct Stub {
     pub aliases: Vec<Alias>,
     /// The built-in server that responds in place of routes.
     pub preset: Option<StubPreset>,
+    /// Whether programs must use TLS.
+    pub tls: bool,
 }
 
 impl Stub {
     #[doc(hidden)]
     pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
-        Stub { name, port, routes, aliases: Vec::new(), preset: None }
+        Stub { name, port, routes, aliases: Vec::new(), preset: None, tls: false }
     }
 }
 

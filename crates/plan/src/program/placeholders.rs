@@ -2,6 +2,7 @@
 
 use super::Endpoint;
 use crate::Plan;
+use crate::security::{CA_PATH, TRUSTSTORE_PATH};
 
 /// The placeholders without an argument.
 pub const NAMES: [&str; 5] = ["bootstrap", "url", "urls", "node", "instance"];
@@ -9,6 +10,11 @@ pub const NAMES: [&str; 5] = ["bootstrap", "url", "urls", "node", "instance"];
 pub const STUB_URL: &str = "url:";
 /// The placeholders whose argument is the name of an endpoint, as in `{url:db}`.
 const PARTS: [&str; 4] = ["url", "host", "port", "jdbc"];
+/// The beginning of the placeholder for a user's password.
+pub const PASSWORD: &str = "password:";
+
+/// The name of a placeholder that one system has, and the function for its value.
+pub(crate) type Placeholder = (&'static str, fn(&Plan) -> String);
 
 impl Plan {
     /// Replaces the placeholders in an argument or an environment variable of a program's node, such as `billing-0`.
@@ -25,16 +31,35 @@ impl Plan {
     }
 
     fn placeholder(&self, name: &str, node: &str) -> Option<String> {
-        let addresses = (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.system.client_port()));
+        let of_system = self.system.catalogue().placeholders.iter().find(|(own, _)| *own == name);
+        if let Some((_, value)) = of_system.filter(|_| self.has_cluster()) {
+            return Some(value(self));
+        }
+        if let Some(user) = name.strip_prefix(PASSWORD) {
+            return self.security.users.iter().find(|it| it.name == user).map(|it| it.password.clone());
+        }
+        let addresses = self.addresses(self.system.client_port()).into_iter();
         let url = |address: String| (self.system.catalogue().url)(self, &address);
         match name {
             "bootstrap" => Some(addresses.collect::<Vec<_>>().join(",")),
             "url" => addresses.map(url).next()?,
             "urls" => Some(addresses.map(url).collect::<Option<Vec<_>>>()?.join(",")),
+            "ca" => self.uses_tls().then(|| CA_PATH.to_owned()),
+            "truststore" => self.uses_tls().then(|| TRUSTSTORE_PATH.to_owned()),
             "node" => Some(node.to_owned()),
             "instance" => node.rsplit_once('-').map(|(_, number)| number.to_owned()),
             _ => split(name).and_then(|(part, name)| part_of(&self.endpoint(name)?, part)),
         }
+    }
+
+    /// The `HOST:PORT` at which a program reaches each broker's listener on this plain port.
+    pub(crate) fn addresses(&self, port: u16) -> Vec<String> {
+        (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.offered_port(port))).collect()
+    }
+
+    /// Selects the scheme of the brokers' URLs.
+    pub(crate) fn scheme(&self, plain: &'static str, with_tls: &'static str) -> &'static str {
+        if self.security.tls { with_tls } else { plain }
     }
 }
 

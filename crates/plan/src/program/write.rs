@@ -43,6 +43,7 @@ impl Writer {
         self.key("name", text(&stub.name));
         self.key("port", stub.port);
         self.aliases(&stub.aliases);
+        self.optional("tls", stub.tls.then_some(true));
         self.optional("preset", stub.preset.as_ref().map(|preset| text(preset.name())));
         match &stub.preset {
             None => self.key("routes", rows(stub.routes.iter().map(route))),

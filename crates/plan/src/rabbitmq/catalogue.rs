@@ -15,6 +15,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         session: crate::Duration::from_secs(190),
     },
     url: super::login::url,
+    placeholders: &[("management", |plan| format!("{}://{}", plan.scheme("http", "https"), plan.addresses(15672)[0]))],
+    tls_ports: &[(5672, 5671), (15672, 15671)],
     node_groups: &[NodeGroup::brokers],
     terms: super::terms::TERMS,
     settings: &[super::settings::BROKER],

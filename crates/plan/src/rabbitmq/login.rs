@@ -13,6 +13,10 @@ impl Cluster {
 
 /// The URL of the broker at `address`. An empty path would name the empty virtual host.
 pub(super) fn url(plan: &Plan, address: &str) -> Option<String> {
-    let [user, password, virtual_host] = plan.cluster.amqp_login().map(|text| percent_encode(&text));
-    Some(format!("amqp://{user}:{password}@{address}/{virtual_host}"))
+    let [user, password, virtual_host] = plan.cluster.amqp_login();
+    let first = plan.security.users.first();
+    let (user, password) = first.map_or((user, password), |user| (user.name.clone(), user.password.clone()));
+    let [user, password, virtual_host] = [user, password, virtual_host].map(|text| percent_encode(&text));
+    let scheme = plan.scheme("amqp", "amqps");
+    Some(format!("{scheme}://{user}:{password}@{address}/{virtual_host}"))
 }

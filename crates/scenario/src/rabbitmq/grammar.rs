@@ -24,6 +24,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("cluster", "brokers", "3", "The number of brokers: broker-1, broker-2 and so on."),
     key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, or \"never\"; default: 2s."),
     key("cluster", "aliases", "[\"rabbitmq\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does."),
+    key("cluster", "tls", "true", crate::security::TLS),
     key("cluster", "config", "{ net_ticktime = \"20s\" }", "Settings of all brokers."),
     key("cluster", "flaws", "[\"publish-not-resent\"]", "Historical bugs that are switched on."),
     key("cluster", "broker", "[{ id = 2, config = { heartbeat = 10 } }]", "The settings of single brokers; also written [[cluster.broker]]."),

@@ -43,6 +43,7 @@ pub(crate) struct Reader {
     pub(crate) fault_steps: BTreeMap<String, crate::AtStep>,
     pub(crate) original: crate::Original,
     pub(crate) original_sources: crate::original::settings::Sources,
+    pub(crate) security: crate::Security,
     pub(crate) ends_early: bool,
     pub(crate) tests_crash_points: bool,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
@@ -78,6 +79,7 @@ impl Reader {
             fault_steps: BTreeMap::new(),
             original: crate::Original::default(),
             original_sources: BTreeMap::new(),
+            security: crate::Security::default(),
             ends_early: false,
             tests_crash_points: false,
             inputs: BTreeMap::new(),
@@ -307,6 +309,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     (reader.names.dialect, reader.report.dialect) = (dialect, dialect);
     dialect.check_document(document, &mut reader.report)?;
     crate::original::read::original(reader, &mut table);
+    crate::security::users(reader, &mut table);
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
@@ -343,6 +346,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         system,
         cluster,
         original: std::mem::take(&mut reader.original),
+        security: std::mem::take(&mut reader.security),
         topics,
         queueing,
         producers,

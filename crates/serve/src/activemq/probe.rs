@@ -28,7 +28,6 @@ pub(super) fn find_primary(layout: &Layout) -> Result<Node, Vec<String>> {
 
 fn open_and_close(socket: SocketAddr) -> io::Result<()> {
     let mut stream = connect(socket)?;
-    stream.set_nodelay(true)?;
     // The broker replaces an empty container id with a unique one. The time matters only for idle timeouts.
     let (config, now) = (Config { container_id: String::new(), ..Config::default() }, Duration::ZERO);
     let mut connection = Connection::client(Rc::new(config), now);

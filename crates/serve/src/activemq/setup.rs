@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use activemq_broker::{AMQP_PORT, Config};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
+use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use host::{Address, Host};
 use scenario::System;
@@ -16,7 +17,7 @@ use trace::BrokerList;
 
 use super::{directory, probe, settings};
 use crate::queue::layout::{Layout, Listeners, brokers, check_first_port};
-use crate::setup::wait_for_shutdown;
+use crate::setup::{start_broker, wait_for_shutdown};
 use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
 
 /// The time by which the other brokers start after broker-1, so that the first primary has the first port.
@@ -127,6 +128,16 @@ impl ClusterSetup for ActiveMqSetup {
     }
 
     fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
+        self.start_with(node, options, shutdown, None)
+    }
+
+    fn start_with(
+        &self,
+        node: Node,
+        options: NodeOptions,
+        shutdown: oneshot::Receiver<()>,
+        tls: Option<NewTlsSession>,
+    ) -> io::Result<NodeThread> {
         let is_first_start = self.started.lock().expect("no thread panics with this lock").insert(node);
         if node == Node::Store {
             // The brokers of an earlier run ended together with its store.
@@ -137,7 +148,7 @@ impl ClusterSetup for ActiveMqSetup {
         if is_first_start && node != Node::Broker(1) {
             config.start_delay = STANDBY_DELAY;
         }
-        NodeThread::start(options, |host| {
+        start_broker(options, tls, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
             activemq_broker::run_broker_until(host, config, stop)
         })

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use broker::{BrokerConfig, Flaws};
 use host::real::{NodeOptions, NodeThread};
-use host::{Address, Host};
+use host::{Address, Host, NewTlsSession};
 use tokio::sync::oneshot;
 use trace::EventId;
 use zookeeper::MemberConfig;
 
 use super::directory::LOG_DIR;
 use super::layout::{CONTROLLER_PORT, KAFKA_PORT, ZOOKEEPER_PORT};
-use crate::setup::wait_for_shutdown;
+use crate::setup::{start_broker, wait_for_shutdown};
 use crate::{KafkaSetup, Node};
 
 /// The delay before a broker retries to register while its previous session's registration still exists.
@@ -25,6 +25,7 @@ pub(super) fn start(
     node: Node,
     options: NodeOptions,
     shutdown: oneshot::Receiver<()>,
+    tls: Option<NewTlsSession>,
 ) -> io::Result<NodeThread> {
     match node {
         Node::Member(id) => {
@@ -38,7 +39,7 @@ pub(super) fn start(
         Node::Store => unreachable!("a Kafka cluster has no store"),
         Node::Broker(id) => {
             let config = broker_config(cluster, id);
-            NodeThread::start(options, |host| {
+            start_broker(options, tls, |host| {
                 let stop = wait_for_shutdown(host.started(), shutdown);
                 Box::pin(broker::run_broker_until(host, config, stop))
             })

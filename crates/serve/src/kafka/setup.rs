@@ -2,6 +2,7 @@
 
 use std::io;
 
+use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use scenario::System;
 use tokio::sync::oneshot;
@@ -60,7 +61,17 @@ impl ClusterSetup for KafkaSetup {
     }
 
     fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
-        super::launch::start(self, node, options, shutdown)
+        self.start_with(node, options, shutdown, None)
+    }
+
+    fn start_with(
+        &self,
+        node: Node,
+        options: NodeOptions,
+        shutdown: oneshot::Receiver<()>,
+        tls: Option<NewTlsSession>,
+    ) -> io::Result<NodeThread> {
+        super::launch::start(self, node, options, shutdown, tls)
     }
 
     fn probe(&self, nodes: &[Node]) -> Probe {

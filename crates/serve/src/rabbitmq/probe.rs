@@ -1,7 +1,7 @@
 //! Checks, with the requests of an ordinary client, whether RabbitMQ nodes are ready.
 
 use std::io::{self, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use amqp::v091::{AMQPValue, ClientConfig, ClientConnection, ClientOutput, Disconnect, FieldTable, Method};
@@ -33,7 +33,7 @@ pub(super) fn poll(layout: &Layout, settings: &Settings, nodes: &[Node]) -> Resu
 
 /// A blocking connection, on which one request is pending at a time.
 struct Client {
-    stream: TcpStream,
+    stream: host::real::OwnStream,
     connection: ClientConnection,
 }
 
@@ -46,7 +46,6 @@ impl Client {
             heartbeat: Some(0),
         });
         let mut client = Client { stream: connect(socket)?, connection };
-        client.stream.set_nodelay(true)?;
         client.wait_for_response()?;
         Ok(client)
     }

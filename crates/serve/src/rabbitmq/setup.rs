@@ -4,6 +4,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
 use host::Address;
+use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Settings, Version};
 use scenario::System;
@@ -13,7 +14,7 @@ use super::layout::assign_ports;
 use super::{DATA_DIR, directory, probe, settings};
 use crate::node::find;
 use crate::queue::layout::Layout;
-use crate::setup::wait_for_shutdown;
+use crate::setup::{start_broker, wait_for_shutdown};
 use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
 
 /// The options from which a [`RabbitMqSetup`] is built. The default is three nodes on loopback, from port 5672.
@@ -136,11 +137,21 @@ impl ClusterSetup for RabbitMqSetup {
     }
 
     fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
+        self.start_with(node, options, shutdown, None)
+    }
+
+    fn start_with(
+        &self,
+        node: Node,
+        options: NodeOptions,
+        shutdown: oneshot::Receiver<()>,
+        tls: Option<NewTlsSession>,
+    ) -> io::Result<NodeThread> {
         let Node::Broker(id) = node else { panic!("a RabbitMQ cluster has no {node}") };
         let config = self.config(id);
         // The broker has a file `incarnation` of its own, so its disk is a folder within that of the node.
         let options = NodeOptions { data: options.data.join(DATA_DIR), ..options };
-        NodeThread::start(options, |host| {
+        start_broker(options, tls, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
             rabbitmq_broker::run_broker_until(host, config, stop)
         })

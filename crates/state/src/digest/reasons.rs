@@ -1,4 +1,5 @@
-//! Collects the story's lines about the connections and channels that a broker closed, and the limits that it applied.
+//! Collects the story's lines about the connections and channels that a broker closed, the requests that it
+//! refused, and the limits that it applied.
 
 use sorted::Map;
 use trace::{Event, EventKind, Name, broker_id};
@@ -31,6 +32,9 @@ impl BrokerReasons {
             }
             EventKind::ClientDropped { peer, reason } => {
                 (peer, (reason.to_string(), format!("connection closed by the broker: {reason}")))
+            }
+            EventKind::RequestRefused { peer, reason } => {
+                (peer, (reason.to_string(), format!("refused by the broker: {reason}")))
             }
             _ => return,
         };

@@ -134,7 +134,6 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             let acks = if *acks == -1 { "all".to_owned() } else { acks.to_string() };
             format!("{partition} acknowledges {base_offset}..{end} (acks={acks})")
         }
-        K::ClientDropped { peer, reason } => format!("closes the connection of {peer}: {reason}"),
         K::ProduceRefused { partition, error: reason } => with_error(&format!("{partition} rejects a write"), *reason),
         K::Served { partition, base_offset, records, client, .. } => {
             let end = base_offset.saturating_add(i64::from(*records));

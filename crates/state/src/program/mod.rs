@@ -63,8 +63,9 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "unseeded-random" => format!("may read random numbers from the processor, in {subject}"),
         "bad-protocol" => format!("sent {subject}"),
+        "tls-failed" => format!("could not connect to {subject}"),
         "openwire" if subject.starts_with("OpenWire") => format!("sent {subject}"),
-        "openwire" => format!("was refused a connection to {subject}, the port of OpenWire, which is not simulated"),
+        "openwire" => format!("was refused a connection to {subject}, the port of OpenWire"),
         "repeated-error" => format!("printed the same error hundreds of times in a second: {subject}"),
         "bad-request" => format!("got a malformed or oversized request from {subject}, and responded 400"),
         "bad-mail" => format!("refused a command of {subject}"),
@@ -114,8 +115,15 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "selector" => {
             "The selector is not evaluated, so a message that stays in the queue is not held against the program."
         }
-        "bad-protocol" => "Switch off TLS and HTTP/2, and check that the address is that of the right broker or stub.",
-        "openwire" => "Use a client of AMQP 1.0, such as Qpid JMS, and pass {url} in `env`.",
+        "bad-protocol" => {
+            "Check that the address is that of the right broker or stub. For TLS, write `tls = true` in its table. Switch off HTTP/2; for a protocol that is not built in, use --original."
+        }
+        "tls-failed" => {
+            "A program needs TLS where the scenario has `tls = true`, with the authority in {ca} or {truststore}."
+        }
+        "openwire" => {
+            "On ActiveMQ, pass {openwire} in `env`. The port of an alias HOST:PORT leads to AMQP, so write only the host."
+        }
         "repeated-error" => "Such a loop makes the run slow. Let the program wait between its attempts.",
         "old-temporary-file" => "Each node changes its own copy. If the file is left from an earlier start, delete it.",
         "writes-outside" => {

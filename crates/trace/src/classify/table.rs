@@ -31,6 +31,8 @@ define_kinds! {
         FrameDropped:                       Network,     Warning,   Nothing,  false;
         FrameHeld:                          Network,     Warning,   Nothing,  false;
         RequestTimedOut:                    Network,     Warning,   Anything, false;
+        ClientDropped:                      Network,     Warning,   Anything, true;
+        RequestRefused:                     Network,     Warning,   Anything, true;
         Mark:                               Run,         Notice,    Anything, false;
         Did:                                Service,     Notice,    Anything, false;
         NoteShown:                          Run,         Notice,    Anything, false;
@@ -152,7 +154,6 @@ define_kinds! {
         ShareAcknowledged(partition):       Client,      Normal,    Anything, true;
         ProcessingFailed(partition):        Client,      Warning,   Anything, true;
         RecordAbandoned(partition):         Client,      Warning,   Anything, true;
-        ClientDropped:                      Network,     Warning,   Anything, true;
     }
 
     /// A pattern that matches the steps of Kafka's protocols that oracles check and stories omit.

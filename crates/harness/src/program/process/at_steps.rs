@@ -43,7 +43,9 @@ impl Process<'_> {
     pub(super) async fn pass_inputs(&mut self, program: &mut tracer::Program) {
         let mut inputs = VecDeque::from(self.connections.take_inputs());
         while let Some(input) = inputs.pop_front() {
-            if let Input::Received(id, bytes) = &input {
+            if let Input::Received(id, bytes) = &input
+                && !bytes.is_empty()
+            {
                 let found = self.steps.in_arrival(*id, bytes, &self.connections);
                 if self.fire(self.steps.due_faults(&found, true), found.connection).await {
                     inputs.retain(|later| !is_arrival_on(*id, later));
@@ -51,18 +53,22 @@ impl Process<'_> {
                 }
                 _ = self.complete(Effect::Nothing, found);
             }
-            program.input(input);
+            self.encrypt_into(program, input);
         }
     }
 
     /// Carries out an action, unless a fault is due before it. Ends the tracer's step if any fault is due.
     pub(super) fn on_action(&mut self, action: Action) -> ControlFlow<()> {
+        let action = match action {
+            Action::Output(output) => Action::Output(self.decrypt(output)),
+            other => other,
+        };
         let (found, effect) = match action {
             Action::Output(Output::Printed(stream, bytes)) => {
                 let lines = self.lines[stream as usize].push(&bytes);
                 (self.steps.in_lines(&lines), Effect::Lines(stream, lines))
             }
-            Action::Output(Output::Wrote(id, bytes)) => {
+            Action::Output(Output::Wrote(id, bytes)) if !bytes.is_empty() => {
                 (self.steps.in_write(id, &bytes, &self.connections), Effect::Output(Output::Wrote(id, bytes)))
             }
             Action::Output(output) => (Found::default(), Effect::Output(output)),

@@ -1,6 +1,7 @@
 //! Runs one process of a program's node: lets the tracer run the program, and carries out its outputs.
 
 mod at_steps;
+mod encryption;
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -10,6 +11,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use host::{Framing, Host, Time};
+use sorted::Map;
 use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
 
@@ -24,7 +26,7 @@ use super::node::Node;
 use super::original::{self, LocalSockets, OriginalNode};
 use super::routes::Route;
 use super::steps::ProcessSteps;
-use super::{Programs, launch};
+use super::{Programs, launch, tls};
 use crate::run_state::RunContext;
 
 /// The interval at which a node checks whether the topics or queues exist.
@@ -83,6 +85,7 @@ pub async fn execute(
         node,
         folder,
         connections,
+        sessions: Map::new(),
         local,
         listeners,
         ports,
@@ -111,6 +114,8 @@ struct Process<'a> {
     node: &'a Node,
     folder: &'a Folder,
     connections: Connections,
+    /// The connections that have TLS.
+    sessions: Map<ConnectionId, encryption::Session>,
     /// `None` unless the process is an original broker's.
     local: Option<Rc<LocalSockets>>,
     listeners: Listeners,
@@ -150,10 +155,9 @@ impl<'a> Process<'a> {
                 Some(_) => program.run(clock),
                 None => program.run_watched(clock, &mut |action| self.on_action(action)),
             };
-            let step =
-                step.inspect_err(|_| program.take_outputs().into_iter().for_each(|output| self.apply(output)))?;
+            let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
             self.interrupt().await;
-            step.outputs.into_iter().for_each(|output| self.apply(output));
+            self.apply_all(step.outputs);
             if let Some(node) = self.node.original() {
                 let modified = self.folder.overlay.take_modified();
                 node.original.on_step(self.run, self.host, &modified, self.connections.cause());
@@ -237,6 +241,14 @@ impl<'a> Process<'a> {
         self.node.has_reached_broker.set(self.node.has_reached_broker.get() || self.connections.has_reached_broker());
     }
 
+    fn apply_all(&mut self, outputs: Vec<Output>) {
+        for output in outputs {
+            let output = self.decrypt(output);
+            self.apply(output);
+        }
+    }
+
+    /// Carries out an output that has been decrypted.
     fn apply(&mut self, output: Output) {
         let output = match &self.local {
             Some(local) => local.apply(output),
@@ -252,13 +264,15 @@ impl<'a> Process<'a> {
             }
             Output::Connect { id, host, port } => self.connect(id, &host, port),
             Output::Wrote(id, bytes) => {
-                if let Err(description) = self.connections.write(id, &bytes) {
+                let written = self.take_written(id, &bytes);
+                if let Err(description) = self.connections.write(id, &bytes, written) {
                     self.warn("bad-protocol", description);
                 }
             }
             Output::HalfClosed(id) => self.connections.end(id, CloseKind::HalfClose),
             Output::Closed(id) => {
                 self.steps.on_closed(id);
+                self.sessions.remove(&id);
                 self.connections.end(id, CloseKind::Close);
             }
             Output::Unreachable(address) => _ = self.warn("unreachable", address),
@@ -276,6 +290,10 @@ impl<'a> Process<'a> {
                 }
                 self.node.has_used_network.set(true);
                 self.programs().note_route(self.run, self.node, &route);
+                let listener = route.listener.filter(|_| self.local.is_none()).map(|index| &self.run.listeners[index]);
+                if listener.is_some_and(|listener| tls::is_required(&self.run.plan, listener)) {
+                    self.start_tls(id, address.clone());
+                }
                 self.connections.connect(id, address, route, self.host);
             }
             None => {
@@ -312,7 +330,7 @@ impl<'a> Process<'a> {
         if self.node.original().is_some_and(|node| node.original.read_status(self.host, &line)) {
             return;
         }
-        let text = lines::recorded(&line);
+        let text = lines::recorded(&self.run.plan.hide_passwords(line.clone()));
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =
             self.programs().log.borrow_mut().add_line(OutputLine { at_ns, node, is_stderr, text: text.clone() });

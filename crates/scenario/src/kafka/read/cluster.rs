@@ -61,6 +61,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     reader.record_location("cluster.zookeepers", table.value_span("zookeepers"));
     cluster.config = settings::config(reader, &mut table, Owner::Cluster);
     crate::program::read::endpoints::cluster_aliases(reader, &mut table);
+    crate::security::tls(reader, &mut table);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
     cluster.restart = restart(reader, &mut table, Cluster::RESTART);
     version::resolve(reader, &mut table, &mut cluster, is_plan);

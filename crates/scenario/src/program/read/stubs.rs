@@ -8,6 +8,7 @@ use crate::table::{Spanned, Table};
 use crate::{Duration, Problem, Stub, StubPreset, StubRoute, limits};
 
 const DEFAULT_PORT: u16 = 80;
+const HTTPS_PORT: u16 = 443;
 const DEFAULT_STATUS: u16 = 200;
 
 /// Reads and declares the stubs.
@@ -26,11 +27,12 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
     });
     let name = name.unwrap_or_default();
     let preset = preset(reader, &mut table, &name);
-    let default_port = preset.as_ref().map_or(DEFAULT_PORT, StubPreset::default_port);
+    let tls = table.optional("tls", &mut reader.report).unwrap_or(false);
+    let default_port = preset.as_ref().map_or(if tls { HTTPS_PORT } else { DEFAULT_PORT }, StubPreset::default_port);
     let port = number(reader, &mut table, "port", (1, u16::MAX.into()), default_port);
     let routes = routes(reader, &mut table, &name);
     let mut stub = Stub::new(name, port, routes);
-    stub.preset = preset;
+    (stub.preset, stub.tls) = (preset, tls);
     stub.aliases = super::endpoints::aliases(reader, &mut table, &stub.name);
     reader.names.facts.extend(stub.facts().map(str::to_owned));
     if !matches!(stub.preset, Some(StubPreset::Smtp { .. })) {

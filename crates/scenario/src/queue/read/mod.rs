@@ -37,6 +37,7 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
         overrides: Vec::new(),
     };
     crate::program::read::endpoints::cluster_aliases(reader, &mut table);
+    crate::security::tls(reader, &mut table);
     reader.record_config_locations("cluster", &table, "config", &cluster.config);
     for mut broker in table.tables("broker", &mut reader.report) {
         let id = broker.required::<Spanned<u32>>("id", &mut reader.report);

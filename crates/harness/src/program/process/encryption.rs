@@ -1,0 +1,73 @@
+//! Ends TLS at the sockets of a process, so that the network, the observers and the step readers get plain bytes.
+
+use host::TlsSession;
+use tracer::{ConnectionId, Input, Output};
+
+use super::Process;
+use crate::program::connections::CloseKind;
+
+/// The server's side of one connection. A session outlives its connection until the program closes the socket.
+pub(super) struct Session {
+    tls: Box<dyn TlsSession>,
+    /// The address as the program named it.
+    address: String,
+    /// The encrypted bytes that have not been counted against the program's send buffer.
+    written: usize,
+    has_failed: bool,
+}
+
+impl Process<'_> {
+    pub(super) fn start_tls(&mut self, id: ConnectionId, address: String) {
+        let entropy = self.host.entropy(&format!("tls/{id:?}"));
+        let tls = self.programs().tls.get(self.run).accept(entropy);
+        self.sessions.insert(id, Session { tls, address, written: 0, has_failed: false });
+    }
+
+    /// Replaces the bytes of a write by the application data that they complete, which may be none.
+    pub(super) fn decrypt(&mut self, output: Output) -> Output {
+        let Output::Wrote(id, bytes) = &output else { return output };
+        let (id, Some(session)) = (*id, self.sessions.get_mut(id)) else { return output };
+        session.written += bytes.len();
+        if session.has_failed {
+            return Output::Wrote(id, Vec::new());
+        }
+        let decrypted = session.tls.decrypt(bytes);
+        // The response takes its place among the inputs, since the records of TLS must keep their order.
+        if session.tls.has_output() {
+            self.connections.add_input(Input::Received(id, Vec::new()), self.connections.cause());
+        }
+        let data = match decrypted {
+            Ok(data) => data,
+            Err(reason) => {
+                session.has_failed = true;
+                let subject = format!("{}: {reason}", session.address);
+                let cause = self.warn("tls-failed", subject);
+                self.connections.end(id, CloseKind::Close);
+                self.connections.add_input(Input::PeerClosed(id), cause);
+                Vec::new()
+            }
+        };
+        Output::Wrote(id, data)
+    }
+
+    /// The number of bytes that the program wrote for this application data.
+    pub(super) fn take_written(&mut self, id: ConnectionId, data: &[u8]) -> usize {
+        self.sessions.get_mut(&id).map_or(data.len(), |session| std::mem::take(&mut session.written))
+    }
+
+    /// Gives the program an input, as records if its connection has TLS.
+    pub(super) fn encrypt_into(&mut self, program: &mut tracer::Program, input: Input) {
+        let (Input::Received(id, _) | Input::PeerClosed(id)) = input else { return program.input(input) };
+        let Some(Session { tls, .. }) = self.sessions.get_mut(&id) else { return program.input(input) };
+        match &input {
+            Input::Received(_, data) => tls.encrypt(data),
+            _ => tls.close(),
+        }
+        if tls.has_output() {
+            program.input(Input::Received(id, tls.take_output()));
+        }
+        if let Input::PeerClosed(_) = input {
+            program.input(input);
+        }
+    }
+}
