@@ -15,6 +15,7 @@ mod pages;
 mod records;
 mod screen;
 pub mod serving;
+mod serving_tls;
 mod snapshots;
 mod sweeps;
 mod sweeps_guided;

@@ -70,7 +70,7 @@ pub fn write_run(folder: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<Pa
     })?;
     let verdict = serde_json::to_string(&outcome.record)? + "\n";
     let digest = outcome.digest.render(false);
-    for (name, text) in [("plan.toml", &header.plan), ("digest.txt", &digest), ("verdict.json", &verdict)] {
+    for (name, text) in [("plan.toml", &plan.to_toml()), ("digest.txt", &digest), ("verdict.json", &verdict)] {
         write_atomically(&folder.join(name), |mut file| file.write_all(text.as_bytes()))?;
     }
     trace.canonicalize()

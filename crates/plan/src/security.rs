@@ -76,33 +76,45 @@ impl Plan {
         self.system.catalogue().tls_ports.iter().filter(|_| self.security.tls)
     }
 
-    /// Replaces each password in a text, also in the encoding of a URL, by as many asterisks. A password that is short or
-    /// is a user's name stays.
-    pub fn hide_passwords(&self, mut text: String) -> String {
-        let of_default_user = self.cluster.config.given().find_map(|(name, value)| match value {
-            Value::Text(password) if name == DEFAULT_PASS => Some(password),
+    /// RabbitMQ's `default_pass`, unless that is the well-known default.
+    fn default_password(&self) -> Option<&String> {
+        self.cluster.config.given().find_map(|(name, value)| match value {
+            Value::Text(password) if name == DEFAULT_PASS && password != "guest" => Some(password),
             _ => None,
-        });
-        let users = &self.security.users;
-        for password in users.iter().map(|user| &user.password).chain(of_default_user) {
-            if password.len() >= MIN_SEARCHED_LENGTH && users.iter().all(|user| user.name != *password) {
-                text = text.replace(password, &mask(password));
-                text = text.replace(&crate::server::percent_encode(password), &mask(password));
+        })
+    }
+
+    fn passwords(&self) -> impl Iterator<Item = &String> {
+        self.security.users.iter().map(|user| &user.password).chain(self.default_password())
+    }
+
+    /// Replaces each password in a text by as many asterisks. A password that is short, or is a user's name, is only
+    /// recognised in a URL or in quotes after `password=`.
+    pub fn hide_passwords(&self, mut text: String) -> String {
+        for password in self.passwords() {
+            let (encoded, mask) = (crate::server::percent_encode(password), mask(password));
+            text = text.replace(&format!(":{encoded}@"), &format!(":{mask}@"));
+            text = text.replace(&format!("password=\"{password}\""), &format!("password=\"{mask}\""));
+            if password.len() >= MIN_SEARCHED_LENGTH && self.security.users.iter().all(|user| user.name != *password) {
+                text = text.replace(password, &mask).replace(&encoded, &mask);
             }
         }
         text
     }
 
-    /// The plan as TOML for a trace, with asterisks for its passwords. The lengths stay, since those of frames depend on them.
+    /// The plan as TOML for a trace or a report, with asterisks for its passwords. The lengths stay, since those of frames
+    /// depend on them.
     pub fn to_toml_without_passwords(&self) -> String {
         let mut plan = self.clone();
         for program in &mut plan.programs {
-            for text in program.command.iter_mut().chain(program.env.values_mut()) {
-                *text = self.hide_passwords(std::mem::take(text));
+            program.command.iter_mut().for_each(|word| *word = self.hide_passwords(std::mem::take(word)));
+            for (name, value) in &mut program.env {
+                let is_password = name.to_ascii_lowercase().contains("pass") && self.passwords().any(|it| it == value);
+                *value = if is_password { mask(value) } else { self.hide_passwords(std::mem::take(value)) };
             }
         }
         plan.security.users.iter_mut().for_each(|user| user.password = mask(&user.password));
-        if let Some((_, Value::Text(password))) = self.cluster.config.given().find(|(name, _)| *name == DEFAULT_PASS) {
+        if let Some(password) = self.default_password() {
             plan.cluster.config.set(DEFAULT_PASS, Value::Text(mask(password)));
         }
         plan.to_toml()

@@ -78,7 +78,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["fact"], "Something that a service did, with an id: a line of a program's output that matches one of its `facts`, a request or a mail to a stub, a request of a caller that was accepted, or a call of `odradek::did`."),
         term(&["placeholder", "bootstrap"], "A name in braces in a program's `command` or `env`, such as `{bootstrap}`, that is replaced for each node. `odradek explain env` lists them."),
         term(&["crash loop", "crash-loop", "program/crash-loop"], "A program exits again and again, and no fault explains it. The run ends and fails."),
-        term(&["never-connected", "program/never-connected"], "A program sent no request to a broker, so the run proved nothing. Usually the program has another address, or uses TLS."),
+        term(&["never-connected", "program/never-connected"], "A program sent no request to a broker, so the run proved nothing. Usually the program has another address, or uses TLS without `tls = true` in [cluster]."),
         term(&["never-listened", "program/never-listened"], "No node of a program listened on its `port` at an address that other nodes reach. The run ends and fails."),
     ]),
     ("Records", &[

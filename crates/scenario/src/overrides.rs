@@ -19,6 +19,7 @@ const ARRAY_TABLES: &[&str] = &[
     "service",
     "group",
     "stub",
+    "user",
     "caller",
     "server",
     "fault",

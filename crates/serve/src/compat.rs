@@ -46,6 +46,7 @@ impl Default for EventFormatter {
                 let own_lines = lines(events, |kind| queues.message(kind).or_else(|| log_message(kind)));
                 [own_lines, leaders.lines(events)].concat()
             }),
+            refusals: Default::default(),
         }
     }
 }

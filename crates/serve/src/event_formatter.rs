@@ -1,12 +1,17 @@
 //! Formats events as log lines while a cluster runs: node starts and stops, and leader changes.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use scenario::System;
 use state::{describe, one_line};
-use trace::{Event, EventKind};
+use trace::{Event, EventKind, Name};
 
 use crate::profile::Profile;
+
+/// The time for which a repeated refusal is not logged, since clients retry many times a second.
+const REFUSAL_INTERVAL_NS: u64 = 60_000_000_000;
 
 /// Turns the next events of one kind of broker into log lines.
 pub(crate) type EventLog = Box<dyn FnMut(&[Event]) -> Vec<String> + Send + Sync + UnwindSafe + RefUnwindSafe>;
@@ -14,17 +19,32 @@ pub(crate) type EventLog = Box<dyn FnMut(&[Event]) -> Vec<String> + Send + Sync 
 /// Selects the events that matter to an operator, and formats each as a log line.
 pub struct EventFormatter {
     pub(crate) log: EventLog,
+    /// The time at which each recent refusal was logged, by its peer and reason.
+    pub(crate) refusals: BTreeMap<(Name, Box<str>), u64>,
 }
 
 impl EventFormatter {
     /// Creates a formatter that uses the words of `system`. The default suits Kafka and RabbitMQ.
     pub fn for_system(system: System) -> EventFormatter {
-        EventFormatter { log: (Profile::of(system).new_log)() }
+        EventFormatter { log: (Profile::of(system).new_log)(), refusals: BTreeMap::new() }
     }
 
     /// Formats the events as lines with the time since the start, the node and a message.
     pub fn lines(&mut self, events: &[Event]) -> Vec<String> {
-        (self.log)(events)
+        let mut lines = (self.log)(events);
+        lines.extend(events.iter().filter_map(|event| self.refusal_line(event)));
+        lines
+    }
+
+    fn refusal_line(&mut self, event: &Event) -> Option<String> {
+        let (EventKind::ClientDropped { peer, reason } | EventKind::RequestRefused { peer, reason }) = &event.kind
+        else {
+            return None;
+        };
+        self.refusals.retain(|_, at| event.at < *at + REFUSAL_INTERVAL_NS);
+        let Entry::Vacant(entry) = self.refusals.entry((*peer, reason.clone())) else { return None };
+        entry.insert(event.at);
+        Some(line(event, &describe(&event.kind)))
     }
 }
 
@@ -34,8 +54,6 @@ pub(crate) fn lines(events: &[Event], mut broker_message: impl FnMut(&EventKind)
         EventKind::NodeStarted { .. }
         | EventKind::NodeStopped { .. }
         | EventKind::NodePanicked { .. }
-        | EventKind::ClientDropped { .. }
-        | EventKind::RequestRefused { .. }
         | EventKind::FatalError { .. } => Some(describe(kind)),
         _ => broker_message(kind),
     };

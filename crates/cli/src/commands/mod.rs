@@ -95,7 +95,7 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
         args.extend(["--properties".into(), shell_quote(&file.argument)]);
     }
     for set in &changes.set {
-        args.extend(["--set".into(), shell_quote(set)]);
+        args.extend(["--set".into(), shell_quote(&without_password(set))]);
     }
     if changes.without_flaws {
         args.push("--without-flaws".into());
@@ -104,6 +104,14 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
         args.extend(["--original".into(), shell_quote(&release.argument)]);
     }
     args
+}
+
+/// Hides the value of a `--set` that gives a broker's user a password, since commands are printed and stored.
+fn without_password(set: &str) -> String {
+    let path = set.split_once('=').map_or(set, |(path, _)| path).trim();
+    let is_secret =
+        path == "user" || path.starts_with("user.") && path.ends_with(".password") || path.ends_with(".default_pass");
+    if is_secret { format!("{path}=(hidden)") } else { set.to_owned() }
 }
 
 /// Returns the first unexpected violation, or else the first one, with its number counted from 1.

@@ -9,6 +9,7 @@ use crate::{Duration, Problem, Stub, StubPreset, StubRoute, limits};
 
 const DEFAULT_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;
+const SMTPS_PORT: u16 = 465;
 const DEFAULT_STATUS: u16 = 200;
 
 /// Reads and declares the stubs.
@@ -28,7 +29,12 @@ fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
     let name = name.unwrap_or_default();
     let preset = preset(reader, &mut table, &name);
     let tls = table.optional("tls", &mut reader.report).unwrap_or(false);
-    let default_port = preset.as_ref().map_or(if tls { HTTPS_PORT } else { DEFAULT_PORT }, StubPreset::default_port);
+    let default_port = match &preset {
+        Some(StubPreset::Smtp { .. }) if tls => SMTPS_PORT,
+        Some(preset) => preset.default_port(),
+        None if tls => HTTPS_PORT,
+        None => DEFAULT_PORT,
+    };
     let port = number(reader, &mut table, "port", (1, u16::MAX.into()), default_port);
     let routes = routes(reader, &mut table, &name);
     let mut stub = Stub::new(name, port, routes);

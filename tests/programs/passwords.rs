@@ -1,0 +1,29 @@
+//! Checks that only the plan of a run has its passwords.
+
+use std::fs;
+
+use super::script::Script;
+use crate::support::odradek;
+
+#[test]
+fn a_password_is_in_no_output_of_a_run_except_its_plan() {
+    let scenario = "[cluster]\nsystem = 'rabbitmq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '2s'\n\
+        [[user]]\nname = 'app'\npassword = 'to-be-replaced'\n[[user]]\nname = 'other'\npassword = 'hunter/2 two'\n\
+        [[user]]\nname = 'short'\npassword = 'hunt'\n\
+        [[service]]\nname = 'app'\ncommand = ['sh', 'app.sh']\n\
+        env = { URL = '{url}', GIVEN = '{password:app}', WRITTEN = 'hunter/2 two', PASSWORD = 'hunt', LINK = 'a://b:hunt@c' }";
+    let script = Script::new("passwords", "echo $URL $GIVEN $WRITTEN; sleep 99", scenario);
+    let run = script.finish(script.command().args(["--set", "user.app.password=hunter@1"]).output().unwrap());
+    assert_eq!(run.lines(), ["amqp://app:********@broker-1:5672/%2F ******** ************"], "{}", run.text);
+    let folder = script.path("service/runs/s/1");
+    assert!(odradek(&folder, &["report", "."]).status.success());
+    let header =
+        trace::TraceReader::new(fs::File::open(folder.join("trace.jsonl.zst")).unwrap()).unwrap().header().clone();
+    assert!(scenario::Plan::parse("plan.toml", &header.plan).is_ok());
+    assert!(!run.text.contains("hunt") && !header.plan.contains("hunt"), "{}{}", run.text, header.plan);
+    for file in fs::read_dir(&folder).unwrap().map(Result::unwrap) {
+        let has_password = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunt");
+        assert_eq!(has_password, file.file_name() == "plan.toml", "{file:?}");
+    }
+    assert!(odradek(&folder, &["replay", "."]).status.success());
+}
