@@ -25,7 +25,7 @@ pub static TABLES: &[TableForm] = &[
     table("cluster", "[cluster]", "The machines and their settings."),
     table("cluster.broker", "[[cluster.broker]]", "The rack and settings of a single broker."),
     table("original", "[original]", "The original broker, which runs unmodified in place of the built-in one."),
-    table("user", "[[user]]", "An account on the brokers. With any user, programs must log in: with SASL on Kafka."),
+    table("user", "[[user]]", "An account on the brokers. With any user, programs must log in."),
     table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets`, `__transaction_state` and `__share_group_state` can be declared too, to control where groups and transactions are stored."),
     table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
     table("consumer", "[[consumer]]", "A service that reads records."),

@@ -20,6 +20,7 @@ mod original;
 mod programs;
 mod properties;
 mod rabbitmq;
+mod security;
 mod semantics;
 mod servers;
 mod shipped;

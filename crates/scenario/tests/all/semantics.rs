@@ -265,6 +265,7 @@ fn every_documented_key_is_known_to_the_reader() {
                      to = \"invoices\"\n";
     let others = "[[variant]]\nname = \"v\"\n[[reseed]]\nat = \"1s\"\n[chaos]\n[[group]]\nname = \"mail\"\n\
                   [[service]]\nname = \"api\"\ncommand = [\"true\"]\n\
+                  [[user]]\nname = \"billing\"\npassword = \"p\"\n\
                   [[server]]\nname = \"db\"\npreset = \"postgres\"\n\
                   [[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
@@ -278,6 +279,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "fault" => "it.",
             "server" => "db.",
             "stub" => "payments.",
+            "user" => "billing.",
             "caller" => "browser.",
             "service" => "api.",
             "note" | "reseed" | "expect.eventually" => "0.",

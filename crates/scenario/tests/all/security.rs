@@ -1,0 +1,55 @@
+//! Tests `tls` and `[[user]]`.
+
+use scenario::{Plan, Scenario};
+
+fn parse(cluster: &str, rest: &str) -> Result<Plan, String> {
+    let text = format!("schema = 1\nname = 's'\nintent = 'A test.'\n[cluster]\nbrokers = 2\n{cluster}\n{rest}");
+    Ok(Scenario::parse("s.toml", &text).map_err(|error| error.to_string())?.resolve(1, None).unwrap())
+}
+
+const SERVICE: &str = "[[service]]\nname = 'app'\ncommand = ['true']\n";
+const USER: &str = "[[user]]\nname = 'shop'\npassword = 'hunter/2'\n";
+
+#[test]
+fn with_tls_the_placeholders_name_its_schemes_and_ports() {
+    for (cluster, placeholders, expected) in [
+        ("controllers = 1", "{bootstrap} {password:shop}", "broker-1:9093,broker-2:9093 hunter/2"),
+        (
+            "system = 'rabbitmq'",
+            "{url} {management}",
+            "amqps://shop:hunter%2F2@broker-1:5671/%2F https://broker-1:15671",
+        ),
+        (
+            "system = 'activemq'",
+            "{openwire} {url} {stomp}",
+            "failover:(ssl://broker-1:61617,ssl://broker-2:61617) amqps://broker-1:5671 broker-1:61612,broker-2:61612",
+        ),
+    ] {
+        let plan = parse(&format!("{cluster}\ntls = true"), &format!("{USER}{SERVICE}")).unwrap();
+        assert_eq!(plan.expand(placeholders, "app-0"), expected);
+        assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap(), plan);
+        assert!(!format!("{:?}{}", plan.security, plan.to_toml_without_passwords()).contains("hunter"));
+    }
+}
+
+#[test]
+fn a_placeholder_without_a_value_stays_and_gets_a_warning() {
+    let plan = parse("controllers = 1", &format!("{USER}{SERVICE}env = {{ A = '{{ca}} {{password:shp}}' }}")).unwrap();
+    assert_eq!(plan.expand("{ca} {password:shp}", "app-0"), "{ca} {password:shp}");
+    let warnings: String = plan.warnings().iter().map(ToString::to_string).collect();
+    assert!(warnings.contains("write `tls = true`") && warnings.contains("add a [[user]] named \"shp\""), "{warnings}");
+}
+
+#[test]
+fn an_invalid_user_is_an_error_that_does_not_show_the_password() {
+    for (users, expected) in [
+        (USER.repeat(2), "duplicate user `shop`"),
+        ("[[user]]\nname = 'shop'".into(), "`password` is missing"),
+        ("[[user]]\nname = 'shop'\npassword = \"hunter\\n\"".into(), "no control character"),
+        ("[[user]]\nname = 'shop'\npassword = ['hunter']".into(), "`password`"),
+        ("[[user]]\nname = 'shop'\npassword = hunter".into(), "s.toml:"),
+    ] {
+        let error = parse("controllers = 1", &users).unwrap_err();
+        assert!(error.contains(expected) && !error.contains("hunter"), "{error}");
+    }
+}
