@@ -1,6 +1,6 @@
 //! Tests `tls` and `[[user]]`.
 
-use scenario::{Plan, Scenario};
+use odradek_scenario::{Plan, Scenario};
 
 fn parse(cluster: &str, rest: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = 's'\nintent = 'A test.'\n[cluster]\nbrokers = 2\n{cluster}\n{rest}");
