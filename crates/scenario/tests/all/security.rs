@@ -46,7 +46,7 @@ fn an_invalid_user_is_an_error_that_does_not_show_the_password() {
         (USER.repeat(2), "duplicate user `shop`"),
         ("[[user]]\nname = 'shop'".into(), "`password` is missing"),
         ("[[user]]\nname = 'shop'\npassword = \"hunter\\n\"".into(), "no control character"),
-        ("[[user]]\nname = 'shop'\npassword = ['hunter']".into(), "`password`"),
+        ("[[user]]\nname = 'shop'\npassword = ['hunter']".into(), "expected a quoted string"),
         ("[[user]]\nname = 'shop'\npassword = hunter".into(), "s.toml:"),
     ] {
         let error = parse("controllers = 1", &users).unwrap_err();
