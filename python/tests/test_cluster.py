@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import socket
+import ssl
 import subprocess
 import tempfile
 import time
@@ -27,6 +29,18 @@ def test_a_cluster_starts_fast_fails_on_command_and_heals(odradek: Cluster) -> N
     assert len(odradek.pause("brokers")) == 3
     odradek.heal()
     odradek.wait_until_healthy()
+
+
+@pytest.mark.odradek(brokers=1, tls=True, users={"billing": "not-a-real-one"})
+def test_a_cluster_with_tls_and_users_is_trusted_through_its_ca_and_needs_a_login(odradek: Cluster) -> None:
+    host, port = odradek.bootstrap_servers.split(":")
+    context = ssl.create_default_context(cafile=odradek.ca)
+    with context.wrap_socket(socket.create_connection((host, int(port)), 10), server_hostname=host) as connection:
+        metadata_request = bytes.fromhex("0000000e 0003 0001 00000001 ffff 00000000")
+        connection.sendall(metadata_request)
+        assert connection.recv(1) == b""
+    odradek.stop()
+    assert "before a SASL login" in odradek.log()
 
 
 def test_the_network_fails_on_command_and_heals(odradek: Cluster) -> None:

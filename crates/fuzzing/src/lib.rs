@@ -18,11 +18,19 @@ pub use self::amqp::amqp_frames;
 pub use self::amqp10::amqp10_frames;
 #[allow(deprecated)]
 pub use compat::change;
-pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
+pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, sasl_login, seeds};
 
 /// The names of all targets, as accepted by [`Target::named`].
-pub const TARGETS: &[&str] =
-    &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core", "amqp-frames", "amqp10-frames"];
+pub const TARGETS: &[&str] = &[
+    "kafka-frames",
+    "record-batches",
+    "jute-frames",
+    "log-segment",
+    "broker-core",
+    "sasl-login",
+    "amqp-frames",
+    "amqp10-frames",
+];
 
 /// A fuzz target, with any state that it keeps between inputs.
 pub enum Target {
@@ -40,6 +48,8 @@ pub enum Target {
     AmqpFrames,
     /// AMQP 1.0's codec and connection.
     Amqp10Frames,
+    /// Kafka's SASL authenticator.
+    SaslLogin,
 }
 
 impl Target {
@@ -51,6 +61,7 @@ impl Target {
             "jute-frames" => Target::JuteFrames,
             "log-segment" => Target::LogSegment(LogSegment::default()),
             "broker-core" => Target::BrokerCore(BrokerCore::default()),
+            "sasl-login" => Target::SaslLogin,
             "amqp-frames" => Target::AmqpFrames,
             "amqp10-frames" => Target::Amqp10Frames,
             _ => return None,
@@ -68,6 +79,7 @@ impl Target {
             Target::JuteFrames => jute_frames(input),
             Target::LogSegment(segment) => segment.feed(input),
             Target::BrokerCore(core) => core.feed(input),
+            Target::SaslLogin => sasl_login(input),
             Target::AmqpFrames => amqp_frames(input),
             Target::Amqp10Frames => amqp10_frames(input),
         }

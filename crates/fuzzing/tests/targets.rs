@@ -40,6 +40,11 @@ fn mutated_kafka_frames_cause_no_panic() {
 }
 
 #[test]
+fn mutated_sasl_logins_need_the_password() {
+    feed("sasl-login", 20_000);
+}
+
+#[test]
 fn mutated_record_batches_cause_no_panic() {
     feed("record-batches", 20_000);
 }

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::convert::Infallible;
-use std::hash::Hasher;
+use std::hash::{BuildHasher, Hasher};
 
 use rand::{Rng, SeedableRng, TryRng};
 use rand_chacha::ChaCha8Rng;
@@ -41,6 +41,15 @@ impl Entropy {
             hasher.write_u8(0xff); // not valid in UTF-8, so ["a", "b"] differs from ["ab"]
         }
         Entropy { rng: rng_from_hash(hasher), identity: hasher.finish(), applied_reseeds: 0 }
+    }
+
+    /// Creates a stream that cannot be predicted. The standard library takes the 128 bits of a `RandomState` from the
+    /// operating system's secure generator.
+    #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "only real hosts call this")]
+    pub(crate) fn from_system() -> Entropy {
+        let state = std::hash::RandomState::new();
+        let hasher = SipHasher24::new_with_keys(state.hash_one(0), state.hash_one(1));
+        Entropy { rng: rng_from_hash(hasher), identity: hasher.finish(), applied_reseeds: LAST_RESEED.get().0 }
     }
 
     /// Returns the generator, after deriving it again if the world was reseeded since the last draw.
@@ -131,6 +140,11 @@ mod tests {
         assert_ne!(existing_stream, other_name);
         assert!(numbers_after_reseed(8).iter().all(|number| !numbers_after_reseed(7).contains(number)));
         assert_ne!(other_name, first_number(1, &["b"]), "a reseed does not affect other threads");
+    }
+
+    #[test]
+    fn streams_from_the_system_differ() {
+        assert_ne!(Entropy::from_system().next_u64(), Entropy::from_system().next_u64());
     }
 
     #[test]

@@ -160,6 +160,13 @@ impl Host {
         }
     }
 
+    /// Makes all listeners close the connections of other processes, and record `reason`. A simulated host has none.
+    pub fn refuse_external_clients(&self, reason: &'static str) {
+        if let Kind::Real(host) = &self.0 {
+            host.refuse_external_clients(reason);
+        }
+    }
+
     /// Opens a connection to `to`. Times out after about 10 s; wrap it in [`Host::timeout`] for a shorter limit.
     /// Cancel-safe.
     ///
@@ -177,6 +184,12 @@ impl Host {
     /// Returns the random stream determined by the seed, the node, its incarnation and the name `stream`.
     pub fn entropy(&self, stream: &str) -> Entropy {
         on_host!(self, host => host.entropy(stream))
+    }
+
+    /// Returns a random stream for nonces and salts. In simulation it is [`Host::entropy`]. On real sockets it comes from
+    /// the operating system, whatever the seed.
+    pub fn secret_entropy(&self, stream: &str) -> Entropy {
+        if let Kind::Real(_) = &self.0 { Entropy::from_system() } else { self.entropy(stream) }
     }
 
     /// Returns whether to take a rare but legal path this time, like FoundationDB's buggify. If the run has enabled

@@ -55,6 +55,8 @@ class Cluster:
         *,
         system: Literal["kafka", "rabbitmq", "activemq"] = "kafka",
         virtual_hosts: Sequence[str] = (),
+        users: Mapping[str, str] | None = None,
+        tls: bool = False,
         short_timeouts: bool = False,
         trace: str | os.PathLike[str] | None = None,
     ) -> None:
@@ -64,10 +66,15 @@ class Cluster:
         Only Kafka has `controllers` (default: 1), and `properties`: the path of a broker's `server.properties`, whose
         values `settings` override. Only RabbitMQ has `virtual_hosts`, which exist besides `/`.
 
+        `users` maps the names with which clients must log in to their passwords. With `tls` clients must use TLS, and
+        trust the authority in `ca`.
+
         With `short_timeouts` the cluster notices a failed node within about 2 s. `trace` is a file for all events.
         """
         if isinstance(virtual_hosts, str):
             raise TypeError(f"virtual_hosts takes a list of names, such as [{virtual_hosts!r}]")
+        if any(":" in name for name in users or {}):
+            raise ValueError("the name of a user must not contain a colon")
         self._system = system
         self._options = ["--system", system]
         if brokers is not None:
@@ -75,6 +82,9 @@ class Cluster:
         if system == "kafka" or controllers is not None:
             self._options += ["--controllers", str(1 if controllers is None else controllers), "--controller-port", "0"]
         self._options += [f"--vhost={name}" for name in virtual_hosts]
+        self._options += [f"--user={name}:{password}" for name, password in (users or {}).items()]
+        if tls:
+            self._options.append("--tls")
         if properties is not None:
             self._options += ["--properties", os.fspath(properties)]
         for name, value in (settings or {}).items():
@@ -94,6 +104,7 @@ class Cluster:
         self._bootstrap = ""
         self._url = ""
         self._urls: list[str] = []
+        self._ca = ""
 
     @property
     def bootstrap_servers(self) -> str:
@@ -112,6 +123,13 @@ class Cluster:
     def url(self) -> str:
         """The URL of RabbitMQ's `broker-1`, or of the ActiveMQ broker that was the primary at the start."""
         return self._url or self.urls[0]
+
+    @property
+    def ca(self) -> str:
+        """The path of the PEM file with the cluster's certificate authority. Each start makes a new one."""
+        if not self._ca:
+            raise OdradekError("there is no certificate authority: pass tls=True, and start the cluster")
+        return self._ca
 
     def start(self) -> None:
         """Starts the cluster and waits until it is ready."""
@@ -141,6 +159,7 @@ class Cluster:
             raise
         self._bootstrap, self._control = ready["bootstrap"], ready["control"]
         self._url, self._urls = ready.get("url", ""), ready.get("urls", [])
+        self._ca = ready.get("ca", "")
 
     def stop(self) -> None:
         """Kills the nodes and deletes their data. `log`, `verdict` and `check` still work afterwards."""

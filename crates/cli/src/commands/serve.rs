@@ -53,7 +53,7 @@ pub struct ReadyBlock {
     pub summary: String,
     /// The addresses for clients, each with its label.
     pub addresses: Vec<(&'static str, String)>,
-    /// A command that lists the cluster's contents.
+    /// A command that lists the cluster's contents. `{ca}` stands for the file with the certificate authority.
     pub look: Option<String>,
     /// Further fields of the JSON object.
     pub fields: Vec<(&'static str, serde_json::Value)>,
@@ -253,6 +253,7 @@ fn print_ready(
     let mut ready = (served.ready)();
     if let Some(Certificates { authority, truststore, truststore_password, .. }) = certificates {
         let (authority, truststore) = (authority.display().to_string(), truststore.display().to_string());
+        ready.look = ready.look.map(|command| command.replace("{ca}", &super::shell_quote(&authority)));
         ready.addresses.push(("ca", authority.clone()));
         ready.addresses.push(("truststore", format!("{truststore} (for Java; password {truststore_password})")));
         ready.fields.extend([("ca", authority.into()), ("truststore", truststore.into())]);

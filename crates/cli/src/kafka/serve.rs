@@ -7,9 +7,14 @@ use serve::{ClusterSettings, KafkaSetup, Layout, LayoutOptions};
 
 use crate::arguments::Serve;
 use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
+use crate::commands::shell_quote;
 use crate::error::CliError;
 
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
+const PLAINTEXT: &str = "PLAINTEXT";
+const MECHANISMS: &str = "sasl.enabled.mechanisms";
+/// PLAIN is first, because Kafka 4 refuses the SCRAM of a kcat with librdkafka before 2.6.1.
+const SERVED_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
@@ -26,27 +31,91 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         settings.extend(file.broker_settings(arguments)?);
     }
     settings.extend(arguments.settings());
-    let settings = ClusterSettings::parse(arguments.brokers(), &settings)?;
+    let has_mechanisms = settings.iter().any(|setting| setting.trim_start().starts_with(MECHANISMS));
+    let settings = ClusterSettings::parse(arguments.brokers(), &settings)?.with_users(arguments.users()?);
+    let mechanisms = served_mechanisms(arguments, &settings, has_mechanisms)?;
+    let security = client_settings(arguments, &mechanisms)?;
     let controller_port = arguments.controller_port.unwrap_or(DEFAULT_CONTROLLER_PORT);
     let (layout, settings) = match arguments.controllers() {
         0 => (Layout::new(&options)?, settings),
         controllers => (Layout::with_controllers(&options, controllers, controller_port)?, settings.with_controllers()),
     };
     let setup = Arc::new(KafkaSetup { layout, settings });
-    Ok(ServedCluster { setup: setup.clone(), ready: Box::new(move || ready_block(&setup.layout)) })
+    Ok(ServedCluster {
+        setup: setup.clone(),
+        ready: Box::new(move || ready_block(&setup.layout, &security, &mechanisms)),
+    })
 }
 
-fn ready_block(layout: &Layout) -> ReadyBlock {
+/// The mechanisms with which clients can log in; none without `--user`. Warns about the others.
+fn served_mechanisms(
+    arguments: &Serve,
+    settings: &ClusterSettings,
+    is_given: bool,
+) -> Result<Vec<&'static str>, CliError> {
+    if arguments.user.is_empty() {
+        if is_given {
+            errln!("warning: `{MECHANISMS}` has no effect without --user NAME:PASSWORD");
+        }
+        return Ok(Vec::new());
+    }
+    if arguments.node.is_some() {
+        let help = "leave out --node, so that all nodes run in one process";
+        return Err(CliError::input(format!(
+            "error: nodes of --node cannot log in to each other with --user\nhelp: {help}"
+        )));
+    }
+    let enabled = settings.sasl_mechanisms();
+    for name in enabled.iter().filter(|name| !SERVED_MECHANISMS.contains(&name.as_str())) {
+        errln!("warning: `{MECHANISMS}`: the SASL mechanism `{name}` is not served");
+    }
+    let served: Vec<&str> = SERVED_MECHANISMS.into_iter().filter(|it| enabled.iter().any(|name| name == it)).collect();
+    if served.is_empty() {
+        let help = format!("add --set {MECHANISMS}={}", SERVED_MECHANISMS.join(","));
+        return Err(CliError::input(format!("error: `{MECHANISMS}` has no mechanism that is served\nhelp: {help}")));
+    }
+    Ok(served)
+}
+
+/// The value of `security.protocol`, and the options that kcat needs besides it, without a password.
+fn client_settings(arguments: &Serve, mechanisms: &[&str]) -> Result<(&'static str, String), CliError> {
+    let mut options = if arguments.tls { " -X ssl.ca.location={ca}".to_owned() } else { String::new() };
+    if let Some((user, mechanism)) = arguments.users()?.first().zip(mechanisms.first()) {
+        let user = shell_quote(&user.name);
+        options += &format!(" -X sasl.mechanism={mechanism} -X sasl.username={user} -X sasl.password=\"$PASSWORD\"");
+    }
+    let protocol = match (mechanisms.is_empty(), arguments.tls) {
+        (true, false) => PLAINTEXT,
+        (true, true) => "SSL",
+        (false, false) => "SASL_PLAINTEXT",
+        (false, true) => "SASL_SSL",
+    };
+    Ok((protocol, options))
+}
+
+fn ready_block(layout: &Layout, (protocol, options): &(&str, String), mechanisms: &[&str]) -> ReadyBlock {
     let bootstrap = layout.bootstrap();
     let (metadata_nodes, metadata_line) = match layout.controllers().len() {
         0 => (format!("{} members of the ensemble", layout.members().len()), ("zookeeper.connect", layout.zookeeper())),
         controllers => (format!("{controllers} controllers"), ("controllers", layout.bootstrap_controllers())),
     };
+    let mut look = format!("kcat -b {} -L", bootstrap.split(',').next().unwrap_or_default());
+    let mut addresses = vec![("bootstrap.servers", bootstrap)];
+    if *protocol != PLAINTEXT {
+        look += &format!(" -X security.protocol={protocol}{options}");
+        addresses.push(("security.protocol", (*protocol).to_owned()));
+    }
+    // With users, the metadata nodes serve no clients.
+    addresses.push(if mechanisms.is_empty() { metadata_line } else { ("sasl.mechanism", mechanisms.join(" or ")) });
     ReadyBlock {
         summary: format!("{} brokers, {metadata_nodes}", layout.brokers()),
-        look: Some(format!("kcat -b {} -L", bootstrap.split(',').next().unwrap_or_default())),
-        addresses: vec![("bootstrap.servers", bootstrap), metadata_line],
-        fields: vec![("zookeeper", json!(layout.zookeeper())), ("controllers", json!(layout.bootstrap_controllers()))],
+        look: Some(look),
+        addresses,
+        fields: vec![
+            ("zookeeper", json!(layout.zookeeper())),
+            ("controllers", json!(layout.bootstrap_controllers())),
+            ("security_protocol", json!(protocol)),
+        ],
     }
 }
 

@@ -16,6 +16,7 @@ mod quorum_samples;
 #[path = "../../../kafka/wire/tests/wire/samples.rs"]
 #[allow(dead_code, reason = "shared with the tests of wire")]
 mod samples;
+mod sasl;
 pub mod seeds;
 mod segment;
 #[path = "../../../kafka/wire/tests/wire/share_samples.rs"]
@@ -27,4 +28,5 @@ pub use batches::record_batches;
 pub use broker_core::BrokerCore;
 pub use frames::kafka_frames;
 pub use jute::jute_frames;
+pub use sasl::sasl_login;
 pub use segment::LogSegment;

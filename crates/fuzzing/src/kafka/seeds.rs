@@ -65,6 +65,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
     match target {
         "kafka-frames" => requests().into_iter().chain(responses()).collect(),
         "broker-core" => requests(),
+        "sasl-login" => super::sasl::seeds(),
         "jute-frames" => jute(),
         "amqp-frames" => crate::amqp::seeds(),
         "amqp10-frames" => crate::amqp10::seeds(),

@@ -231,7 +231,7 @@ impl Description<'_> {
         match &self.flow.to {
             _ if !self.outputs.is_empty() => String::new(),
             _ if self.inputs.iter().all(|(input, _)| input.progress == Progress::Unread) => {
-                ". It read no input at all: check its output, and that it uses neither TLS nor SASL".to_owned()
+                ". It read no input at all: check its output, and that its TLS and login match the scenario".to_owned()
             }
             _ if !self.flow.alternatives.is_empty() => ". None of the alternatives has any output".to_owned(),
             to if self.queries.contains(&to) => format!(". The query of {to} returned no row"),

@@ -223,6 +223,8 @@ pub(crate) struct Process {
     deferred_wakers: RefCell<Vec<Waker>>,
     /// Set if external clients must use TLS.
     tls: RefCell<Option<NewTlsSession>>,
+    /// The reason why external clients are refused, if they are.
+    external_refusal: Cell<Option<&'static str>>,
 }
 
 impl Process {
@@ -245,6 +247,7 @@ impl Process {
             paused: Cell::new(false),
             deferred_wakers: RefCell::default(),
             tls: RefCell::default(),
+            external_refusal: Cell::new(None),
             options,
         });
         let incarnation = process.options.incarnation;
@@ -378,6 +381,10 @@ pub(crate) struct RealHost(Rc<Process>);
 impl RealHost {
     pub fn require_tls(&self, new_session: NewTlsSession) {
         self.0.tls.replace(Some(new_session));
+    }
+
+    pub fn refuse_external_clients(&self, reason: &'static str) {
+        self.0.external_refusal.set(Some(reason));
     }
 
     pub fn name(&self) -> Name {

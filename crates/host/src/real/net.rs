@@ -62,8 +62,10 @@ impl Listener {
             match accepted {
                 Ok((stream, peer)) => {
                     // A connection over the limit is closed by dropping it.
-                    if let Some(slot) = self.slots.take(self.process.options.limits.connections) {
-                        return self.open_accepted(stream, peer, slot);
+                    if let Some(slot) = self.slots.take(self.process.options.limits.connections)
+                        && let Some(connection) = self.open_accepted(stream, peer, slot)
+                    {
+                        return connection;
                     }
                 }
                 Err(_) => tokio::time::sleep(ACCEPT_BACKOFF).await,
@@ -71,7 +73,8 @@ impl Listener {
         }
     }
 
-    fn open_accepted(&self, stream: TcpStream, peer: SocketAddr, slot: Slot) -> Connection {
+    /// Returns `None` if the peer is refused.
+    fn open_accepted(&self, stream: TcpStream, peer: SocketAddr, slot: Slot) -> Option<Connection> {
         let process = &self.process;
         let recorder = process.options.recorder.as_ref();
         let local = recorder
@@ -84,6 +87,10 @@ impl Listener {
             None if is_own => (Name::new(own_stream::PEER), EventId::ROOT),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
+        if let Some(reason) = process.external_refusal.get().filter(|_| is_external) {
+            process.emit(cause, EventKind::ClientDropped { peer, reason: reason.into() });
+            return None;
+        }
         // Nodes keep their connections to each other. Queue brokers have heartbeats, and a consumer without them may be silent for ever.
         let closes_when_idle = matches!(
             self.framing.protocol,
@@ -91,7 +98,7 @@ impl Listener {
         );
         let accepted =
             AcceptedLimits { idle: closes_when_idle.then_some(process.options.limits.idle), is_external, _slot: slot };
-        open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
+        Some(open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause))
     }
 }
 
@@ -278,7 +285,7 @@ fn open(
     process.spawn_kernel(Box::pin(run_writer(shared.clone(), write)));
     let guard = Rc::new(CloseGuard(shared));
     let sender = FrameSender(SenderKind::Real(Sender(guard.clone())));
-    let receiver = Receiver { guard, read, buffer: BytesMut::new() };
+    let receiver = Receiver { guard, read, buffer: BytesMut::new(), maximum: framing.maximum };
     Connection { sender, receiver: FrameReceiver(ReceiverKind::Real(receiver)), peer, id }
 }
 
@@ -574,9 +581,15 @@ pub(crate) struct Receiver {
     guard: Rc<CloseGuard>,
     read: OwnedReadHalf,
     buffer: BytesMut,
+    /// The maximum size of the next frame.
+    maximum: usize,
 }
 
 impl Receiver {
+    pub fn set_maximum(&mut self, maximum: Option<usize>) {
+        self.maximum = maximum.unwrap_or(self.guard.0.framing.maximum);
+    }
+
     pub fn last_event(&self) -> EventId {
         self.guard.0.last_event.get()
     }
@@ -587,7 +600,7 @@ impl Receiver {
             if shared.process.is_dead() {
                 return std::future::pending().await;
             }
-            match complete_frame_length(&shared.framing, &self.buffer) {
+            match complete_frame_length(&Framing { maximum: self.maximum, ..shared.framing }, &self.buffer) {
                 Ok(Some(length)) => {
                     shared.wait_to_deliver().await;
                     let bytes = self.buffer.split_to(length).freeze();
@@ -602,7 +615,7 @@ impl Receiver {
                 }
                 Ok(None) => {}
                 Err(reason) => {
-                    let maximum = shared.framing.maximum;
+                    let maximum = self.maximum;
                     shared
                         .explain_refusal(format!("the client sent a malformed frame, or one of over {maximum} bytes"));
                     return Err(shared.report_closed(reason));

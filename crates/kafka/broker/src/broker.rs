@@ -40,6 +40,8 @@ use crate::partitions::isr::run_isr_shrinker;
 use crate::partitions::proposal::Proposal;
 use crate::partitions::retention::{run_producer_expiration, run_retention};
 use crate::partitions::table::Partitions;
+use crate::sasl::credentials::Credentials;
+use crate::sasl::users::Users;
 use crate::server::run_server;
 
 /// The id that every KRaft cluster here is formatted with (`kafka-storage format`).
@@ -50,7 +52,7 @@ pub const CLUSTER_ID: &str = "T2RyYWRlay1pbi1LUmFmdA";
 /// # Panics
 /// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
 pub fn run_broker(host: Host, config: BrokerConfig) -> LocalBoxFuture<()> {
-    run(host, config, Box::pin(pending()))
+    run_broker_with_users(host, config, Users::default(), Box::pin(pending()))
 }
 
 /// Runs a broker until `stop` yields the event that requests a shutdown. The broker then hands over its leaderships,
@@ -63,24 +65,38 @@ pub fn run_broker_until<'a>(
     config: BrokerConfig,
     stop: impl Future<Output = EventId> + 'a,
 ) -> BoxFuture<'a, ()> {
-    run(host, config, Box::pin(stop))
+    run_broker_with_users(host, config, Users::default(), Box::pin(stop))
 }
 
-fn run<'a>(host: Host, config: BrokerConfig, stop: BoxFuture<'a, EventId>) -> BoxFuture<'a, ()> {
+/// Like [`run_broker_until`], for a broker whose clients log in with SASL as one of `users`.
+///
+/// # Panics
+/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
+pub fn run_broker_with_users<'a>(
+    host: Host,
+    mut config: BrokerConfig,
+    users: Users,
+    stop: BoxFuture<'a, EventId>,
+) -> BoxFuture<'a, ()> {
     Box::pin(async move {
         let settings = match Settings::parse(&config.settings) {
             Ok(settings) => Rc::new(settings),
             Err(error) => panic!("{error}"),
         };
+        if !users.is_empty() {
+            // DescribeConfigs would otherwise report Kafka's default.
+            config.settings.insert("sasl.enabled.mechanisms".into(), settings.sasl_enabled_mechanisms.join(","));
+        }
+        let credentials = Credentials::new(users, &settings, host.secret_entropy("sasl"));
         let local = Rc::new(LocalNode::new(host, &config, settings.clone()));
         let view = Rc::new(MetadataView::new(settings));
         let (partitions, proposals) = Partitions::new(local.clone(), config.data.clone(), view);
         let groups = Rc::new(GroupCoordinator::new(partitions.clone()));
         let applier = Rc::new(MetadataApplier::new(partitions.clone(), groups.clone()));
         if config.controllers.is_empty() {
-            run_with_zookeeper(&config, applier, proposals, stop).await;
+            run_with_zookeeper(&config, applier, proposals, credentials, stop).await;
         } else {
-            run_with_quorum(config, applier, proposals, stop).await;
+            run_with_quorum(config, applier, proposals, credentials, stop).await;
         }
     })
 }
@@ -101,6 +117,7 @@ async fn run_with_zookeeper(
     config: &BrokerConfig,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
+    credentials: Credentials,
     stop: BoxFuture<'_, EventId>,
 ) {
     let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
@@ -125,7 +142,7 @@ async fn run_with_zookeeper(
         return FatalError::BindFailed(config.port).exit(host, local.started);
     };
     let pending_changes = Rc::new(RefCell::new(PendingIsrChanges::default()));
-    let services = Services::new(&applier, zookeeper.clone());
+    let services = Services::new(&applier, zookeeper.clone(), credentials);
     host.spawn("server", run_server(Rc::new(services), listener));
     host.spawn("controller", run_controller(zookeeper.clone(), events));
     host.spawn("session", run_session(zookeeper.clone()));
@@ -152,6 +169,7 @@ async fn run_with_quorum(
     config: BrokerConfig,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
+    credentials: Credentials,
     stop: BoxFuture<'_, EventId>,
 ) {
     let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
@@ -193,7 +211,7 @@ async fn run_with_quorum(
         let Ok(listener) = host.listen(config.port, kafka_framing()).await else {
             return FatalError::BindFailed(config.port).exit(host, local.started);
         };
-        let services = Services::new(&applier, broker.clone());
+        let services = Services::new(&applier, broker.clone(), credentials);
         host.spawn("server", run_server(Rc::new(services), listener));
         broker.ready.set(true);
         broker.notify_changed();

@@ -36,6 +36,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn no_byte_of_a_raw_sasl_token_is_in_its_label() {
+        for token in ["\0alice\0secret", "\0A\0secret", "\0AB\0secret", "a\0a\0secret", "\0\0secret", "n,,n=a,r=b"] {
+            let label = describe(&[&[0; 4], token.as_bytes()].concat(), true);
+            assert_eq!(label, Label { api: Some(Name::new("Unknown")), correlation: 0 }, "{token:?}");
+        }
+    }
+
+    #[test]
     fn a_request_names_its_api_and_a_response_does_not() {
         let frame = [0, 0, 0, 8, 0, 1, 0, 12, 0, 0, 0, 9];
         assert_eq!(length(&frame), Ok(Some(12)));

@@ -17,12 +17,13 @@ mod meter;
 mod partitions;
 mod request;
 mod rpc;
+mod sasl;
 mod server;
 mod share;
 mod threads;
 mod util;
 
-pub use broker::{run_broker, run_broker_until};
+pub use broker::{run_broker, run_broker_until, run_broker_with_users};
 #[allow(deprecated)]
 pub use compat::BEFORE_CONTROLLERS;
 pub use config::{
@@ -34,3 +35,7 @@ pub use flaws::UnknownFlaw;
 pub use flaws::kafka::{Flaw, Flaws};
 pub use framing::kafka_framing;
 pub use partitions::directories::paths as log_dirs;
+pub use sasl::users::Users;
+// For the fuzz target.
+#[doc(hidden)]
+pub use sasl::{authenticator::Authenticator, authenticator::Step as LoginStep, credentials::Credentials};

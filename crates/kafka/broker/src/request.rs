@@ -14,6 +14,8 @@ pub struct Context {
     pub peer: Name,
     /// The id of the connection that carried the request.
     pub connection: u32,
+    /// The user that the connection has logged in as.
+    pub user: Option<Name>,
 }
 
 /// A response and the event that caused it.

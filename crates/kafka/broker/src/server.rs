@@ -4,20 +4,27 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Connection, Host, Listener};
-use trace::{EventId, EventKind};
-use wire::kafka::{
-    self, Api, Request, RequestError, Response, decode_request, encode_response, unsupported_api_versions,
-};
+use bytes::Bytes;
+use host::{Connection, Frame, Host, Listener};
+use trace::{EventId, EventKind, Name};
+use wire::kafka::{self, Api, Request, RequestError, Response, decode_request, encode_response};
 
 use crate::apis::{self, Handled, Services};
 use crate::request::Context;
+use crate::sasl::authenticator::{Authenticator, MAX_LOGIN_FRAME, Step};
+use crate::sasl::credentials::Credentials;
+use crate::sasl::users::is_external;
 
 /// The request handler behind a listener: a broker or a controller.
 pub trait Service: 'static {
     fn host(&self) -> &Host;
 
     fn handle(&self, context: Context, client_id: &str, request: Request) -> impl Future<Output = Handled>;
+
+    /// The credentials with which clients log in; `None` for a listener without SASL.
+    fn credentials(&self) -> Option<&Credentials> {
+        None
+    }
 
     /// Called after a Fetch response was sent to a follower.
     fn on_follower_response_sent(&self, _follower: i32, _sent: EventId) {}
@@ -33,6 +40,10 @@ impl Service for Services {
 
     fn handle(&self, context: Context, client_id: &str, request: Request) -> impl Future<Output = Handled> {
         apis::handle(self, context, client_id, request)
+    }
+
+    fn credentials(&self) -> Option<&Credentials> {
+        Some(&self.credentials)
     }
 
     fn on_follower_response_sent(&self, follower: i32, sent: EventId) {
@@ -56,6 +67,12 @@ pub async fn run_server<S: Service>(service: Rc<S>, listener: Listener) {
 /// decoded, and again in the response.
 const MAX_NON_PRODUCE_REQUEST_BYTES: usize = 8 << 20;
 
+/// The default of `connection.failed.authentication.delay.ms`, which slows down a client that retries.
+const FAILED_LOGIN_DELAY: Duration = Duration::from_millis(100);
+
+/// The remedy for a request that is not served.
+const USE_THE_ORIGINAL: &str = "if Kafka serves it, use `odradek run --original`";
+
 async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
     // Between nodes, a close only makes the sender look for the active controller.
     if let Err(reason) = handle_requests(&*service, &mut connection).await
@@ -69,7 +86,32 @@ async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
 
 /// Returns when the connection ends, or with the reason to close it.
 async fn handle_requests(service: &impl Service, connection: &mut Connection) -> Result<(), String> {
+    let credentials = service.credentials();
+    let mut authenticator = credentials.filter(|it| it.users.must_log_in(connection.peer)).map(Authenticator::new);
+    let mut user = None;
+    connection.receiver.set_maximum(authenticator.as_ref().map(|_| MAX_LOGIN_FRAME));
     while let Ok(frame) = connection.receiver.next().await {
+        match authenticator.as_mut().map(|it| it.on_frame(&frame.bytes)) {
+            None | Some(Step::ServeApiVersions) => {}
+            Some(Step::Continue(response)) => {
+                send_during_login(connection, frame.cause, response).await;
+                continue;
+            }
+            Some(Step::Authenticated(response, name)) => {
+                (authenticator, user) = (None, Some(name));
+                connection.receiver.set_maximum(None);
+                send_during_login(connection, frame.cause, response).await;
+                continue;
+            }
+            Some(Step::Refused(response, reason)) => {
+                Box::pin(refuse_login(service.host(), connection, &frame, response, reason)).await;
+                break;
+            }
+        }
+        if kafka::is_raw_token(&frame.bytes) {
+            let remedy = "if it uses SASL, add a user with [[user]] or `serve --user`";
+            return Err(format!("the client sent no request header; {remedy}"));
+        }
         let carries_records = kafka::describe_request(&frame.bytes).api == Some(Api::Produce.key());
         if frame.bytes.len() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
             return Err(format!("a request exceeds {MAX_NON_PRODUCE_REQUEST_BYTES} bytes"));
@@ -77,13 +119,14 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
         let (header, request) = match decode_request(frame.bytes) {
             Ok(decoded) => decoded,
             Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
-                let encoded = unsupported_api_versions(header.correlation_id);
+                let has_sasl = credentials.is_some_and(|it| it.users.advertises_sasl_to(connection.peer));
+                let encoded = apis::unsupported_api_versions(header.correlation_id, has_sasl);
                 if connection.sender.send(frame.cause, encoded).await.is_err() {
                     break;
                 }
                 continue;
             }
-            Err(error) => return Err(error.to_string()),
+            Err(error) => return Err(describe_error(&error)),
         };
         let follower = follower(&request);
         let client_id = header.client_id.as_deref().unwrap_or_default();
@@ -92,6 +135,7 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
             cause: frame.cause,
             peer: connection.peer,
             connection: connection.id,
+            user,
         };
         let (response, cause) = match service.handle(context, client_id, request).await {
             Handled::Respond(reply) => reply,
@@ -100,7 +144,7 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
                 continue;
             }
             Handled::Close if carries_records => return Err("a write with acks=0 failed".into()),
-            Handled::Close => return Err(format!("this node does not serve {}", kafka::api_name(header.api_key))),
+            Handled::Close => return Err(describe_unserved(header.api_key, connection.peer)),
         };
         let (key, version, correlation) = (header.api_key, header.api_version, header.correlation_id);
         // A response that cannot be encoded at this version is a bug, but it should cost only the connection.
@@ -119,6 +163,41 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
         }
     }
     Ok(())
+}
+
+/// After a failure, the next read ends the connection.
+async fn send_during_login(connection: &Connection, cause: EventId, response: Bytes) {
+    let _ = connection.sender.send(cause, response).await;
+}
+
+async fn refuse_login(host: &Host, connection: &Connection, frame: &Frame, response: Option<Bytes>, reason: String) {
+    let (peer, reason) = (connection.peer, reason.into());
+    let kind = match response {
+        Some(_) => EventKind::RequestRefused { peer, reason },
+        None => EventKind::ClientDropped { peer, reason },
+    };
+    let cause = host.emit(frame.cause, kind);
+    host.sleep(FAILED_LOGIN_DELAY).await;
+    if let Some(response) = response {
+        send_during_login(connection, cause, response).await;
+    }
+}
+
+fn describe_error(error: &RequestError) -> String {
+    match error {
+        RequestError::UnknownApi(header) => {
+            let (key, name) = (header.api_key, kafka::api_name(header.api_key));
+            format!("the request {name} (API key {key}) is not served; {USE_THE_ORIGINAL}")
+        }
+        RequestError::UnsupportedVersion(_) => format!("{error}; {USE_THE_ORIGINAL}"),
+        RequestError::Unparseable { .. } => error.to_string(),
+    }
+}
+
+/// The built-in clients send only requests that some node serves, so they need no remedy.
+fn describe_unserved(api_key: i16, peer: Name) -> String {
+    let reason = format!("this node does not serve {}", kafka::api_name(api_key));
+    if is_external(peer) { format!("{reason}; {USE_THE_ORIGINAL}") } else { reason }
 }
 
 /// The response's `throttle_time_ms`.

@@ -1,10 +1,12 @@
 //! Registers and starts the nodes of a Kafka cluster, with the configuration that the plan gives them.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
-use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw};
+use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw, Users};
 use harness::judge::Judge;
 use harness::run_state::RunContext;
+use harness::service_rows::service_of;
 use host::Address;
 use plan::{Plan, Scope};
 use trace::{EventId, Name};
@@ -27,15 +29,25 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         let config = controller_config(plan, id);
         world.add_node(&format!("controller-{id}"), move |host| broker::run_controller_node(host, config.clone()));
     }
+    let users = users(plan);
     for id in 1..=plan.cluster.brokers {
-        let config = broker_config(plan, id);
+        let (config, users) = (broker_config(plan, id), users.clone());
         let (name, shutdowns, state) = (trace::broker_name(id as i32), shutdowns.clone(), state.clone());
         world.add_node(name.as_str(), move |host| {
             let advertised = state.address_at(name, KAFKA_PORT);
             let config = BrokerConfig { port: advertised.port, advertised, ..config.clone() };
-            Box::pin(broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)))
+            let stop = Box::pin(shutdowns.clone().wait_for_request(name));
+            broker::run_broker_with_users(host, config, users.clone(), stop)
         });
     }
+}
+
+/// The plan's users, as which programs and servers must log in.
+fn users(plan: &Plan) -> Users {
+    let programs: Vec<String> = plan.all_programs().map(|program| program.service.clone()).collect();
+    let is_program = move |node: Name| programs.iter().any(|it| it == service_of(node) || it == node.as_str());
+    let users = plan.security.users.iter().fold(Users::default(), |all, user| all.with(&user.name, &user.password));
+    users.required_of(Rc::new(is_program))
 }
 
 /// Starts the metadata nodes, then the brokers one after another.

@@ -21,6 +21,10 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
         let help = "add --set cluster.controllers=3, or use Kafka 3";
         return Err(format!("{title} has no ZooKeeper mode, but this cluster uses ZooKeeper\nhelp: {help}"));
     }
+    if !plan.security.users.is_empty() && plan.all_programs().next().is_some() {
+        let help = "remove the [[user]] tables and switch SASL off in the programs, or leave out --original";
+        return Err(format!("SASL is not set up on the original {title}, and this scenario has users\nhelp: {help}"));
+    }
     let needs = [
         (true, OLDEST, "Odradek"),
         (plan.cluster.controllers > 0, OLDEST_KRAFT, "a cluster with controllers"),
@@ -73,6 +77,15 @@ mod tests {
         assert_eq!([error("zookeepers = 1", "3.6.1"), error("controllers = 3", "3.6.1")], ["", ""]);
         assert!(error("zookeepers = 1", "4.0.0").ends_with("--set cluster.controllers=3, or use Kafka 3"));
         assert!(error("controllers = 3", "3.2.3").ends_with("a cluster with controllers needs Kafka 3.3 or later"));
+    }
+
+    #[test]
+    fn users_are_refused_only_if_a_program_would_log_in() {
+        let user = "[[user]]\nname = 'billing'\npassword = 'secret'\n";
+        let result = |more: &str| check(&plan("controllers = 3", &format!("{user}{more}")), &kafka("4.3.2"));
+        assert_eq!(result(""), Ok(()));
+        let error = result("[[service]]\nname = 'billing'\ncommand = ['true']").unwrap_err();
+        assert!(error.starts_with("SASL is not set up on the original Kafka 4.3.2"), "{error}");
     }
 
     #[test]

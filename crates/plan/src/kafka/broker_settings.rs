@@ -121,6 +121,8 @@ pub(crate) static BROKER: &[Setting] = &[
     count(B, "transaction.state.log.num.partitions", 50, 1, "Partitions of `__transaction_state`."),
     count(B, "transaction.state.log.replication.factor", 3, 1, "Replicas of `__transaction_state`."),
     count(B, "transaction.state.log.min.isr", 2, 1, "`min.insync.replicas` of `__transaction_state`."),
+    // Security
+    text(B, "sasl.enabled.mechanisms", Fallback::Text("PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"), "The mechanisms with which programs may log in as a `[[user]]`, separated by commas. Only those of the default are served. Kafka's own default is GSSAPI."),
     // Counters of a cluster that has run for long
     count(B, "odradek.initial.producer.epoch", 0, 0, "Not a setting of Kafka: the first epoch of a new producer. After 32766 a transactional id gets another producer id, which starts at 0."),
     count(B, "odradek.initial.fetch.session.epoch", 1, 1, "Not a setting of Kafka: the epoch of a follower's first incremental fetch in a session. 2147483647 is followed by 1."),

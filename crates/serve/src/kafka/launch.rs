@@ -4,7 +4,7 @@ use std::future::Future;
 use std::io;
 use std::time::Duration;
 
-use broker::{BrokerConfig, Flaws};
+use broker::{BrokerConfig, Flaws, Users};
 use host::real::{NodeOptions, NodeThread};
 use host::{Address, Host, NewTlsSession};
 use tokio::sync::oneshot;
@@ -27,24 +27,37 @@ pub(super) fn start(
     shutdown: oneshot::Receiver<()>,
     tls: Option<NewTlsSession>,
 ) -> io::Result<NodeThread> {
+    let users = cluster.settings.users().to_vec();
+    let has_users = !users.is_empty();
     match node {
         Node::Member(id) => {
             let config = member_config(cluster, id);
-            NodeThread::start(options, |host| Box::pin(run_member(host, config, shutdown)))
+            NodeThread::start(options, move |host| Box::pin(run_member(close_if(has_users, host), config, shutdown)))
         }
         Node::Controller(id) => {
             let config = controller_config(cluster, id);
-            NodeThread::start(options, |host| Box::pin(run_controller(host, config, shutdown)))
+            NodeThread::start(options, move |host| {
+                Box::pin(run_controller(close_if(has_users, host), config, shutdown))
+            })
         }
         Node::Store => unreachable!("a Kafka cluster has no store"),
         Node::Broker(id) => {
             let config = broker_config(cluster, id);
-            start_broker(options, tls, |host| {
+            start_broker(options, tls, move |host| {
                 let stop = wait_for_shutdown(host.started(), shutdown);
-                Box::pin(broker::run_broker_until(host, config, stop))
+                let users = users.iter().fold(Users::default(), |all, user| all.with(&user.name, &user.password));
+                broker::run_broker_with_users(host, config, users, Box::pin(stop))
             })
         }
     }
+}
+
+/// A metadata node has no login, so with users it serves no other process.
+fn close_if(has_users: bool, host: Host) -> Host {
+    if has_users {
+        host.refuse_external_clients("with --user, only the brokers serve clients; use bootstrap.servers");
+    }
+    host
 }
 
 fn member_config(cluster: &KafkaSetup, id: u32) -> MemberConfig {

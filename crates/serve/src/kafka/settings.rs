@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use broker::{ConfigError, GroupSettings, Settings};
 use host::real::Limits;
+use scenario::User;
 use zookeeper::MemberConfig;
 
 use crate::ServeError;
@@ -18,6 +19,7 @@ pub struct ClusterSettings {
     tick_time_ms: Option<u32>,
     init_limit: Option<u32>,
     sync_limit: Option<u32>,
+    users: Vec<User>,
 }
 
 /// The settings of ZooKeeper and of a broker's listener, which [`Settings`] does not cover.
@@ -84,6 +86,22 @@ impl ClusterSettings {
     pub fn with_controllers(mut self) -> ClusterSettings {
         self.brokers.entry("inter.broker.protocol.version".into()).or_insert_with(|| "4.3".into());
         self
+    }
+
+    /// Makes clients log in with SASL as one of these users, if there are any. The controllers and ZooKeeper then refuse
+    /// other processes, so all nodes must run in one.
+    #[must_use]
+    pub fn with_users(self, users: Vec<User>) -> ClusterSettings {
+        ClusterSettings { users, ..self }
+    }
+
+    /// The entries of `sasl.enabled.mechanisms`.
+    pub fn sasl_mechanisms(&self) -> Vec<String> {
+        Settings::parse(&self.brokers).unwrap_or_default().sasl_enabled_mechanisms
+    }
+
+    pub(crate) fn users(&self) -> &[User] {
+        &self.users
     }
 
     pub(crate) fn brokers(&self) -> &BTreeMap<String, String> {

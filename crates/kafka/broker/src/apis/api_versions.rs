@@ -1,9 +1,10 @@
 //! ApiVersions: lists the supported APIs and versions, without the control APIs.
 
+use bytes::Bytes;
 use wire::kafka::messages::ApiVersionsResponse;
 use wire::kafka::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::kafka::versions::advertised;
-use wire::kafka::{Api, StrBytes};
+use wire::kafka::{Api, ErrorCode, StrBytes, encode_response};
 
 use crate::config::Settings;
 use crate::request::Context;
@@ -64,11 +65,7 @@ pub fn handle(context: Context, has_quorum: bool, settings: &Settings) -> ApiVer
     let mut all = advertised(false);
     if has_quorum {
         let added = KRAFT_ONLY_APIS.into_iter().chain(CONSUMER_GROUP_APIS).chain(SHARE_GROUP_APIS);
-        all.extend(added.filter(|api| !is_disabled(*api, has_quorum, settings)).map(|api| {
-            let range = api.range();
-            let version = ApiVersion::default().with_api_key(api.key());
-            version.with_min_version(range.minimum).with_max_version(range.maximum)
-        }));
+        all.extend(added.filter(|api| !is_disabled(*api, has_quorum, settings)).map(entry));
         sorted::sort_by_key(&mut all, |version| version.api_key);
     } else {
         for (api, last) in ZOOKEEPER_MAX_VERSIONS {
@@ -103,6 +100,28 @@ pub fn handle(context: Context, has_quorum: bool, settings: &Settings) -> ApiVer
         .with_finalized_features_epoch(0)
 }
 
+/// Adds the APIs of a login.
+pub fn with_sasl(mut response: ApiVersionsResponse) -> ApiVersionsResponse {
+    response.api_keys.extend([Api::SaslHandshake, Api::SaslAuthenticate].map(entry));
+    sorted::sort_by_key(&mut response.api_keys, |version| version.api_key);
+    response
+}
+
+/// The response frame for a version that is not supported. A client may go on with the APIs in it, and not retry.
+pub fn handle_unsupported(correlation_id: i32, has_sasl: bool) -> Bytes {
+    if !has_sasl {
+        return wire::kafka::unsupported_api_versions(correlation_id);
+    }
+    let response = ApiVersionsResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code());
+    let response = with_sasl(response.with_api_keys(advertised(false))).into();
+    encode_response(Api::ApiVersions.key(), 0, correlation_id, &response).expect("version 0 has these fields")
+}
+
+fn entry(api: Api) -> ApiVersion {
+    let range = api.range();
+    ApiVersion::default().with_api_key(api.key()).with_min_version(range.minimum).with_max_version(range.maximum)
+}
+
 #[cfg(test)]
 mod tests {
     use trace::{EventId, Name};
@@ -125,7 +144,7 @@ mod tests {
     #[test]
     fn features_with_minimum_level_0_are_omitted_before_version_4() {
         let feature_counts = |version| {
-            let context = Context { version, cause: EventId::ROOT, peer: Name::new("a"), connection: 0 };
+            let context = Context { version, cause: EventId::ROOT, peer: Name::new("a"), connection: 0, user: None };
             let response = handle(context, true, &release("4.1"));
             (response.supported_features.len(), response.finalized_features.len())
         };

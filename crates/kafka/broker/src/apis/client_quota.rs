@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use host::Time;
 use sorted::Map;
+use trace::Name;
 
 use crate::metadata::quotas;
 use crate::metadata::view::MetadataView;
@@ -20,8 +21,8 @@ pub enum QuotaType {
     Fetch,
 }
 
-/// Byte rates by quota type and client id. Clients that share a quota have the key `None`.
-type Meters = Map<(QuotaType, Option<String>), Rc<Meter>>;
+/// Byte rates by quota type, user and client id. A part that the quota does not distinguish is `None`.
+type Meters = Map<(QuotaType, Option<Name>, Option<String>), Rc<Meter>>;
 
 /// The recent byte rates of all clients that have a quota.
 #[derive(Default)]
@@ -35,14 +36,20 @@ pub struct ClientQuota {
 
 impl ClientQuotaManager {
     /// The quota that applies to this client; `None` if it is unlimited.
-    pub fn quota(&self, view: &MetadataView, quota_type: QuotaType, client_id: &str, now: Time) -> Option<ClientQuota> {
+    pub fn quota(
+        &self,
+        view: &MetadataView,
+        quota_type: QuotaType,
+        (user, client_id): (Option<Name>, &str),
+        now: Time,
+    ) -> Option<ClientQuota> {
         let name = match quota_type {
             QuotaType::Produce => "producer_byte_rate",
             QuotaType::Fetch => "consumer_byte_rate",
         };
-        let limit = quotas::find_limit(&view.quotas(), name, client_id)?;
+        let limit = quotas::find_limit(&view.quotas(), name, user.map(Name::as_str), client_id)?;
         let mut used = self.0.borrow_mut();
-        let key = (quota_type, (!limit.is_shared).then(|| client_id.to_owned()));
+        let key = (quota_type, user.filter(|_| limit.is_per_user), (!limit.is_shared).then(|| client_id.to_owned()));
         if !used.contains_key(&key) {
             // Client ids are arbitrary, so drop idle entries to bound the memory.
             used.retain(|_, meter| !meter.is_idle(now));
@@ -96,18 +103,29 @@ mod tests {
         let now = Time::from_millis(50_000);
         for (kind, throttle_time_of_b) in [(CLIENT_ID, Duration::ZERO), (USER, Duration::from_secs(2))] {
             let (quota_manager, view) = (ClientQuotaManager::default(), view(kind));
-            let quota = |client| quota_manager.quota(&view, QuotaType::Produce, client, now).unwrap();
+            let quota = |client| quota_manager.quota(&view, QuotaType::Produce, (None, client), now).unwrap();
             assert_eq!(quota("a").record(1_100, now), Duration::from_secs(1));
             assert_eq!(quota("b").record(100, now), throttle_time_of_b, "{kind}");
         }
         let none = MetadataView::new(Rc::new(Settings::default()));
-        assert!(ClientQuotaManager::default().quota(&none, QuotaType::Fetch, "a", now).is_none());
+        assert!(ClientQuotaManager::default().quota(&none, QuotaType::Fetch, (None, "a"), now).is_none());
+    }
+
+    #[test]
+    fn two_users_share_a_client_id_quota_and_no_user_quota() {
+        let now = Time::from_millis(50_000);
+        for (kind, throttle_time_of_bob) in [(CLIENT_ID, Duration::from_secs(2)), (USER, Duration::ZERO)] {
+            let (quota_manager, view) = (ClientQuotaManager::default(), view(kind));
+            let quota = |user| quota_manager.quota(&view, QuotaType::Produce, (Some(Name::new(user)), "a"), now);
+            assert_eq!(quota("alice").unwrap().record(1_100, now), Duration::from_secs(1));
+            assert_eq!(quota("bob").unwrap().record(100, now), throttle_time_of_bob, "{kind}");
+        }
     }
 
     #[test]
     fn a_throttled_fetch_does_not_count_against_the_quota() {
         let (quota_manager, view, now) = (ClientQuotaManager::default(), view(CLIENT_ID), Time::from_millis(50_000));
-        let quota = quota_manager.quota(&view, QuotaType::Fetch, "a", now).unwrap();
+        let quota = quota_manager.quota(&view, QuotaType::Fetch, (None, "a"), now).unwrap();
         assert_eq!(quota.try_record(1_500, now), Err(Duration::from_secs(5)));
         assert_eq!(quota.try_record(1_000, now), Ok(()));
         assert_eq!(quota.capacity(), 1_000);

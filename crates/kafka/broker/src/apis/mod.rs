@@ -46,6 +46,7 @@ mod offset_delete;
 mod offset_fetch;
 mod offset_for_leader_epoch;
 mod produce;
+mod sasl;
 mod share_acknowledge;
 mod share_fetch;
 mod share_group_describe;
@@ -63,6 +64,7 @@ use std::time::Duration;
 
 use wire::kafka::{Request, Response};
 
+pub use self::api_versions::handle_unsupported as unsupported_api_versions;
 use self::client_quota::{ClientQuotaManager, QuotaType};
 use self::fetch_sessions::FetchSessionCache;
 use self::init_producer_id::ProducerIds;
@@ -75,12 +77,14 @@ use crate::coordinator::transactions::TransactionCoordinator;
 use crate::metadata::store::MetadataStore;
 use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
+use crate::sasl::credentials::Credentials;
 use crate::share::manager::SharePartitionManager;
 
 /// The parts of a broker that its APIs need.
 pub struct Services {
     pub partitions: Rc<Partitions>,
     pub share_partitions: Rc<SharePartitionManager>,
+    pub credentials: Credentials,
     groups: Rc<GroupCoordinator>,
     transactions: Rc<TransactionCoordinator>,
     share_state: Rc<ShareCoordinator>,
@@ -94,7 +98,7 @@ pub struct Services {
 }
 
 impl Services {
-    pub fn new(applier: &MetadataApplier, store: Rc<dyn MetadataStore>) -> Services {
+    pub fn new(applier: &MetadataApplier, store: Rc<dyn MetadataStore>, credentials: Credentials) -> Services {
         let (partitions, groups, transactions) =
             (applier.partitions.clone(), applier.groups.clone(), applier.transactions.clone());
         let topics = Topics { local: partitions.local.clone(), view: partitions.view.clone(), store: store.clone() };
@@ -102,6 +106,7 @@ impl Services {
         Services {
             share_partitions: SharePartitionManager::new(partitions.clone(), persister.clone()),
             partitions,
+            credentials,
             groups,
             transactions,
             share_state: applier.share_state.clone(),
@@ -136,7 +141,9 @@ pub async fn handle(services: &Services, context: Context, client_id: &str, requ
         return Handled::Close;
     }
     partitions.local.threads.wait_until_free().await;
-    let quota = |quota_type| quota_manager.quota(&partitions.view, quota_type, client_id, partitions.local.host.now());
+    let quota = |quota_type| {
+        quota_manager.quota(&partitions.view, quota_type, (context.user, client_id), partitions.local.host.now())
+    };
     match request {
         Request::Produce(request) => {
             produce::handle(partitions, transactions, quota(QuotaType::Produce), context, request).await
@@ -265,7 +272,7 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             Some(describe_client_quotas::handle(&**store, context, &request).await)
         }
         Request::DescribeUserScramCredentials(request) => {
-            reply_now(describe_user_scram_credentials::handle(&request).into())
+            reply_now(describe_user_scram_credentials::handle(&services.credentials.users, &request).into())
         }
         Request::IncrementalAlterConfigs(request) if alters_only_loggers(&request) => {
             reply_now(loggers.alter(&request, partitions.local.id).into())
@@ -293,8 +300,12 @@ async fn handle_other(services: &Services, context: Context, client_id: &str, re
             Some(init_producer_id::handle(producer_ids, &**store, transactions, context, &request).await)
         }
         Request::ApiVersions(_) => {
-            reply_now(api_versions::handle(context, store.has_quorum(), &partitions.local.settings).into())
+            let response = api_versions::handle(context, store.has_quorum(), &partitions.local.settings);
+            let has_sasl = services.credentials.users.advertises_sasl_to(context.peer);
+            reply_now(if has_sasl { api_versions::with_sasl(response) } else { response }.into())
         }
+        Request::SaslHandshake(_) => Some(sasl::handle_handshake(&partitions.local.host, context)),
+        Request::SaslAuthenticate(_) => Some(sasl::handle_authenticate(&partitions.local.host, context)),
         Request::Produce(_) | Request::Fetch(_) => unreachable!("the caller handles these"),
         control => store.handle_control(context, control).await,
     }

@@ -310,8 +310,12 @@ mod tests {
         assert_eq!(differing(&new_names, &catalogue(true).brokers, &|name| brokers.get(name)), Vec::<String>::new());
         let differing_broker_settings = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));
         // The limit of timestamps is unset here, because its default depends on the version.
-        let expected =
-            ["replica.selector.class", "inter.broker.protocol.version", "log.message.timestamp.after.max.ms"];
+        let expected = [
+            "replica.selector.class",
+            "inter.broker.protocol.version",
+            "log.message.timestamp.after.max.ms",
+            "sasl.enabled.mechanisms",
+        ];
         assert_eq!(differing_broker_settings, expected);
     }
 }

@@ -196,6 +196,8 @@ settings! {
         controlled_shutdown_enable: bool = true, "controlled.shutdown.enable";
         controlled_shutdown_max_retries: i64 = 3, "controlled.shutdown.max.retries";
         controlled_shutdown_retry_backoff_ms: i64 = 5_000, "controlled.shutdown.retry.backoff.ms";
+        /// Kafka's default is GSSAPI, which is not served.
+        sasl_enabled_mechanisms: Vec<String> = list(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]), "sasl.enabled.mechanisms";
         /// Not a setting of Kafka: lets a short run exhaust a producer's epochs.
         initial_producer_epoch: i64 = 0, "odradek.initial.producer.epoch";
         /// Not a setting of Kafka: lets the epoch of a follower's fetch session wrap in a short run.
@@ -299,6 +301,11 @@ impl Settings {
     /// Whether a producer with transactions version 2 must begin with sequence number 0 in a partition (KAFKA-18202).
     pub(crate) fn starts_sequences_at_zero(&self) -> bool {
         self.is_at_least(4, 1)
+    }
+
+    /// Whether the nonce of SCRAM's final message must equal the server's. Before 4.0 it may end with it.
+    pub(crate) fn compares_whole_scram_nonce(&self) -> bool {
+        self.is_at_least(4, 0)
     }
 
     /// Whether leaders reject a marker of transactions version 2 in the epoch of an open transaction (KIP-1228).

@@ -24,7 +24,7 @@ pub const CLIENT_ID: &str = "client-id";
 /// The entity type of IP addresses.
 pub const IP: &str = "ip";
 
-/// The user name of unauthenticated clients, which all clients here are.
+/// The user name of clients that have not logged in.
 const ANONYMOUS: &str = "ANONYMOUS";
 
 /// The quota that applies to a client.
@@ -34,14 +34,16 @@ pub struct Limit {
     pub rate: f64,
     /// Whether this is a user quota, which all of the user's clients share.
     pub is_shared: bool,
+    /// Whether each user has a quota of its own. Otherwise all users with the client id share it.
+    pub is_per_user: bool,
 }
 
 /// Finds the most specific quota of this name that applies to a client, like Kafka's `ClientQuotaManager`.
-pub fn find_limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit> {
+pub fn find_limit(quotas: &Quotas, name: &str, user: Option<&str>, client_id: &str) -> Option<Limit> {
     if quotas.is_empty() {
         return None;
     }
-    let users = [Some(Some(ANONYMOUS)), Some(None), None];
+    let users = [Some(Some(user.unwrap_or(ANONYMOUS))), Some(None), None];
     let clients = [Some(Some(client_id)), Some(None), None];
     let pairs = users.into_iter().flat_map(|user| clients.into_iter().map(move |client| (user, client)));
     pairs.into_iter().find_map(|(user, client)| {
@@ -49,7 +51,7 @@ pub fn find_limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit>
         let entity: Entity =
             named.filter_map(|(kind, name)| Some((kind.to_owned(), name?.map(str::to_owned)))).collect();
         let rate = *quotas.get(&entity)?.get(name)?;
-        Some(Limit { rate, is_shared: client.is_none() })
+        Some(Limit { rate, is_shared: client.is_none(), is_per_user: user.is_some() })
     })
 }
 
@@ -117,7 +119,7 @@ mod tests {
     fn the_most_specific_quota_applies() {
         const RATE: &str = "producer_byte_rate";
         let mut quotas = Quotas::new();
-        assert_eq!(find_limit(&quotas, RATE, "billing"), None);
+        assert_eq!(find_limit(&quotas, RATE, None, "billing"), None);
         let steps = [
             (entity(None, Some(None)), false),
             (entity(None, Some(Some("billing"))), false),
@@ -129,10 +131,16 @@ mod tests {
         for (index, (entity, is_shared)) in steps.into_iter().enumerate() {
             let rate = 100.0 + index as f64;
             quotas.insert(entity.clone(), Limits::from([(RATE.to_owned(), rate)]));
-            assert_eq!(find_limit(&quotas, RATE, "billing"), Some(Limit { rate, is_shared }), "{entity:?}");
+            let is_per_user = entity.contains_key(USER);
+            assert_eq!(
+                find_limit(&quotas, RATE, None, "billing"),
+                Some(Limit { rate, is_shared, is_per_user }),
+                "{entity:?}"
+            );
         }
-        assert_eq!(find_limit(&quotas, "consumer_byte_rate", "billing"), None);
-        assert_eq!(find_limit(&quotas, RATE, "another").map(|it| it.rate), Some(104.0));
+        assert_eq!(find_limit(&quotas, "consumer_byte_rate", None, "billing"), None);
+        assert_eq!(find_limit(&quotas, RATE, None, "another").map(|it| it.rate), Some(104.0));
+        assert_eq!(find_limit(&quotas, RATE, Some("alice"), "billing").map(|it| it.rate), Some(102.0));
     }
 
     #[test]

@@ -141,6 +141,7 @@ apis! {
     14 SyncGroup(SyncGroupRequest, SyncGroupResponse) Client 0..=5;
     15 DescribeGroups(DescribeGroupsRequest, DescribeGroupsResponse) Client 0..=6;
     16 ListGroups(ListGroupsRequest, ListGroupsResponse) Client 0..=5;
+    17 SaslHandshake(SaslHandshakeRequest, SaslHandshakeResponse) Broker 0..=1;
     18 ApiVersions(ApiVersionsRequest, ApiVersionsResponse) Client 0..=4;
     19 CreateTopics(CreateTopicsRequest, CreateTopicsResponse) Client 2..=7;
     20 DeleteTopics(DeleteTopicsRequest, DeleteTopicsResponse) Client 1..=6;
@@ -155,6 +156,7 @@ apis! {
     32 DescribeConfigs(DescribeConfigsRequest, DescribeConfigsResponse) Client 1..=4;
     33 AlterConfigs(AlterConfigsRequest, AlterConfigsResponse) Client 0..=2;
     35 DescribeLogDirs(DescribeLogDirsRequest, DescribeLogDirsResponse) Client 1..=4;
+    36 SaslAuthenticate(SaslAuthenticateRequest, SaslAuthenticateResponse) Broker 0..=2;
     37 CreatePartitions(CreatePartitionsRequest, CreatePartitionsResponse) Client 0..=3;
     42 DeleteGroups(DeleteGroupsRequest, DeleteGroupsResponse) Client 0..=2;
     43 ElectLeaders(ElectLeadersRequest, ElectLeadersResponse) Client 0..=2;

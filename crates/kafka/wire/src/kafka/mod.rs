@@ -22,7 +22,7 @@ pub use codec::{
     encode_response, unsupported_api_versions,
 };
 pub use error::ErrorCode;
-pub use frame::{MAXIMUM_FRAME, describe_request, describe_response, frame_length};
+pub use frame::{MAXIMUM_FRAME, describe_request, describe_response, frame_length, is_raw_token};
 pub use kafka_protocol::messages;
 pub use kafka_protocol::messages::{BrokerId, GroupId, ProducerId, TopicName, TransactionalId};
 pub use kafka_protocol::protocol::StrBytes;

@@ -109,6 +109,8 @@ pub fn request(api: Api, version: i16) -> Request {
             let user = describe_user_scram_credentials_request::UserName::default().with_name(text("alice"));
             DescribeUserScramCredentialsRequest::default().with_users(Some(vec![user])).into()
         }
+        Api::SaslHandshake => SaslHandshakeRequest::default().with_mechanism(text("PLAIN")).into(),
+        Api::SaslAuthenticate => SaslAuthenticateRequest::default().with_auth_bytes("\0alice\0secret".into()).into(),
         Api::DescribeCluster => DescribeClusterRequest::default()
             .with_include_cluster_authorized_operations(true)
             .when(version >= 1, |request| request.with_endpoint_type(2))
@@ -233,6 +235,15 @@ pub fn response(api: Api, version: i16) -> Response {
                 .with_results(vec![result])
                 .into()
         }
+        Api::SaslHandshake => {
+            SaslHandshakeResponse::default().with_error_code(33).with_mechanisms(vec![text("PLAIN")]).into()
+        }
+        Api::SaslAuthenticate => SaslAuthenticateResponse::default()
+            .with_error_code(58)
+            .with_error_message(Some(text("no")))
+            .with_auth_bytes("v=".into())
+            .when(version >= 1, |response| response.with_session_lifetime_ms(5))
+            .into(),
         Api::DescribeCluster => {
             let broker = describe_cluster_response::DescribeClusterBroker::default()
                 .with_broker_id(BrokerId(2))

@@ -6,6 +6,7 @@ mod faults;
 mod groups;
 mod libraries;
 mod outages;
+mod sasl;
 mod topics;
 mod unapplied;
 
@@ -21,6 +22,7 @@ pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     topics::check_record_sizes(plan, warnings);
     groups::check(plan, warnings);
     libraries::check(plan, warnings);
+    sasl::check(plan, warnings);
 }
 
 /// Adds the warnings about faults.

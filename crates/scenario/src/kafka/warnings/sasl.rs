@@ -1,0 +1,29 @@
+//! Warns about a `sasl.enabled.mechanisms` that has no effect, or that names a mechanism that is not served.
+
+use super::Warnings;
+use crate::{Plan, Problem};
+
+const SETTING: &str = "sasl.enabled.mechanisms";
+const SERVED: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    let overrides = plan.cluster.overrides.iter().map(|it| (format!("cluster.broker.{}", it.id), &it.config));
+    let configs = [("cluster".to_owned(), &plan.cluster.config)].into_iter().chain(overrides);
+    for (owner, config) in configs.filter(|(_, config)| config.gives(SETTING)) {
+        let list = config.text(SETTING).unwrap_or_default();
+        let problem = match list.split(',').map(str::trim).find(|name| !SERVED.contains(name)) {
+            // Without programs nobody logs in, so a cluster's own properties file needs no change.
+            _ if plan.all_programs().next().is_none() => continue,
+            _ if plan.security.users.is_empty() => Problem::with_help(
+                format!("`{SETTING}` has no effect without users"),
+                "add a [[user]] to make programs log in with SASL",
+            ),
+            Some(name) => Problem::with_help(
+                format!("the SASL mechanism `{}` is not served", name.escape_debug()),
+                format!("programs can log in with {}, if `{SETTING}` lists them", SERVED.join(", ")),
+            ),
+            None => continue,
+        };
+        warnings.add(&[format!("{owner}.config.{SETTING}")], problem);
+    }
+}
