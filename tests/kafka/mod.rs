@@ -9,4 +9,5 @@ mod experiments;
 mod follower_fetching;
 mod idle_partitions;
 mod own_cluster;
+mod serving_sasl;
 mod setting_ranges;

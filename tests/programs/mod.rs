@@ -13,6 +13,7 @@ mod journey;
 mod listening;
 mod messages;
 mod no_cluster;
+mod sasl;
 mod script;
 mod servers;
 mod snapshots;

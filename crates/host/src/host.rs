@@ -186,8 +186,8 @@ impl Host {
         on_host!(self, host => host.entropy(stream))
     }
 
-    /// Returns a random stream for nonces and salts. In simulation it is [`Host::entropy`]. On real sockets it comes from
-    /// the operating system, whatever the seed.
+    /// Returns a random stream for nonces and salts. In simulation it is [`Host::entropy`]. On real sockets it comes
+    /// from the operating system, whatever the seed.
     pub fn secret_entropy(&self, stream: &str) -> Entropy {
         if let Kind::Real(_) = &self.0 { Entropy::from_system() } else { self.entropy(stream) }
     }

@@ -212,8 +212,8 @@ impl FrameReceiver {
         }
     }
 
-    /// Lowers the maximum size of a frame, or with `None` restores that of the [`Framing`], so that a real socket buffers no
-    /// more. The simulated network delivers whole frames, whose size the caller must check.
+    /// Lowers the maximum size of a frame, or with `None` restores that of the [`Framing`], so that a real socket
+    /// buffers no more. The simulated network delivers whole frames, whose size the caller must check.
     pub fn set_maximum(&mut self, maximum: Option<usize>) {
         if let ReceiverKind::Real(receiver) = &mut self.0 {
             receiver.set_maximum(maximum);

@@ -23,7 +23,11 @@ public class Client {
             try {
                 System.out.println(name + ": " + roundTrip(name.split("/")[0], name.split("/")[1]));
             } catch (ExecutionException | KafkaException error) {
-                System.out.println(name + ": " + (error.getCause() == null ? error : error.getCause()));
+                Throwable cause = error;
+                while (cause.getCause() != null) {
+                    cause = cause.getCause();
+                }
+                System.out.println(name + ": " + cause);
             }
         }
         Thread.sleep(1000 * Long.parseLong(System.getenv("STAY")));

@@ -41,8 +41,9 @@ def assert_results(output: str, log: str) -> None:
     """Checks the client's output, and that the brokers' log or the story explains each refused login."""
     for case, expected in EXPECTED.items():
         assert any(f"{case}: " in line and expected in line for line in output.splitlines()), f"{case}:\n{output}"
+    unwrapped = " ".join(log.split())
     for mechanism in MECHANISMS:
-        assert f"the login with SASL {mechanism} failed: wrong password for the user `billing`" in log, log
+        assert f"the login with SASL {mechanism} failed: wrong password for the user `billing`" in unwrapped, log
     assert PASSWORD not in log, log
 
 
@@ -72,10 +73,9 @@ def scenario(work: Path) -> list[str]:
 
 
 def in_simulation(work: Path) -> None:
-    story = odradek("run", *scenario(work), "--trace", "full", "--out", work / "run")
-    events = odradek("show", work / "run")
-    assert_results(events, story)
-    assert PASSWORD not in events
+    story = odradek("run", *scenario(work), "--out", work / "run")
+    assert_results(odradek("show", work / "run", "--kind", "ProgramPrinted"), story)
+    assert PASSWORD not in odradek("show", work / "run", "--from", "0s", "--to", "1h")
 
 
 with tempfile.TemporaryDirectory(prefix="odradek-sasl-") as folder:

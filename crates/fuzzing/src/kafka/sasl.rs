@@ -9,7 +9,7 @@ use wire::kafka::{Api, Request, RequestHeader, StrBytes, describe_request, encod
 const PASSWORD: &str = "pencil";
 
 thread_local! {
-    /// Kept between inputs, since deriving a SCRAM key takes milliseconds. Nonces then differ, but no input can know them.
+    /// Kept between inputs, since deriving a SCRAM key takes milliseconds. No input can know the next nonce.
     static CREDENTIALS: Credentials =
         Credentials::new(Users::default().with("user", PASSWORD), &Settings::default(), Entropy::new(0, &["sasl"]));
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -51,6 +51,14 @@ impl OwnStream {
         stream.socket.set_read_timeout(Some(timeout))?;
         stream.socket.set_write_timeout(Some(timeout))?;
         Ok(stream)
+    }
+
+    /// Closes the connection, and waits until the node has closed it too. A stream that is dropped before the node
+    /// accepts it is taken for that of another process.
+    pub fn close(mut self) {
+        if self.socket.shutdown(Shutdown::Write).is_ok() {
+            let _ = self.socket.read(&mut [0]);
+        }
     }
 }
 

@@ -88,8 +88,8 @@ impl ClusterSettings {
         self
     }
 
-    /// Makes clients log in with SASL as one of these users, if there are any. The controllers and ZooKeeper then refuse
-    /// other processes, so all nodes must run in one.
+    /// Makes clients log in with SASL as one of these users, if there are any. The controllers and ZooKeeper then
+    /// refuse other processes, so all nodes must run in one.
     #[must_use]
     pub fn with_users(self, users: Vec<User>) -> ClusterSettings {
         ClusterSettings { users, ..self }

@@ -1,5 +1,5 @@
-//! Finds the programs that gave up after ApiVersions. librdkafka does so if it needs SASL and the brokers advertise none,
-//! so no broker can report the reason.
+//! Finds the programs that gave up after ApiVersions. librdkafka does so if it needs SASL and the brokers advertise
+//! none, so no broker can report the reason.
 
 use std::cell::RefCell;
 

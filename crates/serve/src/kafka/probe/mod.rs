@@ -35,7 +35,7 @@ fn check_metadata_node(node: Node, socket: SocketAddr) -> Result<(), Vec<String>
     let problem = match node {
         Node::Member(_) if !connection::responds_to_ruok(socket).unwrap_or(false) => "is not part of a quorum",
         // The brokers' responses show whether the controllers have a quorum.
-        Node::Controller(_) if connect(socket).is_err() => "does not listen",
+        Node::Controller(_) if connect(socket).map(host::real::OwnStream::close).is_err() => "does not listen",
         _ => return Ok(()),
     };
     Err(vec![format!("{node} {problem}")])
