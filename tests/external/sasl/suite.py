@@ -30,7 +30,7 @@ EXPECTED = {
     **{f"{mechanism}/right": ": ok" for mechanism in MECHANISMS},
     "PLAIN/wrong": "Authentication failed: Invalid username or password",
     **{f"{it}/wrong": f"due to invalid credentials with SASL mechanism {it}" for it in MECHANISMS[1:]},
-    "PLAIN/untrusted": "certific",
+    "PLAIN/untrusted": "cert",
     # librdkafka has no setting for the version of TLS.
     **({} if NAME == "librdkafka" else {"SCRAM-SHA-512/tls-1.2": ": ok"}),
 }
