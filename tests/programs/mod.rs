@@ -14,6 +14,7 @@ mod listening;
 mod messages;
 mod no_cluster;
 mod passwords;
+mod sasl;
 mod script;
 mod servers;
 mod snapshots;
