@@ -7,6 +7,8 @@ use host::Address;
 use thiserror::Error;
 use trace::BrokerList;
 
+use crate::message::Transformer;
+
 /// The port for AMQP clients.
 pub const AMQP_PORT: u16 = 5672;
 
@@ -43,6 +45,7 @@ pub struct Settings {
     pub pending_message_limit: usize,
     pub idle_timeout: Duration,
     pub max_inactivity_duration: Duration,
+    pub transformer: Transformer,
 }
 
 /// A setting that cannot be applied.
@@ -80,6 +83,7 @@ impl Config {
         "constantPendingMessageLimitStrategy.limit",
         "wireFormat.idleTimeout",
         "wireFormat.maxInactivityDuration",
+        "transport.transformer",
     ];
 
     /// The configuration with the default port and the default settings.
@@ -99,6 +103,7 @@ impl Config {
             pending_message_limit: 1000,
             idle_timeout: Duration::from_secs(30),
             max_inactivity_duration: Duration::from_secs(30),
+            transformer: Transformer::Native,
         };
         Config { brokers, store, port: AMQP_PORT, start_delay: Duration::ZERO, flaws: Flaws::NONE, settings }
     }
@@ -135,6 +140,13 @@ impl Config {
             "constantPendingMessageLimitStrategy.limit" => settings.pending_message_limit = count(1)?,
             "wireFormat.idleTimeout" => settings.idle_timeout = time()?,
             "wireFormat.maxInactivityDuration" => settings.max_inactivity_duration = time()?,
+            "transport.transformer" => {
+                settings.transformer = match value {
+                    "native" => Transformer::Native,
+                    "jms" => Transformer::Jms,
+                    _ => return Err(invalid("`native` or `jms`".into())),
+                };
+            }
             _ => return Err(ConfigError::UnknownKey(key.into())),
         }
         Ok(())

@@ -16,5 +16,6 @@ pub use destinations::DEAD_LETTER_QUEUE;
 pub use flaws::activemq::{Flaw, Flaws};
 pub use message::{
     FAILURE_CAUSE_PROPERTY, ORIGINAL_DESTINATION_ANNOTATION, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
+    openwire_message_id,
 };
 pub use run::{run_broker, run_broker_until};

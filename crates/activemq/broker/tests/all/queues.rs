@@ -188,7 +188,7 @@ fn invalid_selectors_and_features_that_are_not_modelled_are_refused() {
 fn every_listed_setting_can_be_set_and_no_other() {
     let mut config = Config::new(trace::BrokerList::new([1]), host::Address::new("store-1", 1));
     for key in Config::KEYS {
-        assert!(config.set(key, "2000").is_ok() || config.set(key, "true").is_ok(), "{key}");
+        assert!(["2000", "true", "jms"].iter().any(|value| config.set(key, value).is_ok()), "{key}");
         assert!(matches!(config.set(key, ""), Err(ConfigError::InvalidValue { .. })), "{key}");
     }
     assert_eq!(config.set("storeLimit", "1"), Err(ConfigError::UnknownKey("storeLimit".into())));

@@ -1,55 +1,18 @@
-//! A message in the broker, and its mapping from and to AMQP.
+//! Reads the messages of AMQP clients, and encodes any message for them.
 
-use std::cell::{Cell, OnceCell};
-
-use activemq_selector::{Selector, Value as SelectorValue};
+use activemq_selector::Value as SelectorValue;
 use amqp::v10::{self, Header, MessageId, OwnedKey, Properties, Sections, Value};
 use bytes::Bytes;
 
+use super::{
+    DeadLetterCause, Decoded, FAILURE_CAUSE_PROPERTY, Format, Message, ORIGINAL_DESTINATION_ANNOTATION,
+    PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION, QueueHeaders, outbound,
+};
 use crate::audit::ProducerSequence;
-use crate::destinations::{Declaration, Refusal};
-
-/// The annotation with the id of an OpenWire producer, a string. Only a connection with
-/// [`OPENWIRE_PROPERTY`](crate::OPENWIRE_PROPERTY) gets duplicates suppressed.
-pub const PRODUCER_ID_ANNOTATION: &str = "x-opt-producer-id";
-/// The annotation with a message's increasing number at its OpenWire producer, a whole number.
-pub const PRODUCER_SEQUENCE_ANNOTATION: &str = "x-opt-producer-sequence";
-/// The application property with the reason why a message is in `ActiveMQ.DLQ`.
-pub const FAILURE_CAUSE_PROPERTY: &str = "dlqDeliveryFailureCause";
-/// The annotation with the address from which a message went to `ActiveMQ.DLQ`, such as `queue://mail`.
-pub const ORIGINAL_DESTINATION_ANNOTATION: &str = "x-opt-original-destination";
+use crate::destinations::Refusal;
 
 const SCHEDULING_ANNOTATIONS: [&str; 4] =
     ["x-opt-delivery-delay", "x-opt-delivery-period", "x-opt-delivery-repeat", "x-opt-delivery-cron"];
-
-pub struct DeadLetterCause {
-    pub destination: String,
-    pub text: String,
-    /// Whether the message's producer stands for an OpenWire client.
-    pub is_from_openwire: bool,
-}
-
-/// The headers of a selector that depend on the queue which has the message.
-pub struct QueueHeaders<'a> {
-    pub queue: &'a Declaration,
-    pub delivery_count: u32,
-}
-
-#[derive(Default)]
-pub struct Message {
-    /// The id in events.
-    pub id: u64,
-    /// As the producer sent them.
-    pub bytes: Bytes,
-    pub is_persistent: bool,
-    /// In milliseconds since the Unix epoch; 0 for never.
-    pub expiration: i64,
-    pub producer: Option<ProducerSequence>,
-    pub dead_letter: Option<DeadLetterCause>,
-    /// Whether one of the copies has gone to `ActiveMQ.DLQ`.
-    pub was_dead_lettered: Cell<bool>,
-    pub decoded: OnceCell<Option<v10::Message>>,
-}
 
 impl Message {
     pub fn from_amqp(amqp: v10::Message, is_openwire: bool, wall: i64) -> Result<Message, Refusal> {
@@ -57,37 +20,18 @@ impl Message {
         if is_scheduled(&amqp, wall) {
             return Err(Refusal::not_modelled("scheduled delivery"));
         }
-        if properties.group_id.is_some() || amqp.application_properties().get("JMSXGroupID").is_some() {
-            return Err(Refusal::not_modelled("message groups"));
-        }
         let absolute = properties.absolute_expiry_time.as_ref().map(|time| time.milliseconds()).filter(|it| *it > 0);
         let relative = header.ttl.filter(|ttl| *ttl > 0).map(|ttl| wall + i64::from(ttl));
         Ok(Message {
             id: trace::message_id(&amqp.id_bytes()),
             bytes: amqp.bytes().clone(),
+            format: Format::Amqp,
             is_persistent: header.durable,
             expiration: absolute.or(relative).unwrap_or(0),
             producer: if is_openwire { Some(producer_of(&amqp)?) } else { None },
-            decoded: Some(amqp).into(),
+            decoded: Some(Decoded::Amqp(amqp)).into(),
             ..Message::default()
         })
-    }
-
-    pub fn size(&self) -> u64 {
-        self.bytes.len() as u64
-    }
-
-    pub fn is_expired(&self, wall: i64) -> bool {
-        self.expiration != 0 && wall > self.expiration
-    }
-
-    /// The message as the broker and its selectors see it.
-    fn amqp(&self) -> Option<&v10::Message> {
-        let decode = || {
-            let amqp = v10::Message::decode(self.bytes.clone()).ok()?;
-            Some(self.dead_letter.as_ref().and_then(|cause| as_dead_letter(&amqp, cause)).unwrap_or(amqp))
-        };
-        self.decoded.get_or_init(decode).as_ref()
     }
 
     /// The milliseconds until the message expires, if it does.
@@ -95,36 +39,35 @@ impl Message {
         (self.expiration != 0).then(|| self.expiration.saturating_sub(wall).clamp(0, u32::MAX.into()) as u32)
     }
 
-    /// The cause of an expired message's move to `ActiveMQ.DLQ`.
-    pub fn expiry_cause(&self) -> String {
-        format!("Message Expired. Expiration:{}", self.expiration)
-    }
-
     /// Encodes the message for a consumer. An OpenWire client gets the remaining time to live.
     ///
     /// Between AMQP clients, the transformer `native` passes the producer's bytes on. So such a dead letter keeps its
     /// expiry and has no cause.
     pub fn to_amqp(&self, delivery_count: u32, is_openwire: bool, wall: i64) -> Bytes {
-        let ttl = self.time_to_live(wall).filter(|_| is_openwire);
+        let ttl = self.time_to_live(wall).filter(|_| is_openwire || self.format == Format::OpenWire);
         let native = self.dead_letter.as_ref().filter(|cause| !cause.is_from_openwire && !is_openwire);
-        let original = native.and_then(|_| v10::Message::decode(self.bytes.clone()).ok());
-        match original.as_ref().or_else(|| self.amqp()) {
-            Some(amqp) if delivery_count > 0 || ttl.is_some() => {
-                let header = amqp.header().clone();
-                let delivery_count = header.delivery_count.saturating_add(delivery_count);
-                amqp.with_header(Header { delivery_count, ttl: ttl.or(header.ttl), ..header }).bytes().clone()
+        let amqp = match self.decoded() {
+            Some(Decoded::OpenWire(message, _)) => outbound::to_amqp(message),
+            Some(Decoded::Amqp(amqp)) => {
+                native.and_then(|_| v10::Message::decode(self.bytes.clone()).ok()).unwrap_or_else(|| amqp.clone())
             }
-            amqp => amqp.map_or(&self.bytes, v10::Message::bytes).clone(),
+            None => return self.bytes.clone(),
+        };
+        if delivery_count == 0 && ttl.is_none() {
+            return amqp.bytes().clone();
         }
+        let header = amqp.header().clone();
+        let delivery_count = header.delivery_count.saturating_add(delivery_count);
+        amqp.with_header(Header { delivery_count, ttl: ttl.or(header.ttl), ..header }).bytes().clone()
     }
 
-    pub fn matches(&self, selector: &Selector, headers: &QueueHeaders) -> bool {
-        selector.matches(&|name| self.property(name, headers).unwrap_or_default())
-    }
-
-    fn property(&self, name: &str, headers: &QueueHeaders) -> Option<SelectorValue> {
+    pub(super) fn amqp_property(
+        &self,
+        amqp: &v10::Message,
+        name: &str,
+        headers: &QueueHeaders,
+    ) -> Option<SelectorValue> {
         use SelectorValue::{Integer, Text};
-        let amqp = self.amqp()?;
         let properties = amqp.properties();
         let redeliveries = i64::from(amqp.header().delivery_count) + i64::from(headers.delivery_count);
         Some(match name {
@@ -149,7 +92,8 @@ impl Message {
             "JMSXUserID" if properties.user_id.is_some() => {
                 Text(String::from_utf8_lossy(properties.user_id.as_ref()?).into())
             }
-            "JMSXGroupSeq" => Integer(properties.group_sequence.unwrap_or(0).into()),
+            "JMSXGroupID" => Text(group_of(amqp)?.into()),
+            "JMSXGroupSeq" => Integer(group_sequence_of(amqp).into()),
             "JMSXGroupFirstForConsumer" => SelectorValue::Bool(false),
             _ => match amqp.application_properties().get(name)? {
                 Value::Bool(value) => SelectorValue::Bool(*value),
@@ -161,6 +105,24 @@ impl Message {
             },
         })
     }
+}
+
+pub(super) fn decode(bytes: Bytes, cause: Option<&DeadLetterCause>) -> Option<Decoded> {
+    let amqp = v10::Message::decode(bytes).ok()?;
+    Some(Decoded::Amqp(cause.and_then(|cause| as_dead_letter(&amqp, cause)).unwrap_or(amqp)))
+}
+
+pub(super) fn group_of(amqp: &v10::Message) -> Option<&str> {
+    match (&amqp.properties().group_id, amqp.application_properties().get("JMSXGroupID")) {
+        (Some(group), _) | (None, Some(Value::String(group))) => Some(group),
+        _ => None,
+    }
+}
+
+/// The unsigned `group-sequence` wraps around, so that a client can close a group with -1.
+pub(super) fn group_sequence_of(amqp: &v10::Message) -> i32 {
+    let property = || integer(amqp.application_properties().get("JMSXGroupSeq")?)?.try_into().ok();
+    amqp.properties().group_sequence.map(u32::cast_signed).or_else(property).unwrap_or(0)
 }
 
 fn id_text(id: &MessageId) -> Option<String> {
@@ -217,8 +179,7 @@ fn as_dead_letter(amqp: &v10::Message, cause: &DeadLetterCause) -> Option<v10::M
         (amqp.annotations().clone(), amqp.application_properties().clone());
     annotations
         .insert(OwnedKey::Symbol(ORIGINAL_DESTINATION_ANNOTATION.into()), Value::String(cause.destination.clone()));
-    application_properties
-        .insert(FAILURE_CAUSE_PROPERTY.into(), Value::String(format!("java.lang.Throwable: {}", cause.text)));
+    application_properties.insert(FAILURE_CAUSE_PROPERTY.into(), Value::String(cause.throwable()));
     Some(v10::Message::new(Sections {
         header: Header { ttl: None, delivery_count: 0, ..amqp.header().clone() },
         annotations,
