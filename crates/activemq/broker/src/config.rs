@@ -7,10 +7,16 @@ use host::Address;
 use thiserror::Error;
 use trace::BrokerList;
 
+use crate::users::Users;
+
 use crate::message::Transformer;
 
 /// The port for AMQP clients.
 pub const AMQP_PORT: u16 = 5672;
+/// The customary port for OpenWire clients.
+pub const OPENWIRE_PORT: u16 = 61616;
+/// The customary port for STOMP clients.
+pub const STOMP_PORT: u16 = 61613;
 
 /// The configuration of one broker.
 #[derive(Clone, Debug)]
@@ -21,11 +27,16 @@ pub struct Config {
     pub store: Address,
     /// The port on which the primary accepts AMQP clients.
     pub port: u16,
+    /// The port on which the primary accepts OpenWire clients. By default there is none.
+    pub openwire_port: Option<u16>,
+    /// The port on which the primary accepts STOMP clients. By default there is none.
+    pub stomp_port: Option<u16>,
     /// The time from the start of the process to its first try for the lock. A JVM needs 3 to 5 s.
     pub start_delay: Duration,
     /// The historical bugs that are switched on.
     pub flaws: Flaws,
     pub(crate) settings: Settings,
+    pub(crate) users: Users,
 }
 
 /// The values of [`Config::KEYS`]. Sizes are in bytes.
@@ -105,7 +116,22 @@ impl Config {
             max_inactivity_duration: Duration::from_secs(30),
             transformer: Transformer::Native,
         };
-        Config { brokers, store, port: AMQP_PORT, start_delay: Duration::ZERO, flaws: Flaws::NONE, settings }
+        Config {
+            brokers,
+            store,
+            port: AMQP_PORT,
+            openwire_port: None,
+            stomp_port: None,
+            start_delay: Duration::ZERO,
+            flaws: Flaws::NONE,
+            settings,
+            users: Users::default(),
+        }
+    }
+
+    /// Adds a user. With any, the clients of all protocols must log in, as with `simpleAuthenticationPlugin`.
+    pub fn add_user(&mut self, name: &str, password: &str) {
+        self.users.add(name, password);
     }
 
     /// Changes a setting. Times are in milliseconds, and sizes in bytes.

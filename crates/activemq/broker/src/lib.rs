@@ -1,7 +1,8 @@
 //! An ActiveMQ Classic broker that runs on a `Host`: a standby until it has the shared store's lock, and then the primary,
-//! which serves AMQP 1.0. README.md lists the modules.
+//! which serves AMQP 1.0, OpenWire and STOMP. README.md lists the modules.
 
 mod audit;
+mod client;
 mod config;
 mod connection;
 mod destinations;
@@ -9,9 +10,11 @@ mod journal;
 mod message;
 mod primary;
 mod run;
+mod users;
 
-pub use config::{AMQP_PORT, Config, ConfigError};
-pub use connection::{CONNECTION_ID_PROPERTY, EXPIRED_CONDITION, IdleMonitor, OPENWIRE_PROPERTY, amqp_framing};
+pub use client::IdleMonitor;
+pub use config::{AMQP_PORT, Config, ConfigError, OPENWIRE_PORT, STOMP_PORT};
+pub use connection::{CONNECTION_ID_PROPERTY, EXPIRED_CONDITION, OPENWIRE_PROPERTY, amqp_framing};
 pub use destinations::DEAD_LETTER_QUEUE;
 pub use flaws::activemq::{Flaw, Flaws};
 pub use message::{

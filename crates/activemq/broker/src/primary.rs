@@ -5,22 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use amqp::v10;
-use host::{Host, Notify, Task, Time};
+use host::{Host, Notify, Task};
 use trace::{EventId, EventKind};
 
+use crate::client::{Client, Context, Socket};
 use crate::config::Config;
-use crate::connection::{Client, server_config};
-use crate::destinations::{Batch, ConnectionId, Destinations, Output};
+use crate::destinations::{Batch, ConnectionId, Destinations, Notice, Output};
 
 pub struct Primary {
     pub host: Host,
     pub config: Rc<Config>,
-    pub amqp: Rc<v10::Config>,
     pub destinations: Destinations,
-    pub clients: BTreeMap<ConnectionId, Client>,
-    /// The connections whose cores may have outputs.
-    pub changed: BTreeSet<ConnectionId>,
+    clients: BTreeMap<ConnectionId, (Box<dyn Client>, Socket)>,
+    /// The connections that may have steps to take.
+    changed: BTreeSet<ConnectionId>,
     pub tasks: BTreeMap<ConnectionId, Task>,
     /// Notified when there is something to write to the journal.
     pub has_records: Rc<Notify>,
@@ -38,7 +36,6 @@ impl Handle {
     pub fn new(host: &Host, config: Rc<Config>, destinations: Destinations) -> Handle {
         Handle(Rc::new(RefCell::new(Primary {
             host: host.clone(),
-            amqp: Rc::new(server_config(&config.settings)),
             config,
             destinations,
             clients: BTreeMap::new(),
@@ -62,7 +59,7 @@ impl Handle {
 
     /// Returns whether a connection waits for a send, and the time of its next timer; `None` once it has ended.
     pub fn client_status(&self, connection: ConnectionId) -> Option<(bool, Duration)> {
-        self.0.borrow().clients.get(&connection).map(|client| (client.is_waiting(), client.next_timer()))
+        self.0.borrow().clients.get(&connection).map(|(client, _)| (client.is_waiting(), client.next_timer()))
     }
 
     /// Returns the records that wait for the journal, and the primary's latest event.
@@ -73,11 +70,6 @@ impl Handle {
 }
 
 impl Primary {
-    /// The time for the connections' cores.
-    pub fn now(&self) -> Duration {
-        self.host.now().since(Time::ZERO)
-    }
-
     pub fn emit(&mut self, kind: EventKind) {
         // One input may dispatch a whole prefetch, and none of those messages is the cause of another.
         let is_dispatch = matches!(kind, EventKind::MessageAssigned { .. });
@@ -89,9 +81,9 @@ impl Primary {
 
     fn run_to_completion(&mut self) {
         loop {
-            self.apply_destination_outputs();
+            self.apply_outputs();
             if let Some(connection) = self.changed.pop_first() {
-                self.apply_connection_outputs(connection);
+                self.take_steps(connection);
                 continue;
             }
             self.destinations.check_limits();
@@ -104,7 +96,14 @@ impl Primary {
         }
     }
 
-    pub fn apply_destination_outputs(&mut self) {
+    fn take_steps(&mut self, connection: ConnectionId) {
+        while self.with_context(connection, |client, context| client.step(context)) == Some(true) {
+            self.changed.insert(connection);
+            self.apply_outputs();
+        }
+    }
+
+    pub fn apply_outputs(&mut self) {
         while let Some(output) = self.destinations.outputs.pop_front() {
             match output {
                 Output::Event(kind) => self.emit(kind),
@@ -112,25 +111,51 @@ impl Primary {
                     let text = format!("has used up its {bytes} bytes").into();
                     self.emit(EventKind::LimitReached { setting: setting.into(), subject: self.host.name(), text });
                 }
-                Output::Deliver { connection, consumer, entry, message, delivery_count } => {
-                    let wall = self.destinations.wall;
-                    self.with_client(connection, |it| it.deliver(consumer, entry, &message, delivery_count, wall));
+                Output::Notice(connection, notice) => self.with_client(connection, |client, context| {
+                    let (is_completed, timer) = (matches!(notice, Notice::Completed(_)), client.next_timer());
+                    client.on_notice(context, notice);
+                    if is_completed || client.next_timer() < timer {
+                        context.socket.resumed.notify_one();
+                    }
+                }),
+                Output::Frame(connection, frame) => {
+                    if let Some((_, socket)) = self.clients.get(&connection) {
+                        socket.send(self.cause, frame);
+                    }
                 }
-                Output::Completed(connection, result) => self.with_client(connection, |client| client.complete(result)),
-                Output::Cancelled(connection, consumer) => {
-                    self.with_client(connection, |client| client.cancel(consumer))
+                Output::Closed(connection) => {
+                    self.clients.remove(&connection).into_iter().for_each(|(_, socket)| socket.resumed.notify_one());
+                }
+                Output::Replaced(connection) => {
+                    self.with_client(connection, |client, context| client.on_socket_closed(context));
+                    self.take_steps(connection);
                 }
                 Output::ConsumerQueueCreated => self.needs_checkpoint.notify_one(),
             }
         }
     }
 
+    pub fn add_client(&mut self, id: ConnectionId, socket: Socket, new: fn(&mut Context) -> Box<dyn Client>) {
+        let Primary { host, config, destinations, is_stopping, cause, .. } = self;
+        let client = new(&mut Context::new(id, &socket, host, config, destinations, *is_stopping, *cause));
+        self.clients.insert(id, (client, socket));
+    }
+
     /// Does nothing if the connection has ended.
-    pub fn with_client(&mut self, connection: ConnectionId, change: impl FnOnce(&mut Client)) {
-        if let Some(client) = self.clients.get_mut(&connection) {
-            change(client);
-            self.changed.insert(connection);
+    pub fn with_client(&mut self, id: ConnectionId, call: impl FnOnce(&mut dyn Client, &mut Context)) {
+        if self.with_context(id, call).is_some() {
+            self.changed.insert(id);
         }
+    }
+
+    fn with_context<T>(
+        &mut self,
+        id: ConnectionId,
+        call: impl FnOnce(&mut dyn Client, &mut Context) -> T,
+    ) -> Option<T> {
+        let Primary { host, config, destinations, is_stopping, cause, .. } = self;
+        let (client, socket) = self.clients.get_mut(&id).filter(|(_, socket)| !socket.is_closed.get())?;
+        Some(call(client.as_mut(), &mut Context::new(id, socket, host, config, destinations, *is_stopping, *cause)))
     }
 
     /// Drops all connections, and records that the broker is no longer the primary.

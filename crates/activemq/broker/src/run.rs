@@ -11,8 +11,8 @@ use flaws::activemq::Flaw;
 use host::{BoxFuture, Host, LocalBoxFuture};
 use trace::{EventId, EventKind, Name};
 
+use crate::client::{accept_clients, listen};
 use crate::config::Config;
-use crate::connection::{accept_clients, amqp_framing};
 use crate::destinations::Destinations;
 use crate::journal::{Journal, JournalError};
 use crate::primary::{Handle, Primary};
@@ -114,14 +114,12 @@ async fn serve(
     handle: Handle,
     stop: &mut BoxFuture<'_, EventId>,
 ) -> Termination {
-    let listener = match host.listen(config.port, amqp_framing()).await {
-        Ok(listener) => listener,
-        Err(error) => {
-            return Termination::Fatal("bind-failed", format!("could not listen on port {}: {error}", config.port));
-        }
+    let listeners = match listen(host, config).await {
+        Ok(listeners) => listeners,
+        Err(text) => return Termination::Fatal("bind-failed", text),
     };
     let began = handle.on(journal.store.cause, |primary| {
-        primary.apply_destination_outputs();
+        primary.apply_outputs();
         primary.cause
     });
     let stop_cause = Cell::new(None);
@@ -129,7 +127,7 @@ async fn serve(
         let cause = tokio::select! {
             biased;
             cause = stop => cause,
-            never = accept_clients(&handle, listener) => match never {},
+            never = accept_clients(&handle, listeners) => match never {},
         };
         stop_cause.set(Some(cause));
         handle.on(cause, |primary| {

@@ -112,7 +112,11 @@ impl Shared {
             }
             Output::Disconnect(Disconnect::HandshakeTimedOut) => state.fail(ErrorKind::TimedOut, cause),
             Output::Disconnect(reason) => state.fail(ErrorKind::Disconnected(reason), cause),
-            Output::Send(_) | Output::Login(_) | Output::CloseRequested | Output::ErrorSent { .. } => {}
+            Output::Send(_)
+            | Output::Login(_)
+            | Output::CloseRequested
+            | Output::ErrorSent { .. }
+            | Output::Transactional(_) => {}
         }
     }
 

@@ -78,6 +78,12 @@ impl Connection {
         connection
     }
 
+    /// Reports the peer's coordinator links and transactional states with [`Output::Transactional`]. Otherwise they close
+    /// the connection.
+    pub fn allow_transactions(&mut self) {
+        self.ctx.allows_transactions = true;
+    }
+
     /// The peer's open, once it has arrived.
     pub fn peer_open(&self) -> Option<&Open> {
         self.peer.as_deref()
@@ -210,7 +216,12 @@ impl Connection {
             }
             _ => {}
         }
-        let Some(frame) = Frame::take(&mut self.input, self.ctx.config.frame_limit())? else { return Ok(false) };
+        let frame = match (self.ctx.allows_transactions, self.ctx.config.frame_limit()) {
+            (true, limit) => Frame::take_transactional(&mut self.input, limit)?,
+            (false, limit) => Frame::take(&mut self.input, limit)?.map(|frame| (frame, None)),
+        };
+        let Some((frame, part)) = frame else { return Ok(false) };
+        self.ctx.transactional = part;
         match frame.payload {
             Payload::Empty => {}
             Payload::Sasl(sasl) => self.on_sasl(sasl)?,

@@ -6,7 +6,7 @@ use super::composite::{code_of, compose, fields_of};
 use super::decode::Reader;
 use super::error::{DecodeError, error, invalid};
 use super::field::Field;
-use super::{Array, Binary, ConnectionError, Error, Login, Performative, Symbol, Value, encode_value};
+use super::{Array, Binary, ConnectionError, Error, Login, Performative, Symbol, Transactional, Value, encode_value};
 
 /// The first bytes of a connection without SASL, and the first bytes after SASL.
 pub const PROTOCOL_HEADER: &[u8; 8] = b"AMQP\0\x01\0\0";
@@ -17,6 +17,9 @@ pub const SASL_HEADER: &[u8; 8] = b"AMQP\x03\x01\0\0";
 pub(super) const HEADER_LENGTH: usize = 8;
 const AMQP: u8 = 0;
 const SASL: u8 = 1;
+
+/// Removes the transactional part from a performative before it is decoded.
+type Extract = fn(&mut Value) -> Result<Option<Transactional>, DecodeError>;
 
 /// A decoded frame.
 #[derive(Clone, Debug, PartialEq)]
@@ -61,6 +64,14 @@ impl Frame {
     /// # Errors
     /// The error with which to close the connection. A frame that is too large is refused as soon as its size is known.
     pub fn take(buffer: &mut BytesMut, max_frame_size: usize) -> Result<Option<Frame>, Error> {
+        Ok(Frame::take_with(buffer, max_frame_size, |_| Ok(None))?.map(|(frame, _)| frame))
+    }
+
+    pub(super) fn take_with(
+        buffer: &mut BytesMut,
+        max_frame_size: usize,
+        extract: Extract,
+    ) -> Result<Option<(Frame, Option<Transactional>)>, Error> {
         let Some(start) = buffer.first_chunk() else { return Ok(None) };
         let framing_error = |text: &str| error(ConnectionError::FramingError, text);
         let (size, offset) = layout(*start).ok_or_else(|| framing_error("invalid frame header"))?;
@@ -71,8 +82,8 @@ impl Frame {
             return Ok(None);
         }
         let frame = buffer.split_to(size).freeze();
-        let payload = Payload::decode(frame[5], &frame.slice(offset..))?;
-        Ok(Some(Frame { channel: u16::from_be_bytes([frame[6], frame[7]]), payload }))
+        let (payload, part) = Payload::decode(frame[5], &frame.slice(offset..), extract)?;
+        Ok(Some((Frame { channel: u16::from_be_bytes([frame[6], frame[7]]), payload }, part)))
     }
 
     /// The frame's bytes on the wire.
@@ -89,7 +100,11 @@ impl Frame {
 }
 
 pub(super) fn encode_performative(channel: u16, performative: &Performative, message: &[u8]) -> Bytes {
-    encode_frame(AMQP, channel, Some(performative.to_value()), message)
+    encode_performative_value(channel, performative.to_value(), message)
+}
+
+pub(super) fn encode_performative_value(channel: u16, performative: Value, message: &[u8]) -> Bytes {
+    encode_frame(AMQP, channel, Some(performative), message)
 }
 
 fn encode_frame(frame_type: u8, channel: u16, body: Option<Value>, message: &[u8]) -> Bytes {
@@ -105,19 +120,21 @@ fn encode_frame(frame_type: u8, channel: u16, body: Option<Value>, message: &[u8
 }
 
 impl Payload {
-    fn decode(frame_type: u8, body: &Bytes) -> Result<Payload, DecodeError> {
+    fn decode(frame_type: u8, body: &Bytes, extract: Extract) -> Result<(Payload, Option<Transactional>), DecodeError> {
         if frame_type == AMQP && body.is_empty() {
-            return Ok(Payload::Empty);
+            return Ok((Payload::Empty, None));
         }
         let mut reader = Reader::new(body);
-        let value = reader.value()?;
+        let mut value = reader.value()?;
+        let part = extract(&mut value)?;
         if !reader.rest.is_empty() && code_of(&value)? != 0x14 {
             return Err(invalid("bytes after a performative that is not a transfer"));
         }
-        match frame_type {
-            SASL => Sasl::from_value(value).map(Payload::Sasl),
-            _ => Ok(Payload::Amqp(Field::from_value(value)?, body.slice_ref(reader.rest))),
-        }
+        let payload = match frame_type {
+            SASL => Payload::Sasl(Sasl::from_value(value)?),
+            _ => Payload::Amqp(Field::from_value(value)?, body.slice_ref(reader.rest)),
+        };
+        Ok((payload, part))
     }
 }
 

@@ -81,6 +81,8 @@ pub(super) struct Link {
     pub role: Role,
     pub phase: Phase,
     pub has_sent_attach: bool,
+    /// Whether the peer's attach has the coordinator as its target.
+    pub is_to_coordinator: bool,
     /// The peer's attach, once it has arrived.
     pub peer: Option<Box<Attach>>,
     /// The sender's count of deliveries, as far as this end knows it.
@@ -127,6 +129,7 @@ impl Link {
             role,
             phase: Phase::Active,
             has_sent_attach: false,
+            is_to_coordinator: false,
             peer: None,
             delivery_count: 0,
             credit: 0,

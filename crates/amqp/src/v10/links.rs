@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::link::{Link, Phase};
 use super::output::Context;
 use super::session::Session;
-use super::{Attach, Connection, Error, LinkId, Outcome, Role, SendError};
+use super::{Accepted, Attach, Connection, DeliveryState, Error, LinkId, Outcome, Role, SendError, Transactional};
 
 impl Connection {
     /// Requests a link from the peer. Returns `None` if the session has ended or has no free handle.
@@ -116,7 +116,17 @@ impl Connection {
     /// If this end is the link's sender.
     pub fn settle_all(&mut self, link: LinkId, ids: &[u32], outcome: Outcome) {
         if let Some((session, ctx)) = self.session_as(link, &Role::Receiver) {
-            session.settle(link.handle, ids, &outcome.into(), ctx);
+            session.settle(link.handle, ids, &outcome.into(), None, ctx);
+        }
+    }
+
+    /// Receiver: accepts a delivery in a transaction, or responds to a declare.
+    ///
+    /// # Panics
+    /// If this end is the link's sender.
+    pub fn settle_transactional(&mut self, link: LinkId, id: u32, part: &Transactional) {
+        if let Some((session, ctx)) = self.session_as(link, &Role::Receiver) {
+            session.settle(link.handle, &[id], &DeliveryState::Accepted(Accepted {}), Some(part), ctx);
         }
     }
 

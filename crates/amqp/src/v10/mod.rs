@@ -17,6 +17,7 @@ mod output;
 mod receiving;
 mod sending;
 mod session;
+mod transaction;
 
 pub use fe2o3_amqp_types::definitions::{
     AmqpError, ConnectionError, Error, ErrorCondition, Fields, Handle, LinkError, ReceiverSettleMode, Role,
@@ -47,3 +48,4 @@ pub use self::handshake::Login;
 pub use self::link::{LinkId, attach_request, attach_response, target_of};
 pub use self::message::{ApplicationProperties, Body, Message, Sections};
 pub use self::output::{Delivery, DetachCause, Detachment, Disconnect, Output};
+pub use self::transaction::{Control, Transactional};

@@ -5,9 +5,10 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
-use super::frame::encode_performative;
+use super::transaction::encode_with;
 use super::{
-    AmqpError, Attach, Config, Error, LinkId, Login, MAX_FRAME_LENGTH, Open, Outcome, Performative, error, error_text,
+    AmqpError, Attach, Config, Error, LinkId, Login, MAX_FRAME_LENGTH, Open, Outcome, Performative, Transactional,
+    error, error_text,
 };
 
 /// Something that the caller of a [`super::Connection`] must do or know.
@@ -60,6 +61,9 @@ pub enum Output {
     CloseRequested,
     /// Close the socket after writing the earlier frames. Nothing follows.
     Disconnect(Disconnect),
+    /// After [`super::Connection::allow_transactions`]: the transactional part of the next output, which is an
+    /// `AttachRequested`, a `Delivery` or a `Settled`.
+    Transactional(Transactional),
 }
 
 /// A received message.
@@ -145,6 +149,9 @@ pub(super) struct Context {
     pub is_paused: bool,
     /// The number of links so far.
     pub link_count: u64,
+    pub allows_transactions: bool,
+    /// The transactional part of the frame that is being handled.
+    pub transactional: Option<Transactional>,
 }
 
 impl Context {
@@ -156,11 +163,17 @@ impl Context {
             failure: None,
             is_paused: false,
             link_count: 0,
+            allows_transactions: false,
+            transactional: None,
         }
     }
 
     pub fn send(&mut self, channel: u16, performative: Performative) {
-        self.send_frame(encode_performative(channel, &performative, &[]));
+        self.send_with(channel, performative, None);
+    }
+
+    pub fn send_with(&mut self, channel: u16, performative: Performative, part: Option<&Transactional>) {
+        self.send_frame(encode_with(channel, &performative, &[], part));
     }
 
     pub fn send_frame(&mut self, frame: Bytes) {

@@ -7,7 +7,7 @@ use super::output::Context;
 use super::session::{Session, Violation};
 use super::{
     AmqpError, Delivery, DeliveryState, Disposition, Error, Flow, LinkError, Output, Performative, ReceiverSettleMode,
-    Role, SessionError, Transfer, error,
+    Role, SessionError, Transactional, Transfer, error,
 };
 
 /// The maximum length of a delivery tag, in bytes (section 2.8.7).
@@ -17,6 +17,7 @@ const MAX_TAG_LENGTH: usize = 32;
 pub(super) struct PartialDelivery {
     delivery: Delivery,
     payload: Vec<u8>,
+    transactional: Option<Transactional>,
 }
 
 impl Session {
@@ -59,7 +60,8 @@ impl Session {
     /// Returns the error with which to detach the link.
     fn receive(&mut self, handle: u32, transfer: Transfer, part: Bytes, ctx: &mut Context) -> Result<(), Error> {
         let link = self.link_mut(handle);
-        let PartialDelivery { mut delivery, mut payload } = link.delivery_for(&transfer)?;
+        let PartialDelivery { mut delivery, mut payload, transactional } = link.delivery_for(&transfer)?;
+        let transactional = ctx.transactional.take().or(transactional);
         if transfer.aborted {
             // The caller does not see this delivery, and so would not replace its credit.
             let (credit, drain) = (link.credit.saturating_add(1), link.is_draining);
@@ -76,10 +78,11 @@ impl Session {
         // The copy keeps a stored message from holding on to the connection's whole input buffer.
         payload.extend_from_slice(&part);
         if transfer.more {
-            link.receiving.partial = Some(PartialDelivery { delivery, payload });
+            link.receiving.partial = Some(PartialDelivery { delivery, payload, transactional });
             return Ok(());
         }
         let (id, is_settled) = (delivery.id, delivery.is_settled);
+        ctx.outputs.extend(transactional.map(Output::Transactional));
         ctx.outputs.push(Output::Delivery(link.id, Delivery { payload: payload.into(), ..delivery }));
         link.report_if_drained(ctx);
         if !is_settled {
@@ -88,7 +91,14 @@ impl Session {
         Ok(())
     }
 
-    pub fn settle(&mut self, handle: u32, ids: &[u32], state: &DeliveryState, ctx: &mut Context) {
+    pub fn settle(
+        &mut self,
+        handle: u32,
+        ids: &[u32],
+        state: &DeliveryState,
+        part: Option<&Transactional>,
+        ctx: &mut Context,
+    ) {
         let is_open = |id: &u32| self.received.get(id) == Some(&handle) && self.received.remove(id).is_some();
         let ids: Vec<u32> = ids.iter().copied().filter(is_open).collect();
         let settled = self.link_mut(handle).receiving.mode == ReceiverSettleMode::First;
@@ -97,7 +107,7 @@ impl Session {
             let state = Some(state.clone());
             let disposition =
                 Disposition { role: Role::Receiver, first: run[0], last, settled, state, batchable: false };
-            ctx.send(self.channel, Performative::Disposition(disposition));
+            ctx.send_with(self.channel, Performative::Disposition(disposition), part);
         }
     }
 }
@@ -136,7 +146,7 @@ impl Link {
         self.use_credit(1);
         let (tag, format) = (tag.to_vec().into(), transfer.message_format.unwrap_or(0));
         let delivery = Delivery { id, tag, is_settled: false, format, payload: Bytes::new() };
-        Ok(PartialDelivery { delivery, payload: Vec::new() })
+        Ok(PartialDelivery { delivery, payload: Vec::new(), transactional: None })
     }
 
     fn use_credit(&mut self, count: u32) {

@@ -167,15 +167,16 @@ impl Session {
         if outcome.is_none() && !disposition.settled {
             return;
         }
-        let settled = remove_range(&mut self.sent, first, last);
+        let (settled, part) = (remove_range(&mut self.sent, first, last), ctx.transactional.take());
         // A receiver in the mode `second` settles only after the sender has.
         if !disposition.settled && !settled.is_empty() {
             let response = Disposition { role: Role::Sender, settled: true, batchable: false, ..disposition };
-            ctx.send(self.channel, Performative::Disposition(response));
+            ctx.send_with(self.channel, Performative::Disposition(response), part.as_ref());
         }
         for Unsettled { handle, number, tag } in settled {
             let link = self.link_mut(handle);
             link.sending.free_tags.extend(tag);
+            ctx.outputs.extend(part.clone().map(Output::Transactional));
             ctx.outputs.push(Output::Settled { link: link.id, number, outcome: outcome.clone() });
         }
     }

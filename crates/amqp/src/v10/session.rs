@@ -9,7 +9,7 @@ use super::output::Context;
 use super::sending::{Queued, Unsettled};
 use super::{
     AmqpError, Attach, Begin, ConnectionError, Detach, DetachCause, Detachment, End, Error, Flow, Handle, LinkId,
-    Output, Performative, Role, SessionError, attach_response, error,
+    Output, Performative, Role, SessionError, Transactional, attach_response, error,
 };
 
 /// A broken rule that ends more than a link.
@@ -134,7 +134,12 @@ impl Session {
 
     pub fn send_attach(&mut self, handle: u32, mut attach: Attach, ctx: &mut Context) {
         self.link_mut(handle).apply_own_attach(&mut attach);
-        ctx.send(self.channel, Performative::Attach(attach));
+        let is_to_coordinator = self.link_mut(handle).is_to_coordinator && attach.target.is_some();
+        ctx.send_with(
+            self.channel,
+            Performative::Attach(attach),
+            is_to_coordinator.then_some(&Transactional::Coordinator),
+        );
         let link = self.link_mut(handle);
         if link.is_usable() && (link.credit > 0 || link.drain) {
             self.report_credit(handle, ctx);
@@ -165,7 +170,9 @@ impl Session {
         self.handles.insert(peer_handle, id.handle);
         let link = self.link_mut(id.handle);
         link.apply_peer_attach(attach.clone());
+        link.is_to_coordinator = ctx.transactional.is_some() && !link.has_sent_attach;
         if link.phase == Phase::Active {
+            ctx.outputs.extend(link.is_to_coordinator.then_some(Output::Transactional(Transactional::Coordinator)));
             ctx.outputs.push(if link.has_sent_attach {
                 Output::Attached(id, attach)
             } else {

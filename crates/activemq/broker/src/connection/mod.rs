@@ -1,30 +1,25 @@
 //! AMQP connections: the handshake, client ids, idle timeouts and closing.
 
-mod greeting;
-mod idle;
+mod coordinator;
 mod links;
-mod socket;
 mod transfers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v10::{
-    self, AmqpError, Attach, DeliveryTags, Disconnect, ErrorCondition, Fields, LinkId, Open, Output, Symbol, Value,
+    self, AmqpError, Attach, DeliveryTags, Disconnect, ErrorCondition, Fields, LinkId, MAX_FRAME_LENGTH, Open, Output,
+    PROTOCOL_HEADER, Symbol, Transactional, Value, frame_label, frame_length,
 };
 use bytes::Bytes;
+use host::{Framing, Label};
 use sorted::Map;
-use tokio::sync::mpsc;
-use trace::{EventId, EventKind, Name};
+use trace::{EventKind, Name, Protocol};
 
-use self::greeting::Greeting;
-pub use self::idle::IdleMonitor;
-use self::socket::Socket;
-pub use self::socket::{accept_clients, amqp_framing};
+use crate::client::{Client, Context, IdleMonitor};
 use crate::config::Settings;
-use crate::destinations::{ConnectionId, ConsumerId, Destination, Refusal};
-use crate::primary::Primary;
+use crate::destinations::{self, ConsumerId, Destination, Notice, Refusal, TransactionId};
 
 /// The property of a connection whose client stands for the Java OpenWire client. With the value `true`, the connection has
 /// OpenWire's inactivity timeout, its messages must name their producer, and the description of a rejected outcome is the
@@ -38,27 +33,45 @@ pub const CONNECTION_ID_PROPERTY: &str = "odradek:connection-id";
 /// [`OPENWIRE_PROPERTY`] has the remaining time to live in its header.
 pub const EXPIRED_CONDITION: &str = "odradek:expired";
 
-pub struct Client {
+/// The framing of connections that speak AMQP 1.0.
+pub fn amqp_framing() -> Framing {
+    Framing {
+        protocol: Protocol::Amqp,
+        maximum: MAX_FRAME_LENGTH,
+        length: |buffered| Ok(frame_length(buffered)),
+        describe: |frame, _| Label { api: Some(Name::new(frame_label(frame))), correlation: 0 },
+    }
+}
+
+pub struct AmqpClient {
     core: v10::Connection,
-    peer: Name,
-    frames: mpsc::UnboundedSender<(EventId, Bytes)>,
-    socket: Rc<Socket>,
-    /// Set by the first frame.
-    greeting: Option<Greeting>,
-    /// The container id, once the connection is accepted.
-    client_id: Option<String>,
+    /// The outputs that were taken from the core together and are not handled yet; `None` between such batches.
+    steps: Option<VecDeque<Step>>,
+    /// The start of the first frame.
+    protocol_header: Option<Bytes>,
+    has_wrong_credentials: bool,
     is_openwire: bool,
-    /// The value of [`CONNECTION_ID_PROPERTY`].
-    connection_id: Option<Value>,
     idle: IdleMonitor,
     /// The target of each link on which the client sends; `None` if each message names its own.
     producers: Map<LinkId, Option<Destination>>,
     /// A link has one consumer for each queue of its source.
     consumers: Map<LinkId, Vec<ConsumerId>>,
     links: Map<ConsumerId, ConsumerLink>,
-    /// The temporary queues, by the link that made them.
+    /// The temporary queues and topics, by the link that made them.
     temporaries: Map<LinkId, Destination>,
+    /// The open transactions of each link to the coordinator.
+    coordinators: Map<LinkId, Vec<TransactionId>>,
+    /// The transactional part of the core's next output.
+    transactional: Option<Transactional>,
     wait: Option<Wait>,
+}
+
+enum Step {
+    Output(Output),
+    /// The second part of an open, after the connection that it replaces has ended.
+    Admit(Box<Open>),
+    /// The second part of a drain, after the deliveries.
+    FinishDrain(LinkId),
 }
 
 struct ConsumerLink {
@@ -69,8 +82,8 @@ struct ConsumerLink {
 }
 
 enum Wait {
-    /// The id of the delivery that waits for space or for the journal.
-    Send(LinkId, u32),
+    /// The id of the delivery that waits for space or for the journal, and its transaction.
+    Send(LinkId, u32, Option<Transactional>),
     /// The response to the attach of a durable subscription.
     Attach(LinkId, Box<Attach>),
 }
@@ -81,7 +94,7 @@ impl From<Refusal> for v10::Error {
     }
 }
 
-pub fn server_config(settings: &Settings) -> v10::Config {
+fn server_config(settings: &Settings) -> v10::Config {
     let properties = [
         ("product", "ActiveMQ"),
         ("topic-prefix", "topic://"),
@@ -106,161 +119,180 @@ pub fn server_config(settings: &Settings) -> v10::Config {
     }
 }
 
-impl Client {
-    fn new(
-        primary: &Primary,
-        peer: Name,
-        frames: mpsc::UnboundedSender<(EventId, Bytes)>,
-        socket: Rc<Socket>,
-    ) -> Client {
-        Client {
-            core: v10::Connection::server(primary.amqp.clone(), primary.now()),
-            peer,
-            frames,
-            socket,
-            greeting: None,
-            client_id: None,
+impl Client for AmqpClient {
+    fn on_frame(&mut self, context: &mut Context, frame: Bytes) {
+        self.idle.on_activity();
+        self.protocol_header.get_or_insert_with(|| Bytes::copy_from_slice(&frame[..frame.len().min(8)]));
+        if context.is_stopping {
+            self.core.close(Some(v10::error(AmqpError::DecodeError, "Could not process AMQP commands")), context.now);
+        }
+        self.core.on_bytes(&frame, context.now);
+    }
+
+    fn on_notice(&mut self, context: &mut Context, notice: Notice) {
+        match notice {
+            Notice::Deliver(delivery) => self.deliver(&delivery, context.destinations.wall),
+            Notice::Completed(result) => self.complete(result),
+            Notice::Cancelled(consumer) => self.cancel(consumer),
+            // A browser learns of its end by draining its link.
+            Notice::BrowseEnded(_) | Notice::TemporaryChanged { .. } => {}
+        }
+    }
+
+    fn on_timer(&mut self, context: &mut Context) {
+        let now = context.now;
+        if self.is_waiting() {
+            self.idle.on_activity();
+        }
+        // The core only announces the idle timeout.
+        self.core.reset_idle_timer(now);
+        self.core.on_timer(now);
+        if self.idle.check(now) {
+            let setting = if self.is_openwire { "wireFormat.maxInactivityDuration" } else { "wireFormat.idleTimeout" };
+            context.report_silence(setting, self.idle.period());
+            self.core.close(Some(v10::error(AmqpError::ResourceLimitExceeded, "local-idle-timeout expired")), now);
+            self.core.on_socket_closed();
+        }
+    }
+
+    fn next_timer(&self) -> Duration {
+        self.core.next_timer().map_or(self.idle.next_check, |timer| timer.min(self.idle.next_check))
+    }
+
+    fn is_waiting(&self) -> bool {
+        self.wait.is_some()
+    }
+
+    fn on_socket_closed(&mut self, _: &mut Context) {
+        self.core.on_socket_closed();
+    }
+
+    fn step(&mut self, context: &mut Context) -> bool {
+        let steps = self.steps.get_or_insert_with(|| self.core.take_outputs().into_iter().map(Step::Output).collect());
+        match steps.pop_front() {
+            Some(Step::Output(output)) => self.on_output(context, output),
+            Some(Step::Admit(open)) => self.admit(context, &open),
+            Some(Step::FinishDrain(link)) => self.core.finish_drain(link),
+            None => self.steps = None,
+        }
+        self.steps.is_some()
+    }
+}
+
+impl AmqpClient {
+    pub fn new(context: &Context) -> AmqpClient {
+        let settings = &context.config.settings;
+        let mut core = v10::Connection::server(Rc::new(server_config(settings)), context.now);
+        core.allow_transactions();
+        AmqpClient {
+            core,
+            steps: None,
+            protocol_header: None,
+            has_wrong_credentials: false,
             is_openwire: false,
-            connection_id: None,
-            idle: IdleMonitor::amqp(primary.config.settings.idle_timeout, primary.now()),
+            idle: IdleMonitor::amqp(settings.idle_timeout, context.now),
             producers: Map::new(),
             consumers: Map::new(),
             links: Map::new(),
             temporaries: Map::new(),
+            coordinators: Map::new(),
+            transactional: None,
             wait: None,
         }
     }
 
-    pub fn is_waiting(&self) -> bool {
-        self.wait.is_some()
+    fn continue_with(&mut self, step: Step) {
+        self.steps.as_mut().expect("a step is being taken").push_front(step);
     }
 
-    fn idle_event(&self) -> EventKind {
-        let setting = if self.is_openwire { "wireFormat.maxInactivityDuration" } else { "wireFormat.idleTimeout" };
-        let text = format!("missed its heartbeats for more than {:?}", self.idle.period());
-        EventKind::LimitReached { setting: Name::new(setting), subject: self.peer, text: text.into() }
+    fn on_output(&mut self, context: &mut Context, output: Output) {
+        match (output, self.transactional.take()) {
+            (Output::Send(frame), _) => context.send(frame),
+            (Output::Login(login), _) => self.on_login(context, &login),
+            (Output::Open(open), _) => {
+                let stale = context.destinations.find_connection(connection_id_of(&open));
+                context.destinations.outputs.extend(stale.map(destinations::Output::Replaced));
+                self.continue_with(Step::Admit(open));
+            }
+            (Output::Transactional(part), _) => self.transactional = Some(part),
+            (Output::AttachRequested(link, attach), Some(_)) => self.attach_coordinator(link, &attach),
+            (Output::AttachRequested(link, attach), None) => self.on_attach(context, link, &attach),
+            (Output::Credit { link, drain, .. }, _) => self.on_credit(context, link, drain),
+            (Output::Delivery(link, delivery), _) if self.coordinators.contains_key(&link) => {
+                self.on_control(context, link, delivery);
+            }
+            (Output::Delivery(link, delivery), part) => self.on_delivery(context, link, delivery, part),
+            (Output::Settled { link, number, outcome }, part) => self.on_settled(context, link, number, outcome, part),
+            (Output::Detached(link, detachment), _) => self.on_detached(context, link, &detachment),
+            (Output::ErrorSent { error, closes_connection }, _) => {
+                let condition = Name::bounded(&v10::condition_name(&error.condition));
+                let text = error.description.unwrap_or_default().into();
+                context.emit(EventKind::AmqpError { peer: context.peer, condition, closes_connection, text });
+            }
+            (Output::Disconnect(reason), _) => {
+                self.report_failed_handshake(context, &reason);
+                context.close();
+            }
+            (Output::Attached(..) | Output::Drained(_) | Output::DetachConfirmed(..) | Output::CloseRequested, _) => {}
+        }
     }
 
-    pub fn next_timer(&self) -> Duration {
-        self.core.next_timer().map_or(self.idle.next_check, |timer| timer.min(self.idle.next_check))
+    fn on_login(&mut self, context: &mut Context, login: &v10::Login) {
+        let (user, password) = login.plain().unzip();
+        match context.config.users.check(user, password) {
+            Ok(()) => self.core.accept_login(context.now),
+            Err(refusal) => {
+                context.report(&refusal);
+                self.has_wrong_credentials = true;
+                self.core.refuse_login();
+            }
+        }
+    }
+
+    /// Records why a client is refused before a close could carry the error. The host reports other protocols than AMQP.
+    fn report_failed_handshake(&self, context: &mut Context, reason: &Disconnect) {
+        let (condition, text) = match (reason, &self.protocol_header) {
+            (Disconnect::UnsupportedHeader, Some(header)) if header[..] == *PROTOCOL_HEADER => (
+                "amqp:unauthorized-access",
+                "the client skipped SASL, which ActiveMQ requires; give it any user and password".into(),
+            ),
+            (Disconnect::UnsupportedHeader, Some(header)) if header.starts_with(b"AMQP") => (
+                "amqp:connection:framing-error",
+                "the client speaks AMQP 0-9-1 or another version, and ActiveMQ has only AMQP 1.0".into(),
+            ),
+            (Disconnect::LoginRefused, _) if !self.has_wrong_credentials => {
+                ("amqp:unauthorized-access", "the SASL mechanism is neither PLAIN nor ANONYMOUS".into())
+            }
+            (Disconnect::HandshakeTimedOut, _) => ("amqp:resource-limit-exceeded", reason.to_string().into()),
+            _ => return,
+        };
+        let (peer, condition) = (context.peer, Name::new(condition));
+        context.emit(EventKind::AmqpError { peer, condition, closes_connection: true, text });
+    }
+
+    fn admit(&mut self, context: &mut Context, open: &Open) {
+        let Context { id, peer, now, .. } = *context;
+        let name = match open.container_id.as_str() {
+            "" => format!("ID:{}:{id}", context.host.name()),
+            name => name.into(),
+        };
+        if let Err(refusal) = context.destinations.connect(id, peer, &name, connection_id_of(open)) {
+            let info: Fields =
+                [(Symbol::from("invalid-field"), Value::Symbol("container-id".into()))].into_iter().collect();
+            return self.core.close(Some(v10::Error { info: Some(info.into()), ..refusal.into() }), now);
+        }
+        self.is_openwire =
+            open.properties.as_ref().and_then(|it| it.get(OPENWIRE_PROPERTY)) == Some(&Value::Bool(true));
+        if self.is_openwire {
+            self.idle = IdleMonitor::openwire(context.config.settings.max_inactivity_duration, now);
+        }
+        self.core.accept_open(now);
     }
 }
 
-impl Primary {
-    fn client(&mut self, id: ConnectionId) -> &mut Client {
-        self.changed.insert(id);
-        self.clients.get_mut(&id).expect("a client is removed at its last output")
-    }
-
-    fn on_frame(&mut self, id: ConnectionId, frame: &[u8]) {
-        let (now, is_stopping) = (self.now(), self.is_stopping);
-        self.with_client(id, |client| {
-            client.idle.on_activity();
-            client.greeting.get_or_insert_with(|| Greeting::of(frame));
-            if is_stopping {
-                client.core.close(Some(v10::error(AmqpError::DecodeError, "Could not process AMQP commands")), now);
-            }
-            client.core.on_bytes(frame, now);
-        });
-    }
-
-    fn on_timer(&mut self, id: ConnectionId) {
-        let (now, mut timeout) = (self.now(), None);
-        self.with_client(id, |client| {
-            if client.is_waiting() {
-                client.idle.on_activity();
-            }
-            // The core only announces the idle timeout.
-            client.core.reset_idle_timer(now);
-            client.core.on_timer(now);
-            if client.idle.check(now) {
-                timeout = Some(client.idle_event());
-                client.socket.has_timed_out.set(true);
-                client
-                    .core
-                    .close(Some(v10::error(AmqpError::ResourceLimitExceeded, "local-idle-timeout expired")), now);
-                client.core.on_socket_closed();
-            }
-        });
-        timeout.into_iter().for_each(|event| self.emit(event));
-    }
-
-    pub fn apply_connection_outputs(&mut self, id: ConnectionId) {
-        let (now, Some(client)) = (self.now(), self.clients.get_mut(&id)) else { return };
-        for output in client.core.take_outputs() {
-            match output {
-                Output::Send(frame) => {
-                    let Client { frames, socket, .. } = &self.clients[&id];
-                    let is_queued = frames.send((self.cause, frame)).is_ok();
-                    socket.unsent_frames.set(socket.unsent_frames.get() + usize::from(is_queued));
-                }
-                // Without an authentication plugin, ActiveMQ admits everyone.
-                Output::Login(_) => self.client(id).core.accept_login(now),
-                Output::Open(open) => self.on_open(id, *open),
-                Output::AttachRequested(link, attach) => self.on_attach(id, link, &attach),
-                Output::Credit { link, drain, .. } => self.on_credit(id, link, drain),
-                Output::Delivery(link, delivery) => self.on_delivery(id, link, delivery),
-                Output::Settled { link, number, outcome } => self.on_settled(id, link, number, outcome),
-                Output::Detached(link, detachment) => self.on_detached(id, link, &detachment),
-                Output::ErrorSent { error, closes_connection } => {
-                    let (peer, condition) =
-                        (self.clients[&id].peer, Name::bounded(&v10::condition_name(&error.condition)));
-                    let text = error.description.unwrap_or_default().into();
-                    self.emit(EventKind::AmqpError { peer, condition, closes_connection, text });
-                }
-                Output::Disconnect(reason) => {
-                    self.report_failed_handshake(id, &reason);
-                    self.destinations.abandon_send(id);
-                    self.clients.remove(&id).into_iter().for_each(|client| client.socket.resumed.notify_one());
-                    return;
-                }
-                Output::Attached(..) | Output::Drained(_) | Output::DetachConfirmed(..) | Output::CloseRequested => {}
-            }
-            self.apply_destination_outputs();
-        }
-    }
-
-    /// Records why a client is refused before a close could carry the error.
-    fn report_failed_handshake(&mut self, id: ConnectionId, reason: &Disconnect) {
-        let Client { peer, greeting, .. } = self.clients[&id];
-        let Refusal { condition, text } = match (reason, greeting) {
-            (Disconnect::UnsupportedHeader, Some(greeting)) => greeting.refusal(),
-            (Disconnect::LoginRefused, _) => {
-                Refusal::new("amqp:unauthorized-access", "the SASL mechanism is neither PLAIN nor ANONYMOUS")
-            }
-            (Disconnect::HandshakeTimedOut, _) => Refusal::new("amqp:resource-limit-exceeded", reason.to_string()),
-            _ => return,
-        };
-        let condition = Name::new(condition);
-        self.emit(EventKind::AmqpError { peer, condition, closes_connection: true, text: text.into() });
-    }
-
-    fn on_open(&mut self, id: ConnectionId, open: Open) {
-        let (now, config) = (self.now(), self.config.clone());
-        let name =
-            if open.container_id.is_empty() { format!("ID:{}:{id}", self.host.name()) } else { open.container_id };
-        let connection_id = open.properties.as_ref().and_then(|it| it.get(CONNECTION_ID_PROPERTY)).cloned();
-        let stale = self.clients.iter().find(|(_, it)| connection_id.is_some() && it.connection_id == connection_id);
-        if let Some((&stale, _)) = stale {
-            self.client(stale).core.on_socket_closed();
-            self.apply_connection_outputs(stale);
-        }
-        if let Some(other) = self.clients.values().find(|other| other.client_id.as_ref() == Some(&name)) {
-            let text = format!(
-                "Broker: {} - Client: {name} already connected from tcp://{}",
-                config.settings.broker_name, other.peer
-            );
-            let info: Fields =
-                [(Symbol::from("invalid-field"), Value::Symbol("container-id".into()))].into_iter().collect();
-            let error = v10::Error { info: Some(info.into()), ..v10::error(AmqpError::InvalidField, text) };
-            return self.client(id).core.close(Some(error), now);
-        }
-        let client = self.client(id);
-        (client.client_id, client.connection_id) = (Some(name), connection_id);
-        client.is_openwire = open.properties.is_some_and(|it| it.get(OPENWIRE_PROPERTY) == Some(&Value::Bool(true)));
-        if client.is_openwire {
-            client.idle = IdleMonitor::openwire(config.settings.max_inactivity_duration, now);
-        }
-        client.core.accept_open(now);
+fn connection_id_of(open: &Open) -> Option<&str> {
+    match open.properties.as_ref()?.get(CONNECTION_ID_PROPERTY)? {
+        Value::String(text) => Some(text),
+        _ => None,
     }
 }

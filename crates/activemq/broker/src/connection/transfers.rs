@@ -2,23 +2,24 @@
 
 use std::rc::Rc;
 
-use amqp::v10::{self, Accepted, AmqpError, Delivery, LinkError, LinkId, Rejected, SendError};
+use amqp::v10::{self, Accepted, AmqpError, Delivery, LinkError, LinkId, Rejected, SendError, Transactional};
 
-use super::{Client, EXPIRED_CONDITION, Wait};
-use crate::destinations::{ConnectionId, ConsumerId, Destination, Outcome, Refusal};
+use super::{AmqpClient, EXPIRED_CONDITION, Step, Wait};
+use crate::client::Context;
+use crate::destinations::{self, ConsumerId, Destination, Notice, Outcome, Refusal};
 use crate::message::Message;
-use crate::primary::Primary;
 
 /// A producer's credit. When 30% are left, it gets 70% more.
 const PRODUCER_CREDIT: u32 = 1000;
 const OPENWIRE_PRODUCER_CREDIT: u32 = 1 << 30;
 
-impl Client {
+impl AmqpClient {
     pub(super) fn producer_credit(&self) -> u32 {
         if self.is_openwire { OPENWIRE_PRODUCER_CREDIT } else { PRODUCER_CREDIT }
     }
 
-    pub fn deliver(&mut self, consumer: ConsumerId, entry: u64, message: &Message, delivery_count: u32, wall: i64) {
+    pub(super) fn deliver(&mut self, delivery: &destinations::Delivery, wall: i64) {
+        let &destinations::Delivery { consumer, entry, ref message, delivery_count, .. } = delivery;
         let message = message.to_amqp(delivery_count, self.is_openwire, wall);
         let Some(state) = self.links.get_mut(&consumer) else { return };
         match self.core.send(state.link, message, false) {
@@ -36,24 +37,26 @@ impl Client {
         }
     }
 
-    pub fn cancel(&mut self, consumer: ConsumerId) {
+    pub(super) fn cancel(&mut self, consumer: ConsumerId) {
         if let Some(state) = self.links.get(&consumer) {
-            let error = v10::error(AmqpError::ResourceDeleted, "the temporary queue was deleted");
+            let error = v10::error(AmqpError::ResourceDeleted, "the temporary destination was deleted");
             self.core.detach(state.link, true, Some(error));
         }
     }
 
     /// Ends the connection's wait, and responds to the client.
-    pub fn complete(&mut self, result: Result<(), Refusal>) {
+    pub(super) fn complete(&mut self, result: Result<(), Refusal>) {
         match self.wait.take() {
             Some(Wait::Attach(link, response)) => self.core.accept_link(link, *response),
-            Some(Wait::Send(link, delivery)) => {
-                let rejected = |refusal: Refusal| v10::Outcome::Rejected(Rejected { error: Some(refusal.into()) });
-                self.core.settle(
-                    link,
-                    delivery,
-                    result.map_or_else(rejected, |()| v10::Outcome::Accepted(Accepted {})),
-                );
+            Some(Wait::Send(link, delivery, transaction)) => {
+                match (result, transaction) {
+                    (Ok(()), Some(state)) => self.core.settle_transactional(link, delivery, &state),
+                    (Ok(()), None) => self.core.settle(link, delivery, v10::Outcome::Accepted(Accepted {})),
+                    (Err(refusal), _) => {
+                        let rejected = Rejected { error: Some(refusal.into()) };
+                        self.core.settle(link, delivery, v10::Outcome::Rejected(rejected));
+                    }
+                }
                 let (credit, tenth) = (self.core.credit(link), self.producer_credit() / 10);
                 if credit <= 3 * tenth {
                     self.core.set_credit(link, credit + 7 * tenth, false);
@@ -61,48 +64,70 @@ impl Client {
             }
             None => {}
         }
-        self.socket.resumed.notify_one();
     }
-}
 
-impl Primary {
-    pub(super) fn on_delivery(&mut self, id: ConnectionId, link: LinkId, delivery: Delivery) {
-        let wall = self.destinations.wall;
-        let is_dropped = self.host.buggify(host::DROP_RECORDS, self.cause);
-        let client = self.client(id);
-        client.wait = Some(Wait::Send(link, delivery.id));
-        let (target, is_settled) = (client.producers.get(&link).cloned().flatten(), delivery.is_settled);
-        match read_message(delivery, target, client.is_openwire, wall) {
-            Ok(_) if is_dropped => client.complete(Ok(())),
-            Ok((destination, message)) => self.destinations.send(id, destination, Rc::new(message)),
-            Err(refusal) => {
-                // A pre-settled message has no outcome that could carry the error.
-                if is_settled {
-                    client.core.detach(link, true, Some(refusal.clone().into()));
-                }
-                client.complete(Err(refusal));
+    pub(super) fn on_delivery(
+        &mut self,
+        context: &mut Context,
+        link: LinkId,
+        delivery: Delivery,
+        state: Option<Transactional>,
+    ) {
+        let (id, is_dropped) = (context.id, context.drops_record());
+        let transaction = state.as_ref().map(|it| self.find_transaction(it)).transpose();
+        self.wait = Some(Wait::Send(link, delivery.id, state));
+        let (target, is_settled) = (self.producers.get(&link).cloned().flatten(), delivery.is_settled);
+        match (read_message(delivery, target, self.is_openwire, context.destinations.wall), transaction) {
+            (Ok(_), Ok(_)) if is_dropped => context.destinations.notify(id, Notice::Completed(Ok(()))),
+            (Ok((destination, message)), Ok(transaction)) => {
+                context.destinations.send(id, destination, Rc::new(message), transaction);
             }
+            (Err(refusal), _) | (_, Err(refusal)) => self.reject(context, link, is_settled, refusal),
         }
     }
 
-    pub(super) fn on_credit(&mut self, id: ConnectionId, link: LinkId, drain: bool) {
-        let client = self.client(id);
-        let (Some(consumers), credit) = (client.consumers.get(&link).cloned(), client.core.credit(link)) else {
-            return;
-        };
-        self.destinations.set_credit(&consumers, credit);
+    /// Ends the wait of a delivery with an error.
+    pub(super) fn reject(&mut self, context: &mut Context, link: LinkId, is_settled: bool, refusal: Refusal) {
+        if is_settled {
+            // A pre-settled message has no outcome that could carry the error.
+            self.core.detach(link, true, Some(refusal.clone().into()));
+        } else {
+            // A client that sends asynchronously may show nothing of the outcome.
+            context.report(&refusal);
+        }
+        context.destinations.notify(context.id, Notice::Completed(Err(refusal)));
+    }
+
+    pub(super) fn on_credit(&mut self, context: &mut Context, link: LinkId, drain: bool) {
+        let Some(consumers) = self.consumers.get(&link) else { return };
+        context.destinations.set_credit(consumers, self.core.credit(link));
         if drain {
-            self.destinations.set_credit(&consumers, 0);
-            self.apply_destination_outputs();
-            self.client(id).core.finish_drain(link);
+            context.destinations.set_credit(consumers, 0);
+            self.continue_with(Step::FinishDrain(link));
         }
     }
 
-    pub(super) fn on_settled(&mut self, id: ConnectionId, link: LinkId, number: u64, outcome: Option<v10::Outcome>) {
-        let client = self.client(id);
-        let take =
-            |consumer: &ConsumerId| Some((*consumer, client.links.get_mut(consumer)?.unsettled.remove(&number)?));
-        let Some((consumer, entry)) = client.consumers.get(&link).into_iter().flatten().find_map(take) else { return };
+    pub(super) fn on_settled(
+        &mut self,
+        context: &mut Context,
+        link: LinkId,
+        number: u64,
+        outcome: Option<v10::Outcome>,
+        state: Option<Transactional>,
+    ) {
+        let take = |consumer: &ConsumerId| Some((*consumer, self.links.get_mut(consumer)?.unsettled.remove(&number)?));
+        let Some((consumer, entry)) = self.consumers.get(&link).into_iter().flatten().find_map(take) else { return };
+        if let Some(state) = state {
+            // ActiveMQ ignores other outcomes in a transaction, so the consumer holds the message until it leaves.
+            match (self.find_transaction(&state), outcome) {
+                (Ok(transaction), Some(v10::Outcome::Accepted(_))) => {
+                    context.destinations.enlist(transaction, consumer, entry)
+                }
+                (Ok(_), _) => {}
+                (Err(refusal), _) => self.core.detach(link, false, Some(refusal.into())),
+            }
+            return;
+        }
         let poisoned =
             |cause: Option<String>| Outcome::Poisoned(cause.unwrap_or_else(|| "Rejected by the consumer".into()));
         let outcome = match outcome {
@@ -110,14 +135,14 @@ impl Primary {
             Some(v10::Outcome::Released(_)) => Outcome::Returned { has_failed: false },
             Some(v10::Outcome::Modified(it)) if it.undeliverable_here == Some(true) => poisoned(None),
             Some(v10::Outcome::Modified(it)) => Outcome::Returned { has_failed: it.delivery_failed == Some(true) },
-            Some(v10::Outcome::Rejected(it)) => match it.error.filter(|_| client.is_openwire) {
+            Some(v10::Outcome::Rejected(it)) => match it.error.filter(|_| self.is_openwire) {
                 Some(error) if v10::condition_name(&error.condition) == EXPIRED_CONDITION => Outcome::Expired,
                 error => poisoned(error.and_then(|it| it.description)),
             },
             // ActiveMQ ignores the default outcome, so the consumer holds the message until it leaves.
             None => return,
         };
-        self.destinations.settle(consumer, entry, outcome);
+        context.destinations.settle(consumer, entry, outcome);
     }
 }
 

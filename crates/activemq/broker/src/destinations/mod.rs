@@ -1,22 +1,34 @@
 //! The primary's queues, topics and consumers, as a pure core. Each subscription to a topic is a queue of its own.
 
 mod address;
+mod browsers;
+mod connections;
 mod consumers;
+mod dispatch;
+mod groups;
+mod prefetch;
 mod ready;
+mod refusal;
 mod removal;
 mod send;
+mod temporaries;
 mod topology;
+mod transactions;
 mod usage;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use activemq_selector::Selector;
+use bytes::Bytes;
 use trace::{EventKind, Name};
 
 pub use self::address::{DEAD_LETTER_QUEUE, Destination};
 pub use self::consumers::{ConsumerOptions, Departure, Outcome};
+use self::groups::Groups;
+pub use self::prefetch::{Ack, AckKind};
 use self::ready::{Entry, Ready};
+pub use self::refusal::Refusal;
 use self::usage::Usage;
 use crate::audit::{CURSOR_AUDIT_PRODUCERS, ProducerAudit, ProducerSequence};
 use crate::config::Config;
@@ -26,6 +38,7 @@ use crate::message::Message;
 pub type QueueId = u64;
 pub type ConsumerId = u64;
 pub type ConnectionId = u32;
+pub type TransactionId = u64;
 
 /// The bits of an id that count within one primary. The bits above them are the lock's epoch.
 const COUNTER_BITS: u32 = 36;
@@ -43,38 +56,46 @@ pub enum Declaration {
     },
 }
 
-/// An AMQP error condition with its description.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Refusal {
-    pub condition: &'static str,
-    pub text: String,
+/// A message for a consumer or a browser.
+pub struct Delivery {
+    pub consumer: ConsumerId,
+    pub entry: u64,
+    pub message: Rc<Message>,
+    /// The number of earlier deliveries that count as failed.
+    pub delivery_count: u32,
+    /// The queue, or the topic of a subscription.
+    pub source: Rc<Destination>,
+    /// `JMSXGroupFirstForConsumer`.
+    pub is_first_of_group: bool,
 }
 
-impl Refusal {
-    pub fn new(condition: &'static str, text: impl Into<String>) -> Refusal {
-        Refusal { condition, text: text.into() }
-    }
-
-    pub fn not_modelled(features: &str) -> Refusal {
-        Refusal::new("amqp:not-implemented", format!("Odradek does not model ActiveMQ's {features}"))
-    }
+/// An output for one connection.
+pub enum Notice {
+    Deliver(Delivery),
+    /// The connection's send, commit or wait for the journal has ended.
+    Completed(Result<(), Refusal>),
+    /// The browser has had all its messages.
+    BrowseEnded(ConsumerId),
+    /// The consumer's temporary destination was deleted.
+    Cancelled(ConsumerId),
+    /// The advisory about a temporary destination.
+    TemporaryChanged {
+        destination: Destination,
+        exists: bool,
+    },
 }
 
+/// The outputs of the destinations and of the connections share one queue, which keeps events and frames in order.
 pub enum Output {
     Event(EventKind),
     /// The broker has reached the limit with this name, of so many bytes.
     LimitReached(&'static str, u64),
-    Deliver {
-        connection: ConnectionId,
-        consumer: ConsumerId,
-        entry: u64,
-        message: Rc<Message>,
-        delivery_count: u32,
-    },
-    /// The connection's send, or its wait for the journal, has ended.
-    Completed(ConnectionId, Result<(), Refusal>),
-    /// The consumer's temporary queue was deleted.
-    Cancelled(ConnectionId, ConsumerId),
+    Notice(ConnectionId, Notice),
+    Frame(ConnectionId, Bytes),
+    /// The connection has ended. Its socket is closed after the earlier frames.
+    Closed(ConnectionId),
+    /// The connection's client has connected again, so its socket counts as lost.
+    Replaced(ConnectionId),
     /// A virtual topic has a new consumer queue, which is not in the journal yet.
     ConsumerQueueCreated,
 }
@@ -83,9 +104,19 @@ pub enum Output {
 #[derive(Default)]
 pub struct Batch {
     pub records: Vec<Record>,
-    waiters: Vec<(ConnectionId, Option<u64>)>,
+    waiters: Vec<Waiter>,
     /// The number of records that are acknowledgements of OpenWire clients.
     openwire_acks: usize,
+}
+
+/// An action that follows once a batch is durable.
+#[derive(Clone, Copy)]
+enum Waiter {
+    /// Enqueues the entry and completes the send. A full disk rejects it.
+    Send(ConnectionId, u64),
+    /// Enqueues an entry of a transaction.
+    Committed(u64),
+    Response(ConnectionId),
 }
 
 impl Batch {
@@ -104,16 +135,25 @@ struct Queue {
     /// The name in events.
     name: Name,
     declaration: Declaration,
+    /// The queue itself, or the topic of a subscription.
+    source: Rc<Destination>,
     is_durable: bool,
     /// Whether the journal has the declaration. As in KahaDB, a queue is stored with its first persistent message.
     is_stored: bool,
     /// The selector of a subscription.
     filter: Option<Selector>,
+    /// The connection whose messages a subscription does not take.
+    no_local: Option<ConnectionId>,
     ready: Ready,
     /// Whether a subscription has been over the limit of pending messages.
     has_evicted: bool,
     /// The consumer that has waited longest comes first.
     consumers: VecDeque<ConsumerId>,
+    /// Whether priorities or groups have a part in the order of the consumers.
+    is_ranked: bool,
+    /// The consumer that gets all messages.
+    exclusive: Option<ConsumerId>,
+    groups: Groups,
 }
 
 pub struct Destinations {
@@ -128,12 +168,18 @@ pub struct Destinations {
     /// The subscriptions of each topic, and the consumer queues of a virtual one.
     topics: BTreeMap<String, Vec<QueueId>>,
     consumers: BTreeMap<ConsumerId, consumers::Consumer>,
+    browsers: BTreeMap<ConsumerId, browsers::Browser>,
+    windows: BTreeMap<ConsumerId, prefetch::Window>,
+    connections: BTreeMap<ConnectionId, connections::Identity>,
+    /// The temporary queues and topics, with their owners.
+    temporaries: BTreeMap<Destination, ConnectionId>,
+    transactions: BTreeMap<TransactionId, transactions::Transaction>,
     /// The sends that wait for the journal, by entry.
     storing: BTreeMap<u64, (Rc<Message>, Vec<QueueId>)>,
     /// The entry of the latest send that the journal has completed.
     last_stored_entry: u64,
     /// The sends that wait for space.
-    blocked: Vec<(ConnectionId, Destination, Rc<Message>)>,
+    blocked: Vec<(ConnectionId, Destination, Rc<Message>, Option<TransactionId>)>,
     audit: ProducerAudit,
     /// The audit of the store's cursors. It knows only the messages that this primary has queued, also after their removal.
     cursor_audit: ProducerAudit,
@@ -165,6 +211,11 @@ impl Destinations {
             durable: BTreeMap::new(),
             topics: BTreeMap::new(),
             consumers: BTreeMap::new(),
+            browsers: BTreeMap::new(),
+            windows: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            temporaries: BTreeMap::new(),
+            transactions: BTreeMap::new(),
             storing: BTreeMap::new(),
             last_stored_entry: 0,
             blocked: Vec::new(),
@@ -205,6 +256,10 @@ impl Destinations {
 
     fn emit(&mut self, kind: EventKind) {
         self.outputs.push_back(Output::Event(kind));
+    }
+
+    pub fn notify(&mut self, connection: ConnectionId, notice: Notice) {
+        self.outputs.push_back(Output::Notice(connection, notice));
     }
 
     fn queue(&mut self, id: QueueId) -> &mut Queue {

@@ -18,13 +18,17 @@ pub struct Entry {
     pub delivery_count: u32,
     /// The number of messages that the entry's consumer was given before this one.
     pub dispatch_index: u64,
+    /// Whether the message made a consumer the owner of its group.
+    pub is_first_of_group: bool,
+    /// The number of entries that the queue paged in before this one. A browser sees this order.
+    pub page_index: u64,
     /// The position in the order of dispatch, once the message is paged in. A subscription's redelivery keeps it.
     position: Option<u64>,
 }
 
 impl Entry {
     pub fn new(message: Rc<Message>) -> Entry {
-        Entry { message, delivery_count: 0, dispatch_index: 0, position: None }
+        Entry { message, delivery_count: 0, dispatch_index: 0, is_first_of_group: false, page_index: 0, position: None }
     }
 
     /// The index in [`Ready::cursors`].
@@ -95,10 +99,13 @@ impl Ready {
                 self.current_cursor ^= 1;
                 continue;
             };
+            let page_index = self.paged_count;
             self.paged_count += 1;
             let position = LAST_REDELIVERY_POSITION + self.paged_count;
             self.page.insert(position, id);
-            self.entries.entry(id).and_modify(|entry| entry.position = Some(position));
+            self.entries
+                .entry(id)
+                .and_modify(|entry| (entry.position, entry.page_index) = (Some(position), page_index));
         }
     }
 

@@ -4,9 +4,10 @@ use std::rc::Rc;
 
 use trace::{DeadLetter, EventKind, RemovalReason};
 
+use super::address::TEMPORARY_TOPIC;
 use super::{DEAD_LETTER_QUEUE, Declaration, Destination, Destinations, QueueId};
 use crate::journal::Record;
-use crate::message::{DeadLetterCause, Message};
+use crate::message::{DeadLetterCause, Format, Message};
 
 /// The number of messages at the head of a queue that the expiry scan looks at (`maxExpirePageSize`).
 const EXPIRY_PAGE: usize = 400;
@@ -32,9 +33,9 @@ impl Destinations {
         let cause = cause
             .filter(|_| message.is_persistent && !is_in_dead_letter_queue && !message.was_dead_lettered.replace(true));
         let cause = cause.map(|text| DeadLetterCause {
-            destination: queue.declaration.address(),
+            destination: queue.source.address(),
             text,
-            is_from_openwire: message.producer.is_some(),
+            is_from_openwire: message.producer.is_some() || message.format == Format::OpenWire,
         });
         let dead_letter = if cause.is_some() { DeadLetter::AtMostOnce } else { DeadLetter::No };
         self.emit(EventKind::MessageRemoved {
@@ -49,6 +50,7 @@ impl Destinations {
             let bytes = message.bytes.clone();
             let copy = Rc::new(Message {
                 id: message.id,
+                format: message.format,
                 bytes,
                 is_persistent: true,
                 dead_letter: cause,
@@ -91,6 +93,7 @@ impl Declaration {
         match self {
             Declaration::Queue(name) if name.starts_with("temp-queue://") => name.clone(),
             Declaration::Queue(name) => format!("queue://{name}"),
+            Declaration::Subscription { topic, .. } if topic.starts_with(TEMPORARY_TOPIC) => topic.clone(),
             Declaration::Subscription { topic, .. } => format!("topic://{topic}"),
         }
     }

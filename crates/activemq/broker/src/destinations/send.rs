@@ -5,78 +5,108 @@ use std::rc::Rc;
 use flaws::activemq::Flaw;
 use trace::{EventKind, Name, RemovalReason};
 
-use super::{Batch, ConnectionId, Declaration, Destination, Destinations, Entry, Output, QueueId, Refusal};
+use super::{
+    Batch, ConnectionId, Declaration, Destination, Destinations, Entry, Notice, QueueId, Refusal, TransactionId, Waiter,
+};
 use crate::journal::Record;
 use crate::message::{Message, QueueHeaders};
 
 impl Destinations {
-    /// Starts a send, which ends with [`Output::Completed`]. A connection has one send at a time.
-    pub fn send(&mut self, connection: ConnectionId, destination: Destination, message: Rc<Message>) {
-        let mut queues = match self.resolve(&destination) {
-            Ok(queues) => queues,
-            Err(refusal) => return self.refuse(connection, &destination, &message, "unroutable", Err(refusal)),
+    /// Starts a send, which ends with [`Notice::Completed`]. A connection has one send at a time.
+    pub fn send(
+        &mut self,
+        connection: ConnectionId,
+        destination: Destination,
+        message: Rc<Message>,
+        transaction: Option<TransactionId>,
+    ) {
+        let queues = match self.route(connection, &destination, &message) {
+            // A transaction's message is routed again at the commit.
+            Ok(queues) if !queues.is_empty() || transaction.is_some() => queues,
+            result => {
+                self.emit_refused(&destination, &message, "unroutable");
+                return self.notify(connection, Notice::Completed(result.map(|_| ())));
+            }
         };
+        if self.suppress_duplicate(&destination, &message, transaction) {
+            return self.notify(connection, Notice::Completed(Ok(())));
+        }
+        let is_stored = self.is_stored(&message, &queues);
+        let result = match (self.exceeded_limit(message.is_persistent, is_stored), transaction) {
+            (Some(limit), _) if self.config.settings.send_fail_if_no_space => {
+                self.emit_refused(&destination, &message, "queue-full");
+                let text = format!("{limit}. Stopping producer to prevent flooding {}.", destination.name());
+                Err(Refusal::new("amqp:resource-limit-exceeded", text)
+                    .thrown_as("jakarta.jms.ResourceAllocationException"))
+            }
+            // A repeated message is a duplicate only if the journal takes the first one.
+            (limit, _) if limit.is_some() || self.is_being_stored(&message) => {
+                return self.blocked.push((connection, destination, message, transaction));
+            }
+            (_, Some(transaction)) => self.defer_send(transaction, destination, message),
+            (_, None) => return self.admit(connection, message, queues, is_stored),
+        };
+        self.notify(connection, Notice::Completed(result));
+    }
+
+    /// Returns the queues that take a connection's message.
+    pub(super) fn route(
+        &mut self,
+        connection: ConnectionId,
+        destination: &Destination,
+        message: &Message,
+    ) -> Result<Vec<QueueId>, Refusal> {
+        let mut queues = self.resolve(destination)?;
         queues.retain(|id| {
             let queue = &self.queues[id];
             let headers = QueueHeaders { queue: &queue.declaration, delivery_count: 0 };
-            queue.filter.as_ref().is_none_or(|selector| message.matches(selector, &headers))
+            queue.no_local != Some(connection)
+                && queue.filter.as_ref().is_none_or(|selector| message.matches(selector, &headers))
         });
-        if queues.is_empty() {
-            return self.refuse(connection, &destination, &message, "unroutable", Ok(()));
-        }
-        if let Some(check) = self.find_duplicate(&message) {
-            let queue = Name::bounded(destination.name());
-            self.emit(EventKind::DuplicateSuppressed { queue, message: message.id, by: Name::new(check) });
-            return self.outputs.push_back(Output::Completed(connection, Ok(())));
-        }
-        let is_stored = message.is_persistent && queues.iter().any(|id| self.queues[id].is_durable);
-        match self.exceeded_limit(message.is_persistent, is_stored) {
-            Some(limit) if self.config.settings.send_fail_if_no_space => {
-                let text = format!("{limit}. Stopping producer to prevent flooding {}.", destination.name());
-                let refusal = Refusal::new("amqp:resource-limit-exceeded", text);
-                self.refuse(connection, &destination, &message, "queue-full", Err(refusal));
-            }
-            // A repeated message is a duplicate only if the journal takes the first one.
-            None if !self.is_being_stored(&message) => self.admit(connection, message, queues, is_stored),
-            _ => self.blocked.push((connection, destination, message)),
-        }
+        Ok(queues)
+    }
+
+    pub(super) fn is_stored(&self, message: &Message, queues: &[QueueId]) -> bool {
+        message.is_persistent && queues.iter().any(|id| self.queues[id].is_durable)
     }
 
     fn admit(&mut self, connection: ConnectionId, message: Rc<Message>, queues: Vec<QueueId>, is_stored: bool) {
         let entry = self.next_id();
         if is_stored {
             self.store_message(entry, &message, &queues);
-            self.batch.waiters.push((connection, Some(entry)));
+            self.batch.waiters.push(Waiter::Send(connection, entry));
             self.storing.insert(entry, (message, queues));
         } else {
             queues.into_iter().for_each(|id| self.enqueue(id, entry, &message));
-            self.outputs.push_back(Output::Completed(connection, Ok(())));
+            self.notify(connection, Notice::Completed(Ok(())));
         }
     }
 
-    fn refuse(
-        &mut self,
-        connection: ConnectionId,
-        to: &Destination,
-        message: &Message,
-        reason: &str,
-        result: Result<(), Refusal>,
-    ) {
+    pub(super) fn emit_refused(&mut self, to: &Destination, message: &Message, reason: &str) {
         let (queue, reason) = (Name::bounded(to.name()), Name::new(reason));
         self.emit(EventKind::MessageRefused { queue, message: message.id, reason, is_dead_letter: false });
-        self.outputs.push_back(Output::Completed(connection, result));
     }
 
-    /// Returns the name of the check that knows the message.
-    fn find_duplicate(&self, message: &Message) -> Option<&'static str> {
-        let id = message
-            .producer
-            .as_ref()
-            .filter(|_| message.is_persistent && !self.config.flaws.is_on(Flaw::NoProducerAudit))?;
-        match self.audit.is_duplicate(id) {
-            true => Some("producer-audit"),
-            false => (self.cursor_audit.is_duplicate(id) || self.stored_copies.contains_key(id)).then_some("store"),
-        }
+    /// Returns whether a check for duplicates knows the message, and records which one.
+    pub(super) fn suppress_duplicate(
+        &mut self,
+        to: &Destination,
+        message: &Message,
+        transaction: Option<TransactionId>,
+    ) -> bool {
+        let is_audited = message.is_persistent && !self.config.flaws.is_on(Flaw::NoProducerAudit);
+        let Some(id) = message.producer.as_ref().filter(|_| is_audited) else { return false };
+        let transaction = transaction.and_then(|it| self.transactions.get(&it));
+        let check = if self.audit.is_duplicate(id) || transaction.is_some_and(|it| it.audit.is_duplicate(id)) {
+            "producer-audit"
+        } else if self.cursor_audit.is_duplicate(id) || self.stored_copies.contains_key(id) {
+            "store"
+        } else {
+            return false;
+        };
+        let queue = Name::bounded(to.name());
+        self.emit(EventKind::DuplicateSuppressed { queue, message: message.id, by: Name::new(check) });
+        true
     }
 
     fn is_being_stored(&self, message: &Message) -> bool {
@@ -89,42 +119,44 @@ impl Destinations {
         self.batch.records.push(Record::Add { entry, queues, message: message.clone() });
     }
 
-    /// Gives the connection an [`Output::Completed`] once all earlier records are durable.
+    /// Gives the connection a [`Notice::Completed`] once all earlier records are durable.
     pub fn await_journal(&mut self, connection: ConnectionId) {
-        self.batch.waiters.push((connection, None));
+        self.batch.waiters.push(Waiter::Response(connection));
     }
 
-    /// Forgets the send of a closed connection, if it waits for space.
-    pub fn abandon_send(&mut self, connection: ConnectionId) {
-        self.blocked.retain(|(other, ..)| *other != connection);
-    }
-
-    /// Completes the sends of a batch that is now durable.
+    /// Completes the sends and commits of a batch that is now durable.
     pub fn on_stored(&mut self, batch: Batch, store_usage: u64) {
         self.usage.store = store_usage;
-        for (connection, entry) in batch.waiters {
-            if let Some((entry, (message, queues))) = entry.and_then(|entry| self.storing.remove_entry(&entry)) {
+        for waiter in batch.waiters {
+            if let Waiter::Send(_, entry) | Waiter::Committed(entry) = waiter {
+                let (message, queues) = self.storing.remove(&entry).expect("the send waits");
                 assert!(entry > self.last_stored_entry, "the journal completes sends in the order of their arrival");
                 self.last_stored_entry = entry;
-                message.producer.iter().for_each(|id| self.audit.record(id));
+                message.producer.iter().filter(|_| message.is_persistent).for_each(|id| self.audit.record(id));
                 queues.into_iter().for_each(|id| self.enqueue(id, entry, &message));
             }
-            self.outputs.push_back(Output::Completed(connection, Ok(())));
+            if let Waiter::Send(connection, _) | Waiter::Response(connection) = waiter {
+                self.notify(connection, Notice::Completed(Ok(())));
+            }
         }
     }
 
     /// Rejects the sends of a batch for which the disk had no space, and keeps the rest for the next batch.
     pub fn on_disk_full(&mut self, mut batch: Batch) {
-        batch.records.retain(|record| !matches!(record, Record::Add { entry, .. } if self.storing.contains_key(entry)));
-        for (connection, entry) in batch.waiters.extract_if(.., |(_, entry)| entry.is_some()) {
-            let (message, queues) = entry.and_then(|entry| self.storing.remove(&entry)).expect("the send waits");
+        for waiter in std::mem::take(&mut batch.waiters) {
+            let Waiter::Send(connection, entry) = waiter else {
+                batch.waiters.push(waiter);
+                continue;
+            };
+            batch.records.retain(|record| !matches!(record, Record::Add { entry: added, .. } if *added == entry));
+            let (message, queues) = self.storing.remove(&entry).expect("the send waits");
             let names: Vec<_> = queues.iter().filter_map(|id| self.queues.get(id)).map(|queue| queue.name).collect();
             for queue in names {
                 let reason = Name::new("queue-full");
                 self.emit(EventKind::MessageRefused { queue, message: message.id, reason, is_dead_letter: false });
             }
-            self.outputs
-                .push_back(Output::Completed(connection, Err(Refusal::new("failed", "No space left on device"))));
+            let refusal = Refusal::new("failed", "No space left on device").thrown_as("java.io.IOException");
+            self.notify(connection, Notice::Completed(Err(refusal)));
         }
         batch.records.append(&mut self.batch.records);
         batch.waiters.append(&mut self.batch.waiters);

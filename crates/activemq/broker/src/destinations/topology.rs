@@ -6,8 +6,10 @@ use std::rc::Rc;
 use activemq_selector::Selector;
 use trace::{EventKind, Name, QueueType};
 
-use super::address::{composite_members, virtual_topic_of};
-use super::{Declaration, Destination, Destinations, Entry, Output, Queue, QueueId, Ready, Refusal};
+use super::address::{TEMPORARY_TOPIC, composite_members, virtual_topic_of};
+use super::{
+    ConnectionId, Declaration, Destination, Destinations, Entry, Groups, Output, Queue, QueueId, Ready, Refusal,
+};
 use crate::journal::Record;
 use crate::message::Message;
 
@@ -35,27 +37,18 @@ impl Destinations {
                 let members = composite_members(names).into_iter().map(|name| Destination::Queue(name.into()));
                 members.map(|queue| Ok(self.resolve(&queue)?[0])).collect()
             }
-            (Destination::Temporary(name), _) => {
-                Err(Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")))
+            (Destination::TemporaryTopic(name), _) if self.temporaries.contains_key(destination) => {
+                Ok(self.topic(name).clone())
+            }
+            (Destination::Temporary(name) | Destination::TemporaryTopic(name), _) => {
+                let text = format!("The destination {name} does not exist.");
+                Err(Refusal::new("amqp:not-found", text)
+                    .thrown_as("org.apache.activemq.DestinationDoesNotExistException"))
             }
         }
     }
 
-    /// Creates a temporary queue, and returns its address.
-    pub fn create_temporary(&mut self) -> Destination {
-        let address =
-            format!("temp-queue://ID:{}:{}", self.config.settings.broker_name.replace(['?', ','], "-"), self.last_id);
-        self.create_queue(Declaration::Queue(address.clone()), false, None);
-        Destination::Temporary(address)
-    }
-
-    pub fn delete_temporary(&mut self, destination: &Destination) {
-        if let Some(id) = self.named.remove(destination) {
-            self.delete_queue(id, "owner-closed");
-        }
-    }
-
-    fn topic(&mut self, name: &str) -> &mut Vec<QueueId> {
+    pub(super) fn topic(&mut self, name: &str) -> &mut Vec<QueueId> {
         if !self.topics.contains_key(name) {
             let (exchange, exchange_type) = (Name::bounded(name), Name::new("fanout"));
             self.emit(EventKind::ExchangeChanged { exchange, exchange_type, exists: true, index: 0 });
@@ -83,15 +76,17 @@ impl Destinations {
         filter: Option<Selector>,
         entries: Vec<(u64, Rc<Message>)>,
     ) -> &mut Queue {
-        let name = match &declaration {
+        let (name, source) = match &declaration {
             Declaration::Queue(name) => {
                 let kind = if is_durable { Destination::Queue } else { Destination::Temporary };
                 self.named.insert(kind(name.clone()), id);
-                Name::bounded(name)
+                (Name::bounded(name), kind(name.clone()))
             }
-            Declaration::Subscription { client, name, .. } => {
+            Declaration::Subscription { client, name, topic, .. } => {
                 self.durable.extend(is_durable.then(|| ((client.clone(), name.clone()), id)));
-                Name::bounded(&format!("{client}:{name}"))
+                let kind =
+                    if topic.starts_with(TEMPORARY_TOPIC) { Destination::TemporaryTopic } else { Destination::Topic };
+                (Name::bounded(&format!("{client}:{name}")), kind(topic.clone()))
             }
         };
         let (queue_type, members) = (QueueType::Shared, self.config.brokers);
@@ -120,12 +115,17 @@ impl Destinations {
         let queue = Queue {
             name,
             declaration,
+            source: Rc::new(source),
             is_durable,
             is_stored: false,
             filter,
+            no_local: None,
             ready,
             has_evicted: false,
             consumers: VecDeque::new(),
+            is_ranked: false,
+            exclusive: None,
+            groups: Groups::default(),
         };
         self.queues.entry(id).or_insert(queue)
     }
@@ -146,10 +146,23 @@ impl Destinations {
         queues.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.store_queue(id));
     }
 
+    /// Deletes a durable subscription of the connection's client.
+    pub fn delete_subscription(&mut self, connection: ConnectionId, name: &str) -> Result<(), Refusal> {
+        let client = self.client_id(connection);
+        let Some(&id) = self.durable.get(&(client.into(), name.into())) else {
+            let text = format!("No durable subscription exists for clientID: {client} and subscriptionName: {name}");
+            return Err(Refusal::jms(text).invalid_destination());
+        };
+        if !self.queues[&id].consumers.is_empty() {
+            return Err(Refusal::jms("Durable consumer is in use"));
+        }
+        self.delete_queue(id, "client");
+        Ok(())
+    }
+
     pub(super) fn delete_queue(&mut self, id: QueueId, reason: &str) {
         while let Some(&consumer) = self.queue(id).consumers.front() {
-            self.outputs.push_back(Output::Cancelled(self.consumers[&consumer].connection, consumer));
-            self.detach_consumer(consumer, super::Departure::Lost);
+            self.cancel_consumer(consumer);
         }
         let queue = self.queues.remove(&id).expect("the queue exists");
         queue.ready.entries().values().for_each(|entry| self.uncount_copy(&entry.message));

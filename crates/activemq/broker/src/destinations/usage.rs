@@ -13,6 +13,8 @@ const CURSOR_HIGH_WATER_MARK: u64 = 70;
 pub struct Usage {
     /// The messages that consumers hold. All others can leave the memory.
     pub dispatched: u64,
+    /// The messages of open transactions, which stay in memory too.
+    pub uncommitted: u64,
     non_persistent: u64,
     /// Falls only at a cleanup.
     temp: u64,
@@ -66,7 +68,7 @@ impl Destinations {
     /// Describes the limit that stops a message, if one does.
     pub(super) fn exceeded_limit(&self, is_persistent: bool, is_stored: bool) -> Option<String> {
         let (usage, settings) = (&self.usage, &self.config.settings);
-        if usage.dispatched >= settings.memory_limit {
+        if usage.dispatched + usage.uncommitted >= settings.memory_limit {
             Some(format!("Usage Manager Memory Limit ({}) reached", settings.memory_limit))
         } else if is_stored && usage.store >= settings.store_limit {
             Some(format!("Persistent store is Full, 100% of {}", settings.store_limit))
@@ -78,12 +80,12 @@ impl Destinations {
 
     /// Retries the blocked sends and updates the alarms. The caller does this after every input.
     pub fn check_limits(&mut self) {
-        for (connection, destination, message) in std::mem::take(&mut self.blocked) {
-            self.send(connection, destination, message);
+        for (connection, destination, message, transaction) in std::mem::take(&mut self.blocked) {
+            self.send(connection, destination, message, transaction);
         }
         let (usage, settings) = (&self.usage, &self.config.settings);
         let limits = [
-            ("memoryUsage.limit", usage.dispatched, settings.memory_limit),
+            ("memoryUsage.limit", usage.dispatched + usage.uncommitted, settings.memory_limit),
             ("storeUsage.limit", usage.store, settings.store_limit),
             ("tempUsage.limit", usage.temp, settings.temp_limit),
         ];

@@ -6,12 +6,14 @@ use activemq_store::codec::{Reader, Writer};
 
 use crate::audit::ProducerSequence;
 use crate::destinations::{Declaration, QueueId};
-use crate::message::{DeadLetterCause, Message};
+use crate::message::{DeadLetterCause, Format, Message};
 
 /// The first bytes of every file. The last one is the version of the format.
 pub const PREAMBLE: &[u8] = b"odradek-activemq\x01";
 /// The length and checksum of the records, and a checksum of these two and the batch's position.
 const HEADER: usize = 16;
+/// The bit in a message's tag which says that its bytes are OpenWire and not AMQP.
+const OPENWIRE_BIT: u8 = 0x10;
 
 #[derive(Clone)]
 pub enum Record {
@@ -82,17 +84,22 @@ impl Record {
 
 fn encode_message<'a>(message: &Message, out: &'a mut Writer) -> &'a mut Writer {
     out.u64(message.id).bytes(&message.bytes).u64(message.expiration.cast_unsigned());
+    let format = if message.format == Format::OpenWire { OPENWIRE_BIT } else { 0 };
     match (&message.producer, &message.dead_letter) {
-        (_, Some(cause)) => out.u8(2 + u8::from(cause.is_from_openwire)).bytes(&cause.destination).bytes(&cause.text),
-        (Some(id), None) => out.u8(1).bytes(&id.producer).u64(id.sequence),
-        (None, None) => out.u8(0),
+        (_, Some(cause)) => {
+            out.u8(format | 2 | u8::from(cause.is_from_openwire)).bytes(&cause.destination).bytes(&cause.text)
+        }
+        (Some(id), None) => out.u8(format | 1).bytes(&id.producer).u64(id.sequence),
+        (None, None) => out.u8(format),
     }
 }
 
 fn decode_message(input: &mut Reader) -> Option<Message> {
     let (id, bytes, expiration) = (input.u64()?, input.bytes()?, input.u64()?.cast_signed());
-    let mut message = Message { id, bytes, expiration, is_persistent: true, ..Message::default() };
-    match input.u8()? {
+    let tag = input.u8()?;
+    let format = if tag & OPENWIRE_BIT == 0 { Format::Amqp } else { Format::OpenWire };
+    let mut message = Message { id, format, bytes, expiration, is_persistent: true, ..Message::default() };
+    match tag & !OPENWIRE_BIT {
         0 => {}
         1 => message.producer = Some(ProducerSequence { producer: input.text()?, sequence: input.u64()? }),
         tag @ (2 | 3) => {

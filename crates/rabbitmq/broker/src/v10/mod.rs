@@ -200,7 +200,11 @@ impl Node {
                 }
                 self.remove_v10_connection(key);
             }
-            Output::Attached(..) | Output::Drained(_) | Output::DetachConfirmed(..) | Output::CloseRequested => {}
+            Output::Attached(..)
+            | Output::Drained(_)
+            | Output::DetachConfirmed(..)
+            | Output::CloseRequested
+            | Output::Transactional(_) => {}
         }
     }
 

@@ -1,0 +1,63 @@
+//! The client ids of the connections of all protocols, and the end of a connection.
+
+use trace::Name;
+
+use super::{ConnectionId, Departure, Destinations, Output, Refusal};
+
+pub(super) struct Identity {
+    pub peer: Name,
+    client_id: String,
+    /// OpenWire's connection id, which a client keeps across failovers.
+    connection_id: Option<String>,
+    pub watches_temporaries: bool,
+}
+
+impl Destinations {
+    /// The connection that has this id of OpenWire.
+    pub fn find_connection(&self, connection_id: Option<&str>) -> Option<ConnectionId> {
+        let connection_id = connection_id?;
+        self.connections.iter().find(|(_, it)| it.connection_id.as_deref() == Some(connection_id)).map(|(id, _)| *id)
+    }
+
+    /// Admits a connection, in place of an earlier one with the same `connection_id`.
+    pub fn connect(
+        &mut self,
+        id: ConnectionId,
+        peer: Name,
+        client_id: &str,
+        connection_id: Option<&str>,
+    ) -> Result<(), Refusal> {
+        if let Some(stale) = self.find_connection(connection_id).filter(|other| *other != id) {
+            self.disconnect(stale);
+            self.outputs.push_back(Output::Replaced(stale));
+        }
+        if let Some(other) = self.connections.values().find(|other| other.client_id == client_id) {
+            let broker = &self.config.settings.broker_name;
+            let text = format!("Broker: {broker} - Client: {client_id} already connected from tcp://{}", other.peer);
+            return Err(Refusal::new("amqp:invalid-field", text).thrown_as("jakarta.jms.InvalidClientIDException"));
+        }
+        let (client_id, connection_id) = (client_id.into(), connection_id.map(String::from));
+        self.connections.insert(id, Identity { peer, client_id, connection_id, watches_temporaries: false });
+        Ok(())
+    }
+
+    pub(super) fn identity(&self, connection: ConnectionId) -> &Identity {
+        self.connections.get(&connection).expect("no request is served before the login")
+    }
+
+    pub fn client_id(&self, connection: ConnectionId) -> &str {
+        &self.identity(connection).client_id
+    }
+
+    /// Ends all that a connection has: its waiting send, consumers, transactions, temporary destinations and client id.
+    pub fn disconnect(&mut self, id: ConnectionId) {
+        self.connections.remove(&id);
+        self.blocked.retain(|(other, ..)| *other != id);
+        let windows = self.windows.iter().filter(|(_, it)| it.connection == id).map(|(consumer, _)| *consumer);
+        self.close_consumers(&windows.collect::<Vec<_>>(), Departure::Lost);
+        let transactions = self.transactions.iter().filter(|(_, it)| it.connection == id).map(|(id, _)| *id);
+        transactions.collect::<Vec<_>>().into_iter().for_each(|transaction| _ = self.rollback(transaction));
+        let temporaries = self.temporaries.iter().filter(|(_, owner)| **owner == id).map(|(it, _)| it.clone());
+        temporaries.collect::<Vec<_>>().iter().for_each(|it| self.delete_temporary(it));
+    }
+}

@@ -1,0 +1,51 @@
+//! The error of a request, in the terms of each protocol.
+
+const NOT_IMPLEMENTED: &str = "amqp:not-implemented";
+const UNAUTHORIZED: &str = "amqp:unauthorized-access";
+
+#[derive(Clone, PartialEq, Debug)]
+pub struct Refusal {
+    /// The error condition in AMQP.
+    pub condition: &'static str,
+    /// The Java class in OpenWire and STOMP.
+    pub exception: &'static str,
+    pub text: String,
+}
+
+impl Refusal {
+    pub fn new(condition: &'static str, text: impl Into<String>) -> Refusal {
+        Refusal { condition, exception: "jakarta.jms.JMSException", text: text.into() }
+    }
+
+    /// An error for which ActiveMQ has no particular condition or class.
+    pub fn jms(text: impl Into<String>) -> Refusal {
+        Refusal::new("amqp:internal-error", text)
+    }
+
+    pub fn not_modelled(features: &str) -> Refusal {
+        Refusal::new(NOT_IMPLEMENTED, format!("Odradek does not model ActiveMQ's {features}"))
+    }
+
+    pub fn wrong_credentials(user: Option<&str>) -> Refusal {
+        let user: String = user.unwrap_or("null").chars().filter(|it| !it.is_control()).take(255).collect();
+        Refusal::new(UNAUTHORIZED, format!("User name [{user}] or password is invalid."))
+            .thrown_as("java.lang.SecurityException")
+    }
+
+    pub fn thrown_as(self, exception: &'static str) -> Refusal {
+        Refusal { exception, ..self }
+    }
+
+    pub fn invalid_destination(self) -> Refusal {
+        self.thrown_as("jakarta.jms.InvalidDestinationException")
+    }
+
+    /// The line for the log, if the refusal concerns a login or a feature that is not served.
+    pub fn log_line(&self) -> Option<String> {
+        match self.condition {
+            NOT_IMPLEMENTED => Some(format!("{}; `odradek run --original` runs the real broker", self.text)),
+            UNAUTHORIZED => Some(format!("{} The users are those of [[user]] or --user", self.text)),
+            _ => None,
+        }
+    }
+}
