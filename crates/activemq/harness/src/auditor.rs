@@ -14,7 +14,7 @@ use queue_harness::audit::{Audit, CALL_TIMEOUT, IDLE_TIMEOUT, POLL_INTERVAL, PRE
 use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
 use trace::{EventId, Name};
 
-use super::link::{address, process_id};
+use super::link::{address, credentials, process_id};
 use super::message::{self, queue_address};
 
 type Queue = (Name, Cell<Status>);
@@ -70,7 +70,7 @@ impl Auditor<'_> {
     async fn read_through(&self, broker: u32, client_id: Option<&str>, queues: &[&Queue]) -> Result<Infallible, Error> {
         let (host, number) = (self.audit.host, self.connections.replace(self.connections.get() + 1));
         let container_id = client_id.map_or_else(|| format!("{}.{number}", process_id(host)), String::from);
-        let config = Config { container_id, ..Config::default() };
+        let config = Config { container_id, credentials: credentials(self.plan), ..Config::default() };
         let connection = Connection::open(host, address(broker), config, CONNECT_TIMEOUT, host.started()).await?;
         let mut links = Vec::new();
         for queue @ (name, status) in queues {

@@ -29,6 +29,11 @@ pub fn address(id: u32) -> Address {
     Address::new(trace::broker_name(id as i32), AMQP_PORT)
 }
 
+/// The login of built-in services, which is that of the first user.
+pub fn credentials(plan: &Plan) -> Option<(String, String)> {
+    plan.security.users.first().map(|user| (user.name.clone(), user.password.clone()))
+}
+
 /// A name that no other process of the run has.
 pub fn process_id(host: &Host) -> String {
     format!("{}.{}", host.name(), host.incarnation())
@@ -43,6 +48,7 @@ pub struct Link {
     heartbeat: Option<Duration>,
     /// The client id of a subscriber to topics.
     client_id: Option<String>,
+    credentials: Option<(String, String)>,
     attempts: u64,
 }
 
@@ -57,6 +63,7 @@ impl Link {
             reconnects: Reconnects::new(kind, plan.broker_order(service, instance)),
             heartbeat: heartbeat.or((kind == ClientKind::Jms).then_some(JMS_INACTIVITY)).filter(|it| !it.is_zero()),
             client_id: has_topics.then(|| host.name().to_string()),
+            credentials: credentials(plan),
             attempts: 0,
         }
     }
@@ -100,7 +107,8 @@ impl Link {
         let process = process_id(&self.host);
         // A broker that still has an earlier connection would refuse its container id.
         let container_id = self.client_id.clone().unwrap_or_else(|| format!("{process}.{}", self.attempts));
-        let config = Config { container_id, idle_timeout: self.heartbeat, ..Config::default() };
+        let credentials = self.credentials.clone();
+        let config = Config { container_id, credentials, idle_timeout: self.heartbeat, ..Config::default() };
         if self.kind == ClientKind::Amqp {
             return config;
         }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use activemq_broker::{Config, ConfigError, Flaws};
+use activemq_broker::{Config, ConfigError, Flaws, OPENWIRE_PORT, STOMP_PORT};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig};
 use harness::judge::Judge;
 use harness::run_state::{RunContext, SharedState};
@@ -38,6 +38,8 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     let mut config =
         Config::new(BrokerList::new(1..=plan.cluster.brokers as i32), Address::new(STORE_NODE, STORE_PORT));
     config.flaws = flaws(plan);
+    (config.openwire_port, config.stomp_port) = (Some(OPENWIRE_PORT), Some(STOMP_PORT));
+    plan.security.users.iter().for_each(|user| config.add_user(&user.name, &user.password));
     plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
     Ok(config)
 }

@@ -9,7 +9,7 @@ use plan::Plan;
 use queue_harness::services::CONNECT_TIMEOUT;
 use trace::EventId;
 
-use super::link::{address, process_id};
+use super::link::{address, credentials, process_id};
 use super::message::{queue_address, topic_address};
 
 /// The delay before the brokers are tried again.
@@ -22,7 +22,8 @@ pub async fn create_destinations(host: Host, plan: &Plan, state: &RunState) {
         if broker == 1 {
             host.sleep(RETRY_BACKOFF).await;
         }
-        let config = Config { container_id: format!("{}.{attempt}", process_id(&host)), ..Config::default() };
+        let container_id = format!("{}.{attempt}", process_id(&host));
+        let config = Config { container_id, credentials: credentials(plan), ..Config::default() };
         match create_on(&host, plan, broker, config).await {
             Ok(cause) => {
                 state.setup_error.take();

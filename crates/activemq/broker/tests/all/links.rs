@@ -1,12 +1,7 @@
-//! Pre-settled links, composite destinations, and the links that are refused because of other links or transactions.
+//! Pre-settled links, composite destinations, and the links that are refused because of other links.
 
-use std::rc::Rc;
-use std::time::Duration;
-
-use amqp_client::v10::{self, Attach, Output, Role, SenderSettleMode, attach_request};
+use amqp_client::v10::{Attach, OwnedKey, Role, SenderSettleMode, Value, attach_request};
 use amqp_client::{Event, Message, Sections, Target};
-use host::Address;
-use odradek_activemq_broker::{AMQP_PORT, amqp_framing};
 use trace::EventKind;
 
 use crate::support::*;
@@ -30,8 +25,8 @@ fn a_second_link_to_a_durable_subscription_is_refused_and_the_first_keeps_its_me
 fn presettled_messages_are_stored_and_one_that_is_refused_ends_its_link() {
     on_pair(async |cluster| {
         let sender = cluster.connect().await.presettled_sender("out", "q".into(), ROOT).await.unwrap();
-        let properties = v10::Properties { group_id: Some("g".into()), ..v10::Properties::default() };
-        for message in [persistent(1), persistent(2), Sections { properties, ..persistent(3) }] {
+        let annotations = [(OwnedKey::Symbol("x-opt-delivery-delay".into()), Value::Long(1000))].into_iter().collect();
+        for message in [persistent(1), persistent(2), Sections { annotations, ..persistent(3) }] {
             sender.send(ROOT, &Message::new(message)).await.unwrap();
         }
         assert_eq!(sender.next().await.err().unwrap().condition().unwrap(), "amqp:not-implemented");
@@ -52,34 +47,6 @@ fn a_message_leaves_its_queue_as_soon_as_it_is_sent_to_a_presettled_consumer() {
         assert!(delivery.is_settled);
         cluster.fail_over().await;
         assert_eq!(numbers(cluster.take("q").await), [3]);
-    });
-}
-
-#[test]
-fn a_link_to_the_transaction_coordinator_closes_its_connection_as_not_implemented() {
-    // An attach on channel 0 with the name `t`, the handle 0, the role sender, and the target `coordinator` (0x30).
-    const ATTACH: &[u8] = b"\0\0\0\x1a\x02\0\0\0\0\x53\x12\xc0\x0d\x07\xa1\x01t\x43\x42\x40\x40\x40\0\x53\x30\x45";
-    on_pair(async |cluster| {
-        let address = Address::new("broker-1", AMQP_PORT);
-        let mut socket = cluster.client.connect(address, amqp_framing(), ROOT).await.unwrap();
-        let mut core = v10::Connection::client(Rc::new(named("")), Duration::ZERO);
-        let reason = 'connected: loop {
-            let mut outputs = core.take_outputs();
-            if outputs.iter().any(|it| matches!(it, Output::Open(_))) {
-                core.begin_session();
-                outputs.extend(core.take_outputs().into_iter().chain([Output::Send(ATTACH.into())]));
-            }
-            for output in outputs {
-                match output {
-                    Output::Send(frame) => _ = socket.sender.send(ROOT, frame).await,
-                    Output::Disconnect(reason) => break 'connected reason.to_string(),
-                    _ => {}
-                }
-            }
-            core.on_bytes(&socket.receiver.next().await.unwrap().bytes, Duration::ZERO);
-        };
-        assert!(reason.ends_with("amqp:not-implemented: transactions are not supported"), "{reason}");
-        assert_eq!(cluster.events(|it| matches!(it, EventKind::AmqpError { closes_connection: true, .. })).len(), 1);
     });
 }
 

@@ -1,6 +1,6 @@
 //! Queues: outcomes, delivery counts, dispatch, expiry and mistakes.
 
-use amqp_client::v10::{self, AmqpError, DistributionMode, Header, OwnedKey, Properties, Value};
+use amqp_client::v10::{self, AmqpError, Header, OwnedKey, Properties, Value};
 use amqp_client::{Message, Sections, Source, Target};
 use odradek_activemq_broker::{Config, ConfigError, DEAD_LETTER_QUEUE, FAILURE_CAUSE_PROPERTY};
 
@@ -166,10 +166,8 @@ fn a_temporary_queue_takes_messages_by_their_address_until_its_link_is_closed() 
 fn invalid_selectors_and_features_that_are_not_modelled_are_refused() {
     on_pair(async |cluster| {
         let connection = cluster.connect().await;
-        let browser = Source { distribution_mode: Some(DistributionMode::Copy), ..Source::from("q") };
         for (source, condition) in [
             (selecting("q", "n ="), "amqp:invalid-field"),
-            (browser, "amqp:not-implemented"),
             ("topic://prices.>".into(), "amqp:not-implemented"),
             ("a,topic://b".into(), "amqp:not-implemented"),
             ("topic://a,b".into(), "amqp:not-implemented"),
@@ -181,6 +179,7 @@ fn invalid_selectors_and_features_that_are_not_modelled_are_refused() {
         let annotations = [(OwnedKey::Symbol("x-opt-delivery-delay".into()), Value::Long(1000))].into_iter().collect();
         let error = rejection(&cluster.sender("q").await, Sections { annotations, ..persistent(1) }).await;
         assert!(error.unwrap().contains("scheduled delivery"));
+        assert_eq!(cluster.events(|it| matches!(it, trace::EventKind::RequestRefused { .. })).len(), 1);
     });
 }
 

@@ -12,7 +12,8 @@ use amqp_client::{
 use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
 use odradek_activemq_broker::{
-    AMQP_PORT, Config, Flaws, OPENWIRE_PROPERTY, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION, run_broker_until,
+    AMQP_PORT, Config, Flaws, OPENWIRE_PORT, OPENWIRE_PROPERTY, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
+    STOMP_PORT, run_broker_until,
 };
 use trace::{BrokerList, EventId, EventKind, Name, broker_name};
 
@@ -22,6 +23,7 @@ pub const ROOT: EventId = EventId::ROOT;
 pub struct Setup {
     pub seed: u64,
     pub settings: &'static [(&'static str, &'static str)],
+    pub users: &'static [(&'static str, &'static str)],
     pub flaws: Flaws,
     pub start_delay: Duration,
 }
@@ -70,6 +72,8 @@ impl Cluster {
         let config = Config::new(BrokerList::new([1, 2]), Address::new(STORE_NODE, STORE_PORT));
         let (mut config, stop) = (config, Rc::new(Notify::new()));
         (config.flaws, config.start_delay) = (setup.flaws, setup.start_delay);
+        (config.openwire_port, config.stomp_port) = (Some(OPENWIRE_PORT), Some(STOMP_PORT));
+        setup.users.iter().for_each(|(name, password)| config.add_user(name, password));
         setup.settings.iter().for_each(|(key, value)| config.set(key, value).unwrap());
         for (id, stop) in [(1, stop.clone()), (2, Rc::default())] {
             let config = config.clone();
