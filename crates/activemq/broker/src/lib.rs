@@ -10,6 +10,7 @@ mod journal;
 mod message;
 mod primary;
 mod run;
+mod stomp;
 mod users;
 
 pub use client::IdleMonitor;
@@ -22,3 +23,4 @@ pub use message::{
     openwire_message_id,
 };
 pub use run::{run_broker, run_broker_until};
+pub use stomp::stomp_framing;

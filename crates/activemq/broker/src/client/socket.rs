@@ -16,6 +16,7 @@ use super::{Client, Context};
 use crate::config::Config;
 use crate::connection::{AmqpClient, amqp_framing};
 use crate::primary::Handle;
+use crate::stomp::{StompClient, stomp_framing};
 
 type NewClient = fn(&mut Context) -> Box<dyn Client>;
 
@@ -46,8 +47,10 @@ impl Socket {
 
 /// Opens the port of each protocol. The error is a sentence that names the port.
 pub async fn listen(host: &Host, config: &Config) -> Result<Vec<(Listener, NewClient)>, String> {
-    let protocols: &[(Option<u16>, Framing, NewClient)] =
-        &[(Some(config.port), amqp_framing(), |context| Box::new(AmqpClient::new(context)))];
+    let protocols: &[(Option<u16>, Framing, NewClient)] = &[
+        (Some(config.port), amqp_framing(), |context| Box::new(AmqpClient::new(context))),
+        (config.stomp_port, stomp_framing(), |context| Box::new(StompClient::new(context))),
+    ];
     let mut listeners = Vec::new();
     for &(port, framing, new_client) in protocols {
         let Some(port) = port else { continue };

@@ -1,0 +1,223 @@
+//! Subscriptions, their messages and their acknowledgements (`StompSubscription`).
+
+use std::collections::VecDeque;
+
+use activemq_stomp::{Frame, Version};
+
+use super::translation::{check_transformation, number};
+use super::{Progress, StompClient, protocol_error, required};
+use crate::client::Context;
+use crate::destinations::{
+    Ack, AckKind, ConsumerId, ConsumerOptions, Delivery, Departure, Destination, Refusal, TransactionId,
+};
+
+pub struct Subscription {
+    /// Only version 1.0 may omit the id.
+    id: Option<String>,
+    destination: Destination,
+    mode: AckMode,
+    is_browser: bool,
+    /// In the order of delivery.
+    unacknowledged: VecDeque<Unacknowledged>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum AckMode {
+    Auto,
+    /// An acknowledgement covers all earlier messages.
+    Client,
+    ClientIndividual,
+}
+
+struct Unacknowledged {
+    message_id: String,
+    /// The header `ack` of version 1.2.
+    ack_id: Option<String>,
+    entry: u64,
+    /// The open transaction that has acknowledged the message.
+    transaction: Option<TransactionId>,
+}
+
+impl Subscription {
+    pub fn on_transaction_ended(&mut self, id: TransactionId, is_committed: bool) {
+        self.unacknowledged.retain_mut(|it| it.transaction.take_if(|own| *own == id).is_none() || !is_committed);
+    }
+}
+
+impl StompClient {
+    pub(super) fn subscribe(&mut self, context: &mut Context, frame: &Frame) -> Result<Progress, Refusal> {
+        let id = self.subscription_id(frame)?;
+        let name = frame.header("destination").filter(|it| !it.is_empty());
+        let name = name.ok_or_else(|| protocol_error("Invalid empty or 'null' Destination header"))?;
+        let destination = self.read_destination(context, name)?;
+        let durable_name = frame.header("activemq.subscriptionName");
+        let is_set = |name| frame.header(name).is_some_and(|it| it.eq_ignore_ascii_case("true"));
+        let is_browser = frame.header("browser") == Some("true") || is_set("activemq.browser");
+        check_transformation(frame)?;
+        if frame.header("activemq.maximumPendingMessageLimit").is_some() {
+            return Err(Refusal::not_modelled("activemq.maximumPendingMessageLimit"));
+        }
+        if is_browser && self.version == Version::V1_0 {
+            return Err(protocol_error("Queue Browser feature only valid for Stomp v1.1+ clients!"));
+        }
+        let default_prefetch = match (destination.is_topic(), durable_name) {
+            (false, Some(_)) => {
+                return Err(protocol_error("Invalid Subscription: cannot durably subscribe to a Queue destination!"));
+            }
+            _ if is_browser => 500,
+            (false, None) => 1000,
+            (true, Some(_)) => 100,
+            (true, None) => 32_767,
+        };
+        let mode = match frame.header("ack") {
+            Some("client") => AckMode::Client,
+            Some("client-individual") => AckMode::ClientIndividual,
+            _ => AckMode::Auto,
+        };
+        // All headers are strings, so a selector converts them for a comparison with a number.
+        let selector = frame.header("selector").filter(|it| !it.trim().is_empty());
+        let selector = selector.map(|it| format!("convert_string_expressions:{it}"));
+        let options = ConsumerOptions {
+            name: durable_name.or(id).unwrap_or(name).into(),
+            selector: frame.header("activemq.selector").map(String::from).or(selector).unwrap_or_default(),
+            is_durable: durable_name.is_some(),
+            is_presettled: mode == AckMode::Auto,
+            is_openwire: true,
+            is_browser,
+            is_exclusive: is_set("activemq.exclusive"),
+            no_local: is_set("activemq.noLocal"),
+            priority: number(frame, "activemq.priority")?.unwrap_or(0),
+            ..ConsumerOptions::new(context.id)
+        };
+        let prefetch = number(frame, "activemq.prefetchSize")?.unwrap_or(default_prefetch);
+        let consumer = context.destinations.open_consumer(&destination, &options, 0)?;
+        let (id, unacknowledged) = (id.map(String::from), VecDeque::new());
+        self.subscriptions.insert(consumer, Subscription { id, destination, mode, is_browser, unacknowledged });
+        self.starting = Some((consumer, prefetch));
+        if options.is_durable {
+            context.destinations.await_journal(context.id);
+            return Ok(Progress::Waiting);
+        }
+        Ok(Progress::Done)
+    }
+
+    fn subscription_id<'a>(&self, frame: &'a Frame) -> Result<Option<&'a str>, Refusal> {
+        match frame.header("id") {
+            None if self.version != Version::V1_0 => {
+                Err(protocol_error(format!("{} received without a subscription id!", frame.command)))
+            }
+            id => Ok(id),
+        }
+    }
+
+    pub(super) fn unsubscribe(&mut self, context: &mut Context, frame: &Frame) -> Result<Progress, Refusal> {
+        let destination = frame.header("destination").map(|name| self.read_destination(context, name)).transpose()?;
+        let id = self.subscription_id(frame)?;
+        if id.is_none() && destination.is_none() {
+            let text = "Must specify the subscriptionId or the destination you are unsubscribing from";
+            return Err(protocol_error(text));
+        }
+        if let Some(name) = frame.header("activemq.subscriptionName") {
+            context.destinations.delete_subscription(context.id, name)?;
+            context.destinations.await_journal(context.id);
+            return Ok(Progress::Waiting);
+        }
+        let found = self.subscriptions.iter().rfind(|(_, it)| match id {
+            Some(_) => it.id.as_deref() == id,
+            None => Some(&it.destination) == destination.as_ref(),
+        });
+        let consumer = *found.ok_or_else(|| protocol_error("No subscription matched."))?.0;
+        self.subscriptions.remove(&consumer);
+        context.destinations.close_consumers(&[consumer], Departure::Lost);
+        Ok(Progress::Done)
+    }
+
+    pub(super) fn deliver(&mut self, context: &mut Context, delivery: &Delivery) {
+        let mut frame = self.write_message(context, delivery);
+        let Some(subscription) = self.subscriptions.get_mut(&delivery.consumer) else { return };
+        frame.headers.extend(subscription.id.clone().map(|id| ("subscription".into(), id)));
+        if subscription.mode != AckMode::Auto {
+            self.delivered_count += 1;
+            let ack_id = (self.version == Version::V1_2).then(|| format!("{}:{}", self.id, self.delivered_count));
+            frame.headers.extend(ack_id.clone().map(|id| ("ack".into(), id)));
+            let (message_id, entry) = (frame.header("message-id").unwrap_or_default().into(), delivery.entry);
+            subscription.unacknowledged.push_back(Unacknowledged { message_id, ack_id, entry, transaction: None });
+        }
+        self.send(context, &frame);
+    }
+
+    pub(super) fn end_browsing(&mut self, context: &mut Context, consumer: ConsumerId) {
+        if let Some(Subscription { id: Some(id), destination, .. }) = self.subscriptions.get(&consumer) {
+            let frame = Frame::new("MESSAGE")
+                .with("browser", "end")
+                .with("destination", self.destination_name(&destination.address()))
+                .with("subscription", id)
+                .with("message-id", "0");
+            self.send(context, &frame);
+        }
+    }
+
+    /// Handles an `ACK` or a `NACK`. ActiveMQ takes a `NACK` as a poison ack of that one message.
+    pub(super) fn acknowledge(&mut self, context: &mut Context, frame: &Frame) -> Result<Progress, Refusal> {
+        let (consumer, index) = self.find_message(frame)?;
+        let transaction = self.transaction_of(frame)?;
+        let subscription = self.subscriptions.get_mut(&consumer).expect("the message was found in it");
+        let (kind, first) = match (frame.command.as_str(), subscription.mode) {
+            ("NACK", _) if subscription.is_browser => {
+                return Err(protocol_error("Cannot Nack a message on a Queue Browser Subscription."));
+            }
+            ("NACK", _) => (AckKind::Poison(String::new()), index),
+            (_, AckMode::Client) => (AckKind::Standard, 0),
+            _ => (AckKind::Individual, index),
+        };
+        let messages = &mut subscription.unacknowledged;
+        let (first_entry, last) = (Some(messages[first].entry), messages[index].entry);
+        let ack = |kind, count: usize| Ack { kind, first: first_entry, last, count: count as u32, transaction };
+        if transaction.is_some() && kind == AckKind::Standard {
+            let count = messages.range(..=index).filter(|it| it.transaction.is_none()).count();
+            context.destinations.acknowledge(consumer, ack(AckKind::Delivered, count))?;
+        }
+        context.destinations.acknowledge(consumer, ack(kind, index + 1 - first))?;
+        if transaction.is_some() && !subscription.is_browser {
+            messages.range_mut(first..=index).for_each(|it| it.transaction = it.transaction.or(transaction));
+            return Ok(Progress::Done);
+        }
+        messages.drain(first..=index);
+        if frame.header("receipt").is_none() {
+            return Ok(Progress::Done);
+        }
+        context.destinations.await_journal(context.id);
+        Ok(Progress::Waiting)
+    }
+
+    /// Returns the subscription of the message that an `ACK` or a `NACK` names, and the message's index in it.
+    fn find_message(&self, frame: &Frame) -> Result<(ConsumerId, usize), Refusal> {
+        let command = &frame.command;
+        let missing = |text| format!("{command} received without {text}!");
+        match self.version {
+            Version::V1_0 if command == "NACK" => {
+                return Err(protocol_error("NACK received but connection is in v1.0 mode."));
+            }
+            Version::V1_2 if command == "NACK" => required(frame, "id", &missing("an ack header to acknowledge"))?,
+            Version::V1_2 => required(frame, "id", &missing("a ack id for acknowledge"))?,
+            _ => required(frame, "message-id", &missing("a message-id to acknowledge"))?,
+        };
+        if self.version == Version::V1_1 {
+            required(frame, "subscription", &missing("a subscription id for acknowledge"))?;
+        }
+        let [ack_id, subscription, message_id] = ["id", "subscription", "message-id"].map(|name| frame.header(name));
+        let found = self.subscriptions.iter().find_map(|(consumer, it)| {
+            let index = it.unacknowledged.iter().position(|message| match ack_id {
+                Some(_) => message.ack_id.as_deref() == ack_id && message.transaction.is_none(),
+                None => {
+                    Some(&*message.message_id) == message_id
+                        && subscription.is_none_or(|id| it.id.as_deref() == Some(id))
+                }
+            });
+            Some((*consumer, index?))
+        });
+        found.ok_or_else(|| {
+            protocol_error(format!("Unexpected {command} received for message-id [{}]", message_id.unwrap_or("null")))
+        })
+    }
+}
