@@ -8,6 +8,7 @@ mod connection;
 mod destinations;
 mod journal;
 mod message;
+mod openwire;
 mod primary;
 mod run;
 mod stomp;
@@ -22,5 +23,6 @@ pub use message::{
     FAILURE_CAUSE_PROPERTY, ORIGINAL_DESTINATION_ANNOTATION, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
     openwire_message_id,
 };
+pub use openwire::openwire_framing;
 pub use run::{run_broker, run_broker_until};
 pub use stomp::stomp_framing;

@@ -15,6 +15,7 @@ use trace::{EventId, Name};
 use super::{Client, Context};
 use crate::config::Config;
 use crate::connection::{AmqpClient, amqp_framing};
+use crate::openwire::{OpenWireClient, openwire_framing};
 use crate::primary::Handle;
 use crate::stomp::{StompClient, stomp_framing};
 
@@ -50,6 +51,7 @@ pub async fn listen(host: &Host, config: &Config) -> Result<Vec<(Listener, NewCl
     let protocols: &[(Option<u16>, Framing, NewClient)] = &[
         (Some(config.port), amqp_framing(), |context| Box::new(AmqpClient::new(context))),
         (config.stomp_port, stomp_framing(), |context| Box::new(StompClient::new(context))),
+        (config.openwire_port, openwire_framing(), |context| Box::new(OpenWireClient::new(context))),
     ];
     let mut listeners = Vec::new();
     for &(port, framing, new_client) in protocols {
