@@ -119,6 +119,8 @@ pub(crate) struct Properties {
     pub has_shared_store: bool,
     /// Whether a producer may send some messages without waiting for a response, whose arrival only later ones prove.
     pub has_async_sends: bool,
+    /// Whether a message may wait for one consumer, because that has its group or is exclusive.
+    pub has_message_groups: bool,
     /// Whether every repeated delivery of a message has the flag `redelivered`.
     pub marks_redeliveries: bool,
     /// Whether a consumer is notified when its queue no longer knows it.

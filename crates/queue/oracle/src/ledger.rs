@@ -1,6 +1,6 @@
 //! Records the history that the accounting and the oracles of queues need.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge::{Abandonments, QueueContext, Visibility};
 use sorted::{Map, Set};
@@ -39,6 +39,8 @@ pub(crate) struct Ledger {
     pub stalled_dead_letters: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
     pub program_receipts: Set<(Name, Name)>,
+    /// The delivery tag of each settlement by a program.
+    program_settlements: BTreeMap<EventId, u64>,
     /// The messages that consumers gave up on, by queue and id.
     pub abandonments: Abandonments<(Name, u64)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
@@ -105,6 +107,7 @@ impl Ledger {
             last_program_receipt: None,
             stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
+            program_settlements: BTreeMap::new(),
             abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
             backlogs: Map::new(),
@@ -167,6 +170,9 @@ impl Ledger {
         }
         if has_programs {
             programs::extend_route(life, &step, self.context.sees_brokers());
+        }
+        if has_programs && self.context.is_program(event.node) {
+            programs::withdraw_settlement(life, event, &mut self.program_settlements);
         }
         life.steps.push(step);
         if self.context.properties.has_async_sends && step.is_handling() {

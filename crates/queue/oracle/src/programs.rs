@@ -3,9 +3,11 @@
 //! A program may declare exchanges, bindings and queues, so routes come from the brokers' events. It may also forward a message
 //! with its `message-id` or its body, so one id can stand for several messages.
 
+use std::collections::BTreeMap;
+
 use judge::ProgramRow;
 use sorted::Set;
-use trace::{DeadLetter, Event, EventId, EventKind, Name, RemovalReason};
+use trace::{DeadLetter, Event, EventId, EventKind, Name, RemovalReason, Settlement};
 
 use super::accounting::{Account, Disposition, is_acknowledgement, is_left};
 use super::ledger::Ledger;
@@ -149,6 +151,16 @@ pub(crate) fn extend_route(life: &mut MessageLife, step: &MessageStep, sees_brok
             .any(|it| is_dead_lettering(it) || matches!(it.kind, StepKind::Refused(_)) && it.queue.is_some())
     {
         life.queues.push(queue);
+    }
+}
+
+/// Undoes a settlement that a requeue of the same delivery follows. A program's observer reports a failed commit so.
+pub(crate) fn withdraw_settlement(life: &mut MessageLife, event: &Event, tags: &mut BTreeMap<EventId, u64>) {
+    let EventKind::MessageSettled { queue, delivery_tag, outcome, .. } = event.kind else { return };
+    tags.insert(event.id, delivery_tag);
+    let last = life.steps.iter_mut().rfind(|it| it.node == event.node && it.queue == Some(queue));
+    if let Some(last) = last.filter(|it| outcome == Settlement::Requeue && tags.get(&it.event) == Some(&delivery_tag)) {
+        last.kind = StepKind::Settled(outcome);
     }
 }
 

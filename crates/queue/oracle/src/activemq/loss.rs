@@ -47,8 +47,12 @@ fn sent_in_vain(ledger: &Ledger, life: &MessageLife, accepted: &MessageStep) -> 
         Some(MessageStep { kind: StepKind::Refused(_), queue: Some(_), .. }) => "the primary had no space for it",
         _ => return None,
     };
-    let why =
-        format!("the jms client sends a message that is not persistent without waiting for a response, and {outcome}");
+    let why = match ledger.context.is_program(accepted.node) {
+        true => format!("the program sent it without asking for a response, and {outcome}"),
+        false => format!(
+            "the jms client sends a message that is not persistent without waiting for a response, and {outcome}"
+        ),
+    };
     Some(Loss::at_step("async-send", why, accepted))
 }
 
@@ -180,7 +184,8 @@ fn unseen_by_clients(ledger: &Ledger, life: &MessageLife, queue: Name, accepted:
     Some(match stops.find(|stop| stop.event > life.steps[0].event) {
         Some(stop) if !context.is_persistent(life) => transient(stop),
         _ if accepted.kind == StepKind::SentUnconfirmed => {
-            Loss::at_step("async-send", "the jms client sent it without waiting for a response", accepted)
+            let sender = if context.is_program(accepted.node) { "program" } else { "jms client" };
+            Loss::at_step("async-send", format!("the {sender} sent it without waiting for a response"), accepted)
         }
         _ if has_auto_ack(ledger, queue) => Loss::at_step("auto-ack", AUTO_ACK, accepted),
         _ => unexplained(accepted),

@@ -49,6 +49,7 @@ impl Broker for ActiveMqBroker {
         Properties {
             has_shared_store: true,
             has_async_sends: true,
+            has_message_groups: true,
             // Nothing is marked after a change of primary, a release or a detach.
             marks_redeliveries: false,
             cancels_consumers: false,

@@ -50,6 +50,7 @@ impl Broker for RabbitMqBroker {
         Properties {
             has_shared_store: false,
             has_async_sends: false,
+            has_message_groups: false,
             marks_redeliveries: true,
             cancels_consumers: true,
             creates_queues_on_demand: false,

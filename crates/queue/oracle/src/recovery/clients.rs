@@ -146,10 +146,12 @@ impl ClientCheck<'_> {
         if receiver.is_some_and(|it| it.selector.is_some()) {
             return None;
         }
-        if !context.queue(name).is_some_and(crate::checks::has_single_active_consumer) {
+        // Only programs use groups and exclusive consumers, which no event shows.
+        let may_be_reserved = context.properties.has_message_groups && !context.programs.is_empty();
+        if !context.queue(name).is_some_and(crate::checks::has_single_active_consumer) && !may_be_reserved {
             return Some(0);
         }
-        // Some consumer must be active, and an active one would hold a message.
+        // Some consumer must be active or have the group, and that one would hold a message.
         (queue.unacked() == 0).then_some(self.serving.disconnected_by)
     }
 

@@ -358,3 +358,72 @@ fn liveness_names_the_obstacle_and_excuses_a_primary_outside_the_live_core() {
     run.context.core = Some(["store-1", "broker-2"].map(Name::new).into());
     assert_eq!(run.judge(&["liveness"]).1, []);
 }
+
+const PROGRAM: &str = "command = ['mailer']";
+
+impl TestRun {
+    /// `mailer-0`, a program, sends a message to `mail`.
+    fn send_from_program(&mut self, message: u64) -> &mut TestRun {
+        let (exchange, routing_key, text) = (Name::new(""), self.queue, Text(None));
+        self.emit("mailer-0", K::MessagePublished { message, sequence: 0, exchange, routing_key, attempt: 0, text })
+    }
+
+    fn lose_response(&mut self, message: u64) -> &mut TestRun {
+        self.emit("mailer-0", K::PublishFailed { message, reason: PublishFailure::ConnectionLost, will_retry: false })
+    }
+}
+
+#[test]
+fn the_acknowledgement_in_a_refused_commit_does_not_excuse_a_loss() {
+    let committed = || {
+        let mut run = start(MAIL, "", PROGRAM);
+        run.store(0).deliver(0, false).write("broker-1").settle(0, Settlement::Ack);
+        run
+    };
+    committed().remove(0, RemovalReason::Acked, DeadLetter::No).drain(&[]).assert_passes("lost-write");
+    committed().settle(0, Settlement::Requeue).drain(&[("mail", 0)]).assert_passes("lost-write");
+    committed().settle(0, Settlement::Requeue).drain(&[]).assert_fires("lost-write/accepted/unexplained");
+    committed()
+        .settle(0, Settlement::Requeue)
+        .drain(&[])
+        .hide_brokers()
+        .assert_fires("lost-write/accepted/unexplained");
+    // The requeue of a later delivery leaves the acknowledgement alone.
+    committed().deliver(0, true).settle(0, Settlement::Requeue).drain(&[]).assert_passes("lost-write");
+}
+
+#[test]
+fn a_commit_without_a_response_may_or_may_not_have_stored_its_messages() {
+    for is_stored in [false, true] {
+        let mut run = start(MAIL, "", PROGRAM);
+        run.store(0).send_from_program(1);
+        if is_stored {
+            run.enqueue(1);
+        }
+        run.lose_response(1).drain(&[("mail", 0), ("mail", 1)][..=is_stored.into()]);
+        run.assert_passes("lost-write").assert_passes("delivery");
+    }
+}
+
+#[test]
+fn a_message_of_a_transaction_that_was_never_committed_must_not_be_delivered() {
+    start(MAIL, "", PROGRAM).enqueue(1).drain(&[("mail", 1)]).assert_fires("delivery/unsent");
+}
+
+#[test]
+fn a_resend_after_a_failover_must_be_stored_unless_the_first_attempt_was() {
+    let resent = |is_first_stored: bool| {
+        let mut run = start(MAIL, "", PROGRAM);
+        run.send_from_program(1);
+        if is_first_stored {
+            run.enqueue(1);
+        }
+        run.lose_response(1)
+            .send_from_program(1)
+            .suppress("broker-1", 1)
+            .emit("mailer-0", K::MessageConfirmed { message: 1 });
+        run
+    };
+    resent(true).drain(&[("mail", 1)]).assert_passes("lost-write").assert_passes("duplicate");
+    resent(false).drain(&[]).assert_fires("lost-write/accepted/taken-for-duplicate");
+}

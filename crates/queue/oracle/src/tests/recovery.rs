@@ -155,9 +155,16 @@ fn a_connected_consumer_must_agree_with_its_broker_on_its_subscription() {
 
 /// A run of ActiveMQ in chaos, in which broker-1 is the primary.
 fn with_primary() -> TestRun {
+    with_primary_and("")
+}
+
+fn with_primary_and(tables: &str) -> TestRun {
     let text =
         "schema = 1\nname = 'a'\nintent = 'A.'\n[cluster]\nsystem = 'activemq'\nbrokers = 2\n[[queue]]\nname = 'mail'";
-    let plan = Scenario::parse("a.toml", text).expect("a valid scenario").resolve(1, None).expect("a plan");
+    let plan = Scenario::parse("a.toml", &format!("{text}\n{tables}"))
+        .expect("a valid scenario")
+        .resolve(1, None)
+        .expect("a plan");
     let context = Context::for_queues(&plan, Visibility::All);
     let mut run = TestRun { plan, context, events: Vec::new(), now: 0, queue: Name::new("mail") };
     for node in ["store-1", "broker-1", "broker-2"] {
@@ -213,4 +220,29 @@ fn an_allowed_violation_at_the_end_does_not_cover_an_earlier_missed_deadline() {
     run.context.allow.insert("liveness/unreadable".into());
     run.fault("isolate", "broker-1").pass(60).elect("broker-2", 2).pass(2).heal("isolate");
     run.drain_with(&[], DrainOutcome::Unavailable).assert_fires(NO_LEADER);
+}
+
+#[test]
+fn a_message_of_a_program_may_wait_for_its_group_only_while_another_consumer_is_busy() {
+    let with_ready_message = |producer: &str| {
+        let mut run = with_primary_and(&format!(
+            "[[producer]]\nname = 'shop'\nqueue = 'mail'\n{producer}\n\
+             [[consumer]]\nname = 'mailer'\nqueues = ['mail']\ncount = 2"
+        ));
+        let (queue, queue_type, members) = (run.queue, QueueType::Shared, BrokerList::new([1, 2]));
+        run.emit("broker-1", K::QueueDeclared { queue, queue_type, durable: true, members, index: 0 });
+        run.emit("broker-1", K::QueueLeaderStarted { queue, term: 0 });
+        for (client, id) in [("mailer-0", 1), ("mailer-1", 2)] {
+            run.emit(client, K::NodeStarted { incarnation: 0 }).connect(client, "broker-1", id);
+            let (client, consumer) = (Name::new(client), id.into());
+            run.emit("broker-1", K::ConsumerAdded { queue, consumer, client, prefetch: 0, auto_ack: false });
+            run.emit(client.as_str(), K::SubscriptionStarted { queue, broker: Name::new("broker-1") });
+        }
+        run.store(0).store(1);
+        run
+    };
+    let starved = ["liveness/recovery/no-deliveries"];
+    with_ready_message("command = ['shop']").deliver(0, false).pass(30).assert_overdue(&[]);
+    with_ready_message("command = ['shop']").pass(30).assert_overdue(&starved);
+    with_ready_message("rate = '1/h'").deliver(0, false).pass(30).assert_overdue(&starved);
 }
