@@ -173,7 +173,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["accepted"], "Messages for which the primary told the producer that it has them, after writing persistent ones to the store. A JMS client's non-persistent message counts once it is written to the connection."),
         term(&["AMQP"], "The protocol in which services talk to RabbitMQ (version 0-9-1) and to ActiveMQ (version 1.0). On ActiveMQ, `client = \"amqp\"` has no redelivery limit and no suppression of duplicates."),
         term(&["JMS"], "The messaging API of Java. `client = \"jms\"` behaves like ActiveMQ's Java client with `failover:`, with its prefetch, its redelivery policy and both audits."),
-        term(&["OpenWire"], "The protocol of ActiveMQ's Java client, which is not served. `client = \"jms\"` behaves like that client over AMQP 1.0."),
+        term(&["OpenWire"], "The protocol of ActiveMQ's Java client, which a program reaches at {openwire}. `client = \"jms\"` behaves like that client over AMQP 1.0."),
     ]),
 ];
 

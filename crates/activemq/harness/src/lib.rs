@@ -18,7 +18,7 @@ mod setup;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Fold, Wording};
+use harness::component::{Component, Fold, Listener, Wording};
 use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::BoxFuture;
@@ -30,6 +30,10 @@ use queue_harness::{Broker, PRODUCER_WAITS, Profile};
 use state::ClusterState;
 use trace::{EventId, Name};
 
+pub use activemq_broker::{OPENWIRE_PORT, STOMP_PORT, amqp_framing};
+pub use activemq_openwire::CONNECTOR_OPTIONS as OPENWIRE_OPTIONS;
+
+pub use self::link::{JMS_PRODUCER_PORT, uses_jms_producer_port};
 pub use self::marks::ActiveMqMarks;
 
 /// The components of a plan on ActiveMQ, except its programs and stubs.
@@ -89,6 +93,10 @@ impl Broker for ActiveMq {
 
     fn fold(&self, plan: &Plan) -> Box<dyn Fold> {
         Box::new(QueueFold::new(plan, ActiveMqMarks::default()))
+    }
+
+    fn other_listeners(&self, plan: &Plan) -> Vec<Listener> {
+        observer::listeners(plan)
     }
 
     fn add_nodes(&self, run: &RunContext) {

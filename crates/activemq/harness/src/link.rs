@@ -24,6 +24,16 @@ const JMS_INACTIVITY: Duration = Duration::from_secs(30);
 /// A timeout that no run reaches.
 const NO_TIMEOUT: Duration = Duration::from_secs(1 << 30);
 
+/// The original's second port for AMQP, which turns each message into the JMS message of its body. At the first, clients of
+/// OpenWire and STOMP would get the encoded AMQP message.
+pub const JMS_PRODUCER_PORT: u16 = 5673;
+
+/// Whether a built-in service is a JMS producer whose messages a program may get from the original.
+pub fn uses_jms_producer_port(plan: &Plan, service: &str) -> bool {
+    let is_jms = plan.queueing.client_kind(service) == ClientKind::Jms && plan.queueing.publisher(service).is_some();
+    is_jms && plan.original.is_selected() && !plan.programs.is_empty()
+}
+
 /// The address on which broker `id` accepts clients.
 pub fn address(id: u32) -> Address {
     Address::new(trace::broker_name(id as i32), AMQP_PORT)
@@ -43,6 +53,7 @@ pub fn process_id(host: &Host) -> String {
 pub struct Link {
     host: Host,
     kind: ClientKind,
+    port: u16,
     reconnects: Reconnects,
     /// The idle timeout of AMQP, or the period of OpenWire's inactivity monitor.
     heartbeat: Option<Duration>,
@@ -60,6 +71,7 @@ impl Link {
         Link {
             host: host.clone(),
             kind,
+            port: if uses_jms_producer_port(plan, service) { JMS_PRODUCER_PORT } else { AMQP_PORT },
             reconnects: Reconnects::new(kind, plan.broker_order(service, instance)),
             heartbeat: heartbeat.or((kind == ClientKind::Jms).then_some(JMS_INACTIVITY)).filter(|it| !it.is_zero()),
             client_id: has_topics.then(|| host.name().to_string()),
@@ -79,7 +91,8 @@ impl Link {
             let (pause, broker) = self.reconnects.next_attempt();
             self.host.sleep(pause).await;
             self.attempts += 1;
-            if let Ok(Some(socket)) = self.host.timeout(connect_timeout, self.open_socket(address(broker), cause)).await
+            let address = Address { port: self.port, ..address(broker) };
+            if let Ok(Some(socket)) = self.host.timeout(connect_timeout, self.open_socket(address, cause)).await
                 && let Ok(connection) = Connection::open_on(&self.host, socket, self.config(), handshake_timeout).await
             {
                 self.reconnects.on_connected();

@@ -8,6 +8,8 @@ use amqp_client::{Body, Message, Sections, Source};
 use harness::input::Record;
 use queue_harness::message::{MessageInfo, MessageSource, number_in};
 
+use crate::observer::ids;
+
 /// The descriptor of `apache.org:selector-filter:string`.
 const SELECTOR_FILTER: u64 = 0x468c_0000_0004;
 
@@ -68,7 +70,7 @@ pub fn build(source: &mut MessageSource, number: u64, id: &OpenWireId, ttl: Opti
 
 /// Identifies a message that `queue` delivered.
 pub fn info(message: &Message, queue: &str) -> MessageInfo {
-    let id = message.id_bytes();
+    let id = ids::of_producer(message.id_bytes()).unwrap_or_else(|| message.body_bytes());
     MessageInfo {
         id: trace::message_id(&id),
         number: str::from_utf8(&id).ok().and_then(number_in),

@@ -45,7 +45,7 @@ pub static PROFILE: Profile = Profile {
 };
 
 fn missing_confirms_note(report: &Report) -> Option<&'static str> {
-    let note = "A JMS client's non-persistent message counts as accepted once it is written to the connection.";
+    let note = "A message that is sent without asking for a response counts as accepted once it is written.";
     report.lacks_confirms.then_some(note)
 }
 

@@ -203,6 +203,11 @@ pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
     })
 }
 
+/// Warns of a frame that an observer cannot read. `frame` describes it.
+pub fn on_unreadable(run: &RunContext, host: &Host, frame: &str, cause: EventId) {
+    run.state.programs.warn(host, cause, "bad-protocol", &format!("{frame}, so oracles may miss its messages"));
+}
+
 /// Sends SIGTERM to a node's program, and SIGKILL after its `grace`. Returns false if the node has no program.
 pub(crate) fn terminate(run: &RunContext, node: Name, cause: EventId) -> bool {
     run.state.programs.node(node).inspect(|node| node.terminate(run, cause)).is_some()

@@ -1,4 +1,4 @@
-//! Warns of a program that uses a port of an original broker whose frames are not observed, such as that of OpenWire.
+//! Warns of a program that uses a port of an original broker whose frames are not observed, such as that of a plugin.
 
 use super::Warning;
 use crate::phases::RunData;

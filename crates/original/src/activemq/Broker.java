@@ -1,15 +1,19 @@
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.Principal;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.activemq.broker.BrokerPlugin;
 import org.apache.activemq.broker.BrokerService;
@@ -18,6 +22,7 @@ import org.apache.activemq.broker.region.RegionBroker;
 import org.apache.activemq.broker.region.policy.ConstantPendingMessageLimitStrategy;
 import org.apache.activemq.broker.region.policy.PolicyEntry;
 import org.apache.activemq.broker.region.policy.PolicyMap;
+import org.apache.activemq.security.SimpleAuthenticationPlugin;
 import org.apache.activemq.store.SharedFileLocker;
 import org.apache.activemq.store.kahadb.KahaDBPersistenceAdapter;
 import org.apache.activemq.usage.Usage;
@@ -47,12 +52,12 @@ public class Broker extends SharedFileLocker {
     private final PolicyEntry topics = new PolicyEntry();
     private final ConstantPendingMessageLimitStrategy pendingLimit = new ConstantPendingMessageLimitStrategy();
     private final Map<Usage<?>, Long> limits = new LinkedHashMap<>();
-    private final TransportConnector amqp = new TransportConnector();
-    private final TransportConnector openWire = new TransportConnector();
+    /** By name, in the order of their start. */
+    private final Map<String, String> connectorUris = new LinkedHashMap<>();
+    private final List<TransportConnector> connectors = new ArrayList<>();
+    /** By name. That of a scenario's plugin has no dot. */
     private final Map<String, BrokerPlugin> plugins = new TreeMap<>();
     private final Path startFile;
-    private String amqpUri = "amqp://0.0.0.0:" + AMQP_PORT;
-    private String openWireUri = "tcp://0.0.0.0:" + OPENWIRE_PORT;
     private boolean isFirstPrimary;
     /** The role and the depths of the latest report. */
     private String role = "";
@@ -86,6 +91,10 @@ public class Broker extends SharedFileLocker {
         topics.setTopic(">");
         pendingLimit.setLimit(1000);
         topics.setPendingMessageLimitStrategy(pendingLimit);
+        connectorUris.put("amqp", "amqp://0.0.0.0:" + AMQP_PORT);
+        if (IS_SIMULATED) {
+            connectorUris.put("openwire", "tcp://0.0.0.0:" + OPENWIRE_PORT);
+        }
     }
 
     private void configure(List<String> arguments) throws Exception {
@@ -93,10 +102,12 @@ public class Broker extends SharedFileLocker {
         arguments.subList(0, end).stream().map(it -> it.split("=", 2)).forEach(parts -> set(parts[0], parts[1]));
         limits.forEach(Usage::setLimit);
         // addConnector(String) would open the port of a standby.
-        amqp.setName("amqp");
-        amqp.setUri(new URI(amqpUri));
-        openWire.setName("openwire");
-        openWire.setUri(new URI(openWireUri));
+        for (var entry : connectorUris.entrySet()) {
+            var connector = new TransportConnector();
+            connector.setName(entry.getKey());
+            connector.setUri(new URI(entry.getValue()));
+            connectors.add(connector);
+        }
 
         List<String[]> passed = new ArrayList<>();
         arguments.stream().skip(end + 1).forEach(it -> passed.add(it.split("=", 2)));
@@ -112,6 +123,9 @@ public class Broker extends SharedFileLocker {
             }
         }
         limits.replaceAll((usage, limit) -> usage.getLimit());
+        if (connectorUris.containsKey(JmsIds.CONNECTOR)) {
+            plugins.put(".ids", new JmsIds());
+        }
         service.setPlugins(plugins.values().toArray(new BrokerPlugin[0]));
     }
 
@@ -134,7 +148,7 @@ public class Broker extends SharedFileLocker {
             case "policyEntry" -> List.of(queues, topics);
             case "queuePolicy" -> List.of(queues);
             case "topicPolicy" -> List.of(topics);
-            case "transportConnector" -> List.of(amqp, openWire);
+            case "transportConnector" -> List.copyOf(connectors);
             default -> throw new IllegalArgumentException("a name begins with broker, kahaDB, policyEntry, "
                     + "queuePolicy, topicPolicy, transportConnector or plugins.NAME");
         };
@@ -160,19 +174,41 @@ public class Broker extends SharedFileLocker {
             case "maxPageSize" -> policies.forEach(it -> it.setMaxPageSize(Integer.parseInt(value)));
             case "constantPendingMessageLimitStrategy.limit" -> pendingLimit.setLimit(Integer.parseInt(value));
             // Without the prefix `transport.`, the connector ignores the option.
-            case "wireFormat.idleTimeout" -> amqpUri += "?transport.wireFormat.idleTimeout=" + Integer.parseInt(value);
-            case "wireFormat.maxInactivityDuration" -> openWireUri += "?" + key + "=" + Long.parseLong(value);
+            case "wireFormat.idleTimeout" -> addOption("amqp:", "transport." + key + "=" + Integer.parseInt(value));
+            case "wireFormat.maxInactivityDuration" -> addOption("tcp:", key + "=" + Long.parseLong(value));
+            // The rest are no settings of a scenario.
+            case "connector" -> connectorUris.put(value.split(" ")[0], value.split(" ")[1]);
+            case "users" -> plugins.put(".users", authentication(Path.of(value)));
             default -> throw new IllegalArgumentException("unknown setting " + key);
         }
+    }
+
+    private void addOption(String scheme, String option) {
+        connectorUris.replaceAll((name, uri) -> !uri.startsWith(scheme) ? uri : uri + (uri.contains("?") ? "&" : "?") + option);
+    }
+
+    /** Reads a file in which each line has a name, a tab and a password. */
+    private static BrokerPlugin authentication(Path file) {
+        Map<String, String> passwords = new TreeMap<>();
+        Map<String, Set<Principal>> groups = new TreeMap<>();
+        try {
+            Files.readAllLines(file).stream().map(it -> it.split("\t")).forEach(it -> passwords.put(it[0], it[1]));
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        }
+        passwords.keySet().forEach(name -> groups.put(name, Set.of()));
+        var plugin = new SimpleAuthenticationPlugin();
+        plugin.setUserPasswords(passwords);
+        plugin.setUserGroups(groups);
+        return plugin;
     }
 
     private void serve() throws Exception {
         PolicyMap policies = new PolicyMap();
         policies.setPolicyEntries(List.of(queues, topics));
         service.setDestinationPolicy(policies);
-        service.addConnector(amqp);
-        if (IS_SIMULATED) {
-            service.addConnector(openWire);
+        for (var connector : connectors) {
+            service.addConnector(connector);
         }
         service.start();
         limits.forEach((usage, limit) -> {

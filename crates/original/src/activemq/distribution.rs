@@ -14,7 +14,7 @@ pub(super) static DISTRIBUTION: Distribution = Distribution {
 };
 
 fn package(version: &str) -> Package {
-    let modules = ["activemq-broker", "activemq-kahadb-store", "activemq-amqp"];
+    let modules = ["activemq-broker", "activemq-kahadb-store", "activemq-amqp", "activemq-stomp"];
     let modules = modules.map(|it| Artifact::new("org.apache.activemq", it, version));
     let logger = ["slf4j-api", "slf4j-simple"].map(|it| Artifact::new("org.slf4j", it, SLF4J_VERSION));
     Package::Maven(modules.into_iter().chain(logger).collect())

@@ -8,14 +8,18 @@ use std::process::Command;
 use harness::program::original::{CachedFolder, Launch};
 use scenario::Plan;
 
+use super::connectors;
 use super::release::ActiveMq;
 use super::store::FOLDER;
 use crate::java::archive::{ClassArchive, cache_key};
 use crate::java::{self, class_path, run_tool};
 
 /// The names and the texts of the program's files.
-pub const SOURCES: [(&str, &str); 2] =
-    [("Broker.java", include_str!("Broker.java")), ("Beans.java", include_str!("Beans.java"))];
+pub const SOURCES: [(&str, &str); 3] = [
+    ("Broker.java", include_str!("Broker.java")),
+    ("Beans.java", include_str!("Beans.java")),
+    ("JmsIds.java", include_str!("JmsIds.java")),
+];
 /// Enough for the default `memoryUsage.limit` of 1 GiB, which the broker would lower to fit a smaller heap.
 pub const HEAP: &str = "1536m";
 /// Logging with the time of day, for slf4j-simple and for the distribution's Log4j.
@@ -25,6 +29,8 @@ pub const LOG_OPTIONS: [&str; 3] = [
     "-Dlog4j2.level=INFO",
 ];
 const JAR: &str = "launcher.jar";
+/// Keeps the passwords out of the command line.
+const USERS_FILE: &str = "users.tsv";
 
 /// The command that compiles the [`SOURCES`] in a folder.
 pub fn compile_command(class_path: &str, folder: &Path) -> Command {
@@ -48,6 +54,7 @@ pub(super) struct Runnable {
     /// The release's own jars, the program's, and then those of plugins.
     pub jars: Vec<PathBuf>,
     pub archive: ClassArchive,
+    has_stomp: bool,
     /// Keeps the program's jar if the cache cannot be written.
     _compiled: CachedFolder,
 }
@@ -63,12 +70,13 @@ impl Runnable {
             run_tool(&mut compile_command(&class_path(&jars), folder))?;
             // A class archive takes classes only from jars.
             let mut jar = Command::new("jar");
-            run_tool(jar.args(["c0Mf", JAR, "Broker.class", "Beans.class"]).current_dir(folder))
+            run_tool(jar.args(["c0Mf", JAR, "Broker.class", "Beans.class", "JmsIds.class"]).current_dir(folder))
         };
         let key = format!("launcher of ActiveMQ {} {SOURCES:?}", cache_key(&jars));
         let compiled = CachedFolder::get_or_build(&key, build)?;
         jars.push(compiled.path().join(JAR));
-        Ok(Runnable { title: release.title(), jars, archive: ClassArchive::default(), _compiled: compiled })
+        let (title, has_stomp) = (release.title(), release.has_module(connectors::STOMP_MODULE));
+        Ok(Runnable { title, jars, archive: ClassArchive::default(), has_stomp, _compiled: compiled })
     }
 
     /// The process of a broker.
@@ -80,9 +88,14 @@ impl Runnable {
         command.extend(self.archive.option());
         // The start file is the working folder, which always exists.
         command.extend(["-cp", &class_path(&self.jars), "Broker", FOLDER, "."].map(str::to_owned));
+        command.extend(connectors::arguments(plan, self.has_stomp));
         command.extend(settings(plan, id));
+        let users = plan.security.users.iter().map(|user| format!("{}\t{}\n", user.name, user.password));
+        let users = Some(users.collect::<String>()).filter(|it| !it.is_empty());
+        command.extend(users.as_ref().map(|_| format!("users={USERS_FILE}")));
+        let files = users.into_iter().map(|it| (USERS_FILE.to_owned(), it.into_bytes())).collect();
         command.push("--".to_owned());
         command.extend(plan.original.config.iter().map(|(key, value)| format!("{key}={value}")));
-        Launch { title: self.title.clone(), command, ..Launch::default() }
+        Launch { title: self.title.clone(), command, files, ..Launch::default() }
     }
 }

@@ -1,5 +1,6 @@
 //! The original ActiveMQ Classic: its releases, the program that runs a broker, and the reports of that program.
 
+mod connectors;
 mod distribution;
 pub mod launcher;
 pub mod observable;

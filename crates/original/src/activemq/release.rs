@@ -60,11 +60,18 @@ impl ActiveMq {
         let layouts = [DISTRIBUTION_FOLDERS.map(|it| root.join(it)).to_vec(), vec![root]];
         let found = layouts.into_iter().find_map(|jars| Some(ActiveMq { version: broker_version(&jars[0])?, jars }));
         let release = found.ok_or_else(|| missing("activemq-broker-VERSION.jar".to_owned()))?;
-        let mut needed = MODULES.iter().map(|module| format!("{module}-{}.jar", release.version));
-        match needed.find(|jar| !release.jars.iter().any(|it| it.join(jar).is_file())) {
-            Some(jar) => Err(missing(jar)),
+        match MODULES.iter().find(|module| !release.has_module(module)) {
+            Some(module) => Err(missing(release.jar_name(module))),
             None => Ok(release),
         }
+    }
+
+    pub(super) fn jar_name(&self, module: &str) -> String {
+        format!("{module}-{}.jar", self.version)
+    }
+
+    pub(super) fn has_module(&self, module: &str) -> bool {
+        self.jars.iter().any(|folder| folder.join(self.jar_name(module)).is_file())
     }
 
     pub(crate) fn title(&self) -> String {

@@ -7,11 +7,12 @@ use std::sync::Arc;
 
 use harness::program::original::{Launch, Original, Probe};
 use harness::run_state::RunContext;
-use host::{Host, LocalBoxFuture};
+use host::{Framing, Host, LocalBoxFuture};
 use scenario::{Plan, STORE_NODE, Scenario};
 use sorted::Map;
 use trace::{EventKind, Name, broker_id};
 
+use super::connectors;
 use super::launcher::Runnable;
 use super::observer::Observer;
 use super::release::{ActiveMq, ActiveMqError};
@@ -27,6 +28,7 @@ type Releases = Vec<(String, Runnable)>;
 /// See [`crate::product::Product::prepare`].
 pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
+    found.iter().try_for_each(|release| connectors::check(plan, release))?;
     let (plugins, mut releases) = (java::plugin_jars(plan)?, Releases::new());
     for ((name, _), release) in folders.iter().zip(&found) {
         let help = "use ActiveMQ Classic 5.16 or later with the jars of all its dependencies, and a complete JDK";
@@ -75,6 +77,10 @@ impl Original for Cluster {
     fn launch(&self, run: &RunContext, node: Name, release: &str) -> Option<Launch> {
         let (_, current) = self.releases.iter().find(|(name, _)| name == release).expect("each release is prepared");
         Some(current.launch(&run.plan, broker_id(node)? as u32))
+    }
+
+    fn framing(&self, port: u16) -> Option<Framing> {
+        (port == activemq_harness::JMS_PRODUCER_PORT).then(activemq_harness::amqp_framing)
     }
 
     fn observe(self: Rc<Self>, probe: Probe) -> LocalBoxFuture<()> {

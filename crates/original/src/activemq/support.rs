@@ -14,7 +14,7 @@ pub fn warnings(plan: &Plan) -> Vec<Warning> {
         };
         let message = format!(
             "client = \"jms\" of {service} applies only on the client's side: {service} speaks AMQP, so the original \
-             {difference}, and applies wireFormat.idleTimeout"
+             {difference}, and applies wireFormat.idleTimeout. For OpenWire, run the Java client as a `command`"
         );
         Warning::new("jms-over-amqp", service, message)
     };

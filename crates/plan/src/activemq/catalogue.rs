@@ -113,9 +113,12 @@ static MARKS: &[Mark] = &[
     Mark { slug: "lock-lost", meaning: "The store took the lock from a broker that it could not reach for a whole lease." },
 ];
 
-/// The performatives of AMQP 1.0 that built-in clients and brokers exchange while a scenario runs, and the store's frames.
+/// The performatives of AMQP 1.0 that built-in clients and brokers exchange while a scenario runs, the frames of programs
+/// in OpenWire and STOMP, and the store's frames.
 #[rustfmt::skip]
 const APIS: &[&str] = &[
     "open", "begin", "attach", "flow", "transfer", "disposition",
+    "Message", "MessageAck", "TransactionInfo", "MessageDispatch", "Response",
+    "SEND", "ACK", "COMMIT", "MESSAGE", "RECEIPT",
     "Acquire", "Read", "Write", "Granted", "Done",
 ];

@@ -38,6 +38,7 @@ use plan::Plan;
 pub use self::broker::{Broker, PRODUCER_WAITS, Profile};
 use self::cluster::QueueCluster;
 use self::nodes::Tools;
+pub use self::steps::label as step_label;
 
 /// The components of a plan on this broker, except its programs and stubs.
 pub fn components(plan: &Plan, broker: &'static dyn Broker) -> Vec<Rc<dyn Component>> {

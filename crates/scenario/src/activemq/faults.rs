@@ -11,7 +11,7 @@ const EFFECTS: &[(&[FaultType], &str)] = &[
     (&[FaultType::Pause], "A frozen primary keeps the lock, so no standby takes over."),
     (&[FaultType::Partition, FaultType::Isolate], "A primary that is cut off from its clients keeps the lock. One that is cut off from the store loses it after the lease of 90s."),
     (&[FaultType::AddMember, FaultType::RemoveMember, FaultType::SlowConsumer], "The fault takes any consumer. A new node of a consumer of topics has new subscriptions."),
-    (&[FaultType::Hold], "`api` is a performative of AMQP 1.0: open, begin, attach, flow, transfer or disposition. `from` are clients and `to` are brokers; response = true selects the frames that brokers send. From brokers to `store`, `api` is Acquire, Read or Write, or with response = true Granted or Done."),
+    (&[FaultType::Hold], "`api` is a performative of AMQP 1.0: open, begin, attach, flow, transfer or disposition. A program sends Message, MessageAck and TransactionInfo in OpenWire, and gets MessageDispatch and Response; in STOMP it sends SEND, ACK and COMMIT, and gets MESSAGE and RECEIPT. `from` are clients and `to` are brokers; response = true selects the frames that brokers send. From brokers to `store`, `api` is Acquire, Read or Write, or with response = true Granted or Done."),
     (&[FaultType::SlowDisk, FaultType::StallDisk], "Only `store` keeps data on its disk. Persistent messages wait for it."),
     (&[FaultType::FullDisk], "Only `store` keeps data on its disk. While it is full, the primary rejects persistent messages."),
     (&[FaultType::DiskError], "Only `store` keeps data on its disk. A primary exits at its first error."),

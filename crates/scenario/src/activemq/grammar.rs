@@ -13,7 +13,7 @@ pub(crate) static TABLES: &[TableForm] = &[
     table("consumer", "[[consumer]]", "A service that receives messages from queues or from topics."),
 ];
 
-const CLIENT: &str = "The client library: \"amqp\", the default, is a client of AMQP 1.0. \"jms\" behaves like the Java client with `failover:`, with its prefetch, its redelivery policy and its suppression of duplicates. OpenWire itself is not served.";
+const CLIENT: &str = "The client library: \"amqp\", the default, is a client of AMQP 1.0. \"jms\" behaves like the Java client with `failover:`, with its prefetch, its redelivery policy and its suppression of duplicates. Both speak AMQP; a service with a `command` can speak OpenWire.";
 const BROKERS: &str =
     "The brokers that each node tries, in this order; default: all. Only the primary accepts connections.";
 const HEARTBEAT: &str = "The idle timeout after which the client gives up a silent connection, in whole seconds; 0 for none. Default: none for \"amqp\", and 30s for \"jms\".";
@@ -23,7 +23,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("cluster", "system", "\"activemq\"", "The kind of broker."),
     key("cluster", "brokers", "2", "The number of brokers: broker-1, broker-2 and so on. One is the primary, and the others are standbys."),
     key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, or \"never\"; default: 2s."),
-    key("cluster", "aliases", "[\"activemq\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does."),
+    key("cluster", "aliases", "[\"activemq\"]", "Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does. A HOST has the ports of all protocols, and HOST:PORT leads to AMQP."),
     key("cluster", "tls", "true", crate::security::TLS),
     key("cluster", "config", "{ lockAcquireSleepInterval = \"2s\" }", "Settings of all brokers."),
     key("cluster", "flaws", "[\"no-producer-audit\"]", "Historical bugs that are switched on."),

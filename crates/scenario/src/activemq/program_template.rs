@@ -2,7 +2,7 @@
 
 use crate::ProgramTemplate;
 use crate::program::template::{Lines, OUTPUT_WAITS, SERVICE_DIES, TemplateParts};
-use crate::queue::program_template::{FLOW_COMMENT, VARIABLE, input_fields};
+use crate::queue::program_template::{self, FLOW_COMMENT, VARIABLE};
 use crate::write::text;
 
 pub(super) static PARTS: TemplateParts = TemplateParts {
@@ -11,11 +11,25 @@ pub(super) static PARTS: TemplateParts = TemplateParts {
     input_fields,
     reading_service: ProgramTemplate::as_consumer,
     variable: VARIABLE,
-    optional_keys: |_, _| {},
+    optional_keys,
     settle_and_faults,
     flow_comment: FLOW_COMMENT,
     flow_key: "id",
 };
+
+/// Each protocol with the frame of a send, and the step of an acknowledgement.
+const PROTOCOLS: [(&str, &str, &str); 3] =
+    [("OpenWire", "Message", "acknowledge"), ("STOMP", "SEND", "ACK"), ("AMQP", "transfer", "accept")];
+
+fn input_fields(queue: &str, out: &mut Lines) {
+    program_template::input_fields(queue, out);
+    out.add("client = \"jms\"");
+    out.commented("message_type = \"text\"", "or \"bytes\", for a BytesMessage");
+}
+
+fn optional_keys(_: &ProgramTemplate, out: &mut Lines) {
+    out.add("# For OpenWire, pass \"{openwire}\" or use localhost:61616. For STOMP, pass \"{stomp}\" or use localhost:61613.");
+}
 
 fn destinations(template: &ProgramTemplate, out: &mut Lines) {
     for name in template.destinations() {
@@ -27,7 +41,10 @@ fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
     out.add("settle = \"70s\"");
     if template.output().is_some() {
         let link = format!("from = {}\nto   = \"brokers\"", text(&template.name));
-        out.fault(OUTPUT_WAITS, 1, "hold", &format!("api  = \"transfer\"\n{link}\nuntil = \"5s\""));
+        for (protocol, api, _) in PROTOCOLS {
+            let keys = format!("api  = \"{api}\"\n{link}\nuntil = \"5s\"\noptional = true");
+            out.fault(&format!("{OUTPUT_WAITS}, if it is sent with {protocol}"), 1, "hold", &keys);
+        }
     }
     if !template.reads.is_empty() {
         out.pause(2, &template.name);
@@ -35,7 +52,7 @@ fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
     out.stop(SERVICE_DIES, 3, "kill-client", &template.name, 5);
     out.stop("so is all that has not reached the store", 4, "crash", "primary", 2);
     if template.output().is_none() && !template.reads.is_empty() {
-        out.kill_after(18, &template.name, "accept");
+        PROTOCOLS.iter().for_each(|(.., step)| out.kill_after(18, &template.name, step));
     }
     out.stop("the broker restarts under the running service", 25, "shutdown", "primary", 3);
 }

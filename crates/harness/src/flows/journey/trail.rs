@@ -100,10 +100,11 @@ impl<'a> Trail<'a> {
             _ => &[Role::Acknowledge, Role::Reject],
         };
         let is_covered = |hop: &&Hop| hop.items.iter().any(|item| covers(logged, hop.logged, item));
-        // An offset commit that has failed is repeated.
-        let has_ended = |(role, by): &(Role, usize)| {
-            same_kind.contains(role) && (*role != Role::Acknowledge || self.cover(&self.0[by], Role::Error).is_none())
-        };
+        // An offset commit that has failed is repeated, and so is an acknowledgement that was rolled back.
+        let is_undone =
+            |by: &usize| [Role::Error, Role::Rollback].iter().any(|it| self.cover(&self.0[by], *it).is_some());
+        let has_ended =
+            |(role, by): &(Role, usize)| same_kind.contains(role) && (*role != Role::Acknowledge || !is_undone(by));
         let open = self.hops().filter(is_covered).filter(|hop| !hop.covered_by.iter().any(has_ended));
         let open: Vec<usize> = open.map(|hop| hop.index).collect();
         for hop in &open {

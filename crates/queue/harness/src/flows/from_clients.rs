@@ -77,11 +77,13 @@ impl FromClients {
                 let is_new = !redelivered && deaths == 0 && seen.copies.len() < attempts;
                 seen.read(StoredCopy { holder: Some((node, delivery_tag)), settled, read: stamp }, is_new);
             }
-            EventKind::MessageSettled { queue, message, delivery_tag, outcome } if outcome != Settlement::Requeue => {
+            EventKind::MessageSettled { queue, message, delivery_tag, outcome } => {
                 let reason = if outcome == Settlement::Ack { RemovalReason::Acked } else { RemovalReason::Rejected };
                 let copies = self.messages.get_mut(&(queue, message)).into_iter().flat_map(|it| &mut it.copies);
                 let mut held = copies.filter(|copy| copy.holder == Some((node, delivery_tag)));
-                held.next_back().into_iter().for_each(|copy| copy.settled = Some((reason, stamp)));
+                // A requeue also withdraws the acknowledgement of a commit that has failed.
+                let settled = (outcome != Settlement::Requeue).then_some((reason, stamp));
+                held.next_back().into_iter().for_each(|copy| copy.settled = settled);
             }
             EventKind::MessageDrained { queue, message } if ends.contains(&queue) => {
                 let (attempts, seen) = self.seen(queue, message);

@@ -1,5 +1,6 @@
-//! Records the publishes, deliveries and settlements of a program, which it reads from the program's AMQP frames.
+//! Records the publishes, deliveries and settlements of a program, which it reads from the program's frames.
 
+mod transaction;
 pub mod v10;
 
 use std::collections::BTreeMap;
@@ -13,6 +14,7 @@ use oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Text};
 
+pub use self::transaction::{Transaction, Unconfirmed};
 use super::message::{MAX_TEXT_BYTES, MessageInfo};
 
 /// The ends of a connection.
@@ -56,6 +58,8 @@ pub enum Observation {
         /// The broker's reply.
         reply: String,
     },
+    /// The program has sent the frame with this description, whose effect is unknown.
+    Unreadable(&'static str),
     /// An event that is recorded as it is.
     Event(EventKind),
 }
@@ -83,7 +87,7 @@ impl Observation {
     }
 }
 
-/// Follows one connection in one version of AMQP. A frame that cannot be decoded means nothing.
+/// Follows one connection in one protocol.
 pub trait Decoder {
     /// Reads a frame that the program sends.
     fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
@@ -98,8 +102,11 @@ pub trait Decoder {
 /// Creates the decoder of a connection, given the protocol header with which the program begins it.
 pub type NewDecoder = fn(Peers, &[u8]) -> Box<dyn Decoder>;
 
+/// A [`NewDecoder`] that may keep state for all connections of one process.
+pub type Decoders = Box<dyn Fn(Peers, &[u8]) -> Box<dyn Decoder>>;
+
 /// Creates the observer for a process of a program.
-pub(crate) fn observer(run: &RunContext, host: &Host, new_decoder: NewDecoder) -> Box<dyn Observer> {
+pub fn observer(run: &RunContext, host: &Host, new_decoder: Decoders) -> Box<dyn Observer> {
     let (connections, subscriptions, warnings) = Default::default();
     Box::new(QueueObserver { run: run.clone(), host: host.clone(), new_decoder, connections, subscriptions, warnings })
 }
@@ -113,7 +120,7 @@ struct Connection {
 struct QueueObserver {
     run: RunContext,
     host: Host,
-    new_decoder: NewDecoder,
+    new_decoder: Decoders,
     connections: BTreeMap<u32, Connection>,
     /// The number of subscriptions to each queue. Events report the start of the first and the end of the last.
     subscriptions: Map<Name, u32>,
@@ -141,6 +148,10 @@ impl QueueObserver {
     fn events_of(&mut self, observation: Observation, broker: Name, last: EventId) -> [Option<EventKind>; 3] {
         match observation {
             Observation::Event(kind) => [None, None, Some(kind)],
+            Observation::Unreadable(frame) => {
+                harness::program::on_unreadable(&self.run, &self.host, frame, last);
+                [None, None, None]
+            }
             Observation::Conflict { kind, name, reply } => {
                 harness::program::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
                 [None, None, None]
@@ -221,6 +232,7 @@ pub fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String
         Observation::Published { message, content, .. } => {
             format!("published {} to {}/{}", name(message), content.exchange, content.routing_key)
         }
+        Observation::Unreadable(frame) => frame.to_owned(),
         Observation::Subscribed { queue, .. } => format!("subscribed to {queue}"),
         Observation::Unsubscribed(queue, reason) => format!("{queue} {reason}"),
         Observation::Event(EventKind::MessageConfirmed { message }) => format!("confirmed {}", name(message)),

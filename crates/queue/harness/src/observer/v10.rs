@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use amqp::v10::{
-    Attach, DeliveryState, Disposition, Error, Frame, MAX_FRAME_LENGTH, Message, MessageId, Payload, Performative,
-    Role, Transfer, Value, condition_name, target_of,
+    Attach, Control, DeliveryState, Disposition, DistributionMode, Error, Frame, MAX_FRAME_LENGTH, Message, MessageId,
+    Payload, Performative, Role, Transactional, Transfer, Value, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
 use harness::flows::Publish;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
-use super::{Decoder, Observation, Peers};
+use super::{Decoder, Observation, Peers, Transaction, Unconfirmed};
 use crate::message::MessageInfo;
 
 /// The conventions of one kind of broker.
@@ -20,6 +20,8 @@ pub struct Dialect {
     pub route: fn(address: &str, message: &Message) -> (Name, Name),
     /// The queue from which a link with this source address receives.
     pub queue: fn(address: &str, container_id: &str, link_name: &str) -> Name,
+    /// Whether a link with this source address and the distribution mode `copy` is a browser, which takes no messages.
+    pub can_browse: fn(address: &str) -> bool,
     /// Identifies a message that a queue delivered, and says whether it is marked as redelivered.
     pub info: fn(message: &Message, queue: &str) -> (MessageInfo, bool),
 }
@@ -38,15 +40,34 @@ struct Link {
     name: String,
     /// The target of the program's messages; empty if each has its own. For the broker's messages, the queue.
     address: Name,
-    /// The delivery id, the settled flag and the bytes of a message with further frames to come.
-    partial: Option<(u32, bool, BytesMut)>,
+    is_coordinator: bool,
+    /// The message with further frames to come.
+    partial: Option<Partial>,
 }
 
+impl Link {
+    fn new(name: String, address: Name) -> Link {
+        Link { name, address, is_coordinator: false, partial: None }
+    }
+}
+
+#[derive(Default)]
+struct Partial {
+    id: u32,
+    is_settled: bool,
+    transaction: Option<TransactionId>,
+    payload: BytesMut,
+}
+
+type TransactionId = Vec<u8>;
+
 /// A message without an outcome.
-struct Unsettled {
-    handle: u32,
-    message: u64,
-    address: Name,
+enum Unsettled {
+    /// The queue and the message.
+    Delivery(Name, u64),
+    /// A send or a commit.
+    Write(Unconfirmed),
+    TransactedSend(TransactionId, u64),
 }
 
 /// The decoder of one AMQP 1.0 connection.
@@ -60,20 +81,23 @@ pub struct Connection {
     names: BTreeMap<Key, (String, Side)>,
     /// By the sender's handle.
     links: BTreeMap<Key, Link>,
-    /// By delivery id.
-    unsettled: BTreeMap<Key, Unsettled>,
+    /// By delivery id, each with its link's handle.
+    unsettled: BTreeMap<Key, (u32, Unsettled)>,
+    transactions: BTreeMap<TransactionId, Transaction>,
 }
 
 impl Connection {
     /// Creates the decoder, with the broker's conventions for addresses.
     pub fn new(peers: Peers, dialect: Dialect) -> Connection {
-        let (container_id, channels, names, links, unsettled) = Default::default();
-        Connection { peers, dialect, container_id, channels, names, links, unsettled }
+        let (container_id, channels, names, links, unsettled, transactions) = Default::default();
+        Connection { peers, dialect, container_id, channels, names, links, unsettled, transactions }
     }
 
     fn on_frame(&mut self, side: Side, frame: &Bytes, out: &mut Vec<Observation>) {
-        let frame = Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH);
-        let Ok(Some(Frame { channel, payload: Payload::Amqp(performative, bytes) })) = frame else { return };
+        let frame = Frame::take_transactional(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH);
+        let Ok(Some((Frame { channel, payload: Payload::Amqp(performative, bytes) }, part))) = frame else { return };
+        let is_coordinator = part == Some(Transactional::Coordinator);
+        let transaction = if let Some(Transactional::Enlisted(id)) = part { Some(id) } else { None };
         let session =
             if side == Side::Program { channel } else { self.channels.get(&channel).copied().unwrap_or(channel) };
         match (side, *performative) {
@@ -81,9 +105,13 @@ impl Connection {
             (Side::Broker, Performative::Begin(begin)) => {
                 self.channels.extend(begin.remote_channel.map(|own| (channel, own)))
             }
-            (_, Performative::Attach(attach)) => self.on_attach(side, session, &attach, out),
-            (_, Performative::Transfer(transfer)) => _ = self.on_transfer(side, session, &transfer, &bytes, out),
-            (_, Performative::Disposition(disposition)) => self.on_disposition(side, session, &disposition, out),
+            (_, Performative::Attach(attach)) => self.on_attach(side, session, &attach, is_coordinator, out),
+            (_, Performative::Transfer(transfer)) => {
+                _ = self.on_transfer((side, session), &transfer, transaction, &bytes, out)
+            }
+            (_, Performative::Disposition(disposition)) => {
+                self.on_disposition((side, session), &disposition, transaction, out)
+            }
             // The broker may settle messages until it responds to the program's detach, end or close.
             (Side::Broker, Performative::Detach(detach)) => {
                 self.on_error(detach.error, false, out);
@@ -113,7 +141,14 @@ impl Connection {
     }
 
     /// The broker's attach has the addresses that it chose for a dynamic node, and no source if it refuses the link (2.6.3).
-    fn on_attach(&mut self, side: Side, session: u16, attach: &Attach, out: &mut Vec<Observation>) {
+    fn on_attach(
+        &mut self,
+        side: Side,
+        session: u16,
+        attach: &Attach,
+        is_coordinator: bool,
+        out: &mut Vec<Observation>,
+    ) {
         let sender =
             if (side == Side::Program) == (attach.role == Role::Sender) { Side::Program } else { Side::Broker };
         let (key, name) = ((side, session, attach.handle.0), attach.name.clone());
@@ -121,7 +156,8 @@ impl Connection {
         let target = target_of(attach).and_then(|target| target.address.as_deref()).map(Name::bounded);
         match (side, sender) {
             (Side::Program, Side::Program) => {
-                self.links.insert(key, Link { name, address: target.unwrap_or_else(|| Name::new("")), partial: None });
+                self.links
+                    .insert(key, Link { is_coordinator, ..Link::new(name, target.unwrap_or_else(|| Name::new(""))) });
             }
             (Side::Broker, Side::Program) => {
                 let mut own = self
@@ -135,12 +171,17 @@ impl Connection {
                 else {
                     return;
                 };
+                if matches!(source.distribution_mode, Some(DistributionMode::Copy))
+                    && (self.dialect.can_browse)(address)
+                {
+                    return;
+                }
                 let queue = (self.dialect.queue)(address, &self.container_id, &name);
                 out.push(Observation::Subscribed {
                     queue,
                     has_selector: source.filter.as_ref().is_some_and(|it| !it.is_empty()),
                 });
-                self.links.insert(key, Link { name, address: queue, partial: None });
+                self.links.insert(key, Link::new(name, queue));
             }
             (Side::Program, Side::Broker) => {}
         }
@@ -149,35 +190,60 @@ impl Connection {
     /// Returns `None` unless the frame completes a message.
     fn on_transfer(
         &mut self,
-        side: Side,
-        session: u16,
+        (side, session): (Side, u16),
         transfer: &Transfer,
+        transaction: Option<TransactionId>,
         bytes: &[u8],
         out: &mut Vec<Observation>,
     ) -> Option<()> {
         let (handle, link) = (transfer.handle.0, self.links.get_mut(&(side, session, transfer.handle.0))?);
-        let (id, is_settled, mut payload) =
-            link.partial.take().or_else(|| Some((transfer.delivery_id?, false, BytesMut::new())))?;
-        let (is_settled, address) = (is_settled || transfer.settled == Some(true), link.address);
-        payload.extend_from_slice(bytes);
+        let mut partial =
+            link.partial.take().or_else(|| Some(Partial { id: transfer.delivery_id?, ..Partial::default() }))?;
+        partial.is_settled |= transfer.settled == Some(true);
+        partial.transaction = partial.transaction.or(transaction);
+        partial.payload.extend_from_slice(bytes);
         if transfer.aborted || transfer.more {
-            link.partial = (!transfer.aborted).then_some((id, is_settled, payload));
+            link.partial = (!transfer.aborted).then_some(partial);
             return None;
         }
+        let (Partial { id, is_settled, transaction, payload }, address) = (partial, link.address);
         let sections = Message::decode(payload.freeze()).ok()?;
-        let message = trace::message_id(&sections.id_bytes());
-        if side == Side::Program {
-            out.push(self.published(address, message, &sections));
-        } else {
-            let (info, redelivered) = (self.dialect.info)(&sections, address.as_str());
-            out.push(Observation::received(address, info, id.into(), redelivered));
-        }
-        match (is_settled, side) {
-            (false, _) => drop(self.unsettled.insert((side, session, id), Unsettled { handle, message, address })),
-            (true, Side::Program) => out.push(Observation::Event(EventKind::MessageSentUnconfirmed { message })),
-            (true, Side::Broker) => out.push(settled(address, message, id, Settlement::Ack)),
+        let unsettled = match side {
+            Side::Program if link.is_coordinator => {
+                let Ok(Control::Discharge { id, fail }) = Control::from_message(&sections) else { return None };
+                Unsettled::Write(self.transactions.remove(&id).filter(|_| !fail)?.commit(out))
+            }
+            Side::Program => self.send(address, &sections, transaction, out),
+            Side::Broker => {
+                let (info, redelivered) = (self.dialect.info)(&sections, address.as_str());
+                out.push(Observation::received(address, info, id.into(), redelivered));
+                Unsettled::Delivery(address, info.id)
+            }
+        };
+        match unsettled {
+            _ if !is_settled => drop(self.unsettled.insert((side, session, id), (handle, unsettled))),
+            Unsettled::Delivery(queue, message) => out.push(settled(queue, message, id, Settlement::Ack)),
+            Unsettled::Write(unconfirmed) => unconfirmed.end_without_response(out),
+            Unsettled::TransactedSend(..) => {}
         }
         Some(())
+    }
+
+    fn send(
+        &mut self,
+        target: Name,
+        sections: &Message,
+        transaction: Option<TransactionId>,
+        out: &mut Vec<Observation>,
+    ) -> Unsettled {
+        let message = trace::message_id(&sections.id_bytes());
+        let published = self.published(target, message, sections);
+        let Some(transaction) = transaction else {
+            out.push(published);
+            return Unsettled::Write(Unconfirmed::send(message));
+        };
+        self.transactions.entry(transaction.clone()).or_default().push(published);
+        Unsettled::TransactedSend(transaction, message)
     }
 
     fn published(&self, target: Name, message: u64, sections: &Message) -> Observation {
@@ -198,7 +264,13 @@ impl Connection {
         Observation::Published { message, content, is_persistent: header.durable, expires }
     }
 
-    fn on_disposition(&mut self, side: Side, session: u16, disposition: &Disposition, out: &mut Vec<Observation>) {
+    fn on_disposition(
+        &mut self,
+        (side, session): (Side, u16),
+        disposition: &Disposition,
+        transaction: Option<TransactionId>,
+        out: &mut Vec<Observation>,
+    ) {
         let outcome = match &disposition.state {
             _ if disposition.role == Role::Sender => return,
             Some(DeliveryState::Accepted(_)) => Settlement::Ack,
@@ -213,30 +285,39 @@ impl Connection {
             (disposition.last.unwrap_or(first).wrapping_sub(first), (sender, session, 0)..=(sender, session, u32::MAX));
         let range =
             first.checked_add(span).map_or(of_session, |last| (sender, session, first)..=(sender, session, last));
-        for ((.., id), Unsettled { message, address, .. }) in
-            self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span)
-        {
-            out.push(match (sender, outcome) {
-                (Side::Broker, _) => settled(address, message, id, outcome),
-                (Side::Program, Settlement::Ack) => Observation::outcome(message, None),
-                (Side::Program, Settlement::Reject) => Observation::outcome(message, Some(PublishFailure::Nacked)),
-                // RabbitMQ releases a message that no queue takes.
-                (Side::Program, Settlement::Requeue) => Observation::outcome(message, Some(PublishFailure::Returned)),
-            });
+        let failure = match outcome {
+            Settlement::Ack => None,
+            Settlement::Reject => Some(PublishFailure::Nacked),
+            // RabbitMQ releases a message that no queue takes.
+            Settlement::Requeue => Some(PublishFailure::Returned),
+        };
+        for ((.., id), (_, unsettled)) in self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span) {
+            match (unsettled, &transaction) {
+                (Unsettled::Delivery(queue, message), None) => out.push(settled(queue, message, id, outcome)),
+                (Unsettled::Delivery(queue, message), Some(transaction)) => {
+                    self.transactions
+                        .entry(transaction.clone())
+                        .or_default()
+                        .push(settled(queue, message, id, outcome));
+                }
+                (Unsettled::Write(unconfirmed), _) => unconfirmed.end(failure, out),
+                (Unsettled::TransactedSend(transaction, message), _) => {
+                    let refused = self.transactions.get_mut(&transaction).filter(|_| failure.is_some());
+                    refused.into_iter().for_each(|transaction| transaction.remove_publish(message));
+                }
+            }
         }
     }
 
     fn end_links(&mut self, reason: &'static str, has_ended: &dyn Fn(&Key, &Link) -> bool, out: &mut Vec<Observation>) {
         for ((sender, session, handle), link) in self.links.extract_if(.., |key, link| has_ended(key, link)) {
             let of_session = (sender, session, 0)..=(sender, session, u32::MAX);
-            let unsettled: Vec<u64> =
-                self.unsettled.extract_if(of_session, |_, it| it.handle == handle).map(|it| it.1.message).collect();
-            match sender {
-                Side::Program => out.extend(
-                    unsettled.into_iter().map(|it| Observation::outcome(it, Some(PublishFailure::ConnectionLost))),
-                ),
-                Side::Broker => out.push(Observation::Unsubscribed(link.address, reason)),
+            for (_, (_, unsettled)) in self.unsettled.extract_if(of_session, |_, it| it.0 == handle) {
+                if let Unsettled::Write(unconfirmed) = unsettled {
+                    unconfirmed.end(Some(PublishFailure::ConnectionLost), out);
+                }
             }
+            out.extend((sender == Side::Broker).then_some(Observation::Unsubscribed(link.address, reason)));
         }
     }
 }
@@ -245,7 +326,6 @@ fn settled(queue: Name, message: u64, delivery_id: u32, outcome: Settlement) -> 
     Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag: delivery_id.into(), outcome })
 }
 
-/// The bytes of an id, as in [`Message::id_bytes`].
 /// An application property that is a text, a number or a boolean, as a text.
 fn header((name, value): (&String, &Value)) -> Option<(String, Bytes)> {
     let text = match value {
@@ -265,6 +345,7 @@ fn header((name, value): (&String, &Value)) -> Option<(String, Bytes)> {
     Some((name.clone(), text.into()))
 }
 
+/// The bytes of an id, as in [`Message::id_bytes`].
 fn id_bytes(id: &MessageId) -> Bytes {
     match id {
         MessageId::String(text) => text.clone().into(),

@@ -33,7 +33,7 @@ impl StepReader for AmqpSteps {
 }
 
 /// A queue, an exchange or an address in the name of a step.
-fn label(name: &str) -> String {
+pub fn label(name: &str) -> String {
     match GENERATED_AFTER.iter().find_map(|marker| Some(name.find(marker)? + marker.len())) {
         Some(end) => stable_name(&format!("{}*", &name[..end])),
         None if name.is_empty() => "*".into(),

@@ -1,13 +1,15 @@
 //! Finds the steps on a connection of AMQP 1.0.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use amqp::v10::{
-    self, Attach, DeliveryState, Disposition, Frame, MAX_FRAME_LENGTH, Message, Payload, Performative, Transfer,
-    condition_name, target_of,
+    self, Attach, Control, DeliveryState, Disposition, DistributionMode, Frame, MAX_FRAME_LENGTH, Message, Payload,
+    Performative, Transactional, Transfer, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
-use harness::program::steps::labels::{AUTOMATICALLY_ACKNOWLEDGED, MAX_ENTRIES, NO_REQUEUE, REQUEUE, WITHOUT_CONFIRMS};
+use harness::program::steps::labels::{
+    AUTOMATICALLY_ACKNOWLEDGED, IN_A_TRANSACTION, MAX_ENTRIES, NO_REQUEUE, REQUEUE, WITHOUT_CONFIRMS,
+};
 use harness::program::steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
@@ -20,6 +22,8 @@ pub struct Connection {
     channels: BTreeMap<u16, u16>,
     /// The number of sessions so far. Each has its own streams.
     begun: u64,
+    /// The ids of the open transactions that have steps.
+    transactions: BTreeSet<Vec<u8>>,
 }
 
 #[derive(Default)]
@@ -37,13 +41,27 @@ struct Session {
 struct Link {
     /// `None` if each message has its own address.
     address: Option<String>,
-    /// The delivery id, the settled flag and the first frame's bytes of a message with further frames to come.
-    partial: Option<(u32, bool, Bytes)>,
+    is_coordinator: bool,
+    /// The delivery id, the settled flag, the transaction and the first frame's bytes of a message with further frames to come.
+    partial: Option<(u32, bool, Option<Stream>, Bytes)>,
+}
+
+/// The stream of a transaction's steps. Those of sessions have small numbers.
+fn transaction_stream(id: &[u8]) -> Stream {
+    Stream::Connection(trace::message_id(id) | 1 << 63)
 }
 
 impl Connection {
     fn on_frame(&mut self, frame: &Bytes, is_sent: bool) -> Option<Vec<Step>> {
-        let Frame { channel, payload } = Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH).ok()??;
+        let (Frame { channel, payload }, part) =
+            Frame::take_transactional(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH).ok()??;
+        let transaction = match &part {
+            Some(Transactional::Enlisted(id)) if is_sent && self.transactions.len() < MAX_ENTRIES => {
+                self.transactions.insert(id.clone());
+                Some(transaction_stream(id))
+            }
+            _ => None,
+        };
         let Payload::Amqp(performative, bytes) = payload else { return None };
         match &*performative {
             Performative::Begin(_) if is_sent => {
@@ -55,10 +73,16 @@ impl Connection {
         }
         let session = self.sessions.get_mut(if is_sent { &channel } else { self.channels.get(&channel)? })?;
         let step = match *performative {
+            Performative::Attach(attach) if part == Some(Transactional::Coordinator) => {
+                session.add_link((is_sent, attach.handle.0), None, true);
+                None
+            }
             Performative::Attach(attach) => session.on_attach(&attach, is_sent),
-            Performative::Transfer(transfer) => session.on_transfer(&transfer, bytes, is_sent),
+            Performative::Transfer(transfer) => {
+                session.on_transfer(&transfer, (transaction, bytes), is_sent, &mut self.transactions)
+            }
             Performative::Disposition(it) if it.role == v10::Role::Sender => None,
-            Performative::Disposition(it) if is_sent => session.settlement(&it),
+            Performative::Disposition(it) if is_sent => session.settlement(&it, transaction),
             Performative::Disposition(it) => return session.responses(&it),
             Performative::Detach(detach) => {
                 session.links.remove(&(is_sent, detach.handle.0));
@@ -93,6 +117,15 @@ fn outcome(disposition: &Disposition) -> Option<(&'static str, Role, &'static st
     })
 }
 
+/// The step of a message to the coordinator, if it ends a transaction that has steps.
+fn discharge(bytes: Bytes, transactions: &mut BTreeSet<Vec<u8>>) -> Option<Step> {
+    let Control::Discharge { id, fail } = Control::from_message(&Message::decode(bytes).ok()?).ok()? else {
+        return None;
+    };
+    let (name, role) = if fail { ("rollback", Role::Rollback) } else { ("commit", Role::Commit) };
+    transactions.remove(&id).then(|| Step::new(name.into(), role).covering(transaction_stream(&id), -1..=i64::MAX))
+}
+
 /// The delivery ids of a disposition: two ranges if they wrap around.
 fn delivery_ids(disposition: &Disposition) -> Vec<(u32, u32)> {
     let (first, last) = (disposition.first, disposition.last.unwrap_or(disposition.first));
@@ -125,41 +158,69 @@ impl Session {
             let (address, response) = self.attaching.remove(&attach.name)?;
             (address, response.or_error(terminus.is_none().then_some("refused")))
         };
-        if self.links.len() < MAX_ENTRIES {
-            self.links.insert((is_sent, attach.handle.0), Link { address, partial: None });
+        // A browser's messages are no inputs. The subscribers of ActiveMQ's topics have the same distribution mode.
+        let is_browser = attach.source.as_ref().filter(|_| !is_program_sending).is_some_and(|source| {
+            matches!(source.distribution_mode, Some(DistributionMode::Copy))
+                && source.address.as_ref().is_some_and(|it| !it.contains("topic://"))
+        });
+        if !is_browser {
+            self.add_link((is_sent, attach.handle.0), address, false);
         }
         Some(step)
     }
 
-    fn on_transfer(&mut self, transfer: &Transfer, bytes: Bytes, is_sent: bool) -> Option<Step> {
+    fn add_link(&mut self, key: (bool, u32), address: Option<String>, is_coordinator: bool) {
+        if self.links.len() < MAX_ENTRIES {
+            self.links.insert(key, Link { address, is_coordinator, partial: None });
+        }
+    }
+
+    fn on_transfer(
+        &mut self,
+        transfer: &Transfer,
+        (transaction, bytes): (Option<Stream>, Bytes),
+        is_sent: bool,
+        transactions: &mut BTreeSet<Vec<u8>>,
+    ) -> Option<Step> {
         let stream = self.transfers(is_sent);
         let link = self.links.get_mut(&(is_sent, transfer.handle.0))?;
-        let (id, is_settled, bytes) = link.partial.take().or_else(|| Some((transfer.delivery_id?, false, bytes)))?;
+        let first = || Some((transfer.delivery_id?, false, transaction, bytes));
+        let (id, is_settled, transaction, bytes) = link.partial.take().or_else(first)?;
         let is_settled = is_settled || transfer.settled == Some(true);
         if transfer.aborted || transfer.more {
-            link.partial = (!transfer.aborted).then_some((id, is_settled, bytes));
+            link.partial = (!transfer.aborted).then_some((id, is_settled, transaction, bytes));
             return None;
         }
-        let own_address = || Message::decode(bytes.clone()).ok()?.properties().to.as_deref().map(label);
-        let address = link.address.clone().or_else(|| own_address().filter(|_| is_sent)).unwrap_or_else(|| label(""));
-        let (direction, role, detail) = if is_sent {
-            ("to", Role::Write, WITHOUT_CONFIRMS)
-        } else {
-            ("from", Role::Input, AUTOMATICALLY_ACKNOWLEDGED)
+        let (direction, role, detail) = match (is_sent, is_settled) {
+            (true, _) if transaction.is_some() => ("to", Role::Write, IN_A_TRANSACTION),
+            (true, _) => ("to", Role::Write, if is_settled { WITHOUT_CONFIRMS } else { "" }),
+            (false, _) => ("from", Role::Input, if is_settled { AUTOMATICALLY_ACKNOWLEDGED } else { "" }),
         };
-        let step = Step::new(format!("transfer {direction} {address}"), role);
-        let step = step.with_item(Item::new(stream, id.into(), &[&bytes]));
+        let step = if link.is_coordinator {
+            discharge(bytes, transactions)?.with_item(Item::new(stream, id.into(), &[]))
+        } else {
+            let own_address = || Message::decode(bytes.clone()).ok()?.properties().to.as_deref().map(label);
+            let address = link.address.clone().or_else(|| own_address().filter(|_| is_sent));
+            let step = Step::new(format!("transfer {direction} {}", address.unwrap_or_else(|| label(""))), role);
+            step.with_item(Item::new(transaction.unwrap_or(stream), id.into(), &[&bytes]))
+        };
         if is_sent && !is_settled && self.unsettled.len() < MAX_ENTRIES {
             self.unsettled.insert(id, step.response());
         }
-        Some(step.with_detail(if is_settled { detail } else { "" }))
+        Some(step.with_detail(detail))
     }
 
-    fn settlement(&self, disposition: &Disposition) -> Option<Step> {
+    fn settlement(&self, disposition: &Disposition, transaction: Option<Stream>) -> Option<Step> {
         let (name, role, detail) = outcome(disposition)?;
+        let step = match transaction {
+            Some(stream) => {
+                Step::new(name.into(), role).with_detail(IN_A_TRANSACTION).with_item(Item::new(stream, -1, &[]))
+            }
+            None => Step::new(name.into(), role).with_detail(detail),
+        };
         let cover =
             |step: Step, (first, last): (u32, u32)| step.covering(self.transfers(false), first.into()..=last.into());
-        Some(delivery_ids(disposition).into_iter().fold(Step::new(name.into(), role).with_detail(detail), cover))
+        Some(delivery_ids(disposition).into_iter().fold(step, cover))
     }
 
     fn responses(&mut self, disposition: &Disposition) -> Option<Vec<Step>> {

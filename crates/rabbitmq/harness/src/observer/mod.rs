@@ -19,7 +19,7 @@ use self::channel::Channel;
 /// Creates the decoder for the version that the protocol header requests.
 pub(crate) fn new_decoder(peers: Peers, header: &[u8]) -> Box<dyn Decoder> {
     match amqp::framing::is_v10_header(header) {
-        true => Box::new(v10::Connection::new(peers, v10::Dialect { route, queue, info })),
+        true => Box::new(v10::Connection::new(peers, v10::Dialect { route, queue, can_browse: |_| false, info })),
         false => Box::new(Connection { peers, channels: BTreeMap::new() }),
     }
 }

@@ -68,8 +68,8 @@ fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
 fn client_kind(reader: &mut Reader, table: &mut Table<'_>) -> ClientKind {
     let Some(item) = table.entry("client").map(|entry| &entry.item) else { return ClientKind::default() };
     if item.text().is_some_and(|name| name.eq_ignore_ascii_case("openwire")) {
-        let help = "write client = \"jms\", which behaves like the Java client with `failover:`";
-        reader.report.error(item.span, Problem::with_help("OpenWire is not served", help));
+        let help = "write client = \"jms\", which behaves like the Java client with `failover:`, or give the service a `command`";
+        reader.report.error(item.span, Problem::with_help("a built-in service does not speak OpenWire", help));
         return ClientKind::Jms;
     }
     choice(reader, table, "client", &ClientKind::NAMES)
@@ -105,7 +105,7 @@ fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> BTr
         crate::input::check_queue_header(reader, producer, value, span);
         if name.starts_with("JMS") || name.starts_with("AMQ_") {
             let help = "choose a name that does not begin with `JMS` or `AMQ_`; \
-                        message groups and scheduled delivery are not simulated";
+                        only a program can use message groups, and scheduled delivery is not simulated";
             reader.report.error(span, Problem::with_help(format!("the header `{name}` is reserved"), help));
         }
     }

@@ -77,7 +77,11 @@ fn a_name_of_activemq_in_another_scenario_is_attributed_to_activemq() {
 
 #[test]
 fn openwire_is_refused_and_the_jms_client_is_offered() {
-    assert_refused("", &["producer.shop.client=openwire"], "OpenWire is not served [write client = \"jms\"");
+    assert_refused(
+        "",
+        &["producer.shop.client=openwire"],
+        "a built-in service does not speak OpenWire [write client = \"jms\"",
+    );
     assert_refused("", &["consumer.mailer.client=stomp"], "expected one of: amqp, jms");
 }
 

@@ -124,10 +124,6 @@ fn cluster(
         let text = format!("the declared topics or queues are left out, because a scenario cannot have them: {reason}");
         reader.warnings.push(warning(text, "declare those that your services do not create themselves"));
     }
-    if broker == Broker::ActiveMq {
-        let text = "the simulated ActiveMQ speaks neither OpenWire nor STOMP".to_owned();
-        reader.warnings.push(warning(text, "let your services use AMQP 1.0, at port 5672"));
-    }
     Ok(Some((broker, ClusterTables { services: services.iter().map(|it| it.name.clone()).collect(), ..tables })))
 }
 

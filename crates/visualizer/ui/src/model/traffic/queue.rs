@@ -43,11 +43,13 @@ impl Pending {
     }
 }
 
-/// Whether a delivered frame carries a client's message, in AMQP 0-9-1 or 1.0.
+/// Whether a delivered frame carries a client's message.
 fn is_publish(frame: &FrameInfo) -> bool {
-    frame.protocol == Protocol::Amqp
-        && matches!(frame.api.as_str(), "basic.publish" | "transfer")
-        && broker_id(frame.peer).is_none()
+    let has_message = matches!(
+        (frame.protocol, frame.api.as_str()),
+        (Protocol::Amqp, "basic.publish" | "transfer") | (Protocol::OpenWire, "Message") | (Protocol::Stomp, "SEND")
+    );
+    has_message && broker_id(frame.peer).is_none()
 }
 
 /// The exchange from which a queue took a message: the one that it was published to, or else the only one that is bound.

@@ -1,12 +1,13 @@
 use amqp::v10::{
-    Accepted, Body, DeliveryState, Detach, Disposition, Frame, Handle, Message, PROTOCOL_HEADER, Payload, Performative,
-    Rejected, Role, Sections, Source, Target, Transfer, attach_request, attach_response,
+    Accepted, Body, Control, DeliveryState, Detach, Disposition, DistributionMode, Frame, Handle, Message,
+    PROTOCOL_HEADER, Payload, Performative, Rejected, Role, Sections, Source, Target, Transactional, Transfer,
+    attach_request, attach_response,
 };
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use queue_harness::observer::{Decoder, Observation, Peers, describe};
 use trace::Name;
 
-use super::new_decoder;
+use crate::observer::new_decoder;
 
 /// A connection with one link, which has handle 0 at the program and handle 5 at the broker.
 struct Connection {
@@ -20,7 +21,10 @@ fn frame(performative: Performative, bytes: Bytes) -> Bytes {
 
 /// The two frames of a message.
 fn transfers(handle: u32, id: u32, settled: bool, body: &'static str) -> [Bytes; 2] {
-    let message = Message::new(Sections { body: Body::Data(body.into()), ..Sections::default() });
+    frames_of(handle, id, settled, &Message::new(Sections { body: Body::Data(body.into()), ..Sections::default() }))
+}
+
+fn frames_of(handle: u32, id: u32, settled: bool, message: &Message) -> [Bytes; 2] {
     let transfer = |more: bool| {
         let (delivery_tag, message_format, rcv_settle_mode, state, resume, aborted, batchable) = Default::default();
         let (handle, delivery_id, settled) = (Handle(handle), more.then_some(id), more.then_some(settled));
@@ -122,4 +126,53 @@ fn damaged_frames_never_panic_and_the_next_message_is_read() {
         }
     }
     assert_eq!(connection.send(&[last]).send(&transfers(0, 9, true, "two")).take().last().unwrap(), "unconfirmed two");
+}
+
+fn with_part(frame: &Bytes, part: &Transactional) -> Bytes {
+    Frame::take(&mut BytesMut::from(&frame[..]), 1 << 16).unwrap().unwrap().encode_transactional(part)
+}
+
+/// A connection whose transaction accepts `one`, sends `two`, and is discharged by delivery 1.
+fn discharged(fail: bool) -> Connection {
+    let (mut connection, enlisted) = (Connection::new(Role::Receiver, "orders"), Transactional::Enlisted(vec![7]));
+    let attach = |handle| {
+        let mut request = attach_request(&format!("{handle}"), Role::Sender, None, Some(Target::from("mail")));
+        request.handle = Handle(handle);
+        frame(Performative::Attach(request), Bytes::new())
+    };
+    connection.send(&[attach(1), with_part(&attach(2), &Transactional::Coordinator)]);
+    connection.receive(&transfers(5, 0, false, "one")).take();
+    let ([first, last], accepted) =
+        (transfers(1, 0, false, "two"), disposition(0, 0, DeliveryState::Accepted(Accepted {})));
+    connection.send(&[with_part(&first, &enlisted), last, with_part(&accepted, &enlisted)]);
+    assert_eq!(connection.receive(&[with_part(&accepted, &enlisted)]).take(), [""; 0]);
+    connection.send(&frames_of(2, 1, false, &Control::Discharge { id: vec![7], fail }.to_message()));
+    connection
+}
+
+#[test]
+fn a_transaction_takes_effect_at_its_commit_unless_the_broker_refuses_that() {
+    let responded = |fail, state| discharged(fail).receive(&[disposition(1, 1, state)]).take().join(", ");
+    let (accepted, rejected) =
+        (DeliveryState::Accepted(Accepted {}), DeliveryState::Rejected(Rejected { error: None }));
+    assert_eq!(responded(false, accepted.clone()), "published two to /mail, ack one, confirmed two");
+    assert_eq!(responded(false, rejected), "published two to /mail, ack one, nacked two, requeue one");
+    assert_eq!(responded(true, accepted), "");
+    let mut connection = discharged(false);
+    connection.decoder.on_closed(&mut connection.observed);
+    assert_eq!(connection.take()[2..], ["connection-lost two", "orders connection-lost"]);
+}
+
+#[test]
+fn a_copying_link_is_a_browser_only_on_a_queue() {
+    for (address, count) in [("orders", 0), ("topic://news", 3)] {
+        let mut connection = Connection::new(Role::Sender, "mail");
+        let source = Source { distribution_mode: Some(DistributionMode::Copy), ..Source::from(address) };
+        let mut response = attach_request("copies", Role::Sender, Some(source), None);
+        response.handle = Handle(6);
+        connection
+            .receive(&[frame(Performative::Attach(response), Bytes::new())])
+            .receive(&transfers(6, 0, true, "one"));
+        assert_eq!(connection.take().len(), count, "{address}");
+    }
 }
