@@ -131,6 +131,8 @@ impl OpenWireClient {
             (State::Anonymous, Kind::ConnectionInfo(info)) => self.log_in(context, &info)?,
             // A consumer's thread may still acknowledge after its connection was removed.
             (State::Anonymous, Kind::MessageAck(_)) => {}
+            // The failover transport begins each new connection with this command, before it restores its state.
+            (State::Anonymous, Kind::ConnectionControl(_)) => {}
             (State::Anonymous | State::Negotiating(_), _) => {
                 let text = "Cannot lookup a connection that had not been registered";
                 let reason = "the client sent a request before its ConnectionInfo".into();
