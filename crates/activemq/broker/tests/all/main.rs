@@ -6,6 +6,7 @@ mod limits;
 mod links;
 mod load;
 mod mutations;
+mod openwire;
 mod queues;
 mod store;
 mod support;
