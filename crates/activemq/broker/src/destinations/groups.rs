@@ -15,6 +15,8 @@ pub struct Groups {
     /// Each group's owner, and the value of `dispatched_count` at the group's latest message.
     owners: BTreeMap<String, (ConsumerId, u64)>,
     dispatched_count: u64,
+    /// The groups that each consumer has begun and not closed. As in ActiveMQ, one that began anew elsewhere still counts.
+    counts: BTreeMap<ConsumerId, usize>,
 }
 
 impl Groups {
@@ -28,7 +30,10 @@ impl Groups {
     pub fn on_dispatched(&mut self, group @ (name, sequence): Group, consumer: ConsumerId) -> bool {
         let is_first = self.owner(group).is_none();
         self.dispatched_count += 1;
+        let count = self.counts.entry(consumer).or_default();
+        *count += usize::from(is_first);
         if sequence < 0 && !is_first {
+            *count -= 1;
             self.owners.remove(name);
         } else {
             self.owners.insert(name.into(), (consumer, self.dispatched_count));
@@ -41,10 +46,11 @@ impl Groups {
     }
 
     pub fn count_of(&self, consumer: ConsumerId) -> usize {
-        self.owners.values().filter(|(owner, _)| *owner == consumer).count()
+        self.counts.get(&consumer).copied().unwrap_or(0)
     }
 
     pub fn release(&mut self, consumer: ConsumerId) {
         self.owners.retain(|_, (owner, _)| *owner != consumer);
+        self.counts.remove(&consumer);
     }
 }

@@ -2,6 +2,7 @@
 
 const NOT_IMPLEMENTED: &str = "amqp:not-implemented";
 const UNAUTHORIZED: &str = "amqp:unauthorized-access";
+const MISSING_DESTINATION: &str = "org.apache.activemq.DestinationDoesNotExistException";
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct Refusal {
@@ -30,6 +31,16 @@ impl Refusal {
         let user: String = user.unwrap_or("null").chars().filter(|it| !it.is_control()).take(255).collect();
         Refusal::new(UNAUTHORIZED, format!("User name [{user}] or password is invalid."))
             .thrown_as("java.lang.SecurityException")
+    }
+
+    pub fn missing_destination(name: &str) -> Refusal {
+        Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")).thrown_as(MISSING_DESTINATION)
+    }
+
+    /// The argument of the Java exception's constructor. That of a missing destination takes only the name.
+    pub fn exception_message(&self) -> &str {
+        let name = || self.text.strip_prefix("The destination ")?.strip_suffix(" does not exist.");
+        name().filter(|_| self.exception == MISSING_DESTINATION).unwrap_or(&self.text)
     }
 
     pub fn thrown_as(self, exception: &'static str) -> Refusal {

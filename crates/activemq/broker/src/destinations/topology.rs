@@ -41,9 +41,7 @@ impl Destinations {
                 Ok(self.topic(name).clone())
             }
             (Destination::Temporary(name) | Destination::TemporaryTopic(name), _) => {
-                let text = format!("The destination {name} does not exist.");
-                Err(Refusal::new("amqp:not-found", text)
-                    .thrown_as("org.apache.activemq.DestinationDoesNotExistException"))
+                Err(Refusal::missing_destination(name))
             }
         }
     }

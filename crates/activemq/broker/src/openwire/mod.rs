@@ -214,7 +214,10 @@ impl OpenWireClient {
     }
 
     fn respond(&mut self, context: &mut Context, request: Request, result: Result<(), Refusal>) {
-        let exception = |refusal: Refusal| Exception { class: refusal.exception.into(), message: Some(refusal.text) };
+        let exception = |refusal: Refusal| Exception {
+            class: refusal.exception.into(),
+            message: Some(refusal.exception_message().into()),
+        };
         let correlation_id = request.id;
         let response = match (result, request.needs_response) {
             (Ok(()), true) => Some(Kind::Response(Response { correlation_id })),

@@ -102,7 +102,10 @@ fn a_transaction_that_is_replayed_after_a_failover_takes_effect_once() {
         cluster.fail_over().await;
 
         // The Java client restores a consumer without prefetch, and repeats the send that was in flight.
-        let mut jms = Jms::connect(cluster, 2, "a").await;
+        let mut jms = Jms::negotiate(cluster, 2, "a").await;
+        jms.post(Kind::ConnectionControl(ConnectionControl { fault_tolerant: true, ..Default::default() })).await;
+        jms.call(Kind::ConnectionInfo(jms.login())).await.unwrap();
+        jms.inbox.clear();
         assert_eq!((jms.consume(1, "in", 0).await, jms.consume(2, "out", 10).await), (vec![], vec![]));
         for _ in 0..2 {
             jms.transact(Begin).await.unwrap();
@@ -153,7 +156,7 @@ fn a_transaction_with_a_failed_asynchronous_send_cannot_commit() {
         }
         assert!(jms.transact(CommitOnePhase).await.unwrap_err().contains("Transaction marked rollback only"));
         let [Kind::ConnectionError(error)] = &jms.read().await[..] else { panic!() };
-        assert!(describe(&error.exception).ends_with("The destination temp-queue://gone does not exist."));
+        assert!(describe(&error.exception).ends_with("DestinationDoesNotExistException: temp-queue://gone"));
         assert_eq!(jms.consume(1, "q", 10).await, []);
     });
 }
