@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 import time
 from contextlib import closing
 
@@ -23,6 +24,14 @@ def test_the_fixture_has_a_primary_a_standby_and_the_store(odradek_activemq: Clu
     assert len(odradek_activemq.urls) == 2 and len(state["standbys"]) == 1
     with connect(odradek_activemq.url) as connection:
         connection.create_sender("mail").send(Message(body="mail 1"))
+
+
+def test_the_addresses_of_openwire_and_stomp_name_both_brokers(odradek_activemq: Cluster) -> None:
+    assert odradek_activemq.openwire_url.count("tcp://127.0.0.1:") == len(odradek_activemq.stomp_addresses) == 2
+    primary = odradek_activemq.urls.index(odradek_activemq.url)
+    with socket.create_connection(odradek_activemq.stomp_addresses[primary], timeout=60) as connection:
+        connection.sendall(b"CONNECT\n\n\0")
+        assert connection.makefile().readline() == "CONNECTED\n"
 
 
 def test_a_persistent_message_survives_a_crash_of_the_primary() -> None:

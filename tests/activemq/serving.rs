@@ -101,10 +101,10 @@ fn a_wrong_frame_or_protocol_ends_only_its_own_connection_and_the_log_gives_the_
         assert_eq!(connect_to_primary(&ready, "").condition_after(frame), condition, "{frame:?}");
     }
     let greetings: [(&[u8], &str); 4] = [
-        (b"\0\0\0\x0e\x01ActiveMQ\0\0\0\x0c\0", "the client speaks OpenWire, which Odradek does not serve"),
+        (b"\0\0\0\x0e\x01ActiveMQ\0\0\0\x0c\0", "the client speaks OpenWire, and this port expects AMQP"),
         (b"AMQP\0\0\x09\x01", "the client speaks AMQP 0-9-1"),
         (b"AMQP\0\x01\0\0", "the client skipped SASL"),
-        (b"CONNECT\naccept-version:1.2\n\n\0", "the client sent no protocol header of AMQP 1.0"),
+        (b"CONNECT\naccept-version:1.2\n\n\0", "the client speaks STOMP, and this port expects AMQP"),
     ];
     for (greeting, _) in greetings {
         let (mut socket, mut response) = (open_socket(address_of(&ready, &ready["primary"])), Vec::new());
@@ -119,6 +119,39 @@ fn a_wrong_frame_or_protocol_ends_only_its_own_connection_and_the_log_gives_the_
     }
 }
 
+/// Sends frames to the primary's port for STOMP, and returns all that it sends until it closes the connection.
+fn talk_stomp(ready: &Value, frames: &str) -> String {
+    let address = ready["stomp"].as_str().unwrap().split(',').nth(usize::from(ready["primary"] == "broker-2")).unwrap();
+    let (mut socket, mut response) = (open_socket(address), String::new());
+    socket.write_all(frames.as_bytes()).unwrap();
+    socket.read_to_string(&mut response).unwrap();
+    response
+}
+
+#[test]
+fn with_users_a_wrong_login_gets_a_line_and_no_password_is_printed() {
+    let folder = Folder::new("activemq-users");
+    let (serving, ready) = start(&folder, "--user shop:right-secret");
+    let log_in = |password| format!("CONNECT\nlogin:shop\npasscode:{password}\n\n\0");
+    assert!(talk_stomp(&ready, &log_in("wrong-secret")).contains("message:User name [shop] or password is invalid."));
+    assert!(talk_stomp(&ready, &(log_in("right-secret") + "DISCONNECT\n\n\0")).starts_with("CONNECTED\n"));
+    assert_eq!(ready["openwire"].as_str().unwrap().matches("tcp://127.0.0.1:").count(), 2);
+    let log = stop(serving) + &ready.to_string();
+    assert!(log.contains("User name [shop] or password is invalid.") && !log.contains("secret"), "{log}");
+}
+
+#[test]
+fn a_directory_of_format_3_with_openwire_messages_opens() {
+    let folder = unpack("format-3-activemq-openwire", "whole");
+    let (serving, ready) = start(&folder, "--data data");
+    let subscribe = |queue| format!("SUBSCRIBE\ndestination:/queue/{queue}\n\n\0");
+    let frames = format!("CONNECT\n\n\0{}{}DISCONNECT\n\n\0", subscribe("mail"), subscribe("ActiveMQ.DLQ"));
+    let response = talk_stomp(&ready, &frames);
+    let bodies: Vec<_> = response.split('\0').filter_map(|frame| Some(frame.split_once("\n\n")?.1)).collect();
+    assert_eq!(bodies, ["", "mail 2", "mail 3", "mail 1"], "{response}");
+    stop(serving);
+}
+
 #[test]
 fn directories_and_options_of_other_systems_are_refused() {
     let own = "--system activemq --port 0 --data data";
@@ -129,12 +162,15 @@ fn directories_and_options_of_other_systems_are_refused() {
         ("--controllers 3", "--controllers applies only to Kafka"),
         ("--vhost shop", "--vhost applies only to RabbitMQ"),
         ("--node broker-1", "run in one process"),
+        ("--openwire-port 65535", "--openwire-port 65535: "),
+        ("--openwire-port 7001 --stomp-port 7000", "broker-2 would get port 7001"),
         ("--brokers 9", "must be 1 to 8"),
     ] {
         assert_refused_untouched(&folder, &format!("{own} {option}"), expected);
     }
     let help = "open it with `--system activemq`";
     assert_refused_untouched(&folder, "--system rabbitmq --port 0 --data data", help);
+    assert_refused_untouched(&folder, "--stomp-port 0 --data data", "--stomp-port applies only to ActiveMQ");
     std::fs::remove_file(folder.0.join("data/odradek-data.json")).unwrap();
     assert_refused_untouched(&folder, "--port 0 --zookeeper-port 0 --data data", help);
 }

@@ -22,7 +22,7 @@ mod rabbitmq;
 mod setup;
 mod trace_file;
 
-pub use activemq::{ActiveMqOptions, ActiveMqSetup};
+pub use activemq::{ActiveMqOptions, ActiveMqProtocol, ActiveMqSetup};
 pub use certificates::Certificates;
 pub use cluster::{Cluster, ExitedNode, Options};
 #[allow(deprecated)]

@@ -92,6 +92,7 @@ class Cluster:
         self._raised = 0
         self._control = ""
         self._bootstrap = ""
+        self._openwire = self._stomp = ""
         self._url = ""
         self._urls: list[str] = []
 
@@ -99,6 +100,22 @@ class Cluster:
     def bootstrap_servers(self) -> str:
         """The value of `bootstrap.servers` for Kafka's clients: each broker's `HOST:PORT`, separated by commas."""
         return self._bootstrap
+
+    @property
+    def openwire_url(self) -> str:
+        """The `failover:` URL with all brokers, for ActiveMQ's Java client."""
+        return self._require_activemq(self._openwire)
+
+    @property
+    def stomp_addresses(self) -> list[tuple[str, int]]:
+        """The host and the STOMP port of each ActiveMQ broker, as stomp.py takes them."""
+        addresses = [address.rpartition(":") for address in self._require_activemq(self._stomp).split(",")]
+        return [(host, int(port)) for host, _, port in addresses]
+
+    def _require_activemq(self, address: str) -> str:
+        if not address:
+            raise OdradekError('only a started cluster with system="activemq" serves OpenWire and STOMP')
+        return address
 
     @property
     def urls(self) -> list[str]:
@@ -139,6 +156,7 @@ class Cluster:
         except BaseException:
             self.stop()
             raise
+        self._openwire, self._stomp = ready.get("openwire", ""), ready.get("stomp", "")
         self._bootstrap, self._control = ready["bootstrap"], ready["control"]
         self._url, self._urls = ready.get("url", ""), ready.get("urls", [])
 

@@ -13,4 +13,4 @@ mod tests;
 pub use self::client::{StoreClient, StoreError};
 pub use self::files::DIRECTORY;
 pub use self::protocol::store_framing;
-pub use self::server::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
+pub use self::server::{STORE_NODE, STORE_PORT, StoreConfig, run_private_store, run_store};

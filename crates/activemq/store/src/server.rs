@@ -1,5 +1,6 @@
 //! The store's process. One task handles all requests in order, so no write overlaps a change of the lock.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use host::{Connection, Host, Listener, LocalBoxFuture, Time};
@@ -36,6 +37,15 @@ impl Default for StoreConfig {
 
 /// Runs the store for as long as its process lives. The process buffers nothing, so it needs no clean shutdown.
 pub fn run_store(host: Host, config: StoreConfig) -> LocalBoxFuture<()> {
+    run(host, config, false)
+}
+
+/// As [`run_store`], but on real sockets it serves only the nodes of its own process. The store's protocol has no login.
+pub fn run_private_store(host: Host, config: StoreConfig) -> LocalBoxFuture<()> {
+    run(host, config, true)
+}
+
+fn run(host: Host, config: StoreConfig, is_private: bool) -> LocalBoxFuture<()> {
     Box::pin(async move {
         let exit = |error: &str, message: String| {
             let kind = EventKind::FatalError { error: Name::new(error), message: message.into() };
@@ -56,7 +66,7 @@ pub fn run_store(host: Host, config: StoreConfig) -> LocalBoxFuture<()> {
         };
         let holder = file.holder.clone().filter(|_| config.has_grace_period);
         let lock = Lock::new(config.lease, file.epoch, holder, host.now());
-        Server { host: host.clone(), lock, file, cause: host.started() }.run(listener).await;
+        Server { host: host.clone(), lock, file, cause: host.started() }.run(listener, is_private).await;
     })
 }
 
@@ -76,12 +86,22 @@ struct Server {
 }
 
 impl Server {
-    async fn run(mut self, listener: Listener) {
+    async fn run(mut self, listener: Listener, is_private: bool) {
         let (inputs, mut inbox) = mpsc::channel(64);
         let (host, mut holder_closed) = (self.host.clone(), self.cause);
         self.host.spawn("store-listener", async move {
             loop {
-                host.spawn("store-connection", serve(host.clone(), listener.accept().await, inputs.clone()));
+                let connection = listener.accept().await;
+                // Only a client in another process is named by its address.
+                if is_private && connection.peer.as_str().parse::<IpAddr>().is_ok() {
+                    let reason = "the store serves only its brokers; connect to a port of the ready block".into();
+                    host.emit(
+                        connection.receiver.last_event(),
+                        EventKind::ClientDropped { peer: connection.peer, reason },
+                    );
+                    continue;
+                }
+                host.spawn("store-connection", serve(host.clone(), connection, inputs.clone()));
             }
         });
         loop {

@@ -2,7 +2,7 @@
 
 mod plan;
 mod report;
-mod serve;
+pub mod serve;
 mod state;
 
 use ::serve::ActiveMqOptions;

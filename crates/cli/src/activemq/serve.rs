@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::json;
+use serve::ActiveMqProtocol::{OpenWire, Stomp};
 use serve::{ActiveMqOptions, ActiveMqSetup};
 
 use crate::arguments::Serve;
@@ -13,24 +14,56 @@ use crate::kafka::serve::refuse_kafka_options;
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "ActiveMQ's brokers share one store", "activemq.xml")?;
     refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "leave it out")?;
-    let setup = Arc::new(ActiveMqSetup::new(&ActiveMqOptions {
+    let default_port = ActiveMqOptions::default().port;
+    let port = arguments.port.unwrap_or(default_port);
+    let mut setup = ActiveMqSetup::new(&ActiveMqOptions {
         brokers: arguments.brokers(),
-        port: arguments.port.unwrap_or(ActiveMqOptions::default().port),
+        port,
         bind: arguments.bind,
         advertise: arguments.advertise.clone(),
         settings: arguments.settings(),
-    })?);
-    Ok(ServedCluster { setup: setup.clone(), ready: Box::new(move || ready_block(&setup)) })
+    })?;
+    setup.set_users(&arguments.users()?);
+    let mut protocols = [(OpenWire, arguments.openwire_port), (Stomp, arguments.stomp_port)];
+    // Given ports come first, so that a default gives way to them.
+    protocols.sort_by_key(|(_, first_port)| first_port.is_none());
+    for (protocol, first_port) in protocols {
+        // A cluster on another --port may run beside the one that has the customary ports.
+        if first_port.is_some() || port != default_port {
+            setup.serve_from(protocol, first_port.unwrap_or(0))?;
+        } else if let Err(taken) = setup.serve_on_default_ports(protocol) {
+            let option = protocol.option();
+            errln!("warning: port {taken} is taken, so free ports are used instead; choose them with {option}");
+            setup.serve_from(protocol, 0)?;
+        }
+    }
+    let (setup, tls, has_users) = (Arc::new(setup), arguments.tls, !arguments.user.is_empty());
+    Ok(ServedCluster { setup: setup.clone(), ready: Box::new(move || ready_block(&setup, tls, has_users)) })
 }
 
-fn ready_block(setup: &ActiveMqSetup) -> ReadyBlock {
-    let (primary, brokers) = (setup.first_primary().expect("a ready cluster has a primary"), setup.urls());
+/// Fails for an option that only ActiveMQ has.
+pub fn refuse_activemq_options(arguments: &Serve) -> Result<(), CliError> {
+    let ports = [(OpenWire, arguments.openwire_port), (Stomp, arguments.stomp_port)];
+    let options = ports.map(|(protocol, port)| (protocol.option(), port.is_some()));
+    refuse_options(&options, "ActiveMQ", "add --system activemq, or leave it out")
+}
+
+fn ready_block(setup: &ActiveMqSetup, tls: bool, has_users: bool) -> ReadyBlock {
+    let (primary, mut brokers) = (setup.first_primary().expect("a ready cluster has a primary"), setup.urls());
+    if tls {
+        brokers.iter_mut().for_each(|(_, url)| *url = url.replacen("amqp", "amqps", 1));
+    }
     let (_, url) = brokers.iter().find(|(broker, _)| *broker == primary).expect("the primary is a broker");
     let mut addresses = vec![("primary", format!("{url} ({primary})"))];
     for (standby, url) in brokers.iter().filter(|(broker, _)| *broker != primary) {
         addresses.push(("standby", format!("{url} ({standby}; refuses connections until it takes over)")));
     }
-    addresses.push(("protocol", "AMQP 1.0 only; OpenWire (tcp://, port 61616) is not served".into()));
+    let scheme = if tls { "ssl" } else { "tcp" };
+    let openwire: Vec<_> = setup.addresses_of(OpenWire).iter().map(|address| format!("{scheme}://{address}")).collect();
+    let (openwire, stomp) = (format!("failover:({})", openwire.join(",")), setup.addresses_of(Stomp).join(","));
+    addresses.push(("openwire", openwire.clone()));
+    addresses.push(("stomp", if tls { format!("{stomp} (with TLS)") } else { stomp.clone() }));
+    addresses.extend(has_users.then(|| ("login", "required in each protocol, as a user of --user".into())));
     let urls: Vec<&String> = brokers.iter().map(|(_, url)| url).collect();
     ReadyBlock {
         summary: match brokers.len() {
@@ -39,6 +72,12 @@ fn ready_block(setup: &ActiveMqSetup) -> ReadyBlock {
         },
         addresses,
         look: None,
-        fields: vec![("primary", json!(primary.to_string())), ("url", json!(url)), ("urls", json!(urls))],
+        fields: vec![
+            ("primary", json!(primary.to_string())),
+            ("url", json!(url)),
+            ("urls", json!(urls)),
+            ("openwire", json!(openwire)),
+            ("stomp", json!(stomp)),
+        ],
     }
 }

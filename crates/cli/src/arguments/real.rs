@@ -64,6 +64,12 @@ pub struct Serve {
     /// The first controller's port; 0 picks free ones; default: 9192.
     #[arg(long, value_name = "PORT")]
     pub controller_port: Option<u16>,
+    /// The first ActiveMQ broker's port for OpenWire; 0 picks free ones; default: 61616, or free ones with another --port.
+    #[arg(long, value_name = "PORT", conflicts_with = "scenario")]
+    pub openwire_port: Option<u16>,
+    /// The first ActiveMQ broker's port for STOMP; 0 picks free ones; default: 61613, or free ones with another --port.
+    #[arg(long, value_name = "PORT", conflicts_with = "scenario")]
+    pub stomp_port: Option<u16>,
     /// A virtual host besides `/` (repeatable).
     #[arg(long, value_name = "NAME")]
     pub vhost: Vec<String>,

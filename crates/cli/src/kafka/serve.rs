@@ -13,6 +13,7 @@ const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
+    crate::activemq::serve::refuse_activemq_options(arguments)?;
     let options = LayoutOptions {
         brokers: arguments.brokers(),
         zookeepers: arguments.zookeepers(),

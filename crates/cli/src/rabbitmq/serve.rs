@@ -12,6 +12,7 @@ use crate::kafka::serve::refuse_kafka_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "RabbitMQ's brokers store the metadata themselves", "rabbitmq.conf")?;
+    crate::activemq::serve::refuse_activemq_options(arguments)?;
     if arguments.node.is_some() && arguments.control.is_some() {
         return Err(CliError::input(
             "error: with RabbitMQ, --control needs the events of all brokers, and --node runs only one\n\

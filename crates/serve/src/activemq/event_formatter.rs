@@ -13,13 +13,13 @@ pub(super) fn new_log() -> EventLog {
 /// The log message for an event, or `None` if the event is not logged.
 fn log_message(kind: &EventKind) -> Option<String> {
     let is_logged = match kind {
-        // Clients make temporary queues and plain subscriptions for each connection or request.
+        // Clients make temporary destinations and plain subscriptions for each connection or request.
         EventKind::QueueDeclared { durable, .. } => *durable,
+        EventKind::ExchangeChanged { exchange, .. } => !exchange.as_str().starts_with("temp-topic://"),
         EventKind::QueueDeleted { reason, .. } => reason.as_str() == "client",
         EventKind::QueueRecovered { entries, .. } => !entries.is_empty(),
         EventKind::StoreLockChanged { .. }
         | EventKind::PrimaryChanged { .. }
-        | EventKind::ExchangeChanged { .. }
         | EventKind::AlarmChanged { .. }
         | EventKind::LimitReached { .. }
         | EventKind::AmqpError { .. } => true,

@@ -6,16 +6,17 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v10::{Config, Connection, Disconnect, Output};
+use scenario::User;
 
 use crate::Node;
 use crate::probe::{connect, read_some};
 use crate::queue::layout::Layout;
 
 /// One round of requests. Returns the primary, or the reason why each broker is not.
-pub(super) fn find_primary(layout: &Layout) -> Result<Node, Vec<String>> {
+pub(super) fn find_primary(layout: &Layout, user: Option<&User>) -> Result<Node, Vec<String>> {
     let mut reasons = Vec::new();
     for &broker in &layout.brokers {
-        match open_and_close(layout.client_socket(broker)) {
+        match open_and_close(layout.client_socket(broker), user) {
             Ok(()) => return Ok(broker),
             Err(error) if error.kind() == ErrorKind::ConnectionRefused => {
                 reasons.push(format!("{broker} does not listen: it waits for the store's lock, or reads the journal"));
@@ -26,10 +27,11 @@ pub(super) fn find_primary(layout: &Layout) -> Result<Node, Vec<String>> {
     Err(reasons)
 }
 
-fn open_and_close(socket: SocketAddr) -> io::Result<()> {
+fn open_and_close(socket: SocketAddr, user: Option<&User>) -> io::Result<()> {
     let mut stream = connect(socket)?;
+    let credentials = user.map(|user| (user.name.clone(), user.password.clone()));
     // The broker replaces an empty container id with a unique one. The time matters only for idle timeouts.
-    let (config, now) = (Config { container_id: String::new(), ..Config::default() }, Duration::ZERO);
+    let (config, now) = (Config { container_id: String::new(), credentials, ..Config::default() }, Duration::ZERO);
     let mut connection = Connection::client(Rc::new(config), now);
     loop {
         let outputs = connection.take_outputs();

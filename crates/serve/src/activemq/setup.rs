@@ -2,28 +2,28 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use activemq_broker::{AMQP_PORT, Config};
-use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_store};
+use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_private_store};
 use host::NewTlsSession;
-use host::real::{Addresses, Limits, NodeOptions, NodeThread};
+use host::real::{Addresses, Limits, NodeOptions, NodeThread, ReservedPort};
 use host::{Address, Host};
-use scenario::System;
+use scenario::{System, User};
 use tokio::sync::oneshot;
 use trace::BrokerList;
 
-use super::{directory, probe, settings};
+use super::{ActiveMqProtocol, directory, probe, settings};
 use crate::queue::layout::{Layout, Listeners, brokers, check_first_port};
 use crate::setup::{start_broker, wait_for_shutdown};
 use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
 
 /// The time by which the other brokers start after broker-1, so that the first primary has the first port.
 const STANDBY_DELAY: Duration = Duration::from_secs(2);
-/// The login in URLs. The brokers accept any, but some clients skip SASL without one, which ActiveMQ refuses.
-const LOGIN: &str = "admin:admin";
+/// The login in URLs without users. The brokers accept any, but some clients skip SASL without one, which ActiveMQ refuses.
+const LOGIN: &str = "admin:admin@";
 
 /// The options from which an [`ActiveMqSetup`] is built. The default is two brokers on loopback, from port 5672.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -51,6 +51,13 @@ impl Default for ActiveMqOptions {
 #[derive(Debug)]
 pub struct ActiveMqSetup {
     layout: Layout,
+    bind: IpAddr,
+    /// The host in the addresses for clients.
+    advertise: String,
+    /// Keeps the picked ports of OpenWire and STOMP from other programs.
+    reserved: Vec<ReservedPort>,
+    /// The user as whom the probe logs in.
+    first_user: Option<User>,
     config: Config,
     limits: Limits,
     /// The nodes that this process has started at least once.
@@ -74,15 +81,95 @@ impl ActiveMqSetup {
         let advertise = ports::advertised_host(options.advertise.as_deref(), bind)?;
         let clients = Listeners { nodes: &brokers(count), logical_port: AMQP_PORT, bind, first_port: port };
         // The store's protocol has no authentication.
-        let bind = Ipv4Addr::LOCALHOST.into();
-        let store = Listeners { nodes: &[Node::Store], logical_port: STORE_PORT, bind, first_port: 0 };
-        let layout = Layout::new(System::ActiveMq, advertise, &clients, &store)?;
-        Ok(ActiveMqSetup { layout, config, limits, started: Mutex::default(), first_primary: Arc::default() })
+        let loopback = Ipv4Addr::LOCALHOST.into();
+        let store = Listeners { nodes: &[Node::Store], logical_port: STORE_PORT, bind: loopback, first_port: 0 };
+        let layout = Layout::new(System::ActiveMq, advertise.clone(), &clients, &store)?;
+        Ok(ActiveMqSetup {
+            layout,
+            bind,
+            advertise,
+            reserved: Vec::new(),
+            first_user: None,
+            config,
+            limits,
+            started: Mutex::default(),
+            first_primary: Arc::default(),
+        })
     }
 
-    /// Each broker with its `amqp://` URL.
+    /// Makes the clients of all protocols log in as one of these users, unless there are none.
+    pub fn set_users(&mut self, users: &[User]) {
+        users.iter().for_each(|user| self.config.add_user(&user.name, &user.password));
+        self.first_user = users.first().cloned();
+    }
+
+    /// Serves a further protocol. `first_port` is the first broker's port, and the other brokers use the following ports; 0
+    /// picks free ports.
+    ///
+    /// # Errors
+    /// If a port is out of range, or the cluster has it already.
+    pub fn serve_from(&mut self, protocol: ActiveMqProtocol, first_port: u16) -> Result<(), ServeError> {
+        let invalid =
+            |reason: String| ServeError::Option { given: format!("{} {first_port}", protocol.option()), reason };
+        let mut sockets = Vec::new();
+        for (offset, &broker) in (0..).zip(&self.layout.brokers) {
+            let mut picked = Vec::new();
+            let socket = match first_port {
+                0 => ports::pick_free_port(System::ActiveMq, broker, self.bind, &mut picked)?,
+                _ => ports::fixed_port(broker, self.bind, first_port, offset).map_err(|it| invalid(it.to_string()))?,
+            };
+            self.reserved.extend(picked.into_iter().filter_map(ReservedPort::allow_listener));
+            if self.has_port(socket.port()) {
+                let port = socket.port();
+                return Err(invalid(format!(
+                    "{broker} would get port {port}, which the cluster has for another protocol"
+                )));
+            }
+            sockets.push(socket);
+        }
+        self.add_sockets(protocol, &sockets);
+        Ok(())
+    }
+
+    /// Serves a further protocol on [`ActiveMqProtocol::default_ports`].
+    ///
+    /// # Errors
+    /// The first port that is taken. The protocol is then not served.
+    pub fn serve_on_default_ports(&mut self, protocol: ActiveMqProtocol) -> Result<(), u16> {
+        let ports = protocol.default_ports(self.layout.brokers.len() as u16);
+        let sockets: Vec<_> = ports.into_iter().map(|port| SocketAddr::new(self.bind, port)).collect();
+        let is_in_use = |socket| TcpListener::bind(socket).is_err_and(|it| it.kind() == io::ErrorKind::AddrInUse);
+        if let Some(taken) = sockets.iter().find(|socket| self.has_port(socket.port()) || is_in_use(**socket)) {
+            return Err(taken.port());
+        }
+        self.add_sockets(protocol, &sockets);
+        Ok(())
+    }
+
+    fn has_port(&self, port: u16) -> bool {
+        self.layout.sockets.values().any(|socket| socket.port() == port)
+    }
+
+    fn add_sockets(&mut self, protocol: ActiveMqProtocol, sockets: &[SocketAddr]) {
+        let port = protocol.logical_port();
+        self.layout.sockets.extend(self.layout.brokers.iter().zip(sockets).map(|(broker, it)| ((*broker, port), *it)));
+        match protocol {
+            ActiveMqProtocol::OpenWire => self.config.openwire_port = Some(port),
+            ActiveMqProtocol::Stomp => self.config.stomp_port = Some(port),
+        }
+    }
+
+    /// Each broker's `HOST:PORT` for a protocol; none if it is not served.
+    pub fn addresses_of(&self, protocol: ActiveMqProtocol) -> Vec<String> {
+        let sockets =
+            self.layout.brokers.iter().filter_map(|it| self.layout.sockets.get(&(*it, protocol.logical_port())));
+        sockets.map(|socket| ports::host_and_port(&self.advertise, socket.port())).collect()
+    }
+
+    /// Each broker with its `amqp://` URL. With users, the URL has no login, so that no password is printed.
     pub fn urls(&self) -> Vec<(Node, String)> {
-        let urls = self.layout.advertised().into_iter().map(|address| format!("amqp://{LOGIN}@{address}"));
+        let login = if self.first_user.is_none() { LOGIN } else { "" };
+        let urls = self.layout.advertised().into_iter().map(|address| format!("amqp://{login}{address}"));
         self.layout.brokers.iter().copied().zip(urls).collect()
     }
 
@@ -156,8 +243,9 @@ impl ClusterSetup for ActiveMqSetup {
 
     fn probe(&self, _: &[Node]) -> Probe {
         let (layout, first_primary) = (self.layout.clone(), self.first_primary.clone());
+        let user = self.first_user.clone();
         Probe::spawn(Box::new(move || {
-            let primary = probe::find_primary(&layout)?;
+            let primary = probe::find_primary(&layout, user.as_ref())?;
             first_primary.get_or_init(|| primary);
             Ok(Vec::new())
         }))
@@ -168,6 +256,6 @@ async fn run_store_until(host: Host, config: StoreConfig, shutdown: oneshot::Rec
     tokio::select! {
         biased;
         cause = wait_for_shutdown(host.started(), shutdown) => host.exit(cause),
-        () = run_store(host.clone(), config) => {}
+        () = run_private_store(host.clone(), config) => {}
     }
 }

@@ -95,22 +95,27 @@ impl AmqpClient {
     pub(super) fn on_detached(&mut self, context: &mut Context, link: LinkId, detachment: &Detachment) {
         self.producers.remove(&link);
         let (consumers, temporary) = (self.consumers.remove(&link), self.temporaries.remove(&link));
-        let transactions = self.coordinators.remove(&link);
+        let mut transactions = Vec::new();
+        self.coordinators.retain(|link, open| {
+            let has_ended = self.core.peer_attach(*link).is_none();
+            transactions.extend(open.iter().filter(|_| has_ended));
+            !has_ended
+        });
         let departure = match detachment.cause {
             DetachCause::Peer => Departure::Detached { is_closed: detachment.closed, is_openwire: self.is_openwire },
             _ => Departure::Lost,
         };
-        if consumers.is_some() || transactions.is_some() {
+        if consumers.is_some() || !transactions.is_empty() {
             // The links that end together with this one must not get its messages.
             for (_, others) in self.consumers.iter().filter(|(link, _)| self.core.peer_attach(**link).is_none()) {
                 context.destinations.set_credit(others, 0);
             }
         }
+        transactions.into_iter().for_each(|transaction| self.roll_back(context, transaction));
         for consumer in consumers.into_iter().flatten() {
             self.links.remove(&consumer);
             context.destinations.remove_consumer(consumer, departure);
         }
-        transactions.into_iter().flatten().for_each(|transaction| self.roll_back(context, transaction));
         temporary.iter().for_each(|it| context.destinations.delete_temporary(it));
     }
 }

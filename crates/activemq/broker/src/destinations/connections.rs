@@ -54,9 +54,12 @@ impl Destinations {
         self.connections.remove(&id);
         self.blocked.retain(|(other, ..)| *other != id);
         let windows = self.windows.iter().filter(|(_, it)| it.connection == id).map(|(consumer, _)| *consumer);
-        self.close_consumers(&windows.collect::<Vec<_>>(), Departure::Lost);
+        let windows: Vec<_> = windows.collect();
+        // The rollbacks come first, so that the messages return in their order, and the consumers get no new ones.
+        windows.iter().for_each(|window| self.set_prefetch(*window, 0));
         let transactions = self.transactions.iter().filter(|(_, it)| it.connection == id).map(|(id, _)| *id);
         transactions.collect::<Vec<_>>().into_iter().for_each(|transaction| _ = self.rollback(transaction));
+        self.close_consumers(&windows, Departure::Lost);
         let temporaries = self.temporaries.iter().filter(|(_, owner)| **owner == id).map(|(it, _)| it.clone());
         temporaries.collect::<Vec<_>>().iter().for_each(|it| self.delete_temporary(it));
     }

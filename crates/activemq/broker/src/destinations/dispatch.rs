@@ -103,7 +103,7 @@ impl Destinations {
     pub(super) fn rank_consumers(&mut self, id: QueueId) {
         if let Some(Queue { consumers, groups, is_ranked: true, .. }) = self.queues.get_mut(&id) {
             let rank = |id: &ConsumerId| (Reverse(self.consumers[id].priority), groups.count_of(*id));
-            consumers.make_contiguous().sort_by_cached_key(rank);
+            consumers.make_contiguous().sort_by_key(rank);
         }
     }
 

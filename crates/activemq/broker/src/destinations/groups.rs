@@ -15,7 +15,7 @@ pub struct Groups {
     /// Each group's owner, and the value of `dispatched_count` at the group's latest message.
     owners: BTreeMap<String, (ConsumerId, u64)>,
     dispatched_count: u64,
-    /// The groups that each consumer has begun and not closed. As in ActiveMQ, one that began anew elsewhere still counts.
+    /// The number of groups of each consumer. As in ActiveMQ, a group that begins anew still counts for its last owner.
     counts: BTreeMap<ConsumerId, usize>,
 }
 
@@ -30,19 +30,23 @@ impl Groups {
     pub fn on_dispatched(&mut self, group @ (name, sequence): Group, consumer: ConsumerId) -> bool {
         let is_first = self.owner(group).is_none();
         self.dispatched_count += 1;
-        let count = self.counts.entry(consumer).or_default();
-        *count += usize::from(is_first);
+        *self.counts.entry(consumer).or_default() += usize::from(is_first);
         if sequence < 0 && !is_first {
-            *count -= 1;
-            self.owners.remove(name);
+            self.remove(name);
         } else {
             self.owners.insert(name.into(), (consumer, self.dispatched_count));
         }
         if self.owners.len() > CACHE_SIZE {
-            let oldest = self.owners.values().map(|(_, used)| *used).min();
-            self.owners.retain(|_, (_, used)| Some(*used) != oldest);
+            let (oldest, _) = self.owners.iter().min_by_key(|(_, (_, used))| *used).expect("the cache is full");
+            self.remove(&oldest.clone());
         }
         is_first
+    }
+
+    fn remove(&mut self, name: &str) {
+        if let Some((owner, _)) = self.owners.remove(name) {
+            self.counts.entry(owner).and_modify(|count| *count -= 1);
+        }
     }
 
     pub fn count_of(&self, consumer: ConsumerId) -> usize {
@@ -50,7 +54,7 @@ impl Groups {
     }
 
     pub fn release(&mut self, consumer: ConsumerId) {
-        self.owners.retain(|_, (owner, _)| *owner != consumer);
         self.counts.remove(&consumer);
+        self.owners.retain(|_, (owner, _)| *owner != consumer);
     }
 }

@@ -132,7 +132,7 @@ impl Destinations {
 
     pub fn set_prefetch(&mut self, id: ConsumerId, prefetch: u32) {
         if let Some(window) = self.windows.get_mut(&id) {
-            if (prefetch == 0) != (window.prefetch == 0) {
+            if prefetch == 0 || window.prefetch == 0 {
                 window.extension = 0;
             }
             window.prefetch = prefetch;

@@ -66,7 +66,10 @@ pub(super) fn decode(frame: &Bytes, cause: Option<&DeadLetterCause>) -> Option<D
             properties.push((ORIGINAL_EXPIRATION_PROPERTY.into(), Primitive::Long(message.expiration)));
         }
         properties.retain(|(name, _)| name != FAILURE_CAUSE_PROPERTY);
-        properties.push((FAILURE_CAUSE_PROPERTY.into(), Primitive::String(cause.throwable())));
+        // A NACK of STOMP has no cause.
+        if !cause.text.is_empty() {
+            properties.push((FAILURE_CAUSE_PROPERTY.into(), Primitive::String(cause.throwable())));
+        }
         message.set_properties(&properties);
         message.original_destination = Some(Destination::parse(&cause.destination));
         message.destination = Destination::parse(crate::DEAD_LETTER_QUEUE);

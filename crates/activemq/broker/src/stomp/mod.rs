@@ -99,9 +99,9 @@ impl Client for StompClient {
             (command, is_connected) => {
                 let command: String = command.chars().filter(|it| !it.is_control()).take(40).collect();
                 let text = match command.as_str() {
-                    "CONNECT" | "STOMP" => "Received a duplicate CONNECT or STOMP frame".into(),
+                    "CONNECT" | "STOMP" => "received a duplicate CONNECT or STOMP frame".into(),
                     _ if is_connected => format!("Unknown STOMP action: {command}"),
-                    _ => format!("Received an unexpected frame before CONNECT or STOMP frame: {command}"),
+                    _ => format!("received an unexpected frame before CONNECT or STOMP frame: {command}"),
                 };
                 return self.drop_client(context, request.receipt, text);
             }

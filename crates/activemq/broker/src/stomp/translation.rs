@@ -107,7 +107,7 @@ impl StompClient {
         let mut message = openwire::Message {
             producer_id: Some(producer_id.clone()),
             message_id: MessageId { producer_id, producer_sequence_id: self.sent_count, ..MessageId::default() },
-            destination: openwire::Destination::parse(&destination.address()),
+            destination: openwire::Destination::parse(&destination.address().replace(',', ",queue://")),
             reply_to,
             group_id: frame.header("JMSXGroupID").map(String::from),
             group_sequence: number(frame, "JMSXGroupSeq")?.unwrap_or(0),

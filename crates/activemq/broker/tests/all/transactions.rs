@@ -1,0 +1,162 @@
+//! Local transactions: their atomicity in the journal, and AMQP's coordinator.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use amqp_client::v10::{
+    self, Accepted, Control, DeliveryState, Disposition, Frame, LinkId, Output, Payload, Performative, Role,
+    Transactional, attach_request,
+};
+use amqp_client::{Message, Target};
+use bytes::BytesMut;
+use host::Address;
+use odradek_activemq_broker::{AMQP_PORT, amqp_framing};
+use trace::EventKind;
+
+use crate::stomp::{Stomp, bodies};
+use crate::support::*;
+
+/// Returns a connection whose open transaction `t` has taken a message from `in`, and has sent two to `out`.
+async fn begin_transfer(cluster: &Cluster) -> Stomp {
+    let mut stomp = Stomp::connect(cluster, 1, "").await;
+    stomp.send("SEND|destination:/queue/in|persistent:true||in").await;
+    let frames = stomp.call("SUBSCRIBE|id:1|destination:/queue/in|ack:client").await;
+    stomp.send("BEGIN|transaction:t").await;
+    stomp.send(&format!("ACK|transaction:t|id:{}", frames[0].header("ack").unwrap())).await;
+    for _ in 0..2 {
+        stomp.call("SEND|destination:/queue/out|transaction:t|persistent:true||out").await;
+    }
+    stomp
+}
+
+#[test]
+fn a_crash_or_a_power_loss_at_any_time_of_a_commit_leaves_all_of_it_or_nothing() {
+    for seed in 0..16 {
+        Setup { seed, settings: &[("lockAcquireSleepInterval", "100")], ..Setup::default() }.run(
+            async move |cluster| {
+                let mut stomp = begin_transfer(cluster).await;
+                stomp.send("COMMIT|transaction:t|receipt:1").await;
+                cluster.sleep((seed * seed) as f64 * 0.000_2).await;
+                cluster.world.kill("broker-1", ROOT);
+                if seed % 2 == 1 {
+                    cluster.world.power_loss("store-1", ROOT, host::sim::Keep::Random);
+                    cluster.world.start("store-1", ROOT);
+                }
+                let is_confirmed = !stomp.receive().await.is_empty();
+                let left = [cluster.take("in").await.len(), cluster.take("out").await.len()];
+                assert!(left == [0, 2] || (left == [1, 0] && !is_confirmed), "{left:?}");
+                assert!((seed != 0 || left == [1, 0]) && (seed != 15 || is_confirmed), "the crashes span the commit");
+            },
+        );
+    }
+}
+
+#[test]
+fn the_messages_of_an_open_transaction_count_towards_the_memory_limit_until_it_ends() {
+    with_settings(&[("memoryUsage.limit", "2000")], async |cluster| {
+        let (mut open, mut other) = (Stomp::connect(cluster, 1, "").await, Stomp::connect(cluster, 1, "").await);
+        open.send("BEGIN|transaction:t").await;
+        open.call(&format!("SEND|destination:/queue/q|transaction:t||{}", "x".repeat(2000))).await;
+        assert_eq!(other.call("SEND|destination:/queue/q|receipt:1||other").await, []);
+        drop(open);
+        assert_eq!(other.receive().await[0].command, "RECEIPT");
+        assert_eq!(bodies(&other.call("SUBSCRIBE|id:1|destination:/queue/q").await), ["other"]);
+    });
+}
+
+/// An AMQP client that adds a transactional part to the frames of its core.
+struct Controller<'a> {
+    cluster: &'a Cluster,
+    socket: host::Connection,
+    core: v10::Connection,
+}
+
+impl Controller<'_> {
+    /// Sends the core's frames, and returns its other outputs until there is a pause.
+    async fn exchange(&mut self, mut part: Option<Transactional>) -> Vec<Output> {
+        let mut outputs = Vec::new();
+        loop {
+            for output in self.core.take_outputs() {
+                let Output::Send(mut bytes) = output else {
+                    outputs.push(output);
+                    continue;
+                };
+                if let Some(part) = part.take() {
+                    bytes = Frame::take(&mut BytesMut::from(bytes), usize::MAX)
+                        .unwrap()
+                        .unwrap()
+                        .encode_transactional(&part);
+                }
+                self.socket.sender.send(ROOT, bytes).await.unwrap();
+            }
+            match self.cluster.client.timeout(Duration::from_millis(200), self.socket.receiver.next()).await {
+                Ok(frame) => self.core.on_bytes(&frame.unwrap().bytes, Duration::ZERO),
+                Err(_) => return outputs,
+            }
+        }
+    }
+
+    async fn attach(&mut self, role: Role, address: &str, part: Option<Transactional>) -> LinkId {
+        let attach = attach_request(address, role, Some(address.into()), Some(Target::from(address)));
+        let link = self.core.attach(0, attach).unwrap();
+        self.exchange(part).await;
+        link
+    }
+
+    async fn send(&mut self, link: LinkId, message: &Message, part: Option<Transactional>) -> Vec<Output> {
+        self.core.send(link, message.bytes().clone(), false).unwrap();
+        self.exchange(part).await
+    }
+
+    async fn accept(&mut self, first: u32, part: &Transactional) {
+        let state = Some(DeliveryState::Accepted(Accepted {}));
+        let disposition =
+            Disposition { role: Role::Receiver, first, last: None, settled: true, state, batchable: false };
+        let payload = Payload::Amqp(Performative::Disposition(disposition).into(), Default::default());
+        self.socket.sender.send(ROOT, Frame { channel: 0, payload }.encode_transactional(part)).await.unwrap();
+    }
+}
+
+#[test]
+fn amqp_redelivers_after_a_rollback_applies_a_commit_and_rejects_unknown_and_global_transactions() {
+    on_pair(async |cluster| {
+        cluster.put("in", [1]).await;
+        let socket = cluster.client.connect(Address::new("broker-1", AMQP_PORT), amqp_framing(), ROOT).await.unwrap();
+        let mut client =
+            Controller { cluster, socket, core: v10::Connection::client(Rc::new(named("")), Duration::ZERO) };
+        client.core.allow_transactions();
+        client.exchange(None).await;
+        client.core.begin_session();
+        client.exchange(None).await;
+        let coordinator = client.attach(Role::Sender, "", Some(Transactional::Coordinator)).await;
+        let (output, input) =
+            (client.attach(Role::Sender, "out", None).await, client.attach(Role::Receiver, "in", None).await);
+        client.core.set_credit(input, 10, false);
+        client.exchange(None).await;
+        for (delivery, fail) in [(0, true), (1, false)] {
+            let declared = client.send(coordinator, &Control::Declare { is_global: false }.to_message(), None).await;
+            let Output::Transactional(Transactional::Declared(id)) = declared[0].clone() else {
+                panic!("{declared:?}")
+            };
+            let state = Transactional::Enlisted(id.clone());
+            client.accept(delivery, &state).await;
+            let settled = client.send(output, &Message::new(persistent(delivery)), Some(state.clone())).await;
+            assert_eq!((&settled[0], cluster.take("out").await.len()), (&Output::Transactional(state.clone()), 0));
+            let outputs = client.send(coordinator, &Control::Discharge { id, fail }.to_message(), None).await;
+            let counts = outputs.into_iter().filter_map(|it| match it {
+                Output::Delivery(_, delivery) => {
+                    Some(Message::decode(delivery.payload).unwrap().header().delivery_count)
+                }
+                _ => None,
+            });
+            assert_eq!(counts.collect::<Vec<_>>(), if fail { vec![1] } else { vec![] });
+            let late = client.send(output, &Message::new(persistent(9)), Some(state)).await;
+            assert!(format!("{late:?}").contains("amqp:transaction:unknown-id"), "{late:?}");
+        }
+        let global = client.send(coordinator, &Control::Declare { is_global: true }.to_message(), None).await;
+        assert!(format!("{global:?}").contains("XA transactions"), "{global:?}");
+        assert_eq!(cluster.events(|it| matches!(it, EventKind::RequestRefused { .. })).len(), 1);
+        cluster.fail_over().await;
+        assert_eq!([numbers(cluster.take("in").await), numbers(cluster.take("out").await)], [vec![], vec![1]]);
+    });
+}
