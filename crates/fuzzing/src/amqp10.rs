@@ -31,6 +31,9 @@ pub fn amqp10_frames(input: &[u8]) {
         check_codec(input);
     }
     let mut server = Connection::server(Rc::new(Config::default()), NOW);
+    if !input.len().is_multiple_of(3) {
+        server.allow_transactions();
+    }
     // One input in four arrives at some step of the handshake.
     let steps = if input.len().is_multiple_of(4) { input.len() / 4 % OPENING.len() } else { OPENING.len() };
     for bytes in OPENING[..steps].iter().map(|it| &it[..]).chain([&resized[..], input]) {

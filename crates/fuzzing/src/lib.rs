@@ -14,10 +14,12 @@ mod compat;
 mod kafka;
 pub mod mutation;
 mod openwire;
+mod stomp;
 
 pub use self::amqp::amqp_frames;
 pub use self::amqp10::amqp10_frames;
 pub use self::openwire::openwire_frames;
+pub use self::stomp::stomp_frames;
 #[allow(deprecated)]
 pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
@@ -32,6 +34,7 @@ pub const TARGETS: &[&str] = &[
     "amqp-frames",
     "amqp10-frames",
     "openwire-frames",
+    "stomp-frames",
 ];
 
 /// A fuzz target, with any state that it keeps between inputs.
@@ -52,6 +55,8 @@ pub enum Target {
     Amqp10Frames,
     /// OpenWire's codec.
     OpenWireFrames,
+    /// STOMP's frames.
+    StompFrames,
 }
 
 impl Target {
@@ -66,6 +71,7 @@ impl Target {
             "amqp-frames" => Target::AmqpFrames,
             "amqp10-frames" => Target::Amqp10Frames,
             "openwire-frames" => Target::OpenWireFrames,
+            "stomp-frames" => Target::StompFrames,
             _ => return None,
         })
     }
@@ -84,6 +90,7 @@ impl Target {
             Target::AmqpFrames => amqp_frames(input),
             Target::Amqp10Frames => amqp10_frames(input),
             Target::OpenWireFrames => openwire_frames(input),
+            Target::StompFrames => stomp_frames(input),
         }
     }
 }

@@ -60,6 +60,11 @@ fn mutated_amqp10_frames_cause_no_panic() {
 }
 
 #[test]
+fn mutated_stomp_frames_cause_no_panic() {
+    feed("stomp-frames", 20_000);
+}
+
+#[test]
 fn mutated_openwire_frames_cause_no_panic() {
     feed("openwire-frames", 20_000);
 }

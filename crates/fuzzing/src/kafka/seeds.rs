@@ -69,6 +69,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "amqp-frames" => crate::amqp::seeds(),
         "amqp10-frames" => crate::amqp10::seeds(),
         "openwire-frames" => crate::openwire::seeds(),
+        "stomp-frames" => crate::stomp::seeds(),
         _ => batches(),
     }
 }

@@ -40,6 +40,10 @@ pub struct Socket {
 }
 
 impl Socket {
+    pub fn unsent_frames(&self) -> usize {
+        self.unsent_frames.get()
+    }
+
     pub fn send(&self, cause: EventId, frame: Bytes) {
         let is_queued = self.frames.send((cause, frame)).is_ok();
         self.unsent_frames.set(self.unsent_frames.get() + usize::from(is_queued));

@@ -51,7 +51,8 @@ impl Destinations {
             };
             if self.is_unacknowledged(queue, delivery.entry) && !delivery.message.is_expired(self.wall) {
                 let window = self.windows.contains_key(&id).then_some(id);
-                credit -= self.send_delivery(connection, window, delivery);
+                credit -= 1;
+                self.send_delivery(connection, window, delivery);
             }
         }
     }

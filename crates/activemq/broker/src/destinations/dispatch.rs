@@ -125,9 +125,9 @@ impl Destinations {
             let held = &consumer.held[&entry];
             let mut delivery = held.entry.delivery(id, entry, &self.queues[&consumer.queue]);
             delivery.delivery_count = delivery.delivery_count.saturating_add(held.failures);
-            let (connection, window, flow) = (consumer.connection, consumer.window, consumer.flow.clone());
-            let is_presettled = consumer.is_presettled;
-            flow.credit.set(flow.credit.get() - self.send_delivery(connection, window, delivery));
+            consumer.flow.credit.set(consumer.flow.credit.get() - 1);
+            let (connection, window, is_presettled) = (consumer.connection, consumer.window, consumer.is_presettled);
+            self.send_delivery(connection, window, delivery);
             if is_presettled {
                 self.settle(id, entry, Outcome::Accepted);
             }

@@ -97,7 +97,7 @@ impl Window {
 }
 
 impl Destinations {
-    /// Adds a consumer or a browser that gets up to `prefetch` unacknowledged messages.
+    /// Adds a consumer or a browser that gets up to `prefetch` unacknowledged messages. A pre-settled one must pull.
     pub fn open_consumer(
         &mut self,
         source: &Destination,
@@ -202,27 +202,14 @@ impl Destinations {
         }
     }
 
-    /// Passes a message to a connection, and returns the credit that it uses.
-    pub(super) fn send_delivery(
-        &mut self,
-        connection: ConnectionId,
-        window: Option<ConsumerId>,
-        delivery: Delivery,
-    ) -> u32 {
-        let mut used = 1;
+    /// Passes a message to a connection, and notes it in the consumer's window.
+    pub(super) fn send_delivery(&mut self, connection: ConnectionId, window: Option<ConsumerId>, delivery: Delivery) {
         if let Some(window) = window.and_then(|id| self.windows.get_mut(&id)) {
             window.dispatched_count += 1;
-            match window.prefetch {
-                0 => window.extension -= 1,
-                _ if window.is_presettled => used = 0,
-                _ => {}
-            }
+            window.extension -= u32::from(window.prefetch == 0);
             window.dispatched.extend((!window.is_presettled).then_some((delivery.consumer, delivery.entry)));
         }
-        self.notify(
-            connection,
-            Notice::Deliver(Delivery { consumer: window.unwrap_or(delivery.consumer), ..delivery }),
-        );
-        used
+        let consumer = window.unwrap_or(delivery.consumer);
+        self.notify(connection, Notice::Deliver(Delivery { consumer, ..delivery }));
     }
 }

@@ -47,8 +47,10 @@ pub struct StompClient {
     transactions: BTreeMap<String, Transaction>,
     /// The request that waits for [`Notice::Completed`].
     wait: Option<Request>,
-    /// A new subscription and its prefetch, which is 0 until its receipt is sent.
-    starting: Option<(ConsumerId, u32)>,
+    /// A new subscription, which gets no message before its receipt.
+    starting: Option<ConsumerId>,
+    /// The time at which to check whether the socket has room for more messages.
+    next_pull: Option<Duration>,
 }
 
 struct Transaction {
@@ -126,6 +128,9 @@ impl Client for StompClient {
     }
 
     fn on_timer(&mut self, context: &mut Context) {
+        if self.next_pull.is_some_and(|time| time <= context.now) {
+            self.pull(context);
+        }
         match &mut self.heart_beats {
             Some(heart_beats) => heart_beats.on_timer(context, self.wait.is_some()),
             None if context.now < self.connect_deadline => {}
@@ -138,7 +143,8 @@ impl Client for StompClient {
     }
 
     fn next_timer(&self) -> Duration {
-        self.heart_beats.as_ref().map_or(self.connect_deadline, HeartBeats::next_timer)
+        let timer = self.heart_beats.as_ref().map_or(self.connect_deadline, HeartBeats::next_timer);
+        self.next_pull.map_or(timer, |time| time.min(timer))
     }
 
     fn is_waiting(&self) -> bool {
@@ -160,6 +166,7 @@ impl StompClient {
             transactions: BTreeMap::new(),
             wait: None,
             starting: None,
+            next_pull: None,
         }
     }
 
@@ -181,8 +188,8 @@ impl StompClient {
                 self.send_error(context, receipt, &refusal);
             }
         }
-        if let Some((consumer, prefetch)) = self.starting.take() {
-            context.destinations.set_prefetch(consumer, prefetch);
+        if let Some(consumer) = self.starting.take() {
+            self.start(context, consumer);
         }
     }
 

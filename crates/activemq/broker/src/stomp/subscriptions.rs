@@ -1,6 +1,7 @@
 //! Subscriptions, their messages and their acknowledgements (`StompSubscription`).
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use activemq_stomp::{Frame, Version};
 
@@ -11,12 +12,20 @@ use crate::destinations::{
     Ack, AckKind, ConsumerId, ConsumerOptions, Delivery, Departure, Destination, Refusal, TransactionId,
 };
 
+/// The number of frames in the socket's buffer from which subscriptions with automatic acknowledgement get no more.
+const MAX_BUFFERED_FRAMES: usize = 1000;
+/// The interval at which such a buffer is checked.
+const BUFFER_CHECK_INTERVAL: Duration = Duration::from_millis(10);
+
 pub struct Subscription {
     /// Only version 1.0 may omit the id.
     id: Option<String>,
     destination: Destination,
     mode: AckMode,
     is_browser: bool,
+    prefetch: u32,
+    /// With automatic acknowledgement: the messages that are pulled and not delivered yet.
+    pulled: u32,
     /// In the order of delivery.
     unacknowledged: VecDeque<Unacknowledged>,
 }
@@ -92,8 +101,9 @@ impl StompClient {
         let prefetch = number(frame, "activemq.prefetchSize")?.unwrap_or(default_prefetch);
         let consumer = context.destinations.open_consumer(&destination, &options, 0)?;
         let (id, unacknowledged) = (id.map(String::from), VecDeque::new());
-        self.subscriptions.insert(consumer, Subscription { id, destination, mode, is_browser, unacknowledged });
-        self.starting = Some((consumer, prefetch));
+        self.subscriptions
+            .insert(consumer, Subscription { id, destination, mode, is_browser, prefetch, pulled: 0, unacknowledged });
+        self.starting = Some(consumer);
         if options.is_durable {
             context.destinations.await_journal(context.id);
             return Ok(Progress::Waiting);
@@ -143,7 +153,33 @@ impl StompClient {
             let (message_id, entry) = (frame.header("message-id").unwrap_or_default().into(), delivery.entry);
             subscription.unacknowledged.push_back(Unacknowledged { message_id, ack_id, entry, transaction: None });
         }
+        subscription.pulled = subscription.pulled.saturating_sub(1);
+        let needs_pull = subscription.mode == AckMode::Auto && subscription.pulled == 0;
         self.send(context, &frame);
+        if needs_pull {
+            self.pull(context);
+        }
+    }
+
+    /// Lets a new subscription have messages.
+    pub(super) fn start(&mut self, context: &mut Context, consumer: ConsumerId) {
+        match &self.subscriptions[&consumer] {
+            Subscription { mode: AckMode::Auto, .. } => self.pull(context),
+            Subscription { prefetch, .. } => context.destinations.set_prefetch(consumer, *prefetch),
+        }
+    }
+
+    /// Pulls a prefetch for each subscription with automatic acknowledgement that has had its last one. Their messages leave
+    /// the queue at once, so only the socket limits them.
+    pub(super) fn pull(&mut self, context: &mut Context) {
+        let is_full = context.socket.unsent_frames() >= MAX_BUFFERED_FRAMES;
+        self.next_pull = is_full.then(|| context.now + BUFFER_CHECK_INTERVAL);
+        for (consumer, it) in self.subscriptions.iter_mut().filter(|_| !is_full) {
+            if it.mode == AckMode::Auto && it.pulled == 0 && self.starting != Some(*consumer) {
+                it.pulled = it.prefetch;
+                context.destinations.pull(*consumer, it.prefetch);
+            }
+        }
     }
 
     pub(super) fn end_browsing(&mut self, context: &mut Context, consumer: ConsumerId) {

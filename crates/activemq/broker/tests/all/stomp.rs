@@ -137,6 +137,22 @@ fn heart_beats_go_out_when_idle_and_a_silent_client_loses_its_messages_to_anothe
 }
 
 #[test]
+fn automatic_acknowledgement_takes_messages_only_as_fast_as_the_client_reads() {
+    on_pair(async |cluster| {
+        let (mut producer, mut slow) = (Stomp::connect(cluster, 1, "").await, Stomp::connect(cluster, 1, "").await);
+        slow.call("SUBSCRIBE|id:1|destination:/queue/q|activemq.prefetchSize:10").await;
+        let line = format!("SEND|destination:/queue/q||{}", "x".repeat(4000));
+        for _ in 0..4000 {
+            producer.send(&line).await;
+        }
+        cluster.sleep(2.0).await;
+        let removed = cluster.events(|it| matches!(it, EventKind::MessageRemoved { .. })).len();
+        assert!(removed < 4000, "{removed}");
+        assert_eq!(slow.receive().await.len(), 4000);
+    });
+}
+
+#[test]
 fn messages_pass_between_stomp_and_amqp_also_after_a_failover() {
     with_settings(&[("transport.transformer", "jms")], async |cluster| {
         let mut stomp = Stomp::connect(cluster, 1, "").await;
