@@ -14,7 +14,7 @@ mod run;
 mod stomp;
 mod users;
 
-pub use client::IdleMonitor;
+pub use self::client::IdleMonitor;
 pub use config::{AMQP_PORT, Config, ConfigError, OPENWIRE_PORT, STOMP_PORT};
 pub use connection::{CONNECTION_ID_PROPERTY, EXPIRED_CONDITION, OPENWIRE_PROPERTY, amqp_framing};
 pub use destinations::DEAD_LETTER_QUEUE;

@@ -68,8 +68,8 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "jute-frames" => jute(),
         "amqp-frames" => crate::amqp::seeds(),
         "amqp10-frames" => crate::amqp10::seeds(),
-        "openwire-frames" => crate::openwire::seeds(),
-        "stomp-frames" => crate::stomp::seeds(),
+        "openwire-frames" => crate::activemq::openwire::seeds(),
+        "stomp-frames" => crate::activemq::stomp::seeds(),
         _ => batches(),
     }
 }

@@ -200,7 +200,8 @@ impl StompClient {
             exception => format!("{exception}: {}\n", refusal.text),
         };
         // The text may quote a header, which has any length and any character.
-        let text = &refusal.text[..refusal.text.floor_char_boundary(2000)];
+        let text = refusal.exception_message();
+        let text = &text[..text.floor_char_boundary(2000)];
         let mut frame = Frame::new("ERROR").with("content-type", "text/plain").with("message", text.replace('\0', ""));
         frame.headers.extend(receipt.map(|id| ("receipt-id".into(), id)));
         self.send(context, &frame.with_body(body.replace('\0', "")));

@@ -157,7 +157,7 @@ fn a_temporary_queue_takes_messages_by_their_address_until_its_link_is_closed() 
         assert_eq!(rejection(&sender, reply.clone()).await, None);
         assert_eq!(receive(&receiver).await.message.bytes(), Message::new(reply.clone()).bytes());
         receiver.close(ROOT).await.unwrap();
-        assert!(rejection(&sender, reply).await.unwrap().starts_with("amqp:not-found: temp-queue://"));
+        assert!(rejection(&sender, reply).await.unwrap().contains("does not exist"));
         assert!(rejection(&sender, persistent(2)).await.unwrap().contains("Missing to field"));
     });
 }

@@ -1,0 +1,4 @@
+//! The targets for ActiveMQ's own protocols.
+
+pub mod openwire;
+pub mod stomp;
