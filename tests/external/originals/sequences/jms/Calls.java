@@ -91,6 +91,32 @@ final class Calls {
                 : channel.session.createDurableSubscriber((Topic) from, subscription, selector, noLocal))));
     }
 
+    /** Adds a listener that fails at every second message, on a session of its own. */
+    void listen(Destination from) throws Exception {
+        Client client = channel().client;
+        String mode = sequence.pick("auto", "individual", "transacted");
+        sequence.run("listener", client.name + " " + mode, () -> {
+            Session session = client.connection.createSession(mode.equals("transacted"), MODES.get(mode));
+            session.createConsumer(from).setMessageListener(message -> {
+                try {
+                    sequence.listened.add(Messages.describe(message));
+                    boolean fails = message.getIntProperty("n") % 2 == 0;
+                    if (mode.equals("transacted")) {
+                        (fails ? (Sequence.Action) session::rollback : (Sequence.Action) session::commit).run();
+                        return;
+                    }
+                    if (!fails) {
+                        message.acknowledge();
+                        return;
+                    }
+                } catch (Exception error) {
+                    sequence.asynchronous.add(error);
+                }
+                throw new IllegalArgumentException("the listener fails");
+            });
+        });
+    }
+
     private static String describe(Destination destination) {
         var options = ((org.apache.activemq.command.ActiveMQDestination) destination).getOptions();
         return destination + (options == null ? "" : options.toString());
@@ -148,7 +174,7 @@ final class Calls {
         Client client = channel().client;
         sequence.call("browse", client.name + " " + queue + " selector=" + selector, () -> {
             List<Object> found = new ArrayList<>();
-            try (Session session = client.connection.createSession()) {
+            try (Session session = client.connection.createSession(false, Session.AUTO_ACKNOWLEDGE)) {
                 for (Enumeration<?> all = session.createBrowser(queue, selector).getEnumeration(); all.hasMoreElements(); ) {
                     found.add(Messages.describe((Message) all.nextElement()));
                 }
@@ -202,7 +228,7 @@ final class Calls {
         }
         try (Connection connection = open("", REDELIVERY + "-1")) {
             connection.start();
-            Session session = connection.createSession();
+            Session session = connection.createSession(false, Session.AUTO_ACKNOWLEDGE);
             List<String> names = new ArrayList<>(List.of(queues));
             names.add("ActiveMQ.DLQ");
             for (String name : names) {

@@ -13,7 +13,8 @@ final class Families {
 
     static final Map<String, Family> ALL = new TreeMap<>(Map.of(
             "queue", Families::queue, "groups", Families::groups, "topic", Families::topic,
-            "temporary", Families::temporary, "messages", Families::messages));
+            "temporary", Families::temporary, "messages", Families::messages,
+            "redelivery", Families::redelivery));
 
     /** The calls that all families make, to which each adds its own. */
     private static final class Table {
@@ -67,6 +68,23 @@ final class Families {
                 .add(1, () -> calls.browse(queue, selector(sequence)))
                 .add(2, () -> reconnect(calls, null)).perform();
         calls.finish(queue.getQueueName());
+    }
+
+    private static void redelivery(Calls calls) throws Exception {
+        Sequence sequence = calls.sequence;
+        ActiveMQQueue queue = new ActiveMQQueue(sequence.prefix + "q"), listened = new ActiveMQQueue(sequence.prefix + "l");
+        List<Integer> modes = modes(sequence);
+        calls.consume(calls.channel(), queue, null, false, null);
+        calls.listen(listened);
+        long shortLife = sequence.pick(0L, 0L, 10L);
+        new Table(calls).add(16, calls::receive).add(16, () -> calls.settle(false)).add(14, () -> {
+            Calls.Channel channel = calls.channel();
+            // A short life ends in the pause after the send. A listener would race with it.
+            long ttl = sequence.pick(0L, 0L, 0L, shortLife);
+            Destination to = ttl == 0 ? sequence.pick(queue, listened) : queue;
+            calls.send(channel, to, channel.session().createMessage(), "ttl=" + ttl, sequence.pick(modes), 4, ttl);
+        }).add(3, () -> calls.consume(calls.channel(), queue, null, false, null)).perform();
+        calls.finish(queue.getQueueName(), listened.getQueueName());
     }
 
     private static void groups(Calls calls) throws Exception {

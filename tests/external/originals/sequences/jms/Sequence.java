@@ -19,6 +19,8 @@ final class Sequence {
     final String prefix;
     /** The exceptions that the broker has sent without a call to fail. */
     final Queue<Exception> asynchronous = new ConcurrentLinkedQueue<>();
+    /** The messages that listeners have had since the last call. */
+    final Queue<Object> listened = new ConcurrentLinkedQueue<>();
     private final Random random;
     private final List<String> lines = new ArrayList<>();
 
@@ -55,6 +57,10 @@ final class Sequence {
         response.put("result", result);
         for (Exception error; (error = asynchronous.poll()) != null; ) {
             response.put("asynchronous", describe(error));
+        }
+        if (!listened.isEmpty()) {
+            response.put("listened", List.copyOf(listened));
+            listened.clear();
         }
         String line = json(List.of(request, arguments, response)).replace(prefix, "")
                 .replaceAll("ID:[\\w.-]+-\\d+-\\d+-\\d+:\\d+", "ID").replaceAll("tcp://[\\w.:-]+", "PEER");
