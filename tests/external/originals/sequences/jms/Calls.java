@@ -7,15 +7,17 @@ import org.apache.activemq.ActiveMQSession;
 /** The open connections, sessions and consumers of one sequence, and the JMS calls on them. */
 final class Calls {
     private static final Map<String, Integer> MODES = new TreeMap<>(Map.of(
-            "auto", Session.AUTO_ACKNOWLEDGE, "client", Session.CLIENT_ACKNOWLEDGE, "dups-ok", Session.DUPS_OK_ACKNOWLEDGE,
-            "individual", ActiveMQSession.INDIVIDUAL_ACKNOWLEDGE, "transacted", Session.SESSION_TRANSACTED));
+            "auto", Session.AUTO_ACKNOWLEDGE, "client", Session.CLIENT_ACKNOWLEDGE,
+            "dups-ok", Session.DUPS_OK_ACKNOWLEDGE, "individual", ActiveMQSession.INDIVIDUAL_ACKNOWLEDGE,
+            "transacted", Session.SESSION_TRANSACTED));
     private static final String REDELIVERY = "jms.redeliveryPolicy.initialRedeliveryDelay=0"
             + "&jms.redeliveryPolicy.redeliveryDelay=0&jms.redeliveryPolicy.maximumRedeliveries=";
 
     record Client(String name, Connection connection) {}
 
     /** `received` has the messages that the session may still acknowledge. */
-    record Channel(String name, Client client, String mode, Session session, MessageProducer producer, List<Message> received) {}
+    record Channel(String name, Client client, String mode, Session session, MessageProducer producer,
+            List<Message> received) {}
 
     record Reader(String name, Channel channel, MessageConsumer consumer) {}
 
@@ -44,7 +46,8 @@ final class Calls {
                 "&jms.alwaysSyncSend=true", "&jms.sendAcksAsync=false",
                 "&jms.optimizeAcknowledge=true&jms.optimizeAcknowledgeTimeOut=0");
         int redeliveries = sequence.pick(1, 2, 6);
-        sequence.run("connect", name + " " + clientId + " " + transport + " " + options + " redeliveries=" + redeliveries, () -> {
+        String arguments = "%s %s %s %s redeliveries=%d".formatted(name, clientId, transport, options, redeliveries);
+        sequence.run("connect", arguments, () -> {
             Connection connection = open(transport, options + "&" + REDELIVERY + redeliveries);
             try {
                 if (clientId != null) {
@@ -82,7 +85,8 @@ final class Calls {
     }
 
     /** `subscription` is null unless the consumer is a durable subscriber. */
-    void consume(Channel channel, Destination from, String selector, boolean noLocal, String subscription) throws Exception {
+    void consume(Channel channel, Destination from, String selector, boolean noLocal, String subscription)
+            throws Exception {
         String name = "r" + ++lastName;
         String arguments = "%s %s %s selector=%s noLocal=%s subscription=%s"
                 .formatted(name, channel.name, describe(from), selector, noLocal, subscription);
@@ -127,7 +131,8 @@ final class Calls {
         message.setIntProperty("n", ++lastNumber);
         message.setStringProperty("sequence", sequence.name);
         String arguments = "%s %s n=%d %s %s".formatted(
-                channel.name, to, lastNumber, mode == DeliveryMode.PERSISTENT ? "persistent" : "transient", description);
+                channel.name, to, lastNumber, mode == DeliveryMode.PERSISTENT ? "persistent" : "transient",
+                        description);
         sequence.run("send", arguments.trim(), () -> channel.producer.send(to, message, mode, priority, ttl));
     }
 
@@ -175,7 +180,8 @@ final class Calls {
         sequence.call("browse", client.name + " " + queue + " selector=" + selector, () -> {
             List<Object> found = new ArrayList<>();
             try (Session session = client.connection.createSession(false, Session.AUTO_ACKNOWLEDGE)) {
-                for (Enumeration<?> all = session.createBrowser(queue, selector).getEnumeration(); all.hasMoreElements(); ) {
+                Enumeration<?> all = session.createBrowser(queue, selector).getEnumeration();
+                while (all.hasMoreElements()) {
                     found.add(Messages.describe((Message) all.nextElement()));
                 }
             }

@@ -72,7 +72,8 @@ final class Families {
 
     private static void redelivery(Calls calls) throws Exception {
         Sequence sequence = calls.sequence;
-        ActiveMQQueue queue = new ActiveMQQueue(sequence.prefix + "q"), listened = new ActiveMQQueue(sequence.prefix + "l");
+        ActiveMQQueue queue = new ActiveMQQueue(sequence.prefix + "q");
+        ActiveMQQueue listened = new ActiveMQQueue(sequence.prefix + "l");
         List<Integer> modes = modes(sequence);
         calls.consume(calls.channel(), queue, null, false, null);
         calls.listen(listened);
@@ -89,7 +90,8 @@ final class Families {
 
     private static void groups(Calls calls) throws Exception {
         Sequence sequence = calls.sequence;
-        String name = sequence.prefix + "q", option = sequence.pick("", "", "?consumer.exclusive=true", "?consumer.priority=5");
+        String name = sequence.prefix + "q";
+        String option = sequence.pick("", "", "?consumer.exclusive=true", "?consumer.priority=5");
         new Table(calls).add(14, () -> {
             Calls.Channel channel = calls.channel();
             Message message = channel.session().createMessage();
@@ -99,8 +101,10 @@ final class Families {
                 message.setStringProperty("JMSXGroupID", group);
                 message.setIntProperty("JMSXGroupSeq", number);
             }
-            calls.send(channel, new ActiveMQQueue(name), message, "group=" + group + "/" + number, DeliveryMode.PERSISTENT, 4, 0);
-        }).add(5, () -> calls.consume(calls.channel(), new ActiveMQQueue(name + sequence.pick("", option)), null, false, null))
+            calls.send(channel, new ActiveMQQueue(name), message, "group=" + group + "/" + number,
+                    DeliveryMode.PERSISTENT, 4, 0);
+        }).add(5, () -> calls.consume(calls.channel(), new ActiveMQQueue(name + sequence.pick("", option)), null,
+                false, null))
                 .add(1, () -> reconnect(calls, null)).perform();
         calls.finish(name);
     }
@@ -112,7 +116,8 @@ final class Families {
         calls.connect("a", "");
         new Table(calls).add(12, () -> calls.send(topic, sequence.pick(modes)))
                 .add(6, () -> calls.consume(
-                        calls.channel(), topic, selector(sequence), sequence.chance(0.1), sequence.pick(null, "x", "x", "y")))
+                        calls.channel(), topic, selector(sequence), sequence.chance(0.1),
+                                sequence.pick(null, "x", "x", "y")))
                 .add(2, () -> {
                     Calls.Channel channel = calls.channel();
                     String name = sequence.pick("x", "y");
@@ -143,7 +148,8 @@ final class Families {
                 .add(1, () -> {
                     Calls.Channel channel = calls.channel();
                     Destination it = sequence.pick(all);
-                    sequence.run("producer", channel.name() + " " + it, () -> channel.session().createProducer(it).close());
+                    sequence.run("producer", channel.name() + " " + it, () ->
+                            channel.session().createProducer(it).close());
                 })
                 .add(2, () -> reconnect(calls, null)).perform();
         calls.finish();
@@ -155,22 +161,27 @@ final class Families {
         String[] queues = {name, name + "2", "Consumer.A." + virtual};
         List<Integer> modes = modes(sequence);
         calls.connect(null, sequence.pick("", "?wireFormat.version=10", "?wireFormat.version=11",
-                "?wireFormat.tightEncodingEnabled=false", "?wireFormat.cacheEnabled=false", "?wireFormat.sizePrefixDisabled=true",
-                "?wireFormat.maxInactivityDuration=0", "?wireFormat.maxInactivityDuration=600&wireFormat.maxInactivityDurationInitalDelay=100"));
+                "?wireFormat.tightEncodingEnabled=false", "?wireFormat.cacheEnabled=false",
+                "?wireFormat.sizePrefixDisabled=true", "?wireFormat.maxInactivityDuration=0",
+                "?wireFormat.maxInactivityDuration=600&wireFormat.maxInactivityDurationInitalDelay=100"));
         for (String queue : queues) {
             calls.consume(calls.channel(), new ActiveMQQueue(queue), null, false, null);
         }
         new Table(calls).add(14, () -> {
             Calls.Channel channel = calls.channel();
-            String type = sequence.pick(Messages.TYPES), text = sequence.pick("", "plain", "\u0000 \u00e4 \ud83d\ude00", "long ".repeat(4000));
+            String type = sequence.pick(Messages.TYPES);
+            String text = sequence.pick("", "plain", "\u0000 \u00e4 \ud83d\ude00", "long ".repeat(4000));
             Message message = Messages.build(channel.session(), type, text);
             int priority = sequence.pick(4, 4, 0, 9);
             long ttl = sequence.pick(0L, 3_600_000L);
-            String description = type + " " + Messages.decorate(sequence, channel.session(), message) + " priority=" + priority + " ttl=" + ttl;
+            String description = type + " " + Messages.decorate(sequence, channel.session(), message) + " priority="
+                    + priority + " ttl=" + ttl;
             Destination to = sequence.pick(
-                    new ActiveMQQueue(name), new ActiveMQQueue(name), new ActiveMQQueue(name + "," + name + "2"), new ActiveMQTopic(virtual));
+                    new ActiveMQQueue(name), new ActiveMQQueue(name), new ActiveMQQueue(name + "," + name + "2"),
+                            new ActiveMQTopic(virtual));
             calls.send(channel, to, message, description, sequence.pick(modes), priority, ttl);
-        }).add(5, () -> calls.browse(new ActiveMQQueue(sequence.pick(queues)), sequence.pick("a = 'red'", "b > 2", "a IS NULL",
+        }).add(5, () -> calls.browse(new ActiveMQQueue(sequence.pick(queues)),
+                sequence.pick("a = 'red'", "b > 2", "a IS NULL",
                 "JMSType = 'order'", "JMSPriority > 4", "JMSCorrelationID LIKE 'ID:%'", "JMSReplyTo = 'topic://news'",
                 "JMSDeliveryMode = 'PERSISTENT'", "JMSDestination LIKE 'topic%'", "JMSExpiration > 0"))).perform();
         calls.finish(queues);

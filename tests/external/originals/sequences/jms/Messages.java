@@ -62,7 +62,8 @@ final class Messages {
         }
         all.remove("sequence");
         all.computeIfPresent("originalExpiration", (key, time) -> !time.equals("Long 0"));
-        all.computeIfPresent("dlqDeliveryFailureCause", (key, cause) -> cause.toString().replaceAll("(limit|Expiration):.*", ""));
+        all.computeIfPresent("dlqDeliveryFailureCause", (key, cause) ->
+                cause.toString().replaceAll("(limit|Expiration):.*", ""));
         all.put("body", body(message));
         all.put("id", message.getJMSMessageID());
         all.put("deliveries", message.getIntProperty("JMSXDeliveryCount"));

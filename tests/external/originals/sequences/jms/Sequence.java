@@ -93,7 +93,8 @@ final class Sequence {
             return String.valueOf(value);
         }
         return value.toString().chars()
-                .mapToObj(it -> it < ' ' || it > '~' || it == '"' || it == '\\' ? "\\u%04x".formatted(it) : "" + (char) it)
+                .mapToObj(it -> it < ' ' || it > '~' || it == '"' || it == '\\'
+                        ? "\\u%04x".formatted(it) : "" + (char) it)
                 .collect(Collectors.joining("", "\"", "\""));
     }
 
