@@ -20,11 +20,28 @@ const PREFIXES: [(&str, &str); 4] = [
 ];
 
 /// The headers of a `SEND` that do not become properties.
-#[rustfmt::skip]
 const NOT_PROPERTIES: [&str; 21] = [
-    "destination", "transaction", "correlation-id", "expires", "timestamp", "priority", "type", "persistent", "receipt",
-    "message-id", "redelivered", "subscription", "JMSXUserID", "JMSXGroupID", "JMSXGroupSeq", "JMSCorrelationID", "JMSType",
-    "JMSExpiration", "JMSTimestamp", "JMSPriority", "JMSDeliveryMode",
+    "destination",
+    "transaction",
+    "correlation-id",
+    "expires",
+    "timestamp",
+    "priority",
+    "type",
+    "persistent",
+    "receipt",
+    "message-id",
+    "redelivered",
+    "subscription",
+    "JMSXUserID",
+    "JMSXGroupID",
+    "JMSXGroupSeq",
+    "JMSCorrelationID",
+    "JMSType",
+    "JMSExpiration",
+    "JMSTimestamp",
+    "JMSPriority",
+    "JMSDeliveryMode",
 ];
 
 pub fn number<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Refusal> {

@@ -213,14 +213,23 @@ fn a_client_that_breaks_the_protocol_or_never_connects_is_dropped_with_a_reason(
 
 #[test]
 fn random_frames_never_stop_the_broker() {
-    #[rustfmt::skip]
     const LINES: [&str; 16] = [
-        "SEND|destination:@|persistent:true", "SEND|destination:@|transaction:#|persistent:true", "SEND|destination:@|JMSXGroupID:#",
-        "SEND|destination:@|expires:1|persistent:true", "SUBSCRIBE|id:#|destination:@|ack:client|activemq.prefetchSize:#",
-        "SUBSCRIBE|id:#|destination:@|ack:client-individual|activemq.exclusive:true", "SUBSCRIBE|id:#|destination:@|browser:true|ack:client",
-        "SUBSCRIBE|id:#|destination:@|activemq.subscriptionName:#|ack:client", "UNSUBSCRIBE|id:#",
-        "UNSUBSCRIBE|id:#|activemq.subscriptionName:#", "ACK|id:$", "ACK|id:$|transaction:#", "NACK|id:$", "BEGIN|transaction:#",
-        "COMMIT|transaction:#", "ABORT|transaction:#",
+        "SEND|destination:@|persistent:true",
+        "SEND|destination:@|transaction:#|persistent:true",
+        "SEND|destination:@|JMSXGroupID:#",
+        "SEND|destination:@|expires:1|persistent:true",
+        "SUBSCRIBE|id:#|destination:@|ack:client|activemq.prefetchSize:#",
+        "SUBSCRIBE|id:#|destination:@|ack:client-individual|activemq.exclusive:true",
+        "SUBSCRIBE|id:#|destination:@|browser:true|ack:client",
+        "SUBSCRIBE|id:#|destination:@|activemq.subscriptionName:#|ack:client",
+        "UNSUBSCRIBE|id:#",
+        "UNSUBSCRIBE|id:#|activemq.subscriptionName:#",
+        "ACK|id:$",
+        "ACK|id:$|transaction:#",
+        "NACK|id:$",
+        "BEGIN|transaction:#",
+        "COMMIT|transaction:#",
+        "ABORT|transaction:#",
     ];
     const NAMES: [&str; 6] = ["a", "a,b,ActiveMQ.DLQ", "/topic/t", "/temp-queue/q", "/temp-topic/t", "ActiveMQ.DLQ"];
     on_pair(async |cluster| {
