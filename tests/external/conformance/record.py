@@ -19,6 +19,8 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 ODRADEK = os.environ.get("ODRADEK", "odradek")
 MARKER = "observed: "
+# The outcomes of JMS whose counts have no tolerance.
+EXACT_OUTCOMES = ("dead-lettered", "failed", "processed again", "suppressed by the broker")
 
 Table = dict[str, Any]
 
@@ -43,6 +45,7 @@ def libraries(built: Path) -> list[Library]:
         Library("rdkafka", [f"{built}/debug/real-rdkafka"], f"rdkafka {rdkafka} with librdkafka"),
         Library("librdkafka", [f"{built}/python/bin/python", f"{HERE}/programs/service.py"], "librdkafka"),
         *(Library(name, [*java, f"{built}/classes:{built}/{name}/*", "Service"], "kafka-clients") for name in ("java-3", "java-4")),
+        Library("jms", [*java, f"{built}/classes:{built}/jms/*", "JmsService"], "activemq-client"),
     ]
 
 
@@ -89,18 +92,60 @@ def flatten(table: Table, prefix: str = "") -> Iterator[str]:
             yield f"{prefix}{key}={value if isinstance(value, str) else json.dumps(value)}"
 
 
-def observe_profile(library: Library, case: str, folder: Path) -> list[str]:
-    """Replaces the built-in service `app` by a program that gets its keys as arguments, and counts the outcomes as src/profiles.rs does."""
-    scenario = tomllib.loads((HERE / f"profiles/{case}.toml").read_text())
+def with_program(library: Library, file: Path, address: str) -> Table:
+    """Reads a scenario, and replaces the built-in service `app` by a program that gets its keys as arguments."""
+    scenario = tomllib.loads(file.read_text())
     phases = {name: int(time.removesuffix("s")) for name, time in scenario["phases"].items()}
     seconds = phases["warmup"] + phases["chaos"] + phases["settle"] // 2
     for services in (scenario.get("producer", []), scenario.get("consumer", [])):
         for index, service in enumerate(services):
             if service["name"] == "app":
-                topic = service.get("topic") or service["topics"][0]
-                command = [*library.command, *flatten({**service, "topic": topic, "seconds": seconds, "bootstrap": "{bootstrap}"})]
-                kept = {key: service[key] for key in ("name", "topic", "topics", "group") if key in service}
+                topic = service.get("topic") or service.get("queue") or (service.get("topics") or service["queues"])[0]
+                command = [*library.command, *flatten({**service, "topic": topic, "seconds": seconds, "bootstrap": address})]
+                kept = {key: service[key] for key in ("name", "topic", "topics", "queue", "queues", "group") if key in service}
                 services[index] = {**kept, "command": command}
+    return scenario
+
+
+def events_of(run: Path) -> Iterator[tuple[float, str, Table]]:
+    """The time in seconds, the kind and the fields of each event that has fields."""
+    for line in output_of(["zstd", "-dc", str(run / "trace.jsonl.zst")]).splitlines()[1:]:
+        event = json.loads(line)
+        if isinstance(event["kind"], dict):
+            yield event["at"] / 1e9, *event["kind"].popitem()
+
+
+def observe_jms(library: Library, case: str, folder: Path) -> list[str]:
+    """Counts the outcomes of the program and of the brokers as src/jms.rs does."""
+    outcomes: dict[str, float] = Counter(simulate(with_program(library, HERE / f"jms/{case}.toml", "{openwire}"), folder))
+    held: set[int] = set()
+    first_assigned: dict[int, float] = {}
+    for at, kind, fields in events_of(folder / "run"):
+        if kind == "PhaseBegan" and fields["phase"] == "verify":
+            break
+        if kind == "PrimaryChanged":
+            held.clear()
+        if fields.get("queue") != "orders":
+            continue
+        if kind == "MessageEnqueued" and case.endswith("producer"):
+            outcomes["stored"] += 1
+        elif kind == "DuplicateSuppressed":
+            outcomes["suppressed by the broker"] += 1
+        elif kind == "MessageAssigned":
+            held.add(fields["entry"])
+            first_assigned.setdefault(fields["message"], at)
+            outcomes["most held"] = max(outcomes["most held"], len(held))
+        elif kind in ("MessageRemoved", "MessageRequeued"):
+            held.discard(fields["entry"])
+            if fields.get("reason") == "rejected":
+                outcomes["dead-lettered"] += 1
+                outcomes.setdefault("seconds until the first dead letter", round(at - first_assigned[fields["message"]]))
+    return [f"{outcome}: {'' if outcome in EXACT_OUTCOMES else '~'}{count}" for outcome, count in sorted(outcomes.items())]
+
+
+def observe_profile(library: Library, case: str, folder: Path) -> list[str]:
+    """Counts the outcomes of the program as src/profiles.rs does."""
+    scenario = with_program(library, HERE / f"profiles/{case}.toml", "{bootstrap}")
     outcomes = Counter(simulate(scenario, folder))
     if ended := outcomes["committed"] + outcomes["aborted"]:
         markers = output_of([ODRADEK, "show", str(folder / "run"), "--kind", "TransactionMarked"])
@@ -111,11 +156,11 @@ def observe_profile(library: Library, case: str, folder: Path) -> list[str]:
 def cases_of(library: Library) -> list[str]:
     if library.name == "rdkafka":
         return [variant["name"] for variant in tomllib.loads((HERE / "rdkafka.toml").read_text())["variant"]]
-    return sorted(file.stem for file in HERE.glob("profiles/*.toml"))
+    return sorted(file.stem for file in HERE.glob("jms/*.toml" if library.name == "jms" else "profiles/*.toml"))
 
 
 def record(library: Library, case: str, version: str) -> str:
-    observe = observe_rdkafka if library.name == "rdkafka" else observe_profile
+    observe = {"rdkafka": observe_rdkafka, "jms": observe_jms}.get(library.name, observe_profile)
     with tempfile.TemporaryDirectory() as folder:
         observations = observe(library, case, Path(folder))
     return "".join(f"{line}\n" for line in [f"# Recorded from {version} by `run --rewrite`.", *observations])

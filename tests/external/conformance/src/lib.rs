@@ -6,6 +6,7 @@
 
 mod cases;
 mod compare;
+mod jms;
 mod profiles;
 mod stand_in;
 
