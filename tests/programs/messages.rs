@@ -40,15 +40,18 @@ fn a_crash_loop_quotes_the_exception_above_a_long_stack_trace() {
 }
 
 #[test]
-fn a_client_of_openwire_is_told_to_use_amqp() {
+fn a_client_of_openwire_at_another_address_is_told_the_right_one() {
     let scenario = r#"
-        cluster = { system = "activemq", brokers = 1 }
+        cluster = { system = "activemq", brokers = 1, aliases = ["bus:61616"] }
         phases = { warmup = "2s", chaos = "1s", settle = "2s" }
         consumer = [{ name = "app", command = ["sh", "app.sh"] }]"#;
-    for (name, port) in [("openwire-port", 61616), ("openwire-bytes", 5672)] {
-        let script = format!(r"printf '\0\0\0\20\1ActiveMQ' | ./client send broker-1 {port}; sleep 100");
+    for (name, address) in [("openwire-alias", "bus 61616"), ("openwire-bytes", "broker-1 5672")] {
+        let script = format!(r"printf '\0\0\0\20\1ActiveMQ' | ./client send {address}; sleep 100");
         let run = run(name, &script, scenario);
-        run.assert_ends(1, &["it uses OpenWire, which is not simulated", "Use a client of AMQP 1.0"]);
+        run.assert_ends(
+            1,
+            &["it uses OpenWire at an address that does not serve it", "give it the address {openwire}"],
+        );
         assert!(!run.text.contains("TLS"), "{}", run.text);
     }
 }

@@ -16,4 +16,5 @@ mod no_cluster;
 mod script;
 mod servers;
 mod snapshots;
+mod stomp;
 mod stubs;

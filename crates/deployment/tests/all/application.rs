@@ -302,8 +302,9 @@ fn a_command_for_a_misspelt_service_a_server_or_a_broker_is_refused() {
 #[test]
 fn the_name_of_activemq_is_an_alias_without_a_port_so_that_openwire_is_reached() {
     let broker = "\n  activemq:\n    image: apache/activemq-classic:6.1.4\n    ports: ['61616:61616']";
-    let worker = "\n  worker:\n    build: .\n    command: java -jar w.jar\n    environment: [URL=tcp://activemq:61616]";
-    let application = read(&[broker, worker], &[("Dockerfile", "FROM eclipse-temurin")]);
+    let worker = "\n  worker:\n    build: .\n    environment: [URL=tcp://activemq:61616]";
+    let mut application = read(&[broker, worker], &[("Dockerfile", "FROM eclipse-temurin")]);
+    application.set_command("worker", "java -jar w.jar").unwrap();
     assert!(!text(&application).contains("OpenWire"), "{}", text(&application));
     let aliases = plan(application).cluster_aliases;
     assert_eq!(aliases.iter().map(|it| (it.host.as_str(), it.port)).collect::<Vec<_>>(), [("activemq", None)]);

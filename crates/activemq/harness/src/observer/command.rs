@@ -68,6 +68,8 @@ pub struct Source {
     pub client_id: String,
     /// The name of the subscription, if the address is a topic's.
     pub name: String,
+    /// Whether the consumer has a durable subscription, if the address is a topic's.
+    pub is_durable: bool,
     pub has_selector: bool,
     pub ack_mode: AckMode,
 }

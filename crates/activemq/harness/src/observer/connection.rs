@@ -15,7 +15,7 @@ use queue_harness::step_label;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source};
-use super::{ids, queue, queue_name, route};
+use super::{ids, queue, queue_name, route, topic_name};
 
 /// Unsettled deliveries, by their tags.
 type Deliveries = BTreeMap<u64, Delivery>;
@@ -35,6 +35,8 @@ struct Delivery {
     key: String,
     queue: Name,
     message: u64,
+    /// Whether events have reported the delivery as settled at its arrival.
+    is_final: bool,
 }
 
 struct Consumer {
@@ -226,7 +228,8 @@ impl Connection {
         if taken.is_empty() {
             return None;
         }
-        let events = taken.iter().map(|(tag, it)| settled(it.queue, it.message, *tag, outcome));
+        let events =
+            taken.iter().filter(|(_, it)| !it.is_final).map(|(tag, it)| settled(it.queue, it.message, *tag, outcome));
         let names = self.reader.names();
         let mut step = match outcome {
             Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_detail(NO_REQUEUE),
@@ -282,16 +285,19 @@ impl Connection {
         let queue = if is_list { queue_name(&delivered.address) } else { *queue };
         let step = Step::new(format!("{} {}", self.reader.names().deliver, label(&source.address)), Role::Input);
         let (consumer, is_automatic) = (consumer.clone(), source.ack_mode == AckMode::Automatic);
+        // A subscription that is not durable never delivers again, and with `DUPS_OK_ACKNOWLEDGE` the Java client
+        // acknowledges only after thousands of its messages.
+        let is_final = is_automatic || (topic_name(&source.address).is_some() && !source.is_durable);
         let (message, delivery_count) = (ids::of_delivered(delivered), delivered.delivery_count);
         let item = self.item(stream.clone(), Some(delivered));
         let (tag, deaths) = (item.index as u64, (queue.as_str() == DEAD_LETTER_QUEUE).into());
         let info = MessageInfo { id: message, number: None, delivery_count, deaths };
         out.push(Observation::received(queue, info, tag, delivery_count > 0));
+        out.extend(is_final.then(|| settled(queue, message, tag, Settlement::Ack)));
         if is_automatic {
-            out.push(settled(queue, message, tag, Settlement::Ack));
             return Some(step.with_item(item).with_detail(AUTOMATICALLY_ACKNOWLEDGED));
         }
-        self.deliveries.insert(tag, Delivery { consumer, key, queue, message });
+        self.deliveries.insert(tag, Delivery { consumer, key, queue, message, is_final });
         Some(step.with_item(item))
     }
 }

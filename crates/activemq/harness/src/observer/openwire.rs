@@ -94,6 +94,7 @@ impl OpenWire {
         let source = Source {
             address: info.destination.to_string(),
             client_id: self.client_id.clone(),
+            is_durable: info.subscription_name.is_some(),
             name: info.subscription_name.unwrap_or_else(|| consumer.clone()),
             has_selector: info.selector.is_some_and(|it| !it.trim().is_empty()),
             // Also with `AUTO_ACKNOWLEDGE` the client sends acknowledgements.

@@ -43,11 +43,12 @@ impl Stomp {
     }
 
     fn source(&self, frame: &Frame) -> Option<Source> {
-        let name = frame.header("activemq.subscriptionName").or(frame.header("id"));
+        let durable_name = frame.header("activemq.subscriptionName");
         Some(Source {
             address: address(frame.header("destination")?),
             client_id: self.client_id.clone().unwrap_or_default(),
-            name: name.unwrap_or_default().to_owned(),
+            name: durable_name.or(frame.header("id")).unwrap_or_default().to_owned(),
+            is_durable: durable_name.is_some(),
             has_selector: frame.header("selector").is_some(),
             ack_mode: match frame.header("ack") {
                 Some("client") => AckMode::Cumulative,

@@ -84,3 +84,15 @@ fn damaged_frames_never_panic_and_the_next_message_is_read() {
     let observed = connection.damage(&frames.map(frame)).send(frame("SEND destination:mail|one")).take();
     assert_eq!(observed.last().unwrap(), "unconfirmed one");
 }
+
+#[test]
+fn a_delivery_from_a_topic_needs_an_acknowledgement_only_in_a_durable_subscription() {
+    let observed = |headers| {
+        let mut connection = connected("1.2");
+        connection.send(frame(&format!("SUBSCRIBE id:0 destination:/topic/news ack:client {headers}"))).take();
+        let at_arrival = connection.receive(frame("MESSAGE subscription:0 destination:/topic/news ack:a|one")).take();
+        [at_arrival.join(", "), connection.send(frame("ACK id:a")).take().join(", ")]
+    };
+    assert_eq!(observed("selector:a"), ["received one from s:0, ack one", ""]);
+    assert_eq!(observed("activemq.subscriptionName:d"), ["received one from s:d", "ack one"]);
+}

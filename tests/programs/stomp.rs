@@ -1,0 +1,50 @@
+//! Programs that speak STOMP to ActiveMQ, and the oracles' verdicts on their transactions and browsers.
+
+use super::script::{Run, run};
+
+const SCENARIO: &str = r#"
+cluster = { system = "activemq", brokers = 1, aliases = ["bus"] }
+queue = [{ name = "orders" }, { name = "invoices" }]
+phases = { warmup = "1s", chaos = "2s", settle = "4s" }
+producer = [{ name = "shop", queue = "orders", rate = "1/s", client = "jms", message_type = "text", fields = { id = "o-{n}" } }]
+consumer = [{ name = "app", queues = ["orders"], command = ["bash", "app.sh"] }]
+expect.flows = [{ from = "orders", to = "invoices", by = "id", times = "exactly-once" }]
+"#;
+
+/// Runs a service that browses and consumes `orders`. It runs `work` for each message that it consumes, with `$ack` and `$body`.
+fn run_service(name: &str, work: &str) -> Run {
+    let script = format!(
+        r#"exec 3<>/dev/tcp/bus/61613
+        frame() {{ printf '%s\n' $1 '' >&3; printf '%s\0' "$2" >&3; }}
+        invoice() {{ frame "SEND destination:/queue/invoices persistent:true transaction:$1" "$body"; }}
+        frame 'CONNECT accept-version:1.2 host:bus'
+        frame 'SUBSCRIBE id:work destination:/queue/orders ack:client-individual'
+        while IFS= read -r -d '' message <&3; do
+            [[ $message =~ subscription:work && $message =~ $'\n'ack:([^$'\n']*) ]] || continue
+            ack=${{BASH_REMATCH[1]}} body=${{message##*$'\n\n'}} count=$((count + 1))
+            frame "SUBSCRIBE id:browser-$count destination:/queue/orders browser:true"
+            {work}
+        done"#
+    );
+    run(name, &script, SCENARIO)
+}
+
+const BEGIN: &str = r#"frame 'BEGIN transaction:t'; invoice t; frame "ACK id:$ack transaction:t""#;
+
+#[test]
+fn an_aborted_transaction_and_a_browser_raise_no_alarm() {
+    let work = format!("{BEGIN}; frame 'ABORT transaction:t'; {BEGIN}; frame \"COMMIT transaction:t receipt:$count\"");
+    run_service("stomp-commit", &work).assert_ends(0, &["exactly once (5 inputs, 5 outputs)"]);
+}
+
+#[test]
+fn an_acknowledgement_outside_an_aborted_transaction_loses_the_output() {
+    let work = r#"frame 'BEGIN transaction:t'; invoice t; frame 'ABORT transaction:t'; frame "ACK id:$ack""#;
+    run_service("stomp-abort", work).assert_ends(1, &["flow/missing", "5 of 5 inputs have no output"]);
+}
+
+#[test]
+fn an_acknowledgement_in_a_transaction_that_is_never_committed_finishes_nothing() {
+    let work = r#"frame "BEGIN transaction:$count"; invoice $count; frame "ACK id:$ack transaction:$count""#;
+    run_service("stomp-open", work).assert_ends(1, &["flow/unfinished", "unseen/unfinished"]);
+}
