@@ -1,5 +1,5 @@
 # Sets `names` to the examples that the script's arguments name, or to all of them.
-all=(python go pika node java rust)
+all=(python go pika stomp node java jms rust)
 names=("$@")
 [ $# -gt 0 ] || names=("${all[@]}")
 for name in "${names[@]}"; do
