@@ -115,9 +115,8 @@ final class Families {
         List<Integer> modes = modes(sequence);
         calls.connect("a", "");
         new Table(calls).add(12, () -> calls.send(topic, sequence.pick(modes)))
-                .add(6, () -> calls.consume(
-                        calls.channel(), topic, selector(sequence), sequence.chance(0.1),
-                                sequence.pick(null, "x", "x", "y")))
+                .add(6, () -> calls.consume(calls.channel(), topic, selector(sequence), sequence.chance(0.1),
+                        sequence.pick(null, "x", "x", "y")))
                 .add(2, () -> {
                     Calls.Channel channel = calls.channel();
                     String name = sequence.pick("x", "y");
@@ -133,9 +132,10 @@ final class Families {
         List<Integer> modes = modes(sequence);
         Sequence.Action create = () -> {
             Calls.Channel channel = calls.channel();
+            Session session = channel.session();
             boolean isQueue = sequence.chance(0.6);
             sequence.run(isQueue ? "temporary queue" : "temporary topic", channel.name(), () ->
-                    all.add(isQueue ? channel.session().createTemporaryQueue() : channel.session().createTemporaryTopic()));
+                    all.add(isQueue ? session.createTemporaryQueue() : session.createTemporaryTopic()));
         };
         create.run();
         new Table(calls).add(1, create).add(12, () -> calls.send(sequence.pick(all), sequence.pick(modes)))
@@ -176,9 +176,8 @@ final class Families {
             long ttl = sequence.pick(0L, 3_600_000L);
             String description = type + " " + Messages.decorate(sequence, channel.session(), message) + " priority="
                     + priority + " ttl=" + ttl;
-            Destination to = sequence.pick(
-                    new ActiveMQQueue(name), new ActiveMQQueue(name), new ActiveMQQueue(name + "," + name + "2"),
-                            new ActiveMQTopic(virtual));
+            Destination to = sequence.pick(new ActiveMQQueue(name), new ActiveMQQueue(name),
+                    new ActiveMQQueue(name + "," + name + "2"), new ActiveMQTopic(virtual));
             calls.send(channel, to, message, description, sequence.pick(modes), priority, ttl);
         }).add(5, () -> calls.browse(new ActiveMQQueue(sequence.pick(queues)),
                 sequence.pick("a = 'red'", "b > 2", "a IS NULL",
