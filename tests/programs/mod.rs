@@ -18,5 +18,6 @@ mod sasl;
 mod script;
 mod servers;
 mod snapshots;
+mod stomp;
 mod stubs;
 mod tls;

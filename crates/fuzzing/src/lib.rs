@@ -8,12 +8,15 @@
 
 extern crate wire as odradek_wire;
 
+mod activemq;
 mod amqp;
 mod amqp10;
 mod compat;
 mod kafka;
 pub mod mutation;
 
+pub use self::activemq::openwire::openwire_frames;
+pub use self::activemq::stomp::stomp_frames;
 pub use self::amqp::amqp_frames;
 pub use self::amqp10::amqp10_frames;
 #[allow(deprecated)]
@@ -30,6 +33,8 @@ pub const TARGETS: &[&str] = &[
     "sasl-login",
     "amqp-frames",
     "amqp10-frames",
+    "openwire-frames",
+    "stomp-frames",
 ];
 
 /// A fuzz target, with any state that it keeps between inputs.
@@ -50,6 +55,10 @@ pub enum Target {
     Amqp10Frames,
     /// Kafka's SASL authenticator.
     SaslLogin,
+    /// OpenWire's codec.
+    OpenWireFrames,
+    /// STOMP's frames.
+    StompFrames,
 }
 
 impl Target {
@@ -64,6 +73,8 @@ impl Target {
             "sasl-login" => Target::SaslLogin,
             "amqp-frames" => Target::AmqpFrames,
             "amqp10-frames" => Target::Amqp10Frames,
+            "openwire-frames" => Target::OpenWireFrames,
+            "stomp-frames" => Target::StompFrames,
             _ => return None,
         })
     }
@@ -82,6 +93,8 @@ impl Target {
             Target::SaslLogin => sasl_login(input),
             Target::AmqpFrames => amqp_frames(input),
             Target::Amqp10Frames => amqp10_frames(input),
+            Target::OpenWireFrames => openwire_frames(input),
+            Target::StompFrames => stomp_frames(input),
         }
     }
 }

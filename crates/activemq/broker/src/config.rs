@@ -7,8 +7,16 @@ use host::Address;
 use thiserror::Error;
 use trace::BrokerList;
 
+use crate::users::Users;
+
+use crate::message::Transformer;
+
 /// The port for AMQP clients.
 pub const AMQP_PORT: u16 = 5672;
+/// The customary port for OpenWire clients.
+pub const OPENWIRE_PORT: u16 = 61616;
+/// The customary port for STOMP clients.
+pub const STOMP_PORT: u16 = 61613;
 
 /// The configuration of one broker.
 #[derive(Clone, Debug)]
@@ -19,11 +27,16 @@ pub struct Config {
     pub store: Address,
     /// The port on which the primary accepts AMQP clients.
     pub port: u16,
+    /// The port on which the primary accepts OpenWire clients. By default there is none.
+    pub openwire_port: Option<u16>,
+    /// The port on which the primary accepts STOMP clients. By default there is none.
+    pub stomp_port: Option<u16>,
     /// The time from the start of the process to its first try for the lock. A JVM needs 3 to 5 s.
     pub start_delay: Duration,
     /// The historical bugs that are switched on.
     pub flaws: Flaws,
     pub(crate) settings: Settings,
+    pub(crate) users: Users,
 }
 
 /// The values of [`Config::KEYS`]. Sizes are in bytes.
@@ -43,6 +56,7 @@ pub struct Settings {
     pub pending_message_limit: usize,
     pub idle_timeout: Duration,
     pub max_inactivity_duration: Duration,
+    pub transformer: Transformer,
 }
 
 /// A setting that cannot be applied.
@@ -80,6 +94,7 @@ impl Config {
         "constantPendingMessageLimitStrategy.limit",
         "wireFormat.idleTimeout",
         "wireFormat.maxInactivityDuration",
+        "transport.transformer",
     ];
 
     /// The configuration with the default port and the default settings.
@@ -99,8 +114,24 @@ impl Config {
             pending_message_limit: 1000,
             idle_timeout: Duration::from_secs(30),
             max_inactivity_duration: Duration::from_secs(30),
+            transformer: Transformer::Native,
         };
-        Config { brokers, store, port: AMQP_PORT, start_delay: Duration::ZERO, flaws: Flaws::NONE, settings }
+        Config {
+            brokers,
+            store,
+            port: AMQP_PORT,
+            openwire_port: None,
+            stomp_port: None,
+            start_delay: Duration::ZERO,
+            flaws: Flaws::NONE,
+            settings,
+            users: Users::default(),
+        }
+    }
+
+    /// Adds a user. With any, the clients of all protocols must log in, as with `simpleAuthenticationPlugin`.
+    pub fn add_user(&mut self, name: &str, password: &str) {
+        self.users.add(name, password);
     }
 
     /// Changes a setting. Times are in milliseconds, and sizes in bytes.
@@ -135,6 +166,13 @@ impl Config {
             "constantPendingMessageLimitStrategy.limit" => settings.pending_message_limit = count(1)?,
             "wireFormat.idleTimeout" => settings.idle_timeout = time()?,
             "wireFormat.maxInactivityDuration" => settings.max_inactivity_duration = time()?,
+            "transport.transformer" => {
+                settings.transformer = match value {
+                    "native" => Transformer::Native,
+                    "jms" => Transformer::Jms,
+                    _ => return Err(invalid("`native` or `jms`".into())),
+                };
+            }
             _ => return Err(ConfigError::UnknownKey(key.into())),
         }
         Ok(())

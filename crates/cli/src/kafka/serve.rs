@@ -18,6 +18,7 @@ const SERVED_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
+    crate::activemq::serve::refuse_activemq_options(arguments)?;
     let options = LayoutOptions {
         brokers: arguments.brokers(),
         zookeepers: arguments.zookeepers(),
