@@ -6,7 +6,7 @@ const SCENARIO: &str = r#"
 cluster = { system = "activemq", brokers = 1, aliases = ["bus"] }
 queue = [{ name = "orders" }, { name = "invoices" }]
 phases = { warmup = "1s", chaos = "2s", settle = "4s" }
-producer = [{ name = "shop", queue = "orders", rate = "1/s", client = "jms", message_type = "text", fields = { id = "o-{n}" } }]
+producer = [{ name = "shop", queue = "orders", rate = "1/s", client = "jms", fields = { id = "o-{n}" } }]
 consumer = [{ name = "app", queues = ["orders"], command = ["bash", "app.sh"] }]
 expect.flows = [{ from = "orders", to = "invoices", by = "id", times = "exactly-once" }]
 "#;

@@ -19,6 +19,8 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 ODRADEK = os.environ.get("ODRADEK", "odradek")
 MARKER = "observed: "
+# The keys that a service with a `command` may have too.
+DESCRIPTIVE_KEYS = ("name", "topic", "topics", "queue", "queues", "group")
 # The outcomes of JMS whose counts have no tolerance.
 EXACT_OUTCOMES = ("dead-lettered", "failed", "processed again", "suppressed by the broker")
 
@@ -101,9 +103,9 @@ def with_program(library: Library, file: Path, address: str) -> Table:
         for index, service in enumerate(services):
             if service["name"] == "app":
                 topic = service.get("topic") or service.get("queue") or (service.get("topics") or service["queues"])[0]
-                command = [*library.command, *flatten({**service, "topic": topic, "seconds": seconds, "bootstrap": address})]
-                kept = {key: service[key] for key in ("name", "topic", "topics", "queue", "queues", "group") if key in service}
-                services[index] = {**kept, "command": command}
+                arguments = flatten({**service, "topic": topic, "seconds": seconds, "bootstrap": address})
+                kept = {key: service[key] for key in DESCRIPTIVE_KEYS if key in service}
+                services[index] = {**kept, "command": [*library.command, *arguments]}
     return scenario
 
 
@@ -117,7 +119,8 @@ def events_of(run: Path) -> Iterator[tuple[float, str, Table]]:
 
 def observe_jms(library: Library, case: str, folder: Path) -> list[str]:
     """Counts the outcomes of the program and of the brokers as src/jms.rs does."""
-    outcomes: dict[str, float] = Counter(simulate(with_program(library, HERE / f"jms/{case}.toml", "{openwire}"), folder))
+    scenario = with_program(library, HERE / f"jms/{case}.toml", "{openwire}")
+    outcomes = Counter(simulate(scenario, folder))
     held: set[int] = set()
     first_assigned: dict[int, float] = {}
     for at, kind, fields in events_of(folder / "run"):
@@ -139,8 +142,9 @@ def observe_jms(library: Library, case: str, folder: Path) -> list[str]:
             held.discard(fields["entry"])
             if fields.get("reason") == "rejected":
                 outcomes["dead-lettered"] += 1
-                outcomes.setdefault("seconds until the first dead letter", round(at - first_assigned[fields["message"]]))
-    return [f"{outcome}: {'' if outcome in EXACT_OUTCOMES else '~'}{count}" for outcome, count in sorted(outcomes.items())]
+                seconds = round(at - first_assigned[fields["message"]])
+                outcomes.setdefault("seconds until the first dead letter", seconds)
+    return [f"{name}: {'' if name in EXACT_OUTCOMES else '~'}{count}" for name, count in sorted(outcomes.items())]
 
 
 def observe_profile(library: Library, case: str, folder: Path) -> list[str]:

@@ -184,7 +184,8 @@ public class Broker extends SharedFileLocker {
     }
 
     private void addOption(String scheme, String option) {
-        connectorUris.replaceAll((name, uri) -> !uri.startsWith(scheme) ? uri : uri + (uri.contains("?") ? "&" : "?") + option);
+        connectorUris.replaceAll((name, uri) ->
+                !uri.startsWith(scheme) ? uri : uri + (uri.contains("?") ? "&" : "?") + option);
     }
 
     /** Reads a file in which each line has a name, a tab and a password. */

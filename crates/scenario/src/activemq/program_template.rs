@@ -28,7 +28,8 @@ fn input_fields(queue: &str, out: &mut Lines) {
 }
 
 fn optional_keys(_: &ProgramTemplate, out: &mut Lines) {
-    out.add("# For OpenWire, pass \"{openwire}\" or use localhost:61616. For STOMP, pass \"{stomp}\" or use localhost:61613.");
+    out.add("# For OpenWire, pass \"{openwire}\" or use localhost:61616.");
+    out.add("# For STOMP, pass \"{stomp}\" or use localhost:61613.");
 }
 
 fn destinations(template: &ProgramTemplate, out: &mut Lines) {

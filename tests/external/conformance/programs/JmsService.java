@@ -3,7 +3,10 @@ import java.util.*;
 import org.apache.activemq.ActiveMQConnectionFactory;
 import org.apache.activemq.ActiveMQConnectionMetaData;
 
-/** The built-in producer and consumer on ActiveMQ's Java client. The arguments are the service's keys, as KEY=VALUE; each outcome is printed. */
+/**
+ * The built-in producer and consumer on ActiveMQ's Java client. The arguments are the service's keys, as KEY=VALUE;
+ * each outcome is printed.
+ */
 public class JmsService {
     static final Map<String, String> service = new HashMap<>();
 
@@ -18,9 +21,9 @@ public class JmsService {
         }
         // The built-in client tries the brokers in order.
         var factory = new ActiveMQConnectionFactory(service.get("bootstrap") + "?randomize=false");
-        if (service.containsKey("prefetch")) factory.getPrefetchPolicy().setAll(Integer.parseInt(service.get("prefetch")));
+        if (service.containsKey("prefetch")) factory.getPrefetchPolicy().setAll(number("prefetch"));
         var policy = factory.getRedeliveryPolicy();
-        if (service.containsKey("max_redeliveries")) policy.setMaximumRedeliveries(Integer.parseInt(service.get("max_redeliveries")));
+        if (service.containsKey("max_redeliveries")) policy.setMaximumRedeliveries(number("max_redeliveries"));
         if (service.containsKey("redelivery_delay")) {
             policy.setInitialRedeliveryDelay(millis("redelivery_delay"));
             policy.setRedeliveryDelay(millis("redelivery_delay"));
@@ -36,6 +39,10 @@ public class JmsService {
 
     static void observe(String outcome) {
         System.out.println("observed: " + outcome);
+    }
+
+    static int number(String key) {
+        return Integer.parseInt(service.get(key));
     }
 
     static long millis(String key) {

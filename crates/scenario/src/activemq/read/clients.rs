@@ -68,7 +68,8 @@ fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
 fn client_kind(reader: &mut Reader, table: &mut Table<'_>) -> ClientKind {
     let Some(item) = table.entry("client").map(|entry| &entry.item) else { return ClientKind::default() };
     if item.text().is_some_and(|name| name.eq_ignore_ascii_case("openwire")) {
-        let help = "write client = \"jms\", which behaves like the Java client with `failover:`, or give the service a `command`";
+        let help = "write client = \"jms\", which behaves like the Java client with `failover:`, \
+                    or give the service a `command`";
         reader.report.error(item.span, Problem::with_help("a built-in service does not speak OpenWire", help));
         return ClientKind::Jms;
     }
