@@ -9,7 +9,7 @@ use bytes::{Bytes, BytesMut};
 use super::assembler::{Assembler, Command, Content};
 use super::exception::{Exception, ReplyCode};
 use super::frame::{Frame, FrameError, OVERHEAD, PROTOCOL_HEADER, Payload};
-use super::handshake::{FRAME_MIN_SIZE, MIN_FRAME_MAX, ServerConfig, Session};
+use super::handshake::{AccessControl, FRAME_MIN_SIZE, MIN_FRAME_MAX, ServerConfig, Session, authenticate};
 use super::heartbeat::Heartbeat;
 use super::method::Method;
 
@@ -164,6 +164,11 @@ impl Connection {
 
     /// Handles bytes from the socket, which need not end at a frame's end.
     pub fn on_bytes(&mut self, bytes: &[u8], now: Duration) {
+        self.on_bytes_with(bytes, now, &*self.config.clone());
+    }
+
+    /// Like [`Connection::on_bytes`], but `access` replaces the users and virtual hosts of the configuration.
+    pub fn on_bytes_with(&mut self, bytes: &[u8], now: Duration, access: &dyn AccessControl) {
         self.heartbeat.iter_mut().for_each(Heartbeat::on_received);
         self.input.extend_from_slice(bytes);
         if self.state == State::AwaitingHeader {
@@ -174,7 +179,7 @@ impl Connection {
         }
         while !matches!(self.state, State::Aborting | State::Disconnected) {
             match Frame::take(&mut self.input, self.session.frame_max) {
-                Ok(Some(frame)) => self.on_frame(frame, now),
+                Ok(Some(frame)) => self.on_frame(frame, now, access),
                 Ok(None) => return,
                 Err(error) => self.on_invalid_frame(&error, now),
             }
@@ -266,9 +271,9 @@ impl Connection {
         }
     }
 
-    fn on_frame(&mut self, Frame { channel, payload }: Frame, now: Duration) {
+    fn on_frame(&mut self, Frame { channel, payload }: Frame, now: Duration, access: &dyn AccessControl) {
         let result = match (channel, payload) {
-            (0, Payload::Method(method)) => self.on_connection_method(method, now),
+            (0, Payload::Method(method)) => self.on_connection_method(method, now, access),
             (0, Payload::Heartbeat) => Ok(()),
             (0, payload) | (_, payload @ Payload::Heartbeat) => Err(Exception::unexpected_frame(&payload)),
             (_, payload) if self.state != State::Open => Err(Exception::unexpected_frame(&payload)),
@@ -279,12 +284,17 @@ impl Connection {
         }
     }
 
-    fn on_connection_method(&mut self, method: Method, now: Duration) -> Result<(), Exception> {
+    fn on_connection_method(
+        &mut self,
+        method: Method,
+        now: Duration,
+        access: &dyn AccessControl,
+    ) -> Result<(), Exception> {
         let id = method.id();
         match (self.state, method) {
             (State::AwaitingStartOk, Method::ConnectionStartOk { client_properties, mechanism, response, .. }) => {
                 self.session.client_properties = client_properties;
-                self.on_login(self.config.authenticate(mechanism.as_str(), &response), now);
+                self.on_login(mechanism.as_str(), authenticate(access, mechanism.as_str(), &response)?, now)?;
             }
             (State::AwaitingTuneOk, Method::ConnectionTuneOk { channel_max, frame_max, heartbeat }) => {
                 // The limit before the negotiation is also the smallest that a client may choose.
@@ -296,11 +306,7 @@ impl Connection {
                 self.state = State::AwaitingOpen;
             }
             (State::AwaitingOpen, Method::ConnectionOpen { virtual_host, .. }) => {
-                if !self.config.virtual_hosts.iter().any(|name| name == virtual_host.as_str()) {
-                    return Err(
-                        Exception::new(ReplyCode::NotAllowed, format!("vhost {virtual_host} not found")).caused_by(id)
-                    );
-                }
+                access.open(&self.session.user, virtual_host.as_str()).map_err(|it| it.caused_by(id))?;
                 self.session.virtual_host = virtual_host.into();
                 (self.state, self.deadline) = (State::Open, None);
                 self.send(0, Method::ConnectionOpenOk { known_hosts: "".into() });
@@ -321,22 +327,23 @@ impl Connection {
         Ok(())
     }
 
-    fn on_login(&mut self, login: Result<String, Option<Exception>>, now: Duration) {
-        match login {
-            Ok(user) => {
-                self.session.user = user;
-                self.send_frame(0, Payload::Method(self.config.tune()));
-                self.state = State::AwaitingTuneOk;
-            }
-            Err(Some(exception)) if self.session.has_capability("authentication_failure_close") => {
-                self.send_frame(0, Payload::Method(exception.to_method(0)));
-                self.abort(now);
-            }
-            Err(exception) => {
-                let unreadable = || Exception::new(ReplyCode::AccessRefused, "unknown mechanism or malformed login");
-                self.fail(0, &exception.unwrap_or_else(unreadable), now);
-            }
+    fn on_login(&mut self, mechanism: &str, user: Option<String>, now: Duration) -> Result<(), Exception> {
+        if let Some(user) = user {
+            self.session.user = user;
+            self.send_frame(0, Payload::Method(self.config.tune()));
+            self.state = State::AwaitingTuneOk;
+            return Ok(());
         }
+        let text = format!(
+            "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
+        );
+        let exception = Exception::new(ReplyCode::AccessRefused, text);
+        if !self.session.has_capability("authentication_failure_close") {
+            return Err(exception);
+        }
+        self.send_frame(0, Payload::Method(exception.to_method(0)));
+        self.abort(now);
+        Ok(())
     }
 
     fn on_channel_frame(&mut self, channel: u16, payload: Payload, now: Duration) -> Result<(), Exception> {

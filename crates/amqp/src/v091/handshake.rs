@@ -106,29 +106,58 @@ impl ServerConfig {
         check("frame_max", frame_max, min_frame_max, self.frame_max)?;
         check("channel_max", channel_max.into(), 1, self.channel_max.into())
     }
+}
 
-    /// Returns the user's name. The error is `None` for an unknown mechanism or a malformed response, which are not reported.
-    pub(super) fn authenticate(&self, mechanism: &str, response: &LongString) -> Result<String, Option<Exception>> {
-        let is_user = |name: &[u8], password: &[u8]| {
-            self.users.iter().find(|it| (it.0.as_bytes(), it.1.as_bytes()) == (name, password)).map(|it| it.0.clone())
-        };
-        let user = match mechanism {
-            "ANONYMOUS" => self.anonymous_user.clone(),
-            // RFC 4616: an authorization identity, which is ignored, then the name and the password.
-            "PLAIN" => match response.as_bytes().split(|byte| *byte == 0).collect::<Vec<_>>()[..] {
-                [_, name, password] => is_user(name, password),
-                _ => return Err(None),
-            },
-            "AMQPLAIN" => {
-                let (name, password) = amqplain_credentials(response).ok_or(None)?;
-                is_user(name.as_bytes(), password.as_bytes())
-            }
-            _ => return Err(None),
-        };
-        let text = format!(
-            "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
-        );
-        user.ok_or(Some(Exception::new(ReplyCode::AccessRefused, text)))
+/// Decides about logins and virtual hosts. [`ServerConfig`] does so with its fixed lists.
+pub trait AccessControl {
+    /// Returns the name of the user, if the login is right. `credentials` are a name and a password, or `None` for the
+    /// mechanism ANONYMOUS.
+    fn log_in(&self, mechanism: &str, credentials: Option<(&[u8], &[u8])>) -> Option<String>;
+
+    /// Checks that a user may open a virtual host.
+    ///
+    /// # Errors
+    /// The error with which the server closes the connection.
+    fn open(&self, user: &str, virtual_host: &str) -> Result<(), Exception>;
+}
+
+impl AccessControl for ServerConfig {
+    fn log_in(&self, _: &str, credentials: Option<(&[u8], &[u8])>) -> Option<String> {
+        let Some(credentials) = credentials else { return self.anonymous_user.clone() };
+        self.users.iter().find(|it| (it.0.as_bytes(), it.1.as_bytes()) == credentials).map(|it| it.0.clone())
+    }
+
+    fn open(&self, _: &str, virtual_host: &str) -> Result<(), Exception> {
+        if self.virtual_hosts.iter().any(|name| name == virtual_host) {
+            return Ok(());
+        }
+        Err(Exception::new(ReplyCode::NotAllowed, format!("vhost {virtual_host} not found")))
+    }
+}
+
+/// Returns the user's name, or `None` for wrong credentials.
+///
+/// # Errors
+/// For an unknown mechanism or a malformed response, which are not reported to the client.
+pub(super) fn authenticate(
+    access: &dyn AccessControl,
+    mechanism: &str,
+    response: &LongString,
+) -> Result<Option<String>, Exception> {
+    let refused = |text: String| Exception::new(ReplyCode::AccessRefused, text);
+    let malformed = || refused(format!("malformed {mechanism} login"));
+    match mechanism {
+        "ANONYMOUS" => Ok(access.log_in(mechanism, None)),
+        // RFC 4616: an authorization identity, which is ignored, then the name and the password.
+        "PLAIN" => match response.as_bytes().split(|byte| *byte == 0).collect::<Vec<_>>()[..] {
+            [_, name, password] => Ok(access.log_in(mechanism, Some((name, password)))),
+            _ => Err(malformed()),
+        },
+        "AMQPLAIN" => {
+            let (name, password) = amqplain_credentials(response).ok_or_else(malformed)?;
+            Ok(access.log_in(mechanism, Some((name.as_bytes(), password.as_bytes()))))
+        }
+        _ => Err(refused(format!("the SASL mechanism {mechanism} is not served; use PLAIN, or --original"))),
     }
 }
 

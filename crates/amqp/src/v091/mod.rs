@@ -22,6 +22,6 @@ pub use self::connection::{Connection, Output, SilentClose};
 pub use self::exception::{Exception, ReplyCode};
 pub use self::frame::{Frame, FrameError, PROTOCOL_HEADER, Payload};
 pub use self::framing::{MAX_FRAME_LENGTH, frame_label, frame_length};
-pub use self::handshake::{ServerConfig, Session};
+pub use self::handshake::{AccessControl, ServerConfig, Session};
 pub use self::method::{Method, MethodId};
 pub use self::properties::Properties;

@@ -11,6 +11,8 @@ use thiserror::Error;
 
 /// The port for AMQP clients.
 pub const AMQP_PORT: u16 = 5672;
+/// The usual port of the management HTTP API.
+pub const MANAGEMENT_PORT: u16 = 15672;
 /// The port for other nodes.
 pub const DISTRIBUTION_PORT: u16 = 25672;
 
@@ -72,6 +74,15 @@ impl Config {
     /// The name under which the virtual host that a client opens is kept.
     pub(crate) fn stored_vhost<'a>(&self, name: &'a str) -> &'a str {
         if self.is_default_vhost_root && name == self.settings.default_vhost { "/" } else { name }
+    }
+
+    /// The name by which clients know a stored virtual host. The store always has `/`, which a node may not offer.
+    pub(crate) fn visible_vhost<'a>(&'a self, stored: &'a str) -> Option<&'a str> {
+        match stored {
+            "/" if self.is_default_vhost_root => Some(&self.settings.default_vhost),
+            "/" if self.virtual_hosts.iter().chain([&self.settings.default_vhost]).all(|it| it != "/") => None,
+            _ => Some(stored),
+        }
     }
 
     /// The configuration of node `id` with the default ports and the default settings of `version`.
@@ -154,7 +165,7 @@ pub struct Settings {
     pub dead_letter_worker_consumer_prefetch: usize,
     /// `raft.adaptive_failure_detector.poll_interval`. The key is in milliseconds.
     pub failure_detector_poll_interval: Duration,
-    /// The name of the only user.
+    /// The name of the user, unless [`StartOptions::users`](crate::StartOptions::users) replaces it.
     pub default_user: String,
     /// That user's password.
     pub default_pass: String,

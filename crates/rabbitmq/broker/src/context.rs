@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
 use host::{Entropy, Host, Notify, Time};
+use rabbitmq_metadata::User;
 use rabbitmq_queue::{ChannelId, Message};
 use rabbitmq_raft::Now;
 use trace::{EventId, EventKind, Name};
@@ -17,6 +18,7 @@ use crate::config::{Config, Settings, Version};
 use crate::handle::Handle;
 use crate::mnesia::{RunningNodes, Tasks};
 use crate::node::Node;
+use crate::options::StartOptions;
 use crate::thresholds::Thresholds;
 use crate::timers::{Timer, Timers};
 
@@ -56,6 +58,9 @@ pub enum Internal {
 pub struct Context {
     pub host: Host,
     pub config: Rc<Config>,
+    pub options: StartOptions,
+    /// The users of the configuration, which are not in the metadata.
+    pub users: Vec<User>,
     pub thresholds: Thresholds,
     pub id: NodeId,
     pub incarnation: Incarnation,
@@ -85,11 +90,15 @@ impl Context {
     pub fn new(
         host: Host,
         config: Config,
+        options: StartOptions,
         incarnation: Incarnation,
         wal: Rc<WalWriter>,
         node: Weak<RefCell<Node>>,
     ) -> Context {
+        let default_user = || vec![User::administrator(&config.settings.default_user, &config.settings.default_pass)];
         Context {
+            users: options.users.clone().unwrap_or_else(default_user),
+            options,
             id: config.id,
             thresholds: Thresholds::new(&host),
             incarnation,

@@ -2,6 +2,7 @@
 //!
 //! One synchronous `Node` makes all decisions. Tasks move frames, write files and wait. README.md lists the modules.
 
+mod access;
 mod channel;
 mod client;
 mod cluster;
@@ -13,6 +14,7 @@ mod handle;
 mod metadata;
 mod mnesia;
 mod node;
+mod options;
 mod outbox;
 mod queues;
 mod run;
@@ -22,9 +24,12 @@ mod v10;
 
 pub use cluster::distribution_framing;
 pub use config::{
-    AMQP_PORT, Config, ConfigError, DISTRIBUTION_PORT, LeaderLocator, PartitionHandling, Settings, Version,
+    AMQP_PORT, Config, ConfigError, DISTRIBUTION_PORT, LeaderLocator, MANAGEMENT_PORT, PartitionHandling, Settings,
+    Version,
 };
 pub use connection::amqp_framing;
 pub use flaws::rabbitmq::{Flaw, Flaws};
-pub use run::{run_broker, run_broker_until};
+pub use options::{AdvertisedPorts, StartOptions};
+pub use rabbitmq_metadata::User;
+pub use run::{run_broker, run_broker_until, run_broker_with};
 pub use v10::address::Address as LinkAddress;

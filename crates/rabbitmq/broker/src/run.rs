@@ -20,6 +20,7 @@ use crate::handle::Handle;
 use crate::metadata::{METADATA_GROUP, QueueInfo};
 use crate::mnesia::{Interruption, check_files};
 use crate::node::Node;
+use crate::options::StartOptions;
 use crate::queues::{close_stores, recover_stores};
 
 /// The file with the number of the node's starts.
@@ -31,18 +32,28 @@ const LINGER: Duration = Duration::from_millis(50);
 
 /// Runs a node for as long as its process lives.
 pub fn run_broker(host: Host, config: Config) -> LocalBoxFuture<()> {
-    run(host, config, Box::pin(pending()))
+    run(host, config, StartOptions::default(), Box::pin(pending()))
 }
 
 /// Runs a node until `stop` yields the event that requests a shutdown. The node then closes its connections with the
 /// code 320, transfers its leaderships, writes its queues to disk and exits.
 pub fn run_broker_until<'a>(host: Host, config: Config, stop: impl Future<Output = EventId> + 'a) -> BoxFuture<'a, ()> {
-    run(host, config, Box::pin(stop))
+    run_broker_with(host, config, StartOptions::default(), stop)
 }
 
-fn run(host: Host, config: Config, stop: BoxFuture<'_, EventId>) -> BoxFuture<'_, ()> {
+/// Like [`run_broker_until`], with further options.
+pub fn run_broker_with<'a>(
+    host: Host,
+    config: Config,
+    options: StartOptions,
+    stop: impl Future<Output = EventId> + 'a,
+) -> BoxFuture<'a, ()> {
+    run(host, config, options, Box::pin(stop))
+}
+
+fn run(host: Host, config: Config, options: StartOptions, stop: BoxFuture<'_, EventId>) -> BoxFuture<'_, ()> {
     Box::pin(async move {
-        match run_until_stopped(&host, config, stop).await {
+        match run_until_stopped(&host, config, options, stop).await {
             Ok(cause) => host.exit(cause),
             Err(error) => error.exit(&host, host.started()),
         }
@@ -52,6 +63,7 @@ fn run(host: Host, config: Config, stop: BoxFuture<'_, EventId>) -> BoxFuture<'_
 async fn run_until_stopped(
     host: &Host,
     config: Config,
+    options: StartOptions,
     mut stop: BoxFuture<'_, EventId>,
 ) -> Result<EventId, FatalError> {
     let is_paused = Cell::new(false);
@@ -59,7 +71,7 @@ async fn run_until_stopped(
         let handle = tokio::select! {
             biased;
             cause = &mut stop => return Ok(cause),
-            opened = open(host, config.clone()) => opened?,
+            opened = open(host, config.clone(), options.clone()) => opened?,
         };
         let interruption = tokio::select! {
             biased;
@@ -79,7 +91,7 @@ async fn run_until_stopped(
 }
 
 /// Opens the node's files, and starts to connect to the other nodes.
-async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
+async fn open(host: &Host, config: Config, options: StartOptions) -> Result<Handle, FatalError> {
     if !config.peers.keys().chain([&config.id]).all(|id| (1..=255).contains(id)) {
         return Err(FatalError::InvalidConfig("a node's id must be from 1 to 255"));
     }
@@ -97,7 +109,8 @@ async fn open(host: &Host, config: Config) -> Result<Handle, FatalError> {
         true => Some(host.listen(port, distribution_framing()).await.map_err(|_| FatalError::BindFailed(port))?),
         false => None,
     };
-    let context = |node: &std::rc::Weak<_>| Context::new(host.clone(), config, incarnation, wal.clone(), node.clone());
+    let context =
+        |node: &std::rc::Weak<_>| Context::new(host.clone(), config, options, incarnation, wal.clone(), node.clone());
     let node = Rc::new_cyclic(|node| RefCell::new(Node::new(context(node))));
     let handle = Handle::new(host.clone(), node, host.started());
     handle.with(Node::load_mnesia)?;

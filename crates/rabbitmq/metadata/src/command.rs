@@ -4,13 +4,28 @@ use std::rc::Rc;
 
 use amqp::v091::Exception;
 
-use crate::{Binding, Exchange, NodeId, Policy, Queue, QueueId};
+use crate::{Binding, Exchange, NodeId, Permission, Policy, Queue, QueueId, User};
 
 /// A requested change. A command that is applied twice in a row changes nothing the second time, so it can be retried.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Command {
     /// Adds a virtual host with its predeclared exchanges, unless it exists.
     AddVirtualHost(String),
+    /// Deletes a virtual host with all that it contains. A missing one is no error.
+    DeleteVirtualHost(String),
+    /// Adds a user, or replaces the password and the tags of the one with the same name.
+    SetUser(User),
+    /// Deletes a user with its permissions. A missing user is no error.
+    DeleteUser(String),
+    /// Sets a user's permission in a virtual host. The caller checks that the user exists.
+    SetPermission(Permission),
+    /// Removes a user's permission in a virtual host.
+    ClearPermission {
+        /// The user's name.
+        user: String,
+        /// The virtual host.
+        vhost: String,
+    },
     /// Adds an exchange, or checks that the existing one is equivalent.
     DeclareExchange(Exchange),
     /// Deletes an exchange with the bindings from and to it. A missing exchange is no error.
@@ -95,6 +110,8 @@ pub enum Outcome {
 /// One effect of a command. A binding is removed before its ends are.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Change {
+    /// A user or a virtual host was deleted, so its connections must end.
+    AccessRevoked,
     /// An exchange was added.
     ExchangeAdded(Exchange),
     /// An exchange was deleted by a command, or with its last binding.

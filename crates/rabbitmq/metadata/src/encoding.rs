@@ -11,6 +11,8 @@ use crate::{
     QueueKind,
 };
 
+use crate::{DEFAULT_VHOST, HashingAlgorithm, Permission, User};
+
 const SNAPSHOT_VERSION: u8 = 1;
 
 // A variant is encoded as its index in one of these lists.
@@ -125,6 +127,31 @@ fn read_policy(reader: &mut Reader) -> Result<Policy, DecodeError> {
     })
 }
 
+fn write_user<'w>(writer: &'w mut Writer, user: &User) -> &'w mut Writer {
+    writer.string(&user.name).list(user.tags.iter(), |writer, tag| writer.string(tag));
+    writer.string(user.algorithm.name()).bytes(&user.hash)
+}
+
+fn read_user(reader: &mut Reader) -> Result<User, DecodeError> {
+    Ok(User {
+        name: reader.string()?,
+        tags: reader.list(Reader::string)?,
+        algorithm: HashingAlgorithm::parse(&reader.string()?).map_err(|_| DecodeError::Invalid("hashing algorithm"))?,
+        hash: reader.bytes()?.to_vec(),
+    })
+}
+
+fn write_permission<'w>(writer: &'w mut Writer, permission: &Permission) -> &'w mut Writer {
+    writer.string(&permission.user).string(&permission.vhost);
+    permission.patterns.iter().fold(writer, |writer, pattern| writer.string(pattern.as_str()))
+}
+
+fn read_permission(reader: &mut Reader) -> Result<Permission, DecodeError> {
+    let (user, vhost) = (reader.string()?, reader.string()?);
+    Permission::new(&user, &vhost, [&reader.string()?, &reader.string()?, &reader.string()?])
+        .map_err(|_| DecodeError::Invalid("pattern of a permission"))
+}
+
 impl Command {
     /// Appends the command to `writer`.
     ///
@@ -133,6 +160,11 @@ impl Command {
     pub fn encode<'w>(&self, writer: &'w mut Writer) -> &'w mut Writer {
         match self {
             Command::AddVirtualHost(name) => writer.u8(0).string(name),
+            Command::DeleteVirtualHost(name) => writer.u8(20).string(name),
+            Command::SetUser(user) => write_user(writer.u8(21), user),
+            Command::DeleteUser(name) => writer.u8(22).string(name),
+            Command::SetPermission(permission) => write_permission(writer.u8(23), permission),
+            Command::ClearPermission { user, vhost } => writer.u8(24).string(user).string(vhost),
             Command::DeclareExchange(exchange) => write_exchange(writer.u8(1), exchange),
             Command::DeleteExchange { vhost, name, if_unused } => {
                 writer.u8(2).string(vhost).string(name).bool(*if_unused)
@@ -164,6 +196,11 @@ impl Command {
             7 => Command::Unbind(read_binding(reader)?),
             8 => Command::SetPolicy(read_policy(reader)?),
             9 => Command::ClearPolicy { vhost: reader.string()?, name: reader.string()? },
+            20 => Command::DeleteVirtualHost(reader.string()?),
+            21 => Command::SetUser(read_user(reader)?),
+            22 => Command::DeleteUser(reader.string()?),
+            23 => Command::SetPermission(read_permission(reader)?),
+            24 => Command::ClearPermission { user: reader.string()?, vhost: reader.string()? },
             _ => return Err(DecodeError::Invalid("type of a metadata command")),
         })
     }
@@ -181,6 +218,8 @@ impl Metadata {
             commands.extend(vhost.bindings().cloned().map(Command::Bind));
             commands.extend(vhost.policies.values().cloned().map(Command::SetPolicy));
         }
+        commands.extend(self.vhost(DEFAULT_VHOST).is_none().then(|| Command::DeleteVirtualHost(DEFAULT_VHOST.into())));
+        commands.extend(self.accounts.commands());
         Writer::new().u8(SNAPSHOT_VERSION).list(commands.iter(), |writer, command| command.encode(writer)).finish()
     }
 

@@ -3,6 +3,7 @@
 //! [`Metadata`] is the state machine that all nodes replicate, as Khepri does. A node reads and routes from its own copy,
 //! and changes it only by applying the committed [`Command`]s in order.
 
+mod accounts;
 mod command;
 mod encoding;
 mod exchange;
@@ -11,15 +12,18 @@ mod model;
 mod policy;
 mod routing;
 mod store;
+mod user;
 mod value;
 mod vhost;
 
+pub use accounts::Accounts;
 pub use command::{Applied, Change, Command, DeleteReason, Outcome};
 pub use exchange::{Exchange, ExchangeType};
 pub use model::{Binding, Destination, NodeId, Queue, QueueId, QueueKind};
 pub use policy::{ApplyTo, Pattern, Policy, UnsupportedPattern};
 pub use routing::routing_keys;
 pub use store::Metadata;
+pub use user::{Access, HashingAlgorithm, Permission, User};
 pub use vhost::VirtualHost;
 
 /// The virtual host that a new cluster has.

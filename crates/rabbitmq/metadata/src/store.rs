@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use amqp::v091::{Exception, ReplyCode};
 
+use crate::accounts::StoredAccounts;
 use crate::{Applied, Change, Command, DEFAULT_VHOST, DeleteReason, Outcome, Queue, QueueId, VirtualHost};
 
 /// One node's copy of the cluster's metadata.
@@ -12,6 +13,7 @@ use crate::{Applied, Change, Command, DEFAULT_VHOST, DeleteReason, Outcome, Queu
 pub struct Metadata {
     pub(crate) vhosts: BTreeMap<String, VirtualHost>,
     pub(crate) queues: BTreeMap<QueueId, Rc<Queue>>,
+    pub(crate) accounts: StoredAccounts,
 }
 
 impl Default for Metadata {
@@ -24,7 +26,7 @@ impl Metadata {
     /// Returns the state before the first command: the virtual host `/` with its predeclared exchanges.
     pub fn new() -> Metadata {
         let vhosts = [(DEFAULT_VHOST.to_owned(), VirtualHost::new(DEFAULT_VHOST))].into();
-        Metadata { vhosts, queues: BTreeMap::new() }
+        Metadata { vhosts, queues: BTreeMap::new(), accounts: StoredAccounts::default() }
     }
 
     /// Returns the virtual host with this name.
@@ -74,6 +76,20 @@ impl Metadata {
     fn execute(&mut self, index: u64, command: Command, changes: &mut Vec<Change>) -> Result<Outcome, Exception> {
         match command {
             Command::AddVirtualHost(name) => self.add_vhost(name, changes),
+            Command::DeleteVirtualHost(name) => self.delete_vhost(&name, changes),
+            Command::SetUser(user) => drop(self.accounts.users.insert(user.name.clone(), Some(user))),
+            Command::DeleteUser(name) => {
+                self.accounts.delete_user(name);
+                changes.push(Change::AccessRevoked);
+            }
+            Command::SetPermission(permission) => {
+                self.vhost_mut(&permission.vhost)?;
+                self.accounts.replace_permission(permission.vhost.clone(), permission.user.clone(), Some(permission));
+            }
+            Command::ClearPermission { user, vhost } => {
+                self.vhost_mut(&vhost)?;
+                self.accounts.replace_permission(vhost, user, None);
+            }
             Command::DeclareExchange(exchange) => {
                 self.vhost_mut(&exchange.vhost)?.declare_exchange(exchange, changes)?
             }
@@ -110,6 +126,17 @@ impl Metadata {
             changes.extend(vhost.exchanges().cloned().map(Change::ExchangeAdded));
             vhost
         });
+    }
+
+    fn delete_vhost(&mut self, name: &str, changes: &mut Vec<Change>) {
+        for id in self.queues().filter(|queue| queue.vhost == name).map(|queue| queue.id).collect::<Vec<_>>() {
+            self.delete_queue(id, DeleteReason::Client, changes);
+        }
+        let Some(vhost) = self.vhosts.remove(name) else { return };
+        self.accounts.permissions.remove(name);
+        changes.extend(vhost.bindings().cloned().map(Change::BindingRemoved));
+        changes.extend(vhost.exchanges().cloned().map(Change::ExchangeRemoved));
+        changes.push(Change::AccessRevoked);
     }
 
     fn declare_queue(&mut self, queue: Queue, changes: &mut Vec<Change>) -> Result<Outcome, Exception> {

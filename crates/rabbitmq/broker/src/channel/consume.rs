@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use amqp::v091::{Exception, FieldTable, Method, ReplyCode, ShortString};
+use rabbitmq_metadata::Access;
 use rabbitmq_queue::{Command, ConsumerId, Kind, Refusal, Reply, Subscription, consumer_priority};
 use trace::EventKind;
 
@@ -10,6 +11,7 @@ use super::ChannelContext;
 use super::deliver::Consumer;
 use super::operation::{Attempts, Operation, Outcome};
 use super::reply_to::REPLY_TO;
+use crate::access::Resource;
 use crate::cluster::Request;
 use crate::metadata::QueueInfo;
 
@@ -99,6 +101,7 @@ impl Operation {
 
     /// The channel sends Basic.ConsumeOk itself, because deliveries follow before this task runs again.
     async fn consume(&self, name: &str, options: &ConsumeOptions) -> Outcome {
+        self.authorize(Access::Read, Resource::Queue(name))?;
         let attempts = &mut Attempts::default();
         loop {
             let queue = self.find_accessible(name, attempts).await?;
@@ -122,6 +125,7 @@ impl Operation {
     }
 
     async fn get(&self, name: &str, no_ack: bool) -> Outcome {
+        self.authorize(Access::Read, Resource::Queue(name))?;
         let attempts = &mut Attempts::default();
         loop {
             let queue = self.find_accessible(name, attempts).await?;

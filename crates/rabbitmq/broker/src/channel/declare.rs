@@ -1,12 +1,13 @@
 //! The methods that declare, delete and purge queues.
 
 use amqp::v091::{AMQPValue, Exception, FieldTable, Method};
-use rabbitmq_metadata::{Command, QueueKind};
+use rabbitmq_metadata::{Access, Command, QueueKind};
 use rabbitmq_queue::{Counts, Declaration, Kind, QueueName, Reply};
 use trace::{BrokerList, QueueType};
 
 use super::operation::{Attempts, Operation, Outcome, check_owner, internal_error, strip_line_breaks};
 use super::reply_to::REPLY_TO;
+use crate::access::Resource;
 use crate::cluster::{PeerMessage, Request, SETUP_TIME};
 use crate::config::LeaderLocator;
 use crate::context::{NodeId, QueueId};
@@ -79,6 +80,11 @@ impl Operation {
         if declaration.name.name.starts_with("amq.") {
             declaration.validate(is_server_named, version)?;
         }
+        let resource = Resource::Queue(&declaration.name.name);
+        self.authorize(Access::Configure, resource)?;
+        if self.lookup(&declaration.name.name).is_none() {
+            self.authorize_forwarding(resource, declaration.arguments.inner().get("x-dead-letter-exchange"))?;
+        }
         let attempts = &mut Attempts::default();
         loop {
             let counts = match self.find(&declaration.name.name, attempts).await? {
@@ -100,6 +106,7 @@ impl Operation {
 
     /// Adds a classic queue without arguments, unless there is any queue with this name.
     pub async fn declare_if_missing(&self, name: &str, durable: bool) -> Result<(), Exception> {
+        self.authorize(Access::Configure, Resource::Queue(name))?;
         if self.lookup(name).is_none() {
             let (name, arguments) = (QueueName::new(&self.vhost, name), FieldTable::default());
             let declaration = Declaration { name, durable, exclusive: false, auto_delete: false, arguments };
@@ -160,6 +167,7 @@ impl Operation {
 
     /// Returns the number of messages that were ready.
     async fn delete(&self, name: &str, if_unused: bool, if_empty: bool) -> Result<u32, Exception> {
+        self.authorize(Access::Configure, Resource::Queue(name))?;
         let Some(queue) = self.lookup(name) else { return Ok(0) };
         self.check_home(&queue)?;
         self.check_access(&queue)?;
@@ -186,6 +194,7 @@ impl Operation {
     }
 
     async fn purge(&self, name: &str) -> Result<u32, Exception> {
+        self.authorize(Access::Read, Resource::Queue(name))?;
         let attempts = &mut Attempts::default();
         loop {
             let queue = self.find_accessible(name, attempts).await?;

@@ -27,6 +27,7 @@ use self::operation::Call;
 pub use self::operation::{Attempts, Operation};
 use self::publish::Routed;
 use self::reply_to::ReplyConsumer;
+use crate::access::Login;
 use crate::client::{Clients, Notice};
 use crate::cluster::Alarms;
 use crate::connection::{ClientConnection, core_time};
@@ -51,6 +52,7 @@ pub struct Channel {
     pub connection: ConnectionKey,
     number: u16,
     vhost: Rc<str>,
+    login: Login,
     core: amqp::v091::Channel<Unacked>,
     commands: VecDeque<Command>,
     activity: Activity,
@@ -68,12 +70,13 @@ pub struct Channel {
 }
 
 impl Channel {
-    pub fn new(key: ChannelKey, connection: ConnectionKey, number: u16, vhost: &str) -> Channel {
+    pub fn new(key: ChannelKey, connection: ConnectionKey, number: u16, vhost: &str, login: Login) -> Channel {
         Channel {
             key,
             connection,
             number,
             vhost: vhost.into(),
+            login,
             core: amqp::v091::Channel::default(),
             commands: VecDeque::new(),
             activity: Activity::Idle,

@@ -3,13 +3,15 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use amqp::v091::{Exception, Method, ReplyCode, ShortString};
+use amqp::v091::{AMQPValue, Exception, Method, ReplyCode, ShortString};
 use host::Time;
+use rabbitmq_metadata::Access;
 use rabbitmq_queue::{ChannelId, Command, Counts, Kind, Reply};
 use tokio::sync::oneshot;
 use trace::EventId;
 
 use super::{Activity, ChannelContext};
+use crate::access::{Login, Resource};
 use crate::client::MEMBER_TIMEOUT_MARGIN;
 use crate::cluster::Request;
 use crate::context::{ConnectionKey, QueueId};
@@ -59,6 +61,7 @@ pub struct Operation {
     pub channel: ChannelId,
     pub connection: ConnectionKey,
     pub vhost: Rc<str>,
+    pub login: Login,
 }
 
 /// The response to a method; `None` with `nowait`, or if it is already sent.
@@ -83,9 +86,9 @@ impl Operation {
         channel.state.activity = Activity::Executing;
         let (id, connection, vhost) =
             (channel.ctx.channel_id(channel.state.key), channel.state.connection, channel.state.vhost.clone());
-        channel
-            .ctx
-            .spawn("channel-operation", move |handle| Operation { handle, channel: id, connection, vhost }.run(method));
+        let login = channel.state.login.clone();
+        let operation = move |handle| Operation { handle, channel: id, connection, vhost, login }.run(method);
+        channel.ctx.spawn("channel-operation", operation);
     }
 
     async fn run(self, method: Method) {
@@ -113,6 +116,18 @@ impl Operation {
     pub fn with<T>(&self, access: impl FnOnce(&mut ChannelContext) -> T) -> Result<T, Exception> {
         let result = self.handle.with(|node| node.with_channel(self.channel.id, access));
         result.ok_or_else(|| Exception::new(ReplyCode::ChannelError, "the channel is closed"))
+    }
+
+    /// Checks the user's permission.
+    pub fn authorize(&self, access: Access, resource: Resource) -> Result<(), Exception> {
+        self.handle.with(|node| node.authorizer().check(&self.login, &self.vhost, access, resource))
+    }
+
+    /// Checks the permissions for a new queue or exchange whose `argument` may name an exchange that gets its messages.
+    pub fn authorize_forwarding(&self, from: Resource, argument: Option<&AMQPValue>) -> Result<(), Exception> {
+        let Some(to) = argument.and_then(AMQPValue::as_long_string) else { return Ok(()) };
+        self.authorize(Access::Read, from)?;
+        self.authorize(Access::Write, Resource::Exchange(&to.to_string()))
     }
 
     /// Returns the queue's name, which for an empty one is that of the channel's latest declaration.

@@ -1,9 +1,11 @@
 //! Routes published messages to their queues, returns unroutable ones, and sends confirms.
 
 use amqp::v091::{Exception, Method, Publish, ReplyCode};
+use rabbitmq_metadata::Access;
 use rabbitmq_queue::Message;
 
 use super::{Activity, ChannelContext};
+use crate::access::{Authorizer, Resource};
 use crate::context::QueueId;
 use crate::metadata::trace_name;
 
@@ -18,10 +20,14 @@ pub struct Routed {
 
 impl ChannelContext<'_> {
     pub(super) fn route(&mut self, mut publish: Publish) -> Result<Routed, Exception> {
+        let exchange = Resource::Exchange(publish.exchange.as_str());
+        self.authorizer().check(&self.state.login, &self.state.vhost, Access::Write, exchange)?;
         self.metadata.vhost(&self.state.vhost).check_publish(publish.exchange.as_str())?;
         self.resolve_reply_to(&mut publish)?;
         let message = Message::from_publish(&publish)?;
-        self.check_user_id(&publish)?;
+        if let Some(claimed) = &publish.properties.user_id {
+            self.authorizer().check_user_id(&self.state.login, claimed.as_str().as_bytes())?;
+        }
         let queues = self.metadata.route(self.ctx, &self.state.vhost, &message, publish.properties.headers.as_ref());
         Ok(Routed { publish, message, queues: queues.iter().map(|queue| queue.id).collect() })
     }
@@ -53,15 +59,8 @@ impl ChannelContext<'_> {
         }
     }
 
-    fn check_user_id(&self, publish: &Publish) -> Result<(), Exception> {
-        let user = &self.connection.core.session().user;
-        match publish.properties.user_id.as_ref().filter(|claimed| claimed.as_str() != user) {
-            Some(claimed) => {
-                let text = format!("user_id property set to '{claimed}' but authenticated user was '{user}'");
-                Err(Exception::new(ReplyCode::PreconditionFailed, text))
-            }
-            None => Ok(()),
-        }
+    fn authorizer(&self) -> Authorizer<'_> {
+        Authorizer { ctx: self.ctx, metadata: self.metadata }
     }
 
     /// Sends the publisher confirms that are due, or completes a commit.

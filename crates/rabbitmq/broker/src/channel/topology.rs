@@ -1,9 +1,10 @@
 //! The methods that declare and delete exchanges, and add and remove bindings.
 
 use amqp::v091::{Exception, FieldTable, Method, ReplyCode, ShortString};
-use rabbitmq_metadata::{Binding, Command, Destination, Exchange, ExchangeType};
+use rabbitmq_metadata::{Access, Binding, Command, Destination, Exchange, ExchangeType};
 
 use super::operation::{Operation, Outcome, internal_error, strip_line_breaks};
+use crate::access::Resource;
 
 impl Operation {
     pub(super) async fn execute_on_topology(&self, method: Method) -> Outcome {
@@ -27,6 +28,10 @@ impl Operation {
                     let text = format!("unknown exchange type '{exchange_type}'");
                     return Err(Exception::new(ReplyCode::PreconditionFailed, text));
                 }
+                self.authorize_exchange(&name)?;
+                if self.handle.with(|node| node.metadata.vhost(&self.vhost).exchange(&name).is_none()) {
+                    self.authorize_forwarding(Resource::Exchange(&name), arguments.inner().get("alternate-exchange"))?;
+                }
                 let exchange =
                     Exchange { vhost: self.vhost.to_string(), name, kind, durable, auto_delete, internal, arguments };
                 let timeout = format!("failed to declare {exchange} because the operation timed out");
@@ -35,6 +40,7 @@ impl Operation {
             }
             Method::ExchangeDelete { exchange, if_unused, nowait, .. } => {
                 let (vhost, name) = (self.vhost.to_string(), strip_line_breaks(exchange.as_str()));
+                self.authorize_exchange(&name)?;
                 let timeout = format!("failed to delete exchange '{name}' in vhost '{vhost}' due to a timeout");
                 self.change(Command::DeleteExchange { vhost, name, if_unused }, timeout).await?;
                 (nowait, Method::ExchangeDeleteOk)
@@ -76,11 +82,26 @@ impl Operation {
         self.handle.with(|node| node.metadata.vhost(&self.vhost).require_exchange(name).map(drop))
     }
 
+    /// The default exchange needs no permission here, since the store refuses every change of it with another text.
+    fn authorize_exchange(&self, name: &str) -> Result<(), Exception> {
+        if name.is_empty() { Ok(()) } else { self.authorize(Access::Configure, Resource::Exchange(name)) }
+    }
+
+    fn authorize_binding(&self, Binding { source, destination, .. }: &Binding) -> Result<(), Exception> {
+        match destination {
+            Destination::Queue(name) => self.authorize(Access::Write, Resource::Queue(name))?,
+            Destination::Exchange(name) => self.authorize(Access::Write, Resource::Exchange(name))?,
+        }
+        if source.is_empty() { Ok(()) } else { self.authorize(Access::Read, Resource::Exchange(source)) }
+    }
+
     async fn bind(&self, binding: Binding) -> Result<(), Exception> {
+        self.authorize_binding(&binding)?;
         self.change(Command::Bind(binding), "Could not add binding due to timeout".into()).await.map(drop)
     }
 
     async fn unbind(&self, binding: Binding) -> Result<(), Exception> {
+        self.authorize_binding(&binding)?;
         self.change(Command::Unbind(binding), "Could not remove binding due to timeout".into()).await.map(drop)
     }
 

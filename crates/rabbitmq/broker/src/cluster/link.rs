@@ -30,6 +30,12 @@ pub async fn accept_nodes(handle: Handle, listener: Listener) {
     loop {
         let connection = listener.accept().await;
         handle.on(connection.receiver.last_event(), |node| {
+            // The protocol between nodes has no login, so with users it must not be open to another process.
+            if node.ctx.options.users.is_some() && connection.peer.as_str().parse::<std::net::IpAddr>().is_ok() {
+                let reason = "this port is only for the cluster's own nodes; use the URL of the ready block".into();
+                node.ctx.emit(trace::EventKind::ClientDropped { peer: connection.peer, reason });
+                return;
+            }
             node.ctx.spawn("distribution", |handle| async move {
                 if let Ok(Some(established)) = handle.host.timeout(SETUP_TIME, handshake(&handle, connection)).await {
                     exchange_frames(&handle, established).await;

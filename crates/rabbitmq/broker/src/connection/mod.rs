@@ -1,5 +1,6 @@
 //! The connections of AMQP 0-9-1 clients: their frames, their channels, flow control and closing.
 
+mod login;
 mod reasons;
 mod socket;
 
@@ -12,6 +13,7 @@ use host::Time;
 use sorted::Map;
 use trace::Name;
 
+pub use self::login::Origin;
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
 use crate::config::{PartitionHandling, Version};
@@ -28,6 +30,9 @@ pub struct ClientConnection {
     pub core: Connection,
     socket: Rc<Socket>,
     pub peer: Name,
+    origin: Origin,
+    /// The log's text for the refusal of the login or the virtual host, until the refusal is recorded.
+    refusal: Option<String>,
     channels: Map<u16, ChannelKey>,
     /// The channels that take no more commands for now.
     throttled: sorted::Set<ChannelKey>,
@@ -46,8 +51,8 @@ impl ClientConnection {
         }
     }
 
-    fn send(&self, ctx: &Context, frame: Bytes) {
-        let cause = ctx.emit_close_frame(self.peer, &frame).unwrap_or(ctx.cause);
+    fn send(&mut self, ctx: &Context, frame: Bytes) {
+        let cause = ctx.emit_close_frame(self.peer, &frame, &mut self.refusal).unwrap_or(ctx.cause);
         self.socket.outbox.push(cause, frame);
     }
 }
@@ -109,7 +114,7 @@ impl Connections {
 }
 
 impl Node {
-    fn open_connection(&mut self, peer: Name, socket: Rc<Socket>) -> ConnectionKey {
+    pub fn open_connection(&mut self, peer: Name, origin: Origin, socket: Rc<Socket>) -> ConnectionKey {
         let key = self.ctx.next_id();
         let mut core = Connection::new(self.connections.config.clone(), core_time(&self.ctx)).with_deferred_closes();
         if self.ctx.has_mnesia() {
@@ -120,6 +125,8 @@ impl Node {
             core,
             socket,
             peer,
+            origin,
+            refusal: None,
             channels,
             throttled,
             is_blocked: false,
@@ -147,8 +154,14 @@ impl Node {
     fn with_core(&mut self, key: ConnectionKey, input: impl FnOnce(&mut Connection, Duration)) {
         if let Some(connection) = self.connections.connections.get_mut(&key) {
             input(&mut connection.core, core_time(&self.ctx));
+            self.after_input(key);
+        }
+    }
+
+    fn after_input(&mut self, key: ConnectionKey) {
+        if let Some(connection) = self.connections.connections.get_mut(&key) {
             if let Some(reason) = connection.core.take_silent_close() {
-                self.ctx.emit_silent_close(connection.peer, &reason);
+                self.ctx.emit_silent_close(connection.peer, &reason, connection.refusal.take());
             }
             self.handle_outputs(key);
         }
@@ -238,13 +251,13 @@ impl Node {
             Output::Send(frame) if frame.len() > MAX_FRAME_LENGTH => {
                 let exception =
                     Exception::new(ReplyCode::FrameError, "the headers of a delivery do not fit into a frame");
-                self.ctx.emit_silent_close(connection.peer, &SilentClose::Refused(exception));
+                self.ctx.emit_silent_close(connection.peer, &SilentClose::Refused(exception), None);
                 self.remove_connection(key);
             }
             Output::Send(frame) => connection.send(&self.ctx, frame),
             Output::ChannelOpened(number) => {
                 let vhost = self.ctx.config.stored_vhost(&connection.core.session().virtual_host);
-                let channel = Channel::new(self.ctx.next_id(), key, number, vhost);
+                let channel = Channel::new(self.ctx.next_id(), key, number, vhost, connection.login());
                 connection.channels.insert(number, channel.key);
                 self.connections.channels.insert(channel.key, channel);
             }
@@ -282,7 +295,7 @@ impl Node {
         queues
     }
 
-    fn remove_connection(&mut self, key: ConnectionKey) {
+    pub fn remove_connection(&mut self, key: ConnectionKey) {
         self.release_resources(key);
         let Some(connection) = self.connections.connections.remove(&key) else { return };
         connection.socket.outbox.close();

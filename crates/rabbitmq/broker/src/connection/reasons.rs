@@ -18,25 +18,26 @@ const LIMITS: [(&str, &str, &str); 5] = [
 ];
 
 impl Context {
-    /// Records a frame for `peer`, if it is a Connection.Close or a Channel.Close.
-    pub(super) fn emit_close_frame(&self, peer: Name, frame: &Bytes) -> Option<EventId> {
+    /// Records a frame for `peer`, if it is a Connection.Close or a Channel.Close. `reason` then replaces its text.
+    pub(super) fn emit_close_frame(&self, peer: Name, frame: &Bytes, reason: &mut Option<String>) -> Option<EventId> {
         if !matches!(frame[..], [1, _, _, _, _, _, _, 0, 10, 0, 50, ..] | [1, _, _, _, _, _, _, 0, 20, 0, 40, ..]) {
             return None;
         }
         match Frame::take(&mut BytesMut::from(&frame[..]), u32::MAX).ok()??.payload {
-            Payload::Method(method) => self.emit_close(peer, &method),
+            Payload::Method(method) => self.emit_close(peer, &method, reason.take()),
             _ => None,
         }
     }
 
-    fn emit_close(&self, peer: Name, method: &Method) -> Option<EventId> {
+    fn emit_close(&self, peer: Name, method: &Method, reason: Option<String>) -> Option<EventId> {
         let (code, text, closes_connection) = match method {
             Method::ConnectionClose { reply_code, reply_text, .. } => (*reply_code, reply_text.as_str(), true),
             Method::ChannelClose { reply_code, reply_text, .. } => (*reply_code, reply_text.as_str(), false),
             _ => return None,
         };
         self.emit_limit_of_error(peer, text);
-        Some(self.emit(EventKind::AmqpException { peer, code, closes_connection, text: text.into() }))
+        let text = reason.as_deref().unwrap_or(text).into();
+        Some(self.emit(EventKind::AmqpException { peer, code, closes_connection, text }))
     }
 
     /// Records the limit behind an error, if there is one. RabbitMQ's texts do not name the settings.
@@ -47,14 +48,17 @@ impl Context {
     }
 
     /// Records a close of which the client learns no reason. The event becomes the cause of the requeues that follow.
-    pub fn emit_silent_close(&mut self, peer: Name, reason: &SilentClose) {
+    /// `text` replaces that of an exception.
+    pub fn emit_silent_close(&mut self, peer: Name, reason: &SilentClose, text: Option<String>) {
         let timed_out = |setting, problem, timeout: &Duration| {
             self.emit_limit(setting, peer, format!("connection closed by the broker: {problem}, timeout: {timeout:?}"))
         };
         self.cause = match reason {
             SilentClose::MissedHeartbeats(timeout) => timed_out("heartbeat", "missed heartbeats", timeout),
             SilentClose::HandshakeTimedOut(timeout) => timed_out("handshake_timeout", "incomplete handshake", timeout),
-            SilentClose::Refused(exception) => self.emit_close(peer, &exception.to_method(0)).unwrap_or(self.cause),
+            SilentClose::Refused(exception) => {
+                self.emit_close(peer, &exception.to_method(0), text).unwrap_or(self.cause)
+            }
             _ => self.cause,
         };
     }

@@ -12,6 +12,7 @@ use amqp::v091::{AMQPValue, FieldTable, ServerConfig};
 use host::{Connection, Frame, FrameReceiver, Framing, Label, Listener, Notify};
 use trace::{Name, Protocol};
 
+use super::Origin;
 use crate::config::Version;
 use crate::context::{ConnectionKey, Context};
 use crate::handle::Handle;
@@ -50,11 +51,10 @@ pub fn server_config(ctx: &Context) -> ServerConfig {
     let settings = ctx.settings();
     ServerConfig {
         properties: server_properties(ctx),
-        users: vec![(settings.default_user.clone(), settings.default_pass.clone())],
-        // `anonymous_login_user` and its password are `guest`, whatever the default user is. Version 3.10 has no such login.
-        anonymous_user: (!ctx.has_mnesia() && settings.default_user == "guest" && settings.default_pass == "guest")
-            .then(|| "guest".into()),
-        virtual_hosts: ctx.config.virtual_hosts.iter().chain([&settings.default_vhost]).cloned().collect(),
+        // The module `login` decides about these with the metadata.
+        users: Vec::new(),
+        anonymous_user: None,
+        virtual_hosts: Vec::new(),
         channel_max: settings.channel_max,
         frame_max: settings.frame_max,
         heartbeat: settings.heartbeat,
@@ -118,7 +118,10 @@ pub async fn accept_clients(handle: &Handle, listener: Listener) -> Infallible {
 
 async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Connection) {
     let socket = Rc::new(Socket::default());
-    let key = handle.with(|node| node.open_connection(peer, socket.clone()));
+    let key = handle.with(|node| {
+        let is_trusted = node.ctx.options.trusted_peer == Some(peer.as_str());
+        node.open_connection(peer, if is_trusted { Origin::Trusted } else { Origin::Client }, socket.clone())
+    });
     let reading = async {
         let mut is_header = true;
         while let Ok(first) = receiver.next().await {
@@ -133,7 +136,7 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
                 let arrived = std::iter::from_fn(|| next_arrived(&mut receiver));
                 for frame in std::iter::once(first).chain(arrived).take(MAX_BATCH) {
                     node.ctx.cause = frame.cause;
-                    node.with_core(key, |core, now| core.on_bytes(&frame.bytes, now));
+                    node.on_client_bytes(key, &frame.bytes);
                     node.handle_internal_messages();
                     if socket.is_paused() {
                         break;

@@ -46,6 +46,7 @@ impl Node {
             }
             GroupEvent::Restore(snapshot) => {
                 self.metadata.restore(snapshot)?.into_iter().for_each(|id| self.stop_queue(id));
+                self.close_revoked_connections();
                 self.metadata.resend(&mut self.ctx);
                 if self.is_ready {
                     self.start_queues();
@@ -81,6 +82,7 @@ impl Node {
             self.ctx.emit(event);
         }
         match change {
+            Change::AccessRevoked => self.close_revoked_connections(),
             Change::QueueAdded(queue) if self.is_ready => {
                 self.metadata.queue(queue.id).cloned().into_iter().for_each(|info| self.start_queue(info));
             }
@@ -129,6 +131,7 @@ impl Node {
 
 fn event_of(index: u64, change: &Change) -> Option<EventKind> {
     Some(match change {
+        Change::AccessRevoked => return None,
         Change::QueueAdded(queue) => declared_event(queue, index),
         Change::QueueRemoved(queue, reason) => EventKind::QueueDeleted {
             queue: trace_name(&queue.vhost, &queue.name),

@@ -53,6 +53,7 @@ pub struct MetadataStore {
     /// The index of the latest applied entry.
     pub applied: u64,
     queues: Map<QueueId, Rc<QueueInfo>>,
+    empty_vhost: VirtualHost,
     /// By the id at the start of their entries.
     proposals: Map<u64, Proposal>,
 }
@@ -62,12 +63,14 @@ impl MetadataStore {
         let nodes = ctx.nodes();
         let group =
             (!ctx.has_mnesia()).then(|| Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL));
-        MetadataStore { group, state: Metadata::new(), applied: 0, queues: Map::new(), proposals: Map::new() }
+        let state = Metadata::new();
+        let empty_vhost = state.vhosts().next().expect("a new store has a virtual host").clone();
+        MetadataStore { group, state, applied: 0, queues: Map::new(), empty_vhost, proposals: Map::new() }
     }
 
-    /// Returns the virtual host of a client or a queue.
+    /// Returns the virtual host of a client or a queue, or an empty one for an operation that has outlived its own.
     pub fn vhost(&self, name: &str) -> &VirtualHost {
-        self.state.vhost(name).expect("a node adds its virtual hosts before it accepts clients")
+        self.state.vhost(name).unwrap_or(&self.empty_vhost)
     }
 
     pub fn queue(&self, id: QueueId) -> Option<&Rc<QueueInfo>> {

@@ -4,12 +4,14 @@ use amqp::v10::{
     AmqpError, Attach, Descriptor, Error, ReceiverSettleMode, Role, SenderSettleMode, Source, Symbol,
     TerminusDurability, Value, error, target_of,
 };
+use rabbitmq_metadata::Access;
 use rabbitmq_queue::Kind;
 
 use super::address::{Address, MAX_NAME_BYTES};
 use super::consumer::{Consumer, OUTCOMES};
 use super::link::{LinkContext, LinkState, to_error};
 use super::publisher::Publisher;
+use crate::access::Resource;
 use crate::channel::{Attempts, Operation};
 use crate::client::MEMBER_TIMEOUT_MARGIN;
 
@@ -22,14 +24,15 @@ impl LinkContext<'_> {
         }
         let (channel, connection, vhost) =
             (self.ctx.channel_id(self.key), self.connection.key, self.connection.vhost.clone());
+        let login = self.connection.login.clone();
         self.ctx.spawn("attach", move |handle| async move {
-            let operation = Operation { handle, channel, connection, vhost };
+            let operation = Operation { handle, channel, connection, vhost, login };
             let result = match request.role {
                 Role::Sender => operation.attach_publisher(&request).await,
                 Role::Receiver => operation.attach_consumer(&request).await,
             };
             if let Err(error) = result {
-                operation.with_link(|link, _| link.fail(error));
+                operation.with_link(|link, _| link.refuse(error));
             }
         });
     }
@@ -84,6 +87,7 @@ impl Operation {
         let target = target_of(request).ok_or_else(|| refused("target_required".into()))?;
         let address = target.address.as_deref().map(Address::of_target).transpose().map_err(refused)?;
         if let Some(address) = &address {
+            self.authorize(Access::Write, Resource::Exchange(address.route(None).0)).map_err(to_error)?;
             self.ensure_terminus(address, &target.durable).await?;
         }
         self.with_link(|link, state| *state = LinkState::Publisher(Publisher::accept(link, request, address)));
@@ -100,6 +104,7 @@ impl Operation {
             return Err(error(AmqpError::NotImplemented, text));
         };
         self.ensure_terminus(&address, durable).await?;
+        self.authorize(Access::Read, Resource::Queue(name)).map_err(to_error)?;
         self.subscribe_link(name, request).await
     }
 

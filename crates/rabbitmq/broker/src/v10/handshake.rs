@@ -6,6 +6,7 @@ use amqp::v10::{AmqpError, Config, Fields, Login, Open, Value, error};
 use amqp::v091::{AMQPValue, Properties};
 
 use super::Connection;
+use crate::access::{ANONYMOUS, Authorizer, VhostRefusal};
 use crate::connection::{core_time, server_config};
 use crate::context::Context;
 
@@ -41,38 +42,54 @@ pub fn config(ctx: &Context) -> Config {
 }
 
 impl Connection {
-    pub(super) fn on_login(&mut self, ctx: &Context, login: &Login) {
-        let settings = ctx.settings();
-        if credentials(login).is_some_and(|it| it.0 == settings.default_user && it.1 == settings.default_pass) {
-            self.core.accept_login(core_time(ctx));
-        } else {
-            self.core.refuse_login();
+    pub(super) fn on_login(&mut self, authorizer: Authorizer, login: &Login) {
+        let mechanism = &login.mechanism;
+        let credentials = credentials(login).ok_or_else(|| format!("malformed {mechanism} login"));
+        match credentials.and_then(|(name, password)| authorizer.authenticate(mechanism, (&name, &password))) {
+            Ok(user) => {
+                self.login.user = user.name.as_str().into();
+                self.core.accept_login(core_time(authorizer.ctx));
+            }
+            Err(reason) => {
+                self.refusal = Some(reason);
+                self.core.refuse_login();
+            }
         }
     }
 
-    pub(super) fn on_open(&mut self, ctx: &Context, open: &Open) {
-        let default = &ctx.settings().default_vhost;
+    pub(super) fn on_open(&mut self, authorizer: Authorizer, open: &Open) {
+        let (default, now) = (&authorizer.ctx.settings().default_vhost, core_time(authorizer.ctx));
         let vhost = open.hostname.as_ref().and_then(|name| name.strip_prefix("vhost:")).unwrap_or(default);
-        if ctx.config.virtual_hosts.iter().chain([default]).any(|known| known == vhost) {
-            self.vhost = ctx.config.stored_vhost(vhost).into();
-            self.core.accept_open(core_time(ctx));
-        } else {
-            let text = format!("AMQP 1.0 connection failed: virtual host '{vhost}' does not exist");
-            self.core.close(Some(error(AmqpError::UnauthorizedAccess, text)), core_time(ctx));
+        match authorizer.open(&self.login, vhost) {
+            Ok(stored) => {
+                self.vhost = stored.into();
+                self.core.accept_open(now);
+            }
+            Err(refusal) => {
+                let text = match refusal {
+                    VhostRefusal::Missing => {
+                        format!("AMQP 1.0 connection failed: virtual host '{vhost}' does not exist")
+                    }
+                    VhostRefusal::NoPermission => {
+                        format!("access to vhost '{vhost}' refused for user '{}'", self.login.user)
+                    }
+                };
+                self.refusal = Some(format!("{text}; {}", refusal.help()));
+                self.core.close(Some(error(AmqpError::UnauthorizedAccess, text)), now);
+            }
         }
     }
 }
 
 /// The user and the password.
-fn credentials(login: &Login) -> Option<(String, String)> {
+fn credentials(login: &Login) -> Option<(Vec<u8>, Vec<u8>)> {
     match login.mechanism.as_str() {
-        // The defaults of `anonymous_login_user` and `anonymous_login_pass`.
-        "ANONYMOUS" => Some(("guest".into(), "guest".into())),
+        "ANONYMOUS" => Some((ANONYMOUS.0.into(), ANONYMOUS.1.into())),
         "AMQPLAIN" => {
             // The response is a field table without its length. These flags announce properties with only such a table.
             let length = u32::try_from(login.response.len()).ok()?.to_be_bytes();
             let table = Properties::decode(&[&[0x20, 0][..], &length, &login.response].concat())?.headers?;
-            let field = |name: &str| Some(table.inner().get(name)?.as_long_string()?.to_string());
+            let field = |name: &str| Some(table.inner().get(name)?.as_long_string()?.as_bytes().to_vec());
             field("LOGIN").zip(field("PASSWORD"))
         }
         _ => login.plain().map(|(user, password)| (user.into(), password.into())),

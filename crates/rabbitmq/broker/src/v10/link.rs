@@ -7,6 +7,7 @@ use trace::EventKind;
 use super::Connection;
 use super::consumer::Consumer;
 use super::publisher::Publisher;
+use crate::access::Authorizer;
 use crate::client::{Clients, Notice};
 use crate::context::{ChannelKey, ConnectionKey, Context, QueueId};
 use crate::metadata::MetadataStore;
@@ -38,6 +39,15 @@ pub(super) struct LinkContext<'a> {
 impl LinkContext<'_> {
     pub fn fail(&mut self, error: Error) {
         self.connection.core.detach(self.id, true, Some(error));
+    }
+
+    /// Ends the link, or its session if a permission is missing, as RabbitMQ does.
+    pub fn refuse(&mut self, error: Error) {
+        if is_missing_permission(&error) { self.fail_session(error) } else { self.fail(error) }
+    }
+
+    pub fn authorizer(&self) -> Authorizer<'_> {
+        Authorizer { ctx: self.ctx, metadata: self.metadata }
     }
 
     pub fn fail_session(&mut self, error: Error) {
@@ -87,6 +97,12 @@ pub fn to_error(exception: Exception) -> Error {
         _ => AmqpError::InternalError,
     };
     error(condition, exception.explanation)
+}
+
+/// An internal exchange has the same condition, but ends only the link.
+pub fn is_missing_permission(error: &Error) -> bool {
+    error.condition == AmqpError::UnauthorizedAccess.into()
+        && error.description.as_ref().is_some_and(|text| text.contains("' refused for user '"))
 }
 
 /// RabbitMQ describes no reason when a queue's deletion or failure ends a link.

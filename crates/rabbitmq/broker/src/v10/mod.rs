@@ -21,17 +21,25 @@ use sorted::Map;
 use trace::{EventKind, Name};
 
 use self::link::{Link, LinkContext, LinkState};
+use crate::access::{Authorizer, Login};
 use crate::client::Notice;
 use crate::connection::{Socket, core_time};
 use crate::context::{ChannelKey, ConnectionKey, QueueId};
 use crate::node::Node;
 use crate::timers::Timer;
 
+const UNKNOWN_MECHANISM: &str = "the login was refused: its SASL mechanism is not served; use PLAIN, or --original";
+const WITHOUT_SASL: &str = "the peer sent an unsupported protocol header; AMQP 1.0 needs a login with SASL";
+
 struct Connection {
     key: ConnectionKey,
     core: v10::Connection,
     socket: Rc<Socket>,
     peer: Name,
+    login: Login,
+    /// The log's text for the refusal of the login or the virtual host, until the refusal is recorded.
+    refusal: Option<String>,
+    /// Empty until the connection is open.
     vhost: Rc<str>,
     links: Map<LinkId, ChannelKey>,
     /// The consumers that get no more messages from their queues until the client opens its session's window.
@@ -71,7 +79,8 @@ impl Node {
         let mut core = v10::Connection::server(config, core_time(&self.ctx));
         core.set_paused(self.alarms.reason().is_some());
         let (vhost, links, stalled) = ("".into(), Map::new(), sorted::Set::new());
-        self.v10.connections.insert(key, Connection { key, core, socket, peer, vhost, links, stalled });
+        let (login, refusal) = Default::default();
+        self.v10.connections.insert(key, Connection { key, core, socket, peer, login, refusal, vhost, links, stalled });
     }
 
     pub fn on_v10_bytes(&mut self, key: ConnectionKey, bytes: &[u8]) {
@@ -107,6 +116,15 @@ impl Node {
         let text = "Connection forced: \"broker forced connection closure with reason 'shutdown'\"";
         let now = core_time(&self.ctx);
         self.with_each_v10_core(&|core| core.close(Some(error(AmqpError::InternalError, text)), now));
+    }
+
+    pub fn close_revoked_v10_connections(&mut self) {
+        let open = self.v10.connections.values().filter(|connection| !connection.vhost.is_empty());
+        let revoked = open.filter_map(|it| Some((it.key, self.authorizer().revocation(&it.login, &it.vhost)?)));
+        for (key, reason) in revoked.collect::<Vec<_>>() {
+            let (text, now) = (format!("Connection forced: {reason:?}"), core_time(&self.ctx));
+            self.with_v10_core(key, |core| core.close(Some(error(AmqpError::InternalError, text)), now));
+        }
     }
 
     fn with_each_v10_core(&mut self, input: &dyn Fn(&mut v10::Connection)) {
@@ -160,10 +178,11 @@ impl Node {
 
     fn handle_v10_output(&mut self, key: ConnectionKey, output: Output) {
         let Some(connection) = self.v10.connections.get_mut(&key) else { return };
+        let authorizer = Authorizer { ctx: &self.ctx, metadata: &self.metadata };
         match output {
             Output::Send(frame) => connection.socket.outbox.push(self.ctx.cause, frame),
-            Output::Login(login) => connection.on_login(&self.ctx, &login),
-            Output::Open(open) => connection.on_open(&self.ctx, &open),
+            Output::Login(login) => connection.on_login(authorizer, &login),
+            Output::Open(open) => connection.on_open(authorizer, &open),
             Output::AttachRequested(id, attach) => {
                 let channel = self.ctx.next_id();
                 connection.links.insert(id, channel);
@@ -179,23 +198,25 @@ impl Node {
             Output::Detached(id, _) => connection.links.remove(&id).into_iter().for_each(|it| self.remove_link(it)),
             Output::ErrorSent { error, closes_connection } => {
                 let condition = Name::new(&condition_name(&error.condition));
-                let text: Box<str> = error.description.unwrap_or_default().into();
+                let text: Box<str> = connection.refusal.take().or(error.description).unwrap_or_default().into();
                 self.ctx.emit_limit_of_error(connection.peer, &text);
                 self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
             }
             Output::Disconnect(reason) => {
                 if matches!(reason, Disconnect::HandshakeTimedOut) {
                     let timeout = self.ctx.settings().handshake_timeout;
-                    self.ctx.emit_silent_close(connection.peer, &amqp::v091::SilentClose::HandshakeTimedOut(timeout));
+                    let reason = amqp::v091::SilentClose::HandshakeTimedOut(timeout);
+                    self.ctx.emit_silent_close(connection.peer, &reason, None);
                 }
                 // A failed handshake sends no error, so the event has the nearest condition of the standard.
-                let condition = match reason {
-                    Disconnect::LoginRefused => Some("amqp:unauthorized-access"),
-                    Disconnect::UnsupportedHeader => Some("amqp:connection:framing-error"),
+                let failure = match reason {
+                    Disconnect::LoginRefused => Some(("amqp:unauthorized-access", UNKNOWN_MECHANISM)),
+                    Disconnect::UnsupportedHeader => Some(("amqp:connection:framing-error", WITHOUT_SASL)),
                     _ => None,
                 };
-                if let Some(condition) = condition.map(Name::new) {
-                    let (peer, text) = (connection.peer, reason.to_string().into());
+                if let Some((condition, text)) = failure {
+                    let (peer, condition) = (connection.peer, Name::new(condition));
+                    let text = connection.refusal.as_deref().unwrap_or(text).into();
                     self.ctx.emit(EventKind::AmqpError { peer, condition, closes_connection: true, text });
                 }
                 self.remove_v10_connection(key);

@@ -4,11 +4,13 @@ use amqp::v10::{
     self, Accepted, AmqpError, Attach, Delivery, Error, Outcome, ReceiverSettleMode, Rejected, Released,
     attach_response, error,
 };
+use rabbitmq_metadata::Access;
 
 use super::address::Address;
 use super::confirms::{Confirms, Response};
 use super::convert::to_queue_message;
-use super::link::{LinkContext, queue_gone, to_error};
+use super::link::{LinkContext, is_missing_permission, queue_gone, to_error};
+use crate::access::Resource;
 use crate::client::Notice;
 use crate::context::QueueId;
 use crate::metadata::trace_name;
@@ -48,12 +50,13 @@ impl Publisher {
     }
 
     pub fn on_transfer(&mut self, link: &mut LinkContext, delivery: Delivery) {
-        let message = match decode(&delivery, &link.ctx.settings().default_user) {
+        let message = match decode(&delivery, link) {
             Ok(message) => message,
             Err(error) => return link.fail(error),
         };
         match self.publish(link, &message, (!delivery.is_settled).then_some(delivery.id)) {
             Ok(()) => {}
+            Err(error) if is_missing_permission(&error) => return link.fail_session(error),
             Err(error) if self.address.is_none() && !delivery.is_settled => {
                 link.connection.core.settle(link.id, delivery.id, Outcome::Rejected(Rejected { error: Some(error) }));
             }
@@ -69,6 +72,8 @@ impl Publisher {
         let address = self.address.clone().map_or_else(|| address_in(sections), Ok)?;
         let (exchange, key) = address.route(sections.properties().subject.as_deref());
         let vhost = &link.connection.vhost;
+        let (login, resource) = (&link.connection.login, Resource::Exchange(exchange));
+        link.authorizer().check(login, vhost, Access::Write, resource).map_err(to_error)?;
         link.metadata.vhost(vhost).check_publish(exchange).map_err(to_error)?;
         let (message, headers) = to_queue_message(exchange, key, sections)?;
         let queues = link.metadata.route(link.ctx, vhost, &message, headers.as_ref());
@@ -114,15 +119,14 @@ fn outcome_of(result: Response) -> Outcome {
     }
 }
 
-fn decode(delivery: &Delivery, user: &str) -> Result<v10::Message, Error> {
+fn decode(delivery: &Delivery, link: &LinkContext) -> Result<v10::Message, Error> {
     let message = v10::Message::decode(delivery.payload.clone())?;
     if message.encoded_body().is_empty() {
         return Err(error(AmqpError::DecodeError, "message has no body"));
     }
-    if let Some(claimed) = message.properties().user_id.as_ref().filter(|claimed| claimed[..] != *user.as_bytes()) {
-        let claimed = String::from_utf8_lossy(claimed);
-        let text = format!("user_id property set to '{claimed}' but authenticated user was '{user}'");
-        return Err(error(AmqpError::UnauthorizedAccess, text));
+    if let Some(claimed) = message.properties().user_id.as_ref() {
+        let checked = link.authorizer().check_user_id(&link.connection.login, claimed);
+        checked.map_err(|exception| error(AmqpError::UnauthorizedAccess, exception.explanation))?;
     }
     Ok(message)
 }
