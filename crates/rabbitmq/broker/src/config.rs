@@ -26,6 +26,15 @@ pub enum Version {
     V4_2,
 }
 
+impl From<Version> for rabbitmq_queue::Version {
+    fn from(version: Version) -> rabbitmq_queue::Version {
+        match version {
+            Version::V3_10 => rabbitmq_queue::Version::V3_10,
+            Version::V4_2 => rabbitmq_queue::Version::V4_2,
+        }
+    }
+}
+
 /// The values of `cluster_partition_handling`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PartitionHandling {

@@ -130,10 +130,7 @@ impl Context {
     }
 
     pub fn queue_version(&self) -> rabbitmq_queue::Version {
-        match self.config.version {
-            Version::V3_10 => rabbitmq_queue::Version::V3_10,
-            Version::V4_2 => rabbitmq_queue::Version::V4_2,
-        }
+        self.config.version.into()
     }
 
     /// The node's name in error texts.

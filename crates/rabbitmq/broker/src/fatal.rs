@@ -12,6 +12,9 @@ pub enum FatalError {
     /// The configuration is not that of a cluster.
     #[error("invalid configuration: {0}")]
     InvalidConfig(&'static str),
+    /// An entry of the definitions does not fit the stored metadata.
+    #[error("cannot import the definitions: {0}")]
+    Import(String),
     /// A listener's port cannot be used.
     #[error("could not start a listener on port {0}: the address is in use or not available")]
     BindFailed(u16),
@@ -38,7 +41,7 @@ impl FatalError {
     /// The error's name in traces and for `odradek explain`.
     fn name(&self) -> &'static str {
         match self {
-            FatalError::InvalidConfig(_) => "invalid-config",
+            FatalError::InvalidConfig(_) | FatalError::Import(_) => "invalid-config",
             FatalError::BindFailed(_) => "bind-failed",
             FatalError::RaftLog(_) => "raft-log-failed",
             FatalError::File { .. } => "data-file-failed",

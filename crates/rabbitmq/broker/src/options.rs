@@ -1,5 +1,8 @@
 //! The parts of a node's configuration that are no settings of `rabbitmq.conf`.
 
+use std::sync::Arc;
+
+use rabbitmq_definitions::Definitions;
 use rabbitmq_metadata::User;
 
 /// The options of [`run_broker_with`](crate::run_broker_with).
@@ -8,6 +11,8 @@ use rabbitmq_metadata::User;
 pub struct StartOptions {
     /// The users that replace `default_user`. They are not stored, and have every permission in every virtual host.
     pub users: Option<Vec<User>>,
+    /// The definitions that the node imports at each start, before it accepts clients: `load_definitions`.
+    pub definitions: Option<Arc<Definitions>>,
     /// A peer that needs no login and no permission, such as a readiness probe in the node's own process.
     pub trusted_peer: Option<&'static str>,
     /// The port of the management HTTP API. With `None` the API is not served.

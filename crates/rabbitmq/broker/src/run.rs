@@ -188,6 +188,9 @@ async fn serve(handle: &Handle, is_paused: &Cell<bool>) -> Result<Infallible, Fa
     for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
         handle.change_eventually(Command::AddVirtualHost(config.stored_vhost(vhost).to_owned())).await;
     }
+    if let Some(definitions) = handle.with(|node| node.ctx.options.definitions.clone()) {
+        handle.load_definitions(&definitions).await.map_err(FatalError::Import)?;
+    }
     let listener =
         handle.host.listen(config.port, amqp_framing()).await.map_err(|_| FatalError::BindFailed(config.port))?;
     Ok(accept_clients(handle, listener).await)

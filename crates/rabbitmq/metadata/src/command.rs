@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use amqp::v091::Exception;
 
-use crate::{Binding, Exchange, NodeId, Permission, Policy, Queue, QueueId, User};
+use crate::{Binding, Exchange, NodeId, Permission, Policy, Queue, QueueId, QueueKind, User};
 
 /// A requested change. A command that is applied twice in a row changes nothing the second time, so it can be retried.
 #[derive(Clone, PartialEq, Debug)]
@@ -65,6 +65,22 @@ pub enum Command {
         vhost: String,
         /// The policy's name.
         name: String,
+    },
+    /// Adds an operator policy, or replaces the one with the same name.
+    SetOperatorPolicy(Policy),
+    /// Removes an operator policy. A missing one is no error.
+    ClearOperatorPolicy {
+        /// The virtual host.
+        vhost: String,
+        /// The policy's name.
+        name: String,
+    },
+    /// Sets a virtual host's `default_queue_type`. Existing queues keep their types.
+    SetDefaultQueueKind {
+        /// The virtual host.
+        vhost: String,
+        /// The type; `None` for the default of the declaring node.
+        kind: Option<QueueKind>,
     },
 }
 

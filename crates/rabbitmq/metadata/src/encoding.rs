@@ -7,8 +7,8 @@ use bytes::Bytes;
 use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
 
 use crate::{
-    ApplyTo, Binding, Command, DeleteReason, Destination, Exchange, ExchangeType, Metadata, Pattern, Policy, Queue,
-    QueueKind,
+    ApplyTo, Binding, Command, DeleteReason, Destination, Exchange, ExchangeType, Metadata, Pattern, Policy,
+    PolicyKind, Queue, QueueKind,
 };
 
 use crate::{DEFAULT_VHOST, HashingAlgorithm, Permission, User};
@@ -24,8 +24,14 @@ const DELETE_REASONS: [DeleteReason; 5] = [
     DeleteReason::Expired,
     DeleteReason::NodeDown,
 ];
-const APPLY_TO: [ApplyTo; 5] =
-    [ApplyTo::All, ApplyTo::Exchanges, ApplyTo::Queues, ApplyTo::ClassicQueues, ApplyTo::QuorumQueues];
+const APPLY_TO: [ApplyTo; 6] = [
+    ApplyTo::All,
+    ApplyTo::Exchanges,
+    ApplyTo::Queues,
+    ApplyTo::ClassicQueues,
+    ApplyTo::QuorumQueues,
+    ApplyTo::Streams,
+];
 
 fn variant_index<T: PartialEq>(variants: &[T], variant: T) -> u8 {
     variants.iter().position(|listed| *listed == variant).expect("every variant is listed") as u8
@@ -178,6 +184,11 @@ impl Command {
             Command::Unbind(binding) => write_binding(writer.u8(7), binding),
             Command::SetPolicy(policy) => write_policy(writer.u8(8), policy),
             Command::ClearPolicy { vhost, name } => writer.u8(9).string(vhost).string(name),
+            Command::SetOperatorPolicy(policy) => write_policy(writer.u8(10), policy),
+            Command::ClearOperatorPolicy { vhost, name } => writer.u8(11).string(vhost).string(name),
+            Command::SetDefaultQueueKind { vhost, kind } => {
+                writer.u8(12).string(vhost).option(kind.map(|kind| variant_index(&QUEUE_KINDS, kind)), Writer::u8)
+            }
         }
     }
 
@@ -196,6 +207,12 @@ impl Command {
             7 => Command::Unbind(read_binding(reader)?),
             8 => Command::SetPolicy(read_policy(reader)?),
             9 => Command::ClearPolicy { vhost: reader.string()?, name: reader.string()? },
+            10 => Command::SetOperatorPolicy(read_policy(reader)?),
+            11 => Command::ClearOperatorPolicy { vhost: reader.string()?, name: reader.string()? },
+            12 => Command::SetDefaultQueueKind {
+                vhost: reader.string()?,
+                kind: reader.option(|reader| read_variant(reader, &QUEUE_KINDS, "queue type"))?,
+            },
             20 => Command::DeleteVirtualHost(reader.string()?),
             21 => Command::SetUser(read_user(reader)?),
             22 => Command::DeleteUser(reader.string()?),
@@ -216,7 +233,12 @@ impl Metadata {
             commands.extend(declared.cloned().map(Command::DeclareExchange));
             commands.extend(vhost.queues.values().map(|queue| Command::DeclareQueue(Queue::clone(queue))));
             commands.extend(vhost.bindings().cloned().map(Command::Bind));
-            commands.extend(vhost.policies.values().cloned().map(Command::SetPolicy));
+            for kind in PolicyKind::ALL {
+                commands.extend(vhost.policies(kind).map(|policy| Command::set_policy(kind, policy.clone())));
+            }
+            if let kind @ Some(_) = vhost.default_queue_kind() {
+                commands.push(Command::SetDefaultQueueKind { vhost: vhost.name().to_owned(), kind });
+            }
         }
         commands.extend(self.vhost(DEFAULT_VHOST).is_none().then(|| Command::DeleteVirtualHost(DEFAULT_VHOST.into())));
         commands.extend(self.accounts.commands());

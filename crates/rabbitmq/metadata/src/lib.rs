@@ -5,6 +5,7 @@
 
 mod accounts;
 mod command;
+mod definitions;
 mod encoding;
 mod exchange;
 mod matching;
@@ -20,7 +21,7 @@ pub use accounts::Accounts;
 pub use command::{Applied, Change, Command, DeleteReason, Outcome};
 pub use exchange::{Exchange, ExchangeType};
 pub use model::{Binding, Destination, NodeId, Queue, QueueId, QueueKind};
-pub use policy::{ApplyTo, Pattern, Policy, UnsupportedPattern};
+pub use rabbitmq_definitions::{ApplyTo, Pattern, Policy, PolicyKind, Selection, UnsupportedPattern};
 pub use routing::routing_keys;
 pub use store::Metadata;
 pub use user::{Access, HashingAlgorithm, Permission, User};

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use amqp::v091::{Exception, ReplyCode};
 
+use crate::PolicyKind::{Operator, Regular};
 use crate::accounts::StoredAccounts;
 use crate::{Applied, Change, Command, DEFAULT_VHOST, DeleteReason, Outcome, Queue, QueueId, VirtualHost};
 
@@ -107,10 +108,13 @@ impl Metadata {
             }
             Command::Bind(binding) => self.vhost_mut(&binding.vhost)?.bind(binding, changes)?,
             Command::Unbind(binding) => self.vhost_mut(&binding.vhost)?.unbind(&binding, changes)?,
-            Command::SetPolicy(policy) => {
-                self.vhost_mut(&policy.vhost)?.replace_policy(policy.name.clone(), Some(policy), changes);
+            Command::SetPolicy(policy) => self.vhost_mut(&policy.vhost)?.set_policy(Regular, policy, changes),
+            Command::SetOperatorPolicy(policy) => self.vhost_mut(&policy.vhost)?.set_policy(Operator, policy, changes),
+            Command::ClearPolicy { vhost, name } => self.vhost_mut(&vhost)?.clear_policy(Regular, &name, changes),
+            Command::ClearOperatorPolicy { vhost, name } => {
+                self.vhost_mut(&vhost)?.clear_policy(Operator, &name, changes);
             }
-            Command::ClearPolicy { vhost, name } => self.vhost_mut(&vhost)?.replace_policy(name, None, changes),
+            Command::SetDefaultQueueKind { vhost, kind } => self.vhost_mut(&vhost)?.default_queue_kind = kind,
         }
         Ok(Outcome::Done)
     }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use amqp::v091::{Exception, ReplyCode};
 
 use crate::exchange::precondition_failed;
-use crate::{Binding, Change, Destination, Exchange, ExchangeType, Policy, Queue, matching};
+use crate::{Binding, Change, Destination, Exchange, ExchangeType, Policy, Queue, QueueKind, matching};
 
 /// An exchange with the bindings of which it is the source.
 #[derive(Clone, PartialEq, Debug)]
@@ -22,13 +22,15 @@ pub struct VirtualHost {
     name: String,
     pub(crate) sources: BTreeMap<String, Source>,
     pub(crate) queues: BTreeMap<String, Rc<Queue>>,
-    pub(crate) policies: BTreeMap<String, Policy>,
+    /// The regular and the operator policies, by name.
+    pub(crate) policies: [BTreeMap<String, Policy>; 2],
+    pub(crate) default_queue_kind: Option<QueueKind>,
 }
 
 impl VirtualHost {
     pub(crate) fn new(name: &str) -> VirtualHost {
         let (sources, queues, policies) = Default::default();
-        let mut vhost = VirtualHost { name: name.to_owned(), sources, queues, policies };
+        let mut vhost = VirtualHost { name: name.to_owned(), sources, queues, policies, default_queue_kind: None };
         Exchange::predeclared(name).into_iter().for_each(|exchange| vhost.insert_exchange(exchange));
         vhost
     }
@@ -36,6 +38,11 @@ impl VirtualHost {
     /// The virtual host's name.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// The type of a queue that is declared without `x-queue-type`, if it is not the node's default.
+    pub fn default_queue_kind(&self) -> Option<QueueKind> {
+        self.default_queue_kind
     }
 
     /// Returns the exchange with this name.
@@ -192,16 +199,6 @@ impl VirtualHost {
         let unused = self.remove_binding(binding, |other| other == binding, changes);
         self.remove_exchanges(unused.into_iter().collect(), changes);
         Ok(())
-    }
-
-    pub(crate) fn replace_policy(&mut self, name: String, policy: Option<Policy>, changes: &mut Vec<Change>) {
-        if self.policies.get(&name) != policy.as_ref() {
-            match policy {
-                Some(policy) => self.policies.insert(name, policy),
-                None => self.policies.remove(&name),
-            };
-            changes.push(Change::PoliciesChanged(self.name.clone()));
-        }
     }
 }
 

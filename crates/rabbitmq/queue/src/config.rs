@@ -1,24 +1,6 @@
 //! A queue's effective settings, after its arguments and its policy are merged.
 
-/// The release of RabbitMQ whose behaviour is modelled.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Version {
-    /// RabbitMQ 3.10. Quorum queues have no default delivery limit and no message priorities.
-    V3_10,
-    /// RabbitMQ 4.2.
-    #[default]
-    V4_2,
-}
-
-/// The type of a queue, from `x-queue-type`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Kind {
-    /// A queue on one node.
-    #[default]
-    Classic,
-    /// A state machine in a Raft group.
-    Quorum,
-}
+pub use rabbitmq_definitions::{Kind, Version};
 
 /// The response to a length limit, from `x-overflow`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

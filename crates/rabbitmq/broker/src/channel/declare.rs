@@ -1,18 +1,14 @@
 //! The methods that declare, delete and purge queues.
 
-use amqp::v091::{AMQPValue, Exception, FieldTable, Method};
-use rabbitmq_metadata::{Access, Command, QueueKind};
+use amqp::v091::{Exception, FieldTable, Method};
+use rabbitmq_metadata::{Access, Command};
 use rabbitmq_queue::{Counts, Declaration, Kind, QueueName, Reply};
-use trace::{BrokerList, QueueType};
 
 use super::operation::{Attempts, Operation, Outcome, check_owner, internal_error, strip_line_breaks};
 use super::reply_to::REPLY_TO;
 use crate::access::Resource;
-use crate::cluster::{PeerMessage, Request, SETUP_TIME};
-use crate::config::LeaderLocator;
-use crate::context::{NodeId, QueueId};
+use crate::cluster::Request;
 use crate::metadata::{CHANGE_TIMEOUT, DeletionReason, QueueInfo};
-use crate::node::Node;
 
 const DELETE_TIMEOUT_TEXT: &str = "The operation to delete the queue from the metadata store timed out";
 
@@ -117,52 +113,7 @@ impl Operation {
 
     /// Adds a queue to the metadata. Returns false if another client was first.
     async fn create(&self, declaration: &Declaration, kind: Kind) -> Result<bool, Exception> {
-        let (members, incarnation, node_name) = self.handle.with(|node| {
-            let members = node.choose_members(declaration, kind);
-            let incarnation = node.ctx.peers.incarnation(members[0]).unwrap_or(node.ctx.incarnation);
-            (members, incarnation, node.ctx.node_name())
-        });
-        let record = rabbitmq_metadata::Queue {
-            id: 0,
-            vhost: declaration.name.vhost.clone(),
-            name: declaration.name.name.clone(),
-            durable: declaration.durable,
-            auto_delete: declaration.auto_delete,
-            owner: declaration.exclusive.then_some(self.connection),
-            arguments: declaration.arguments.clone(),
-            kind: if kind == Kind::Quorum { QueueKind::Quorum } else { QueueKind::Classic },
-            members: members.iter().map(|node| node.cast_unsigned()).collect(),
-            incarnation: incarnation.into(),
-        };
-        let (prefix, name) = (if kind == Kind::Quorum { "quorum " } else { "" }, &declaration.name);
-        let timeout = format!(
-            "Could not declare {prefix}{name} on node '{node_name}' because the metadata store operation timed out"
-        );
-        let rabbitmq_metadata::Outcome::QueueCreated(queue) =
-            self.change(Command::DeclareQueue(record), timeout).await?
-        else {
-            return Ok(false);
-        };
-        if kind == Kind::Quorum {
-            self.wait_for_members(queue.id, &members).await;
-        }
-        Ok(true)
-    }
-
-    /// Waits until each member of a new quorum queue has started or is unreachable, and then briefly for its leader.
-    async fn wait_for_members(&self, queue: QueueId, members: &[NodeId]) {
-        self.handle.with(|node| {
-            for member in members.iter().filter(|member| node.ctx.is_running(**member)).collect::<Vec<_>>() {
-                node.starting_members.insert((queue, *member));
-                node.ctx.send_or_connect(*member, PeerMessage::StartQueue { queue });
-            }
-        });
-        self.handle
-            .wait_until(|node| !members.iter().any(|member| node.starting_members.contains(&(queue, *member))))
-            .await;
-        let has_leader =
-            |node: &Node| node.metadata.queue(queue).is_none_or(|info| node.clients.leader(info).is_some());
-        let _ = self.handle.host.timeout(SETUP_TIME, self.handle.wait_until(has_leader)).await;
+        self.handle.create_queue(declaration, kind, declaration.exclusive.then_some(self.connection)).await
     }
 
     /// Returns the number of messages that were ready.
@@ -203,52 +154,5 @@ impl Operation {
                 return Ok(count);
             }
         }
-    }
-}
-
-impl Node {
-    /// Adds a generated name and the default queue type, where they are missing and the type fits.
-    fn complete_declaration(&mut self, declaration: &mut Declaration) {
-        if declaration.name.name.is_empty() {
-            declaration.name.name = self.ctx.random_name("amq.gen");
-        }
-        let may_be_quorum =
-            declaration.durable && !declaration.auto_delete && !declaration.arguments.contains_key("x-queue-type");
-        if may_be_quorum && self.ctx.settings().default_queue_type == QueueType::Quorum {
-            declaration.arguments.insert("x-queue-type".into(), AMQPValue::LongString("quorum".into()));
-        }
-    }
-
-    /// Chooses a new queue's nodes, its home or first leader first. Connected nodes with few queues are preferred.
-    fn choose_members(&self, declaration: &Declaration, kind: Kind) -> Vec<NodeId> {
-        let (ctx, settings) = (&self.ctx, self.ctx.settings());
-        let size = match kind {
-            Kind::Classic => 1,
-            Kind::Quorum => declaration.initial_group_size().unwrap_or(settings.quorum_queue_initial_cluster_size),
-        };
-        let is_balanced = match declaration.arguments.inner().get("x-queue-leader-locator") {
-            Some(AMQPValue::LongString(locator)) => locator.as_bytes() != b"client-local",
-            _ => settings.queue_leader_locator == LeaderLocator::Balanced,
-        };
-        let mut nodes = ctx.nodes();
-        if size < nodes.len() && size > 1 {
-            let replicas = |node: &NodeId| self.metadata.queues().filter(|queue| queue.members.contains(node)).count();
-            nodes.sort_by_cached_key(|node| (!ctx.is_connected(*node), replicas(node)));
-        }
-        let leaders =
-            |node: &NodeId| self.metadata.queues().filter(|queue| self.clients.leader(queue) == Some(*node)).count();
-        let candidates = nodes
-            .iter()
-            .copied()
-            .filter(|node| is_balanced && !declaration.exclusive && ctx.is_connected(*node) && ctx.is_running(*node));
-        let leader = candidates.min_by_key(leaders).unwrap_or(ctx.id);
-        sorted::sort_by_key(&mut nodes, |node| *node != leader);
-        let is_mirrored = kind == Kind::Classic
-            && !declaration.exclusive
-            && settings.ha_policy_pattern.as_ref().is_some_and(|pattern| pattern.matches(&declaration.name.name));
-        if !is_mirrored {
-            nodes.truncate(size.clamp(1, BrokerList::CAPACITY));
-        }
-        nodes
     }
 }

@@ -3,8 +3,9 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use amqp::v091::{AMQPValue, Exception, Method, ReplyCode, Settlement, ShortString};
+use amqp::v091::{Exception, Method, ReplyCode, Settlement, ShortString};
 use host::Time;
+use rabbitmq_definitions::{Version, effective_arguments, integer};
 use rabbitmq_queue::{Command, ConsumerId, Delivery};
 use trace::EventKind;
 
@@ -154,17 +155,10 @@ impl ChannelContext<'_> {
     }
 }
 
-/// The queue's argument `x-consumer-timeout`, which version 3.10 ignores.
+/// The lower of the queue's `x-consumer-timeout` and its policy's. Version 3.10 ignores both.
 fn consumer_timeout(queue: &QueueInfo) -> Option<Duration> {
-    let milliseconds = match *queue.declaration.arguments.inner().get("x-consumer-timeout")? {
-        AMQPValue::ShortShortInt(value) => value.into(),
-        AMQPValue::ShortShortUInt(value) => value.into(),
-        AMQPValue::ShortInt(value) => value.into(),
-        AMQPValue::ShortUInt(value) => value.into(),
-        AMQPValue::LongInt(value) => value.into(),
-        AMQPValue::LongUInt(value) => value.into(),
-        AMQPValue::LongLongInt(value) => value,
-        _ => return None,
-    };
+    let arguments =
+        effective_arguments(&queue.declaration.arguments, &queue.policy.borrow(), queue.kind, Version::V4_2);
+    let milliseconds = integer(arguments.inner().get("x-consumer-timeout")?)?;
     Some(Duration::from_millis(milliseconds.try_into().unwrap_or(0)))
 }

@@ -92,8 +92,15 @@ impl Node {
                 queue.owner.into_iter().for_each(|owner| self.connections.release_queue(owner, queue.id));
                 self.stop_queue(queue.id);
             }
+            Change::PoliciesChanged(_) => self.apply_policies(),
             _ => {}
         }
+    }
+
+    /// Gives each queue of this node the settings of its current policies.
+    fn apply_policies(&mut self) {
+        self.classic.apply_policies(&mut self.ctx);
+        self.quorum.apply_policies(&mut self.ctx);
     }
 
     /// Starts this node's queues that do not run yet, and deletes the Raft logs of all others.
@@ -104,6 +111,7 @@ impl Node {
             }
         }
         self.metadata.queues().cloned().collect::<Vec<_>>().into_iter().for_each(|info| self.start_queue(info));
+        self.apply_policies();
     }
 
     fn start_queue(&mut self, info: Rc<QueueInfo>) {

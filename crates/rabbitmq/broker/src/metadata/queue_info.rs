@@ -1,7 +1,9 @@
 //! A queue's record in the metadata, in the form that channels and queues use.
 
+use std::cell::RefCell;
+
 use amqp::v091::FieldTable;
-use rabbitmq_metadata::{Queue, QueueKind};
+use rabbitmq_metadata::Queue;
 use rabbitmq_queue::{Config, Declaration, Kind, QueueName};
 use trace::Name;
 
@@ -17,6 +19,8 @@ pub struct QueueInfo {
     pub members: Vec<NodeId>,
     /// The connection that owns an exclusive queue.
     pub owner: Option<ConnectionKey>,
+    /// The merged definition of the queue's policies; empty if none applies.
+    pub policy: RefCell<FieldTable>,
 }
 
 impl QueueInfo {
@@ -31,12 +35,10 @@ impl QueueInfo {
                 auto_delete: record.auto_delete,
                 arguments: record.arguments.clone(),
             },
-            kind: match record.kind {
-                QueueKind::Classic => Kind::Classic,
-                QueueKind::Quorum => Kind::Quorum,
-            },
+            kind: record.kind.into(),
             members: record.members.iter().map(|node| node.cast_signed()).collect(),
             owner: record.owner,
+            policy: RefCell::default(),
         }
     }
 
@@ -48,9 +50,19 @@ impl QueueInfo {
         self.kind == Kind::Classic && self.members.len() > 1
     }
 
-    /// The queue's settings. No client can set a policy, so they follow from its arguments.
+    /// The queue's settings under its current policies.
     pub fn config(&self, ctx: &Context) -> Config {
-        Config { mirrored: self.is_mirrored(), ..self.declaration.config(&FieldTable::default(), ctx.queue_version()) }
+        self.config_under(&self.policy.borrow(), ctx)
+    }
+
+    /// The settings with which a quorum queue starts. Members learn of a policy at different times, so its values reach
+    /// them through the queue's log.
+    pub fn initial_config(&self, ctx: &Context) -> Config {
+        self.config_under(&FieldTable::default(), ctx)
+    }
+
+    fn config_under(&self, policy: &FieldTable, ctx: &Context) -> Config {
+        Config { mirrored: self.is_mirrored(), ..self.declaration.config(policy, ctx.queue_version()) }
     }
 }
 

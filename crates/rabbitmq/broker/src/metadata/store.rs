@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use amqp::v091::{Exception, FieldTable};
 use bytes::Bytes;
-use rabbitmq_metadata::{Change, Command, Metadata, Outcome, VirtualHost};
-use rabbitmq_queue::Message;
+use rabbitmq_metadata::{Change, Command, Metadata, Outcome, Queue, VirtualHost};
+use rabbitmq_queue::{Message, Version};
 use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
 use rabbitmq_raft::{GroupId, Role, Snapshot};
 use sorted::Map;
@@ -52,6 +52,7 @@ pub struct MetadataStore {
     pub state: Metadata,
     /// The index of the latest applied entry.
     pub applied: u64,
+    version: Version,
     queues: Map<QueueId, Rc<QueueInfo>>,
     empty_vhost: VirtualHost,
     /// By the id at the start of their entries.
@@ -63,9 +64,10 @@ impl MetadataStore {
         let nodes = ctx.nodes();
         let group =
             (!ctx.has_mnesia()).then(|| Group::start(ctx, METADATA_GROUP, Name::new("khepri"), &nodes, TICK_INTERVAL));
+        let version = ctx.queue_version();
         let state = Metadata::new();
         let empty_vhost = state.vhosts().next().expect("a new store has a virtual host").clone();
-        MetadataStore { group, state, applied: 0, queues: Map::new(), empty_vhost, proposals: Map::new() }
+        MetadataStore { group, state, applied: 0, version, queues: Map::new(), empty_vhost, proposals: Map::new() }
     }
 
     /// Returns the virtual host of a client or a queue, or an empty one for an operation that has outlived its own.
@@ -170,7 +172,13 @@ impl MetadataStore {
         let applied = self.state.apply(index, command);
         for change in &applied.changes {
             match change {
-                Change::QueueAdded(queue) => drop(self.queues.insert(queue.id, Rc::new(QueueInfo::new(queue)))),
+                Change::QueueAdded(queue) => {
+                    self.queues.insert(queue.id, Rc::new(QueueInfo::new(queue)));
+                    self.update_policy(queue);
+                }
+                Change::PoliciesChanged(vhost) => {
+                    self.state.queues().filter(|queue| queue.vhost == *vhost).for_each(|it| self.update_policy(it));
+                }
                 Change::QueueRemoved(queue, _) => drop(self.queues.remove(&queue.id)),
                 _ => {}
             }
@@ -181,11 +189,23 @@ impl MetadataStore {
         Ok(applied.changes)
     }
 
+    fn update_policy(&self, queue: &Queue) {
+        let definition = self.vhost(&queue.vhost).queue_policies(queue, self.version).definition();
+        self.queues[&queue.id].policy.replace(definition);
+    }
+
     /// Replaces the state, and returns the queues that the new one lacks.
     pub fn restore(&mut self, snapshot: Snapshot) -> Result<Vec<QueueId>, DecodeError> {
         (self.state, self.applied) = (Metadata::restore(snapshot.data)?, snapshot.last.index);
-        let queues = self.state.queues().map(|queue| (queue.id, Rc::new(QueueInfo::new(queue)))).collect();
+        // A running queue shares its `QueueInfo`, and reads its policy there.
+        let info = |queue: &Rc<Queue>| {
+            let new = QueueInfo::new(queue);
+            let is_same = |it: &&Rc<QueueInfo>| (&it.declaration, &it.members) == (&new.declaration, &new.members);
+            (queue.id, self.queues.get(&queue.id).filter(is_same).cloned().unwrap_or_else(|| Rc::new(new)))
+        };
+        let queues = self.state.queues().map(info).collect();
         let previous = std::mem::replace(&mut self.queues, queues);
+        self.state.queues().for_each(|queue| self.update_policy(queue));
         Ok(previous.into_keys().filter(|id| !self.queues.contains_key(id)).collect())
     }
 }

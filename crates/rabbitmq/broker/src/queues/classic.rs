@@ -148,6 +148,15 @@ impl ClassicQueues {
         }
     }
 
+    pub fn apply_policies(&mut self, ctx: &mut Context) {
+        for queue in self.0.values_mut() {
+            let config = Box::new(queue.info.config(ctx));
+            if *config != *queue.queue.config() {
+                queue.apply(ctx, Command::Configure { config });
+            }
+        }
+    }
+
     pub fn on_timer(&mut self, ctx: &mut Context, id: QueueId) {
         self.0.get_mut(&id).into_iter().for_each(|queue| queue.apply(ctx, Command::Tick));
     }

@@ -157,7 +157,7 @@ impl ClassicQueue {
     /// Serves the mirror's messages. As in RabbitMQ, all of them count as redelivered.
     fn promote(&mut self, ctx: &mut Context) {
         let copy = self.mirroring().copy.take().expect("a mirror has a copy");
-        self.queue = Queue::recover(self.queue.name().clone(), self.queue.config().clone(), copy, ctx.wall());
+        self.queue = Queue::recover(self.queue.name().clone(), self.info.config(ctx), copy, ctx.wall());
         self.state = State::Running;
         self.store.iter_mut().for_each(|store| store.rewrite(ctx));
         ctx.emit(self.queue.recovered_event());

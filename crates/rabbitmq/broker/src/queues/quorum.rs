@@ -67,6 +67,14 @@ impl QuorumQueues {
         self.update_all(ctx, |member, ctx| member.report_node(ctx, node));
     }
 
+    pub fn apply_policies(&mut self, ctx: &mut Context) {
+        for member in self.0.values_mut() {
+            if member.apply_policy(ctx) {
+                member.drive(ctx);
+            }
+        }
+    }
+
     pub fn transfer_leaderships(&mut self, ctx: &mut Context) {
         self.update_all(ctx, |member, ctx| _ = member.group.member.transfer_leadership(ctx.raft_now()));
     }

@@ -7,7 +7,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
+use rabbitmq_queue::{ChannelId, Command, Config, Effect, Queue, Reply};
 use rabbitmq_raft::Entry;
 use trace::EventKind;
 
@@ -32,12 +32,14 @@ pub struct QuorumMember {
     queue: Option<Queue>,
     /// The index of the latest `NodeUp` that this leader appended for each node.
     node_up_indexes: sorted::Map<NodeId, u64>,
+    /// The settings after all entries of this leader's log. `None` until it has applied those of earlier terms.
+    appended_config: Option<Config>,
 }
 
 impl QuorumMember {
     pub fn start(ctx: &mut Context, info: Rc<QueueInfo>) -> QuorumMember {
         let group = Group::start(ctx, info.id, info.name, &info.members, TICK_INTERVAL);
-        QuorumMember { info, group, queue: None, node_up_indexes: sorted::Map::new() }
+        QuorumMember { info, group, queue: None, node_up_indexes: sorted::Map::new(), appended_config: None }
     }
 
     pub fn memory_bytes(&self) -> u64 {
@@ -73,6 +75,18 @@ impl QuorumMember {
         if let Some(channel) = synchronous_sender(command) {
             respond(ctx, self.info.id, channel, Response::Redirect);
         }
+    }
+
+    /// Appends the settings of the queue's policies, if this member leads and they have changed. Returns whether it did.
+    pub fn apply_policy(&mut self, ctx: &Context) -> bool {
+        let Some(appended) = &self.appended_config else { return false };
+        let config = self.info.config(ctx);
+        let configure = || Command::Configure { config: Box::new(config.clone()) }.into();
+        let is_appended = config != *appended && self.propose(ctx, configure()).is_some();
+        if is_appended {
+            self.appended_config = Some(config);
+        }
+        is_appended
     }
 
     /// Appends the state of the connection to `node`, if this member leads.
@@ -133,6 +147,7 @@ impl QuorumMember {
 
     pub fn stop_leading(&mut self, ctx: &mut Context) {
         self.node_up_indexes.clear();
+        self.appended_config = None;
         ctx.timers.cancel(Timer::Queue(self.info.id));
         ctx.emit(EventKind::QueueLeaderStopped { queue: self.info.name });
         ctx.post(Internal::LeaderStopped(self.info.id));
@@ -145,6 +160,12 @@ impl QuorumMember {
             let effects = self.queue.as_ref().filter(|_| is_own).map(Queue::leader_effects).unwrap_or_default();
             let is_local = |effect: &Effect| !matches!(effect, Effect::Reply { .. });
             effects.into_iter().filter(is_local).for_each(|effect| self.execute(ctx, effect));
+            if is_own {
+                // No channel sends commands before the `NodeUp` that follows, so the policy precedes them all.
+                let applied = self.queue.as_ref().map(|queue| queue.config().clone());
+                self.appended_config = Some(applied.unwrap_or_else(|| self.info.initial_config(ctx)));
+                self.apply_policy(ctx);
+            }
             return Ok(());
         };
         let decoded = QueueEntry::decode(command).map_err(|error| FatalError::undecodable(self.info.name, error));
@@ -154,7 +175,7 @@ impl QuorumMember {
         }
         let (info, mut dead_channels) = (&self.info, Vec::new());
         let queue = self.queue.get_or_insert_with(|| {
-            let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), time);
+            let queue = Queue::new(info.declaration.name.clone(), info.initial_config(ctx), time);
             // A command reports only changes of the timer, and `x-expires` runs from the start.
             ctx.set_queue_timer(info.id, queue.next_timer().filter(|_| is_own));
             queue

@@ -8,6 +8,7 @@ mod minority;
 mod mistakes;
 mod node_loss;
 mod partitions;
+mod policies;
 mod probe;
 mod queues;
 mod restarts;

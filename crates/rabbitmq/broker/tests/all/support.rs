@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
-use odradek_rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, Version, run_broker_until};
+use odradek_rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, StartOptions, Version, run_broker_with};
 use rabbitmq_client::{
     AMQPValue, Channel, ClientConfig, Connection, Content, Delivery, Event, FieldTable, Method, Properties, request,
 };
@@ -70,6 +70,8 @@ pub struct Cluster {
     pub client: Host,
     nodes: i32,
     stops: BTreeMap<i32, Rc<Notify>>,
+    /// The options of the next node that starts.
+    pub options: Rc<RefCell<StartOptions>>,
     /// All events so far, except those of frames and Raft entries.
     events: Rc<RefCell<Vec<trace::Event>>>,
 }
@@ -78,6 +80,7 @@ impl Cluster {
     async fn start(world: World, setup: &Setup) -> Cluster {
         let ids = 1..=setup.nodes;
         let stops: BTreeMap<_, _> = ids.clone().map(|id| (id, Rc::<Notify>::default())).collect();
+        let options = Rc::new(RefCell::new(StartOptions::default()));
         for (&id, stop) in &stops {
             let peers = ids.clone().map(|id| (id, Address::new(broker_name(id), DISTRIBUTION_PORT))).collect();
             let mut config = Config {
@@ -86,10 +89,10 @@ impl Cluster {
                 ..Config::new(id, peers, setup.version)
             };
             setup.settings.iter().for_each(|(key, value)| config.set(key, value).unwrap());
-            let stop = stop.clone();
+            let (stop, options) = (stop.clone(), options.clone());
             world.add_node(broker_name(id), move |host| {
                 let stop = stop.clone();
-                run_broker_until(host, config.clone(), async move {
+                run_broker_with(host, config.clone(), options.borrow().clone(), async move {
                     stop.notified().await;
                     ROOT
                 })
@@ -104,7 +107,7 @@ impl Cluster {
         let events = collect_events(&world);
         world.nodes().into_iter().for_each(|node| _ = world.start(node, ROOT));
         world.sleep(1_000_000).await;
-        let cluster = Cluster { world, client: client.take().unwrap(), nodes: setup.nodes, stops, events };
+        let cluster = Cluster { world, client: client.take().unwrap(), nodes: setup.nodes, stops, options, events };
         for id in ids {
             cluster.connect(id).await;
         }

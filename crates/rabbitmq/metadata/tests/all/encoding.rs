@@ -20,12 +20,14 @@ fn command((kind, first, second, flag): (u8, usize, usize, bool)) -> Command {
         11 => Command::DeleteTransientQueues { node: 1, except_incarnation: flag.then_some(0) },
         12 => Command::SetPolicy(policy(name, other, -3, ApplyTo::ClassicQueues)),
         13 => Command::ClearPolicy { vhost: "/".into(), name: name.into() },
+        14 => Command::SetOperatorPolicy(policy(name, other, 1, ApplyTo::Streams)),
+        15 => Command::clear_policy(PolicyKind::Operator, "/", name),
         _ => Command::AddVirtualHost(name.into()),
     }
 }
 
 fn commands() -> impl Strategy<Value = Vec<Command>> {
-    vec((0..15_u8, 0..3_usize, 0..3_usize, any::<bool>()).prop_map(command), 0..50)
+    vec((0..17_u8, 0..3_usize, 0..3_usize, any::<bool>()).prop_map(command), 0..50)
 }
 
 proptest! {

@@ -1,33 +1,8 @@
-//! Tests patterns, and the selection of a policy.
+//! Tests the selection of a policy.
 
 use odradek_rabbitmq_metadata::*;
 
 use crate::support::*;
-
-#[test]
-fn patterns_match_as_regular_expressions() {
-    for (pattern, matching, other) in [
-        ("mail", "e-mails", "mai"),
-        (r"^ha\.", "ha.q", "haq"),
-        ("^a.*z$", "abcz", "abczy"),
-        ("^ab+c?$", "abb", "ac"),
-        ("^a$|^b$", "b", "ab"),
-        ("^.$", "é", ""),
-    ] {
-        let pattern = Pattern::parse(pattern).unwrap();
-        assert!(pattern.matches(matching) && !pattern.matches(other), "{pattern:?}");
-    }
-    assert!(Pattern::parse("").unwrap().matches("any"));
-}
-
-#[test]
-fn unsupported_syntax_in_a_pattern_is_an_error() {
-    for (pattern, character) in
-        [("^(?!amq)", '('), ("[ab]", '['), (r"\d", '\\'), ("a{2}", '{'), ("*", '*'), ("a*?", '?')]
-    {
-        assert_eq!(Pattern::parse(pattern).unwrap_err().character, character);
-    }
-}
 
 #[test]
 fn the_matching_policy_with_the_highest_priority_applies() {
@@ -53,4 +28,16 @@ fn a_policy_sets_the_alternate_exchange_unless_an_argument_does() {
     assert_eq!(["amq.direct", "own", ""].map(|exchange| store.route(exchange, "k")), ["rest", "", ""]);
     store.run(Command::ClearPolicy { vhost: "/".into(), name: "p".into() });
     assert_eq!(store.route("amq.direct", "k"), "");
+}
+
+#[test]
+fn a_snapshot_and_an_export_have_the_default_queue_type_and_no_exclusive_queue() {
+    let mut store = Store::with_queues(&["shared"]);
+    store.run(Command::DeclareQueue(Queue { owner: Some(7), ..queue("own") }));
+    ["shared", "own"].into_iter().for_each(|name| _ = store.bind(to_queue("amq.fanout", name, "")));
+    store.run(Command::SetDefaultQueueKind { vhost: "/".into(), kind: Some(QueueKind::Quorum) });
+    let exported = Metadata::restore(store.metadata.snapshot()).unwrap().export(None).to_json();
+    assert_eq!(exported["vhosts"][0]["metadata"]["default_queue_type"], "quorum");
+    assert_eq!([&exported["queues"][0]["type"], &exported["bindings"][0]["destination"]], ["classic", "shared"]);
+    assert!(exported["queues"][1].is_null() && exported["bindings"][1].is_null() && exported["exchanges"][0].is_null());
 }

@@ -109,5 +109,6 @@ fn describe(change: &Change) -> String {
         Change::BindingAdded(binding) => format!("+{}>{}", binding.source, binding.destination.name()),
         Change::BindingRemoved(binding) => format!("-{}>{}", binding.source, binding.destination.name()),
         Change::PoliciesChanged(vhost) => format!("policies {vhost}"),
+        Change::AccessRevoked => "access revoked".into(),
     }
 }

@@ -1,22 +1,10 @@
 //! Reads the values of field tables, and names them as RabbitMQ's error texts do.
 
 use amqp::v091::AMQPValue;
+pub(crate) use rabbitmq_definitions::integer;
 
 /// The longest time to live: ten years, in milliseconds.
 const MAX_EXPIRY: i64 = 315_360_000_000;
-
-pub(crate) fn integer(value: &AMQPValue) -> Option<i64> {
-    Some(match *value {
-        AMQPValue::ShortShortInt(number) => number.into(),
-        AMQPValue::ShortShortUInt(number) => number.into(),
-        AMQPValue::ShortInt(number) => number.into(),
-        AMQPValue::ShortUInt(number) => number.into(),
-        AMQPValue::LongInt(number) => number.into(),
-        AMQPValue::LongUInt(number) => number.into(),
-        AMQPValue::LongLongInt(number) => number,
-        _ => return None,
-    })
-}
 
 pub(crate) fn string(value: &AMQPValue) -> Option<String> {
     match value {
