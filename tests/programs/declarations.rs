@@ -63,8 +63,8 @@ fn a_queue_or_topic_that_no_one_declares_fails_the_run() {
 #[test]
 fn a_refused_login_names_the_settings_that_permit_it() {
     for (name, setting, remedy) in [
-        ("other-user", "default_user=other", "The only user is `other`: set `default_user`"),
-        ("other-vhost", "default_vhost=other", "The only virtual host is `other`: set `default_vhost`"),
+        ("other-user", "default_user=other", "there is no user 'shop'; declare users with"),
+        ("other-vhost", "default_vhost=other", "The default virtual host is `other`: set `default_vhost`"),
     ] {
         let script = declaring(name, true, "");
         let output = script.command().args(["--set", &format!("cluster.config.{setting}")]).output().unwrap();

@@ -13,16 +13,26 @@ mod amqp10;
 mod compat;
 mod kafka;
 pub mod mutation;
+mod rabbitmq;
 
 pub use self::amqp::amqp_frames;
 pub use self::amqp10::amqp10_frames;
 #[allow(deprecated)]
 pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
+pub use rabbitmq::management_requests;
 
 /// The names of all targets, as accepted by [`Target::named`].
-pub const TARGETS: &[&str] =
-    &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core", "amqp-frames", "amqp10-frames"];
+pub const TARGETS: &[&str] = &[
+    "kafka-frames",
+    "record-batches",
+    "jute-frames",
+    "log-segment",
+    "broker-core",
+    "amqp-frames",
+    "amqp10-frames",
+    "management-requests",
+];
 
 /// A fuzz target, with any state that it keeps between inputs.
 pub enum Target {
@@ -40,6 +50,8 @@ pub enum Target {
     AmqpFrames,
     /// AMQP 1.0's codec and connection.
     Amqp10Frames,
+    /// The parser of HTTP requests, and RabbitMQ's management API.
+    ManagementRequests,
 }
 
 impl Target {
@@ -53,6 +65,7 @@ impl Target {
             "broker-core" => Target::BrokerCore(BrokerCore::default()),
             "amqp-frames" => Target::AmqpFrames,
             "amqp10-frames" => Target::Amqp10Frames,
+            "management-requests" => Target::ManagementRequests,
             _ => return None,
         })
     }
@@ -70,6 +83,7 @@ impl Target {
             Target::BrokerCore(core) => core.feed(input),
             Target::AmqpFrames => amqp_frames(input),
             Target::Amqp10Frames => amqp10_frames(input),
+            Target::ManagementRequests => management_requests(input),
         }
     }
 }

@@ -60,6 +60,11 @@ fn mutated_amqp10_frames_cause_no_panic() {
 }
 
 #[test]
+fn mutated_management_requests_cause_no_panic() {
+    feed("management-requests", 10_000);
+}
+
+#[test]
 fn a_log_recovers_from_any_segment() {
     feed("log-segment", 3_000);
 }

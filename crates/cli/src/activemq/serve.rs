@@ -12,7 +12,11 @@ use crate::kafka::serve::refuse_kafka_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "ActiveMQ's brokers share one store", "activemq.xml")?;
-    refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "leave it out")?;
+    refuse_options(
+        &[("--vhost", !arguments.vhost.is_empty()), ("--management-port", arguments.management_port.is_some())],
+        "RabbitMQ",
+        "leave it out",
+    )?;
     let setup = Arc::new(ActiveMqSetup::new(&ActiveMqOptions {
         brokers: arguments.brokers(),
         port: arguments.port.unwrap_or(ActiveMqOptions::default().port),

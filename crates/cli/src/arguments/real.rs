@@ -20,7 +20,7 @@ use crate::profile::Profile;
 )]
 pub struct Serve {
     /// Run this scenario or plan, with its faults, in real time, and judge it as `run` does; then end.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "user", "tls", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "management_port", "user", "tls", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
     pub scenario: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed, requires = "scenario")]
@@ -67,6 +67,9 @@ pub struct Serve {
     /// A virtual host besides `/` (repeatable).
     #[arg(long, value_name = "NAME")]
     pub vhost: Vec<String>,
+    /// The first broker's port for RabbitMQ's management API; default: 15672 with port 5672, and otherwise free ports.
+    #[arg(long, value_name = "PORT")]
+    pub management_port: Option<u16>,
     /// A user that clients must log in as; on Kafka with SASL PLAIN or SCRAM (repeatable).
     #[arg(long, value_name = "NAME:PASSWORD")]
     pub user: Vec<String>,

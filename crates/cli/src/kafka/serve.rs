@@ -12,7 +12,11 @@ use crate::error::CliError;
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
-    refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
+    refuse_options(
+        &[("--vhost", !arguments.vhost.is_empty()), ("--management-port", arguments.management_port.is_some())],
+        "RabbitMQ",
+        "add --system rabbitmq, or leave it out",
+    )?;
     let options = LayoutOptions {
         brokers: arguments.brokers(),
         zookeepers: arguments.zookeepers(),

@@ -27,15 +27,27 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         virtual_hosts: arguments.vhost.clone(),
         settings: arguments.settings(),
     })?;
-    let urls = setup.urls();
+    let nodes =
+        arguments.node.as_deref().map_or(Ok(setup.nodes()), |name| setup.standalone_node(name).map(|it| vec![it]))?;
+    let setup = setup.with_users(&arguments.users()?)?.with_tls(arguments.tls);
+    let setup = setup.with_management(&nodes, arguments.management_port)?;
+    let (urls, management) = (setup.urls(), setup.management_urls());
     // A process that runs one node names that node, since the others may not have been started.
-    let own = setup.nodes().iter().position(|node| arguments.node.as_deref() == Some(node.name().as_str()));
-    let url = &urls[own.unwrap_or(0)];
+    let own = setup.nodes().iter().position(|node| *node == nodes[0]).unwrap_or(0);
     let ready = ReadyBlock {
         summary: format!("{} RabbitMQ brokers", arguments.brokers()),
-        addresses: vec![("bootstrap", setup.bootstrap()), ("url", url.clone())],
+        addresses: vec![
+            ("bootstrap", setup.bootstrap()),
+            ("url", setup.urls_without_secrets().swap_remove(own)),
+            ("management", management.join(",")),
+        ],
         look: None,
-        fields: vec![("url", json!(url)), ("urls", json!(urls))],
+        fields: vec![
+            ("url", json!(urls[own])),
+            ("urls", json!(urls)),
+            ("management", json!(management[0])),
+            ("management_urls", json!(management)),
+        ],
     };
     Ok(ServedCluster { setup: Arc::new(setup), ready: Box::new(move || ready.clone()) })
 }

@@ -68,6 +68,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "jute-frames" => jute(),
         "amqp-frames" => crate::amqp::seeds(),
         "amqp10-frames" => crate::amqp10::seeds(),
+        "management-requests" => crate::rabbitmq::seeds(),
         _ => batches(),
     }
 }

@@ -160,6 +160,7 @@ impl Failure {
 pub(super) fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
     let kinds = [
         ("address-refused", "it was refused at", ", which no node of the scenario has"),
+        ("unserved-protocol", "it was refused at", ", which needs --original"),
         ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),
         ("bad-protocol", "it sent", ""),
         ("tls-failed", "it could not connect to", ""),

@@ -25,6 +25,7 @@ pub mod server;
 pub mod steps;
 pub(crate) mod stub;
 mod tls;
+mod unserved;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::io;

@@ -203,8 +203,12 @@ pub async fn connect(
     cause: EventId,
 ) -> Result<Connection, ConnectFailure> {
     let route = Route::find(run, host.name(), (name, port), &Cell::new(0));
-    if let Some(problem) = route.as_ref().map_or(Some("address-refused"), |route| route.problem) {
-        run.state.programs.warn(host, cause, problem, &format!("{name}:{port}"));
+    let warning = match &route {
+        Some(route) => route.problem.map(|problem| (problem, format!("{name}:{port}"))),
+        None => Some(super::unserved::refusal(&run.plan, name, port)),
+    };
+    if let Some((problem, subject)) = warning {
+        run.state.programs.warn(host, cause, problem, &subject);
     }
     Route { framing, ..route.ok_or(ConnectFailure::Refused)? }.connect(host.clone(), cause).await
 }

@@ -32,12 +32,22 @@ pub struct Releases {
     pub disks: Map<Name, Files>,
 }
 
+/// The plan's plugins, and the management plugin if the plan uses its placeholder.
+fn plugin_entries(plan: &Plan) -> Vec<String> {
+    let (mut entries, management) = (plan.original.plugins.clone(), "rabbitmq_management".to_owned());
+    if plan.to_toml().contains("{management}") && !entries.contains(&management) {
+        entries.push(management);
+    }
+    entries
+}
+
 /// See [`crate::product::Product::prepare`].
 pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
     fit::check(plan, &found)?;
     let titles: Vec<String> = found.iter().map(RabbitMq::title).collect();
-    let plugins = found.iter().map(|it| Plugins::find(it, &plan.original.plugins)).collect::<Result<Vec<_>, _>>()?;
+    let entries = plugin_entries(plan);
+    let plugins = found.iter().map(|it| Plugins::find(it, &entries)).collect::<Result<Vec<_>, _>>()?;
     let mut all = Vec::new();
     for (((name, _), release), plugins) in folders.iter().zip(found).zip(plugins) {
         let title = release.title();

@@ -1,6 +1,6 @@
 //! The interface between this crate and one kind of queue broker.
 
-use harness::component::{Fold, Wording};
+use harness::component::{Fold, Listener, Wording};
 use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::sim::WorldOptions;
@@ -53,6 +53,11 @@ pub trait Broker {
 
     /// A [`QueueFold`](crate::fold::QueueFold) with the broker's marks.
     fn fold(&self, plan: &Plan) -> Box<dyn Fold>;
+
+    /// The ports for programs besides that of AMQP.
+    fn other_listeners(&self, _plan: &Plan) -> Vec<Listener> {
+        Vec::new()
+    }
 
     /// Registers the cluster's nodes without starting them.
     fn add_nodes(&self, run: &RunContext);

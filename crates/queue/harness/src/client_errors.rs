@@ -9,6 +9,8 @@ use trace::{Event, EventKind, Name};
 const CONNECTION_FORCED: u16 = 320;
 /// The end of RabbitMQ's text for a refused login.
 const SEE_LOG: &str = " For details see the broker logfile.";
+/// A part of the broker's own text for a refused login, which names the user and the remedy.
+const LOGIN_REFUSED: &str = " login refused: ";
 
 /// The last error of each client, with the value of [`progress`] at that time.
 #[derive(Default)]
@@ -25,7 +27,7 @@ impl QueueClientErrors {
         match &event.kind {
             EventKind::AmqpException { code, text, peer, .. } if *code != CONNECTION_FORCED => {
                 // Without the capability `authentication_failure_close`, only the broker's event has a refused login.
-                for node in [event.node].into_iter().chain(text.ends_with(SEE_LOG).then_some(*peer)) {
+                for node in [event.node].into_iter().chain(text.contains(LOGIN_REFUSED).then_some(*peer)) {
                     self.0.insert(node, (format!("{code} {text}"), progress(before, node)));
                 }
             }
@@ -50,11 +52,11 @@ impl QueueClientErrors {
 
 /// Adds the settings that decide a login to an error of one. A run has no log file, to which RabbitMQ's text refers.
 fn with_remedy(error: &str, cluster: &Cluster) -> String {
-    let [user, _, virtual_host] = cluster.amqp_login();
+    let [_, _, virtual_host] = cluster.amqp_login();
     if let Some(error) = error.strip_suffix(SEE_LOG) {
-        format!("{error} The only user is `{user}`: set `default_user` and `default_pass` in [cluster.config]")
-    } else if error.starts_with("530 NOT_ALLOWED - vhost ") {
-        format!("{error}. The only virtual host is `{virtual_host}`: set `default_vhost` in [cluster.config]")
+        format!("{error} Pass {{url}} to the program, or declare its user with [[user]]")
+    } else if error.starts_with("530 NOT_ALLOWED - vhost ") && error.ends_with(" not found") {
+        format!("{error}. The default virtual host is `{virtual_host}`: set `default_vhost` in [cluster.config]")
     } else {
         error.to_owned()
     }

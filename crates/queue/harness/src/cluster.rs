@@ -26,7 +26,7 @@ impl Component for QueueCluster {
 
     fn listeners(&self, plan: &Plan) -> Vec<Listener> {
         let Profile { port, framing, new_decoder, .. } = *self.0.profile();
-        vec![Listener {
+        let amqp = Listener {
             nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
             port,
             framing: framing(),
@@ -34,7 +34,9 @@ impl Component for QueueCluster {
             observer: Some(Rc::new(move |run, host| observer::observer(run, host, new_decoder))),
             steps: Some(Rc::new(|_| Box::<crate::steps::AmqpSteps>::default())),
             required_address: Some("{url}"),
-        }]
+        };
+        let others = self.0.other_listeners(plan);
+        [amqp].into_iter().chain(others).collect()
     }
 
     fn extend_context(&self, run: &RunContext, context: &mut Context) {

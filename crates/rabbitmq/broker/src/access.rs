@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use amqp::v091::{Exception, ReplyCode};
-use rabbitmq_metadata::{Access, Accounts, User, VirtualHost};
+use rabbitmq_metadata::{Access, Accounts, VirtualHost};
 
 use crate::context::Context;
 use crate::metadata::MetadataStore;
@@ -11,8 +11,6 @@ use crate::node::Node;
 
 /// The defaults of `anonymous_login_user` and `anonymous_login_pass`, whatever the default user is.
 pub const ANONYMOUS: (&[u8], &[u8]) = (b"guest", b"guest");
-/// The longest name of a user, in characters. A log line has no more of a name that a client has sent.
-const MAX_NAME_LENGTH: usize = 255;
 
 /// The identity of a client that has logged in.
 #[derive(Clone, Default)]
@@ -56,19 +54,6 @@ pub struct Authorizer<'a> {
 impl<'a> Authorizer<'a> {
     pub fn accounts(self) -> Accounts<'a> {
         self.metadata.state.accounts(&self.ctx.users)
-    }
-
-    /// Returns the user, or the reason for the log. A client must not learn whether the user exists.
-    pub fn authenticate(self, mechanism: &str, (name, password): (&[u8], &[u8])) -> Result<&'a User, String> {
-        let (accounts, name) = (self.accounts(), String::from_utf8_lossy(name));
-        accounts.authenticate(&name, password).ok_or_else(|| {
-            let problem = if accounts.user(&name).is_some() { "wrong password for user" } else { "there is no user" };
-            let name: String = name.chars().take(MAX_NAME_LENGTH).collect();
-            format!(
-                "{mechanism} login refused: {problem} '{name}'; declare users with `serve --user NAME:PASSWORD`, or with \
-                 [[user]] in a scenario"
-            )
-        })
     }
 
     /// Returns the virtual host that clients know by this name.

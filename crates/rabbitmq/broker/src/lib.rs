@@ -11,6 +11,7 @@ mod connection;
 mod context;
 mod fatal;
 mod handle;
+mod management;
 mod metadata;
 mod mnesia;
 mod node;
@@ -30,8 +31,9 @@ pub use config::{
 pub use connection::amqp_framing;
 pub use flaws::rabbitmq::{Flaw, Flaws};
 pub use metadata::check_definitions;
-pub use options::{AdvertisedPorts, StartOptions};
+pub use options::StartOptions;
 pub use rabbitmq_definitions::Definitions;
+pub use rabbitmq_management::Ports;
 pub use rabbitmq_metadata::User;
 pub use run::{run_broker, run_broker_until, run_broker_with};
 pub use v10::address::Address as LinkAddress;

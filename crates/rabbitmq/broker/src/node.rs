@@ -11,6 +11,7 @@ use crate::client::Clients;
 use crate::cluster::{Alarms, Group, PeerMessage, Request, Response};
 use crate::connection::Connections;
 use crate::context::{Context, Internal, NodeId, QueueId};
+use crate::management::PendingStatistics;
 use crate::metadata::{METADATA_GROUP, MetadataStore};
 use crate::mnesia::Mnesia;
 use crate::queues::{ClassicQueues, DeadLetterWorkers, QuorumQueues, respond};
@@ -48,6 +49,7 @@ pub struct Node {
     /// The members of new quorum queues that a declaration waits for.
     pub starting_members: Set<(QueueId, NodeId)>,
     pub early: VecDeque<EarlyMessage>,
+    pub statistics: PendingStatistics,
 }
 
 impl Node {
@@ -71,6 +73,7 @@ impl Node {
             stopped_nodes: sorted::Set::new(),
             starting_members: Set::new(),
             early: VecDeque::new(),
+            statistics: PendingStatistics::new(),
             ctx,
         }
     }
@@ -141,6 +144,8 @@ impl Node {
             PeerMessage::Response { queue, channel, response } => {
                 self.clients.on_response(&mut self.ctx, from, queue, channel, response);
             }
+            PeerMessage::StatisticsRequest { id } => self.on_statistics_request(from, id),
+            PeerMessage::Statistics { id, statistics } => self.on_statistics(id, statistics),
             PeerMessage::Mnesia(message) => self.on_mnesia_message(from, message),
             PeerMessage::Mirror { queue, message } => {
                 self.classic.on_mirror_message(&mut self.ctx, from, queue, message);

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use rabbitmq_definitions::Definitions;
+use rabbitmq_management::Ports;
 use rabbitmq_metadata::User;
+
+use crate::config::Settings;
 
 /// The options of [`run_broker_with`](crate::run_broker_with).
 #[derive(Clone, Debug, Default)]
@@ -18,24 +21,15 @@ pub struct StartOptions {
     /// The port of the management HTTP API. With `None` the API is not served.
     pub management_port: Option<u16>,
     /// The ports and the encryption that the API reports, if clients see others than the node listens on.
-    pub advertised: Option<AdvertisedPorts>,
+    pub advertised: Option<Ports>,
 }
 
-/// A node's ports as its clients see them.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct AdvertisedPorts {
-    /// The port for AMQP.
-    pub amqp: u16,
-    /// The port of the management API.
-    pub management: u16,
-    /// Whether both ports require TLS.
-    pub tls: bool,
-}
-
-impl AdvertisedPorts {
-    /// Creates the ports for AMQP and for the management API.
-    pub fn new(amqp: u16, management: u16, tls: bool) -> AdvertisedPorts {
-        AdvertisedPorts { amqp, management, tls }
+impl StartOptions {
+    /// Replaces the default user by `users`. The default user stays if one of the `given` keys of `settings` configures it.
+    pub fn replace_default_user(&mut self, mut users: Vec<User>, settings: &Settings, given: &[&str]) {
+        if given.iter().any(|key| matches!(*key, "default_user" | "default_pass")) {
+            users.push(User::administrator(&settings.default_user, &settings.default_pass));
+        }
+        self.users = Some(users);
     }
 }

@@ -42,20 +42,27 @@ impl Outbox {
         }
     }
 
-    /// Writes frames until the socket fails, or the outbox is closed and empty.
-    pub async fn write_to(&self, sender: &FrameSender) {
+    /// Waits for the next frame. Returns `None` if the outbox is closed and empty.
+    pub async fn next(&self) -> Option<(EventId, Bytes)> {
         loop {
             let next = self.frames.borrow_mut().pop_front();
             assert!(next.is_some() || self.bytes.get() == 0, "an empty outbox counts no bytes");
             match next {
                 Some((cause, frame)) => {
                     self.bytes.set(self.bytes.get() - frame.len());
-                    if sender.send(cause, frame).await.is_err() {
-                        return;
-                    }
+                    return Some((cause, frame));
                 }
-                None if self.is_closed.get() => return,
+                None if self.is_closed.get() => return None,
                 None => self.changed.notified().await,
+            }
+        }
+    }
+
+    /// Writes frames until the socket fails, or the outbox is closed and empty.
+    pub async fn write_to(&self, sender: &FrameSender) {
+        while let Some((cause, frame)) = self.next().await {
+            if sender.send(cause, frame).await.is_err() {
+                return;
             }
         }
     }

@@ -17,6 +17,7 @@ use crate::connection::{accept_clients, amqp_framing};
 use crate::context::{Context, Incarnation};
 use crate::fatal::FatalError;
 use crate::handle::Handle;
+use crate::management::accept_http_clients;
 use crate::metadata::{METADATA_GROUP, QueueInfo};
 use crate::mnesia::{Interruption, check_files};
 use crate::node::Node;
@@ -191,9 +192,19 @@ async fn serve(handle: &Handle, is_paused: &Cell<bool>) -> Result<Infallible, Fa
     if let Some(definitions) = handle.with(|node| node.ctx.options.definitions.clone()) {
         handle.load_definitions(&definitions).await.map_err(FatalError::Import)?;
     }
-    let listener =
-        handle.host.listen(config.port, amqp_framing()).await.map_err(|_| FatalError::BindFailed(config.port))?;
-    Ok(accept_clients(handle, listener).await)
+    let listen =
+        async |port, framing| handle.host.listen(port, framing).await.map_err(|_| FatalError::BindFailed(port));
+    let management = match handle.with(|node| node.ctx.options.management_port) {
+        Some(port) => Some(listen(port, http1::framing()).await?),
+        None => None,
+    };
+    let listener = listen(config.port, amqp_framing()).await?;
+    // One task accepts on both ports, since a further task would change the schedule of every run.
+    tokio::select! {
+        biased;
+        never = accept_clients(handle, listener) => Ok(never),
+        never = accept_http_clients(handle, management) => Ok(never),
+    }
 }
 
 async fn shut_down(handle: &Handle) -> Result<(), FatalError> {

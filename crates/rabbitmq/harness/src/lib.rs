@@ -15,7 +15,7 @@ mod setup;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Fold, Reporter, Wording};
+use harness::component::{Component, Fold, Listener, Reporter, Wording};
 use harness::judge::Judge;
 use harness::run_state::RunContext;
 use host::BoxFuture;
@@ -92,6 +92,20 @@ impl Broker for RabbitMq {
 
     fn fold(&self, plan: &Plan) -> Box<dyn Fold> {
         Box::new(QueueFold::new(plan, QueueMarks::default()))
+    }
+
+    /// An original has its own management plugin, whose port needs a listener only to end TLS.
+    fn other_listeners(&self, plan: &Plan) -> Vec<Listener> {
+        let management = Listener {
+            nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
+            port: rabbitmq_broker::MANAGEMENT_PORT,
+            framing: http1::framing(),
+            is_balanced: true,
+            observer: None,
+            steps: None,
+            required_address: None,
+        };
+        (!plan.original.is_selected() || plan.security.tls).then_some(management).into_iter().collect()
     }
 
     fn add_nodes(&self, run: &RunContext) {

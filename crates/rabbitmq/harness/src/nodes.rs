@@ -7,7 +7,9 @@ use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
 use plan::{Plan, QueueType};
 use queue_harness::nodes::{Role, supervise};
-use rabbitmq_broker::{Config, ConfigError, DISTRIBUTION_PORT, Flaws, Version};
+use rabbitmq_broker::{
+    Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version,
+};
 use trace::{EventId, broker_name};
 
 use super::auditor::audit;
@@ -22,8 +24,11 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         if let Err(error) = &config {
             state.setup_error.replace(Some(format!("{name}: {error}")));
         }
+        let config = config.map(|config| (start_options(plan, &config), config));
         world.add_node(name, move |host| match config.clone() {
-            Ok(config) => rabbitmq_broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)),
+            Ok((options, config)) => {
+                rabbitmq_broker::run_broker_with(host, config, options, shutdowns.clone().wait_for_request(name))
+            }
             Err(_) => Box::pin(async move { host.exit(host.started()) }),
         });
     }
@@ -43,6 +48,18 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
         config.set("ha_policy.pattern", &patterns.join("|"))?;
     }
     Ok(config)
+}
+
+fn start_options(plan: &Plan, config: &Config) -> StartOptions {
+    let mut options = StartOptions::default();
+    options.management_port = Some(MANAGEMENT_PORT);
+    options.advertised = plan.security.tls.then_some(Ports::new(5671, 15671, true));
+    if !plan.security.users.is_empty() {
+        let users = plan.security.users.iter().map(|user| User::administrator(&user.name, &user.password)).collect();
+        let given: Vec<&str> = plan.cluster.config.given().map(|(key, _)| key).collect();
+        options.replace_default_user(users, &config.settings, &given);
+    }
+    options
 }
 
 /// Runs one process of a service, the setup node or the auditor.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use amqp::v091::{Exception, ReplyCode};
 
+use crate::user::MAX_NAME_BYTES;
 use crate::{Access, Command, Metadata, Permission, User};
 
 /// The users and permissions that commands have changed. A removal is kept as `None`, since it may concern a configured
@@ -72,8 +73,19 @@ impl<'a> Accounts<'a> {
     }
 
     /// Returns the user with this name, if the password is right.
-    pub fn authenticate(self, name: &str, password: &[u8]) -> Option<&'a User> {
-        self.user(name).filter(|user| user.has_password(password))
+    ///
+    /// # Errors
+    /// The line for the log. A client must not get it, since it shows whether the user exists.
+    pub fn authenticate(self, mechanism: &str, name: &[u8], password: &[u8]) -> Result<&'a User, String> {
+        let user = str::from_utf8(name).ok().and_then(|name| self.user(name));
+        user.filter(|user| user.has_password(password)).ok_or_else(|| {
+            let problem = if user.is_some() { "wrong password for user" } else { "there is no user" };
+            let name = String::from_utf8_lossy(&name[..name.len().min(MAX_NAME_BYTES)]);
+            format!(
+                "{mechanism} login refused: {problem} '{name}'; declare users with `serve --user NAME:PASSWORD`, or with \
+                 [[user]] in a scenario"
+            )
+        })
     }
 
     /// Returns a user's permission in a virtual host that exists.

@@ -11,6 +11,8 @@ use crate::Pattern;
 
 /// The length of the salt with which a password hash begins, in bytes.
 const SALT_LENGTH: usize = 4;
+/// The longest name of a user.
+pub(crate) const MAX_NAME_BYTES: usize = 255;
 
 /// The hash function of a password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -82,7 +84,7 @@ impl User {
     /// # Errors
     /// The reason, which contains neither the password nor its hash.
     pub fn from_json(name: &str, entry: &Value) -> Result<User, String> {
-        if !(1..=255).contains(&name.len()) {
+        if !(1..=MAX_NAME_BYTES).contains(&name.len()) {
             return Err("a user's name must have 1 to 255 bytes".into());
         }
         let text = |key: &str| match &entry[key] {

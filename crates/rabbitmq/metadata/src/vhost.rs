@@ -79,6 +79,11 @@ impl VirtualHost {
         self.sources.values().map(|source| &source.exchange)
     }
 
+    /// All queues, ordered by name.
+    pub fn queues(&self) -> impl Iterator<Item = &Rc<Queue>> {
+        self.queues.values()
+    }
+
     /// All bindings, ordered by source and key. The default exchange has none.
     pub fn bindings(&self) -> impl Iterator<Item = &Binding> {
         self.sources.values().flat_map(|source| source.bindings.values().flatten())

@@ -57,6 +57,11 @@ impl Layout {
         self.sockets[&(node, self.client_port)]
     }
 
+    /// One of a broker's ports for clients, as `HOST:PORT`.
+    pub(crate) fn advertised_port(&self, port: u16) -> String {
+        host_and_port(&self.advertise, port)
+    }
+
     /// The address of each broker for clients, as `HOST:PORT`.
     pub(crate) fn advertised(&self) -> Vec<String> {
         self.brokers.iter().map(|node| host_and_port(&self.advertise, self.client_socket(*node).port())).collect()

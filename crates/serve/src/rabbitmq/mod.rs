@@ -4,6 +4,7 @@ mod control;
 mod directory;
 pub(crate) mod event_formatter;
 mod layout;
+mod management;
 mod probe;
 mod settings;
 mod setup;

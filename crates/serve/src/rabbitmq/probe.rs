@@ -11,6 +11,9 @@ use crate::Node;
 use crate::probe::{connect, read_some};
 use crate::queue::layout::Layout;
 
+/// The name by which a node knows an [`OwnStream`](host::real::OwnStream). The nodes trust it, whichever users they have.
+pub(super) const PEER: &str = "serve";
+
 /// One round of requests. Returns the reason why `nodes` are not ready.
 ///
 /// A node is ready when a client can declare a queue on it, which needs a leader of the metadata store and a copy that is

@@ -6,11 +6,14 @@ use std::net::{IpAddr, Ipv4Addr};
 use host::Address;
 use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
-use rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Settings, Version};
+use rabbitmq_broker::{
+    AMQP_PORT, Config, DISTRIBUTION_PORT, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version,
+};
 use scenario::System;
 use tokio::sync::oneshot;
 
 use super::layout::assign_ports;
+use super::management::ManagementPorts;
 use super::{DATA_DIR, directory, probe, settings};
 use crate::node::find;
 use crate::queue::layout::Layout;
@@ -59,6 +62,12 @@ pub struct RabbitMqSetup {
     version: Version,
     settings: Settings,
     limits: Limits,
+    /// The names of the settings that `--set` has given.
+    given: Vec<String>,
+    /// The options that all brokers share.
+    start_options: StartOptions,
+    management: ManagementPorts,
+    has_tls: bool,
 }
 
 impl RabbitMqSetup {
@@ -72,6 +81,8 @@ impl RabbitMqSetup {
             let reason = "must have 1 to 255 bytes".into();
             return Err(ServeError::Option { given: format!("--vhost `{name}`"), reason });
         }
+        let mut start_options = StartOptions::default();
+        start_options.trusted_peer = Some(probe::PEER);
         Ok(RabbitMqSetup {
             layout: assign_ports(options)?,
             separate_processes: options.separate_processes,
@@ -79,15 +90,91 @@ impl RabbitMqSetup {
             version: settings::version(&options.settings)?,
             settings,
             limits,
+            given: options.settings.iter().filter_map(|it| Some(it.split_once('=')?.0.trim().to_owned())).collect(),
+            start_options,
+            management: ManagementPorts::default(),
+            has_tls: false,
         })
     }
 
-    /// The `amqp://` URL of each node, with the default user and virtual host.
+    /// Replaces the default user by these administrators, unless a setting configures it.
+    ///
+    /// # Errors
+    /// If the nodes run in separate processes, whose protocol has no login.
+    pub fn with_users(mut self, users: &[scenario::User]) -> Result<RabbitMqSetup, ServeError> {
+        if users.is_empty() {
+            return Ok(self);
+        }
+        if self.separate_processes {
+            let reason = "cannot protect the ports between the processes of --node, which have no login; leave one out";
+            return Err(ServeError::Option { given: "--user".into(), reason: reason.into() });
+        }
+        self.replace_default_user(users.iter().map(|user| User::administrator(&user.name, &user.password)).collect());
+        Ok(self)
+    }
+
+    fn replace_default_user(&mut self, users: Vec<User>) {
+        let given: Vec<&str> = self.given.iter().map(String::as_str).collect();
+        self.start_options.replace_default_user(users, &self.settings, &given);
+    }
+
+    /// Makes `nodes` serve the management API, on ports that are counted from `first_port` at broker-1; 0 picks free ones.
+    /// With `None`, a cluster on port 5672 takes those from 15672 that are free, and any other picks free ones.
+    ///
+    /// # Errors
+    /// If a port that was asked for is taken or out of range.
+    pub fn with_management(self, nodes: &[Node], first_port: Option<u16>) -> Result<RabbitMqSetup, ServeError> {
+        Ok(RabbitMqSetup { management: ManagementPorts::assign(&self.layout, nodes, first_port)?, ..self })
+    }
+
+    /// Makes the URLs and the management API name TLS, which [`Cluster::require_tls`](crate::Cluster::require_tls) starts.
+    #[must_use]
+    pub fn with_tls(self, has_tls: bool) -> RabbitMqSetup {
+        RabbitMqSetup { has_tls, ..self }
+    }
+
+    /// The AMQP URL of each node, with the first user and the default virtual host. Only the default user has its password.
     pub fn urls(&self) -> Vec<String> {
+        self.format_urls(true)
+    }
+
+    /// Like [`RabbitMqSetup::urls`], but without a password that was given. For output that people read or keep.
+    pub fn urls_without_secrets(&self) -> Vec<String> {
+        self.format_urls(self.settings.default_pass == "guest")
+    }
+
+    fn format_urls(&self, shows_default_pass: bool) -> Vec<String> {
         let Settings { default_user, default_pass, default_vhost, .. } = &self.settings;
-        let [user, password, virtual_host] = [default_user, default_pass, default_vhost].map(|it| percent_encode(it));
-        let url = |address| format!("amqp://{user}:{password}@{address}/{virtual_host}");
-        self.layout.advertised().into_iter().map(url).collect()
+        let default = User::administrator(default_user, default_pass);
+        let login = match self.start_options.users.as_ref().map_or(Some(&default), |users| users.first()) {
+            Some(user) if *user == default && shows_default_pass => {
+                format!("{}:{}@", percent_encode(default_user), percent_encode(default_pass))
+            }
+            Some(user) => format!("{}@", percent_encode(&user.name)),
+            None => String::new(),
+        };
+        let (scheme, virtual_host) = (if self.has_tls { "amqps" } else { "amqp" }, percent_encode(default_vhost));
+        self.layout
+            .advertised()
+            .into_iter()
+            .map(|address| format!("{scheme}://{login}{address}/{virtual_host}"))
+            .collect()
+    }
+
+    /// The URL of the management API on each node that serves it.
+    pub fn management_urls(&self) -> Vec<String> {
+        let scheme = if self.has_tls { "https" } else { "http" };
+        let ports = self.management.sockets.values().map(|socket| socket.port());
+        ports.map(|port| format!("{scheme}://{}", self.layout.advertised_port(port))).collect()
+    }
+
+    fn start_options(&self, node: Node) -> StartOptions {
+        let mut options = self.start_options.clone();
+        if let Some(port) = self.management.port(node) {
+            options.management_port = Some(MANAGEMENT_PORT);
+            options.advertised = Some(Ports::new(self.layout.client_socket(node).port(), port, self.has_tls));
+        }
+        options
     }
 
     fn config(&self, id: i32) -> Config {
@@ -129,7 +216,7 @@ impl ClusterSetup for RabbitMqSetup {
     }
 
     fn addresses(&self) -> Addresses {
-        ports::addresses(&self.layout.sockets)
+        [&self.layout.sockets, &self.management.sockets].into_iter().flat_map(ports::addresses).collect()
     }
 
     fn limits(&self, _: Node) -> Limits {
@@ -148,12 +235,12 @@ impl ClusterSetup for RabbitMqSetup {
         tls: Option<NewTlsSession>,
     ) -> io::Result<NodeThread> {
         let Node::Broker(id) = node else { panic!("a RabbitMQ cluster has no {node}") };
-        let config = self.config(id);
+        let (config, start_options) = (self.config(id), self.start_options(node));
         // The broker has a file `incarnation` of its own, so its disk is a folder within that of the node.
         let options = NodeOptions { data: options.data.join(DATA_DIR), ..options };
         start_broker(options, tls, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
-            rabbitmq_broker::run_broker_until(host, config, stop)
+            rabbitmq_broker::run_broker_with(host, config, start_options, stop)
         })
     }
 
@@ -184,5 +271,14 @@ mod tests {
             ..RabbitMqOptions::default()
         };
         assert_eq!(RabbitMqSetup::new(&options).unwrap().urls()[1], "amqp://shop:p%40ss%3A%C3%BC@[::1]:5673/%2F");
+    }
+
+    #[test]
+    fn a_given_password_is_only_in_the_url_for_programs_and_only_that_of_the_default_user() {
+        let options = RabbitMqOptions { settings: vec!["default_pass=secret".into()], ..RabbitMqOptions::default() };
+        let setup = RabbitMqSetup::new(&options).unwrap().with_tls(true);
+        assert_eq!(setup.urls_without_secrets()[0], "amqps://guest@127.0.0.1:5672/%2F");
+        let user = scenario::User::new("shop".into(), "secret".into()).unwrap();
+        assert_eq!(setup.with_users(&[user]).unwrap().urls()[0], "amqps://shop@127.0.0.1:5672/%2F");
     }
 }

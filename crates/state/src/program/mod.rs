@@ -58,6 +58,7 @@ fn describe_exit(status: &str, was_requested: bool) -> String {
 pub fn describe_program_warning(problem: &str, subject: &str) -> String {
     match problem {
         "address-refused" => format!("was refused a connection to {subject}"),
+        "unserved-protocol" => format!("was refused a connection to {subject}, which needs --original"),
         "loopback-only" => format!("was refused a connection to {subject}, which listens only at 127.0.0.1"),
         "unreachable" => format!("cannot reach {subject}"),
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
@@ -92,6 +93,10 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "address-refused" => {
             "Only the scenario's nodes exist. Add a [[server]], a [[service]] or a [[stub]], and pass {url:NAME} in `env`. \
              If the node exists under another name or port, add HOST:PORT to its `aliases`, or to those of [cluster]."
+        }
+        "unserved-protocol" => {
+            "No built-in broker serves this protocol. Run with --original, and enable the plugin or connector in [original]. \
+             If the program means another server, add a [[server]]."
         }
         "loopback-only" => "Other nodes cannot reach a loopback address. Let the program bind to 0.0.0.0.",
         "unreachable" => {

@@ -297,7 +297,8 @@ impl<'a> Process<'a> {
                 self.connections.connect(id, address, route, self.host);
             }
             None => {
-                let cause = self.warn("address-refused", address);
+                let (problem, subject) = super::unserved::refusal(&self.run.plan, host, port);
+                let cause = self.warn(problem, subject);
                 self.connections.add_input(Input::ConnectFailed(id, ConnectError::Refused), cause);
             }
         }

@@ -1,6 +1,5 @@
 //! Runs an HTTP stub: a node that responds to requests as its routes say, and records each as a fact.
 
-mod http;
 mod registry;
 mod routes;
 pub mod smtp;
@@ -10,12 +9,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{CloseReason, Connection, Framing, Host, Label};
+use host::{CloseReason, Connection, Host};
+pub use http1::framing;
+pub(crate) use http1::parse_chunks;
+use http1::{self as http, Parsed, Parser, Request};
 use plan::{Stub, StubPreset};
-use trace::{EventId, EventKind, Name, Protocol};
+use trace::{EventId, EventKind, Name};
 
-pub(crate) use self::http::parse_chunks;
-use self::http::{Parsed, Parser, Request};
 pub(crate) use self::routes::percent_decode;
 use super::lines::{recorded, truncate};
 use crate::flows::{Envelope, Headers};
@@ -23,21 +23,6 @@ use crate::run_state::SharedState;
 
 /// The lowest status with which a server refuses a request.
 const FIRST_ERROR_STATUS: u16 = 400;
-const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
-
-/// The framing of HTTP connections. A frame is the bytes of one write, because the length of an HTTP message can depend on earlier
-/// ones (HEAD, `Expect`).
-pub fn framing() -> Framing {
-    Framing {
-        protocol: Protocol::Http,
-        maximum: u32::MAX as usize,
-        length: |buffered| Ok(Some(buffered.len()).filter(|length| *length > 0)),
-        describe: |frame, is_request| {
-            let method = METHODS.into_iter().find(|method| frame.starts_with(method.as_bytes()));
-            Label { api: method.filter(|_| is_request).map(Name::new), correlation: 0 }
-        },
-    }
-}
 
 /// The main function of a stub's node.
 pub async fn serve(host: Host, stub: Rc<Stub>, state: SharedState) {

@@ -4,8 +4,8 @@ use formats::Unsupported;
 use host::CloseReason;
 use trace::{EventId, EventKind, Name};
 
-use super::http::{self, Request};
 use super::{Server, recorded, truncate};
+use http1::{self as http, Request};
 
 impl Server {
     /// The schemas are in the run's state, so they outlive the stub's process, as a real registry's do in their topic.

@@ -25,7 +25,7 @@ pub struct Resources {
 pub struct Alarms(sorted::Map<NodeId, Resources>);
 
 impl Alarms {
-    pub(super) fn of(&self, node: NodeId) -> Resources {
+    pub fn of(&self, node: NodeId) -> Resources {
         self.0.get(&node).copied().unwrap_or_default()
     }
 

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use host::{BadFrame, Framing, Label};
+use rabbitmq_management::Statistics;
 use rabbitmq_queue::{Command, Message, Reply};
 use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
 use rabbitmq_raft::{Body, GroupId};
@@ -9,6 +10,7 @@ use trace::{Name, Protocol};
 
 use super::alarms::Resources;
 use crate::context::{ChannelKey, Incarnation, NodeId, QueueId};
+use crate::management::{decode_statistics, encode_statistics};
 use crate::mnesia::MnesiaMessage;
 use crate::queues::MirrorMessage;
 
@@ -75,6 +77,15 @@ pub enum PeerMessage {
         name: String,
         message: Message,
     },
+    /// Requests [`PeerMessage::Statistics`] for the management API.
+    StatisticsRequest {
+        id: u64,
+    },
+    /// The counts of the sender's connections, and of the queues that it leads.
+    Statistics {
+        id: u64,
+        statistics: Statistics,
+    },
     Mnesia(MnesiaMessage),
     /// A message between a mirrored queue's master and a mirror.
     Mirror {
@@ -119,7 +130,7 @@ macro_rules! labels {
 labels! {
     Handshake Heartbeat Alarms Stopping PreVote RequestVote Vote AppendEntries AppendEntriesReply InstallSnapshot
     TimeoutNow MetadataCommand StartQueue QueueStarted LeaderChange Enqueue Consume Cancel Get Settle ChannelDown
-    QueueCommand Confirm Nack Deliver QueueReply Applied QueueDown DirectReply Mnesia Mirror
+    QueueCommand Confirm Nack Deliver QueueReply Applied QueueDown DirectReply Mnesia Mirror Statistics
 }
 
 /// The framing of connections between nodes.
@@ -154,6 +165,7 @@ impl PeerMessage {
             PeerMessage::Request { request, .. } => request.api(),
             PeerMessage::Response { response, .. } => response.api(),
             PeerMessage::DirectReply { .. } => Api::DirectReply,
+            PeerMessage::StatisticsRequest { .. } | PeerMessage::Statistics { .. } => Api::Statistics,
             PeerMessage::Mnesia(_) => Api::Mnesia,
             PeerMessage::Mirror { .. } => Api::Mirror,
         }
@@ -185,6 +197,8 @@ impl PeerMessage {
                 writer.u8(13).u64(*channel).string(name).bytes(&message.encode())
             }
             PeerMessage::NotLeader => writer.u8(14),
+            PeerMessage::StatisticsRequest { id } => writer.u8(15).u64(*id),
+            PeerMessage::Statistics { id, statistics } => encode_statistics(writer.u8(16).u64(*id), statistics),
             PeerMessage::Mnesia(message) => message.encode(writer.u8(30)),
             PeerMessage::Mirror { queue, message } => message.encode(writer.u8(31).u64(*queue)),
         };
@@ -223,6 +237,8 @@ impl PeerMessage {
                 name: reader.string()?,
                 message: Message::decode(reader.bytes()?).map_err(invalid)?,
             },
+            15 => PeerMessage::StatisticsRequest { id: reader.u64()? },
+            16 => PeerMessage::Statistics { id: reader.u64()?, statistics: decode_statistics(reader)? },
             30 => PeerMessage::Mnesia(MnesiaMessage::decode(reader)?),
             31 => PeerMessage::Mirror { queue: reader.u64()?, message: MirrorMessage::decode(reader)? },
             _ => return Err(DecodeError::Invalid("type of a message")),

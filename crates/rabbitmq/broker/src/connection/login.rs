@@ -31,7 +31,10 @@ impl AccessControl for Handshake<'_> {
         let result = match credentials {
             Some((name, _)) if self.origin != Origin::Client => Ok(String::from_utf8_lossy(name).into_owned()),
             None if self.authorizer.ctx.has_mnesia() => Err("RabbitMQ 3.10 has no ANONYMOUS login; use PLAIN".into()),
-            _ => self.authorizer.authenticate(mechanism, credentials.unwrap_or(ANONYMOUS)).map(|it| it.name.clone()),
+            _ => {
+                let (name, password) = credentials.unwrap_or(ANONYMOUS);
+                self.authorizer.accounts().authenticate(mechanism, name, password).map(|user| user.name.clone())
+            }
         };
         result.map_err(|reason| self.refusal.set(Some(format!("ACCESS_REFUSED - {reason}")))).ok()
     }

@@ -81,6 +81,12 @@ impl Connections {
         self.connections.is_empty()
     }
 
+    /// The numbers of the clients' open connections and of their channels.
+    pub fn count_clients(&self) -> (usize, usize) {
+        let clients = self.connections.values().filter(|it| it.origin == Origin::Client && it.core.is_open(0));
+        clients.fold((0, 0), |(connections, channels), it| (connections + 1, channels + it.channels.len()))
+    }
+
     pub fn channel(&self, key: ChannelKey) -> Option<&Channel> {
         self.channels.get(&key)
     }

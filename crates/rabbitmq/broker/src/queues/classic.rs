@@ -118,6 +118,11 @@ impl ClassicQueues {
         self.0.get(&id).is_some_and(|queue| queue.state == State::Running)
     }
 
+    /// The counts of the queues that this node serves.
+    pub fn counts(&self) -> impl Iterator<Item = (QueueId, rabbitmq_queue::Counts)> {
+        self.0.iter().filter(|(_, it)| it.state == State::Running).map(|(id, it)| (*id, it.queue.counts()))
+    }
+
     pub fn is_deleting(&self, id: QueueId) -> bool {
         self.0.get(&id).is_some_and(|queue| queue.state == State::Deleting)
     }

@@ -88,6 +88,11 @@ impl QuorumQueues {
         self.0.values().filter(|member| member.group.is_leader()).map(|member| member.group.name)
     }
 
+    /// The counts of the queues that this node leads.
+    pub fn counts(&self) -> impl Iterator<Item = (QueueId, rabbitmq_queue::Counts)> {
+        self.0.iter().filter(|(_, member)| member.group.is_leader()).map(|(id, member)| (*id, member.counts()))
+    }
+
     pub fn leads_any(&self) -> bool {
         self.0.values().any(|member| member.group.is_leader())
     }

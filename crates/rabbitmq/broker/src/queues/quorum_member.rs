@@ -46,6 +46,10 @@ impl QuorumMember {
         self.queue.as_ref().map_or(0, Queue::memory_bytes)
     }
 
+    pub fn counts(&self) -> rabbitmq_queue::Counts {
+        self.queue.as_ref().map(Queue::counts).unwrap_or_default()
+    }
+
     /// Appends a change if this member leads, and returns its index.
     pub fn propose(&mut self, ctx: &Context, change: Change) -> Option<u64> {
         self.group.member.propose(QueueEntry { time: ctx.wall(), change }.encode()).ok().map(|position| position.index)
@@ -60,7 +64,7 @@ impl QuorumMember {
             }
             // As in RabbitMQ, the counts come from the leader's state without an entry in the log.
             Request::Command { command: Command::Declare { .. }, .. } => {
-                let counts = self.queue.as_ref().map(Queue::counts).unwrap_or_default();
+                let counts = self.counts();
                 respond(ctx, self.info.id, channel, Response::Reply(Reply::DeclareOk { counts }));
             }
             Request::Command { receipt, command, .. } => {

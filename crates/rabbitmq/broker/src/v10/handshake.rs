@@ -45,7 +45,7 @@ impl Connection {
     pub(super) fn on_login(&mut self, authorizer: Authorizer, login: &Login) {
         let mechanism = &login.mechanism;
         let credentials = credentials(login).ok_or_else(|| format!("malformed {mechanism} login"));
-        match credentials.and_then(|(name, password)| authorizer.authenticate(mechanism, (&name, &password))) {
+        match credentials.and_then(|(name, password)| authorizer.accounts().authenticate(mechanism, &name, &password)) {
             Ok(user) => {
                 self.login.user = user.name.as_str().into();
                 self.core.accept_login(core_time(authorizer.ctx));

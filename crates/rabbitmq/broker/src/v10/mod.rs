@@ -59,6 +59,10 @@ impl Connections {
         self.connections.is_empty()
     }
 
+    pub fn count(&self) -> usize {
+        self.connections.len()
+    }
+
     pub fn contains(&self, key: ConnectionKey) -> bool {
         self.connections.contains_key(&key)
     }

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
-use odradek_rabbitmq_broker::{AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, StartOptions, Version, run_broker_with};
+use odradek_rabbitmq_broker::{
+    AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, StartOptions, Version, run_broker_with,
+};
 use rabbitmq_client::{
     AMQPValue, Channel, ClientConfig, Connection, Content, Delivery, Event, FieldTable, Method, Properties, request,
 };
@@ -92,7 +94,9 @@ impl Cluster {
             let (stop, options) = (stop.clone(), options.clone());
             world.add_node(broker_name(id), move |host| {
                 let stop = stop.clone();
-                run_broker_with(host, config.clone(), options.borrow().clone(), async move {
+                let mut options = StartOptions::clone(&options.borrow());
+                options.management_port = Some(MANAGEMENT_PORT);
+                run_broker_with(host, config.clone(), options, async move {
                     stop.notified().await;
                     ROOT
                 })

@@ -1,29 +1,35 @@
-//! Parses HTTP/1.1 requests (RFC 9112), and writes responses.
+//! Parses requests.
 
 use bytes::{Buf, Bytes, BytesMut};
 use httparse::Status;
 
 /// The limit for a request with its body, in bytes.
-const MAX_REQUEST_BYTES: usize = 16 << 20;
+pub const MAX_REQUEST_BYTES: usize = 16 << 20;
+/// The limit for the request line with the headers, in bytes.
+pub const MAX_HEAD_BYTES: usize = 64 << 10;
 const MAX_HEADERS: usize = 100;
-/// The response that lets a client send its body.
-pub const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
 
+/// A complete request, without its headers.
 #[derive(PartialEq, Eq, Debug)]
 pub struct Request {
+    /// The method, such as `GET`.
     pub method: String,
     /// The path and the query.
     pub target: String,
+    /// The body, joined from its chunks.
     pub body: Vec<u8>,
     /// Whether the connection stays open after the response.
     pub keeps_alive: bool,
 }
 
+/// The result of [`Parser::next_request`].
 #[derive(PartialEq, Eq, Debug)]
 pub enum Parsed {
+    /// More bytes are needed.
     Incomplete,
-    /// The client waits for [`CONTINUE`]. Returned once for a request.
+    /// The client waits for [`CONTINUE`](crate::CONTINUE). Returned once for a request.
     ExpectsContinue,
+    /// A request, whose headers are in [`Parser::headers`].
     Request(Request),
     /// The bytes are no request, or one that is too large.
     Invalid,
@@ -34,11 +40,13 @@ pub enum Parsed {
 pub struct Parser {
     bytes: BytesMut,
     has_continued: bool,
+    chunks: Chunks,
     /// The headers of the last complete request.
-    pub headers: crate::flows::Headers,
+    pub headers: Vec<(String, Bytes)>,
 }
 
 impl Parser {
+    /// Adds received bytes.
     pub fn push(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
@@ -54,7 +62,10 @@ impl Parser {
     fn parse(&mut self) -> Option<Parsed> {
         let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
         let mut head = httparse::Request::new(&mut headers);
-        let Status::Complete(head_length) = head.parse(&self.bytes).ok()? else { return Some(Parsed::Incomplete) };
+        let Status::Complete(head_length) = head.parse(&self.bytes[..self.bytes.len().min(MAX_HEAD_BYTES)]).ok()?
+        else {
+            return (self.bytes.len() < MAX_HEAD_BYTES).then_some(Parsed::Incomplete);
+        };
         let values =
             |name: &'static str| head.headers.iter().filter(move |header| header.name.eq_ignore_ascii_case(name));
         let has = |name, token: &str| {
@@ -63,7 +74,7 @@ impl Parser {
         };
         let rest = &self.bytes[head_length..];
         let body = if has("transfer-encoding", "chunked") {
-            parse_chunks(rest)?
+            self.chunks.parse(rest)?
         } else {
             let length =
                 values("content-length").next().map_or(Some(0), |it| str::from_utf8(it.value).ok()?.parse().ok());
@@ -83,59 +94,39 @@ impl Parser {
     }
 }
 
+/// The complete chunks of a body so far. Keeping them makes the time linear in the body's length.
+#[derive(Default)]
+struct Chunks {
+    body: Vec<u8>,
+    /// The length of their encoding.
+    length: usize,
+}
+
+impl Chunks {
+    /// Continues with `bytes`, which begin with those of the earlier calls.
+    fn parse(&mut self, bytes: &[u8]) -> Option<Status<(Vec<u8>, usize)>> {
+        loop {
+            let Status::Complete((start, size)) = httparse::parse_chunk_size(&bytes[self.length..]).ok()? else {
+                return (bytes.len() - self.length <= MAX_HEAD_BYTES).then_some(Status::Partial);
+            };
+            let size = usize::try_from(size).ok().filter(|size| *size <= MAX_REQUEST_BYTES)?;
+            let (start, rest) = (self.length + start, &bytes[self.length + start..]);
+            if size == 0 {
+                return match httparse::parse_headers(rest, &mut [httparse::EMPTY_HEADER; MAX_HEADERS]).ok()? {
+                    Status::Complete((end, _)) => Some(Status::Complete((std::mem::take(self).body, start + end))),
+                    Status::Partial => (rest.len() <= MAX_HEAD_BYTES).then_some(Status::Partial),
+                };
+            }
+            let Some(chunk) = rest.get(..size + 2) else { return Some(Status::Partial) };
+            self.body.extend(chunk.strip_suffix(b"\r\n")?);
+            self.length = start + chunk.len();
+        }
+    }
+}
+
 /// Returns a chunked body and the length of its encoding, or `None` if that is invalid.
 pub fn parse_chunks(bytes: &[u8]) -> Option<Status<(Vec<u8>, usize)>> {
-    let (mut body, mut rest) = (Vec::new(), bytes);
-    loop {
-        let Status::Complete((start, size)) = httparse::parse_chunk_size(rest).ok()? else {
-            return Some(Status::Partial);
-        };
-        let size = usize::try_from(size).ok().filter(|size| *size <= MAX_REQUEST_BYTES)?;
-        rest = &rest[start..];
-        if size == 0 {
-            return Some(match httparse::parse_headers(rest, &mut [httparse::EMPTY_HEADER; MAX_HEADERS]).ok()? {
-                Status::Complete((trailers, _)) => Status::Complete((body, bytes.len() - rest.len() + trailers)),
-                Status::Partial => Status::Partial,
-            });
-        }
-        let Some((chunk, after)) = rest.split_at_checked(size + 2) else { return Some(Status::Partial) };
-        body.extend(chunk.strip_suffix(b"\r\n")?);
-        rest = after;
-    }
-}
-
-/// Writes the response to a request, or to bytes that are none.
-pub fn response(request: Option<&Request>, status: u16, body: &str) -> Bytes {
-    let mut text = format!("HTTP/1.1 {status} {}\r\n", reason_phrase(status));
-    if !request.is_some_and(|request| request.keeps_alive) {
-        text += "Connection: close\r\n";
-    }
-    if matches!(status, ..200 | 204 | 304) {
-        return (text + "\r\n").into();
-    }
-    let is_json = body.trim_start().starts_with(['{', '[']);
-    let content_type = if is_json { "application/json" } else { "text/plain; charset=utf-8" };
-    text += &format!("Content-Type: {content_type}\r\nContent-Length: {}\r\n\r\n", body.len());
-    if request.is_none_or(|request| request.method != "HEAD") {
-        text += body;
-    }
-    text.into()
-}
-
-fn reason_phrase(status: u16) -> &'static str {
-    match status {
-        200 => "OK",
-        201 => "Created",
-        202 => "Accepted",
-        204 => "No Content",
-        400 => "Bad Request",
-        404 => "Not Found",
-        409 => "Conflict",
-        429 => "Too Many Requests",
-        500 => "Internal Server Error",
-        503 => "Service Unavailable",
-        _ => "Status",
-    }
+    Chunks::default().parse(bytes)
 }
 
 #[cfg(test)]
@@ -201,11 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn responses_to_head_and_with_status_204_have_no_body() {
-        let (get, head) = (request("GET", "/", "", true), request("HEAD", "/", "", true));
-        let headers = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n";
-        assert_eq!(response(Some(&get), 200, "{}"), format!("{headers}{{}}"));
-        assert_eq!(response(Some(&head), 200, "{}"), headers);
-        assert_eq!(response(Some(&get), 204, "{}"), "HTTP/1.1 204 No Content\r\n\r\n");
+    fn a_head_above_the_limit_is_invalid_before_it_ends() {
+        assert_eq!(parse(&format!("GET /{}", "a".repeat(MAX_HEAD_BYTES)), 4096), [Parsed::Invalid]);
     }
 }
