@@ -11,6 +11,7 @@ mod faults;
 mod files;
 mod journey;
 mod listening;
+mod management;
 mod messages;
 mod no_cluster;
 mod script;

@@ -1,5 +1,8 @@
 //! Tests `odradek serve --system rabbitmq` as a process: its options, data directories, traces and control API.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
 use serde_json::{Value, json};
 
 use super::blocking_client::BlockingClient;
@@ -118,4 +121,52 @@ fn options_of_the_other_system_are_refused() {
         "events of all brokers",
     );
     assert_refused_untouched(&folder, "--system rabbitmq --scenario mail", "cannot be used with");
+}
+
+/// Sends bytes to the address in a URL, and returns all that arrives until the broker closes the connection.
+fn exchange(url: &Value, bytes: &[u8]) -> String {
+    let address = url.as_str().unwrap().rsplit(['/', '@']).find(|part| part.contains(':')).unwrap();
+    let (mut stream, mut received) = (TcpStream::connect(address).unwrap(), Vec::new());
+    stream.write_all(bytes).unwrap();
+    let _ = stream.read_to_end(&mut received);
+    String::from_utf8_lossy(&received).into_owned()
+}
+
+/// The status of a request with the Base64 of `NAME:PASSWORD`.
+fn status(url: &Value, login: &str, line: &str, body: &str) -> String {
+    let headers = format!("Authorization: Basic {login}\r\nConnection: close\r\nContent-Length: {}", body.len());
+    exchange(url, format!("{line} HTTP/1.1\r\n{headers}\r\n\r\n{body}").as_bytes())[9..12].to_owned()
+}
+
+#[test]
+fn declared_users_replace_guest_and_added_ones_are_stored_without_their_passwords() {
+    // The Base64 of `ops:hunter2`, `app:hunter3` and `guest:guest`.
+    let (ops, app, guest) = ("b3BzOmh1bnRlcjI=", "YXBwOmh1bnRlcjM=", "Z3Vlc3Q6Z3Vlc3Q=");
+    let folder = Folder::new("rabbitmq-users");
+    let (serving, ready) = start(&folder, "--data data --user ops:hunter2");
+    let (api, user) = (&ready["management_urls"][2], r#"{"password": "hunter3", "tags": "management"}"#);
+    assert_eq!(
+        [status(api, guest, "GET /api/whoami", ""), status(api, ops, "PUT /api/users/app", user)],
+        ["401", "201"]
+    );
+    let log = stop(serving);
+    assert!(log.contains("there is no user 'guest'; declare users with `serve --user"), "{log}");
+    let stored = std::fs::read(folder.0.join("data/broker-3/rabbitmq/raft.wal")).unwrap();
+    assert!(!format!("{ready}{log}{}", String::from_utf8_lossy(&stored)).contains("hunter"));
+    let (serving, ready) = start(&folder, "--data data");
+    let logins = [app, guest, ops].map(|login| status(&ready["management"], login, "GET /api/whoami", ""));
+    assert_eq!(logins, ["200", "200", "401"]);
+    stop(serving);
+    assert_refused_untouched(&folder, "--system rabbitmq --node broker-1 --user ops:hunter2", "which have no login");
+}
+
+#[test]
+fn a_client_of_another_protocol_gets_one_line_in_the_log() {
+    let folder = Folder::new("rabbitmq-protocols");
+    let (serving, ready) = start(&folder, "--brokers 1");
+    exchange(&ready["url"], b"CONNECT\naccept-version:1.2\n\n\0");
+    exchange(&ready["management"], b"\x16\x03\x01\x02\x00\x01\x00\x01");
+    let log = stop(serving);
+    let lines: Vec<_> = log.lines().filter(|line| line.contains("127.0.0.1")).collect();
+    assert!(matches!(lines[..], [stomp, tls] if stomp.contains("STOMP") && tls.contains("add --tls")), "{log}");
 }

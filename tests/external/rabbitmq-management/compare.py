@@ -20,6 +20,7 @@ LOCAL = {
     "product_name", "product_version", "description", "metadata",
 }  # fmt: skip
 NAMES_A_NODE = ("/api/nodes", "/api/cluster-name")
+ENTRY_KEYS = ("vhost", "name", "user", "source", "destination", "routing_key")
 STATISTICS_DELAY = 7
 
 
@@ -35,7 +36,12 @@ def send(port: int, line: str) -> tuple[int, str | None, object]:
     response = connection.getresponse()
     text = response.read()
     connection.close()
-    return response.status, response.getheader("Location"), json.loads(text) if text else None
+    document = json.loads(text) if text else None
+    if path.startswith("/api/definitions") and isinstance(document, dict):
+        # RabbitMQ exports the entries in the order of its hash tables.
+        for entries in (value for value in document.values() if isinstance(value, list)):
+            entries.sort(key=lambda entry: [entry.get(key, "") for key in ENTRY_KEYS])
+    return response.status, response.getheader("Location"), document
 
 
 def differences(real: object, ours: object, path: str, local: set[str]) -> Iterator[str]:

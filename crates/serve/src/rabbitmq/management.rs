@@ -55,3 +55,28 @@ impl ManagementPorts {
         self.sockets.get(&(node, MANAGEMENT_PORT)).map(|socket| socket.port())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::RabbitMqOptions;
+    use crate::rabbitmq::layout::assign_ports;
+
+    fn assign(port: u16, first_port: Option<u16>) -> Result<Vec<u16>, String> {
+        let layout = assign_ports(&RabbitMqOptions { port, ..RabbitMqOptions::default() }).unwrap();
+        let ports = ManagementPorts::assign(&layout, &layout.brokers, first_port).map_err(|error| error.to_string())?;
+        Ok(ports.sockets.values().map(|socket| socket.port()).collect())
+    }
+
+    #[test]
+    fn a_cluster_on_another_port_leaves_the_usual_ports_to_the_first() {
+        assert!(assign(5682, None).unwrap().iter().all(|port| !(15672..=15674).contains(port)));
+    }
+
+    #[test]
+    fn a_given_port_that_is_taken_or_one_of_amqp_is_refused() {
+        let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+        assert!(assign(5682, Some(taken.local_addr().unwrap().port())).unwrap_err().contains("cannot listen on"));
+        assert!(assign(5682, Some(5684)).unwrap_err().starts_with("--management-port 5684: must not"));
+    }
+}

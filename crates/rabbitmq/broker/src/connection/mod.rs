@@ -14,6 +14,7 @@ use sorted::Map;
 use trace::Name;
 
 pub use self::login::Origin;
+pub use self::reasons::{is_external, is_refused_by_host, with_remedy};
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
 use crate::config::{PartitionHandling, Version};
@@ -154,6 +155,15 @@ impl Node {
         };
         self.open_v10_connection(key, peer, socket);
         true
+    }
+
+    /// Responds to the first bytes of another protocol, without a second event for that refusal.
+    fn refuse_greeting(&mut self, key: ConnectionKey, bytes: &[u8]) {
+        self.with_core(key, |core, now| {
+            core.on_bytes(bytes, now);
+            core.take_silent_close();
+            core.disconnect();
+        });
     }
 
     /// Gives a connection's core an input.

@@ -1,10 +1,12 @@
 //! Records why the node closes a client's connection or channel.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use amqp::v091::{Frame, Method, Payload, SilentClose};
 use bytes::{Bytes, BytesMut};
-use trace::{EventId, EventKind, Name};
+use host::Greeting;
+use trace::{EventId, EventKind, Name, Protocol};
 
 use crate::context::Context;
 
@@ -16,6 +18,32 @@ const LIMITS: [(&str, &str, &str); 5] = [
     ("has reached the negotiated channel_max", "channel_max", "opened too many channels"),
     ("no frame was received within the idle timeout", "heartbeat", "missed its heartbeats"),
 ];
+
+/// The errors that a feature without a model causes: a part of RabbitMQ's text, and the remedy that the log adds.
+const REMEDIES: [(&str, &str); 4] = [
+    ("unknown exchange type 'x-", "the exchange types of plugins need --original"),
+    ("unsupported protocol header \"AMQP", "use AMQP 0-9-1, or 1.0 with version 4.2"),
+    ("Dynamic source not supported", "declare the queue first, or use --original"),
+    ("Dynamic target not supported", "declare the queue first, or use --original"),
+];
+
+/// The text of an error for the log.
+pub fn with_remedy(error: &str) -> Box<str> {
+    match REMEDIES.iter().find(|(part, _)| error.contains(part)) {
+        Some((_, remedy)) => format!("{error}; {remedy}").into(),
+        None => error.into(),
+    }
+}
+
+/// Whether a peer is in another process. The host names such a peer by its IP address.
+pub fn is_external(peer: Name) -> bool {
+    peer.as_str().parse::<IpAddr>().is_ok()
+}
+
+/// Whether the host has recorded that a connection with these first bytes has the wrong protocol.
+pub fn is_refused_by_host(peer: Name, protocol: Protocol, first_bytes: &[u8]) -> bool {
+    is_external(peer) && Greeting::of(first_bytes).is_some_and(|greeting| !greeting.fits(protocol))
+}
 
 impl Context {
     /// Records a frame for `peer`, if it is a Connection.Close or a Channel.Close. `reason` then replaces its text.
@@ -36,7 +64,7 @@ impl Context {
             _ => return None,
         };
         self.emit_limit_of_error(peer, text);
-        let text = reason.as_deref().unwrap_or(text).into();
+        let text = with_remedy(reason.as_deref().unwrap_or(text));
         Some(self.emit(EventKind::AmqpException { peer, code, closes_connection, text }))
     }
 

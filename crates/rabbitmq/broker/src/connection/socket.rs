@@ -12,7 +12,7 @@ use amqp::v091::{AMQPValue, FieldTable, ServerConfig};
 use host::{Connection, Frame, FrameReceiver, Framing, Label, Listener, Notify};
 use trace::{Name, Protocol};
 
-use super::Origin;
+use super::{Origin, is_refused_by_host};
 use crate::config::Version;
 use crate::context::{ConnectionKey, Context};
 use crate::handle::Handle;
@@ -125,6 +125,9 @@ async fn serve(handle: Handle, Connection { sender, mut receiver, peer, .. }: Co
     let reading = async {
         let mut is_header = true;
         while let Ok(first) = receiver.next().await {
+            if is_header && is_refused_by_host(peer, Protocol::Amqp, &first.bytes) {
+                handle.on(first.cause, |node| node.refuse_greeting(key, &first.bytes));
+            }
             if std::mem::take(&mut is_header)
                 && is_v10_header(&first.bytes)
                 && handle.with(|node| node.switch_to_v10(key))

@@ -12,10 +12,10 @@ use http1::{Parsed, Parser, Request};
 use rabbitmq_management::{Action, NodeStatus, Ports, Response, Session, Statistics, View};
 use rabbitmq_metadata::DEFAULT_VHOST;
 use rabbitmq_queue::Kind;
-use trace::{EventKind, Name, QueueType};
+use trace::{EventKind, Name, Protocol, QueueType};
 
 pub use self::statistics::{PendingStatistics, decode_statistics, encode_statistics};
-use crate::connection::{Origin, Socket};
+use crate::connection::{Origin, Socket, is_refused_by_host};
 use crate::handle::Handle;
 use crate::node::Node;
 
@@ -37,11 +37,14 @@ pub async fn accept_http_clients(handle: &Handle, listener: Option<Listener>) ->
 
 /// Responds to the requests of one connection, until it ends or should end.
 async fn serve(handle: &Handle, Connection { sender, mut receiver, peer, .. }: Connection) -> Option<()> {
-    let mut parser = Parser::default();
+    let (mut parser, mut is_first) = (Parser::default(), true);
     while !handle.with(|node| node.ctx.is_stopping) {
         let (bytes, is_last) = match parser.next_request() {
             Parsed::Incomplete => {
                 let frame = handle.host.timeout(IDLE_TIMEOUT, receiver.next()).await.ok()?.ok()?;
+                if std::mem::take(&mut is_first) && is_refused_by_host(peer, Protocol::Http, &frame.bytes) {
+                    return None;
+                }
                 handle.cause.set(frame.cause);
                 parser.push(&frame.bytes);
                 continue;

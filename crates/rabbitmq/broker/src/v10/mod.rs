@@ -23,7 +23,7 @@ use trace::{EventKind, Name};
 use self::link::{Link, LinkContext, LinkState};
 use crate::access::{Authorizer, Login};
 use crate::client::Notice;
-use crate::connection::{Socket, core_time};
+use crate::connection::{Socket, core_time, with_remedy};
 use crate::context::{ChannelKey, ConnectionKey, QueueId};
 use crate::node::Node;
 use crate::timers::Timer;
@@ -202,7 +202,7 @@ impl Node {
             Output::Detached(id, _) => connection.links.remove(&id).into_iter().for_each(|it| self.remove_link(it)),
             Output::ErrorSent { error, closes_connection } => {
                 let condition = Name::new(&condition_name(&error.condition));
-                let text: Box<str> = connection.refusal.take().or(error.description).unwrap_or_default().into();
+                let text = with_remedy(&connection.refusal.take().or(error.description).unwrap_or_default());
                 self.ctx.emit_limit_of_error(connection.peer, &text);
                 self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
             }
