@@ -130,7 +130,7 @@ pub fn table() -> Vec<(String, String)> {
         row("`rate` of a producer", &format!("{RATE}/s")),
         row("`count` of a burst", &BURST),
         row("`value` of a producer", &Size(VALUE_BYTES)),
-        row("`samples` or `schema` of a producer", &Size(INPUT_FILE_BYTES)),
+        row("`samples` or `schema` of a producer; `definitions` of RabbitMQ", &Size(INPUT_FILE_BYTES)),
         row("`samples` and `schema` of all producers", &Size(INPUT_BYTES)),
         row(&run_bytes, &Size(RUN_BYTES)),
         row("estimated memory of a run without a warning", &Size(MEMORY_WARNING_BYTES)),

@@ -38,6 +38,8 @@ pub struct Plan {
     pub topics: Vec<Topic>,
     /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
     pub queueing: Queueing,
+    /// RabbitMQ's further virtual hosts, its policies and the content of its definitions file.
+    pub definitions: crate::rabbitmq::PlanDefinitions,
     /// The services that write.
     pub producers: Vec<Producer>,
     /// The `delay` of each producer that has one, by its name.

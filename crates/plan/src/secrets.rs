@@ -34,7 +34,7 @@ pub fn hide_secrets(text: &str) -> Cow<'_, str> {
 pub(crate) fn secret_start(text: &str) -> Option<usize> {
     let mut name_start = 0;
     let value = text.match_indices(['=', ':']).find_map(|(separator, _)| {
-        let before = text[name_start..separator].trim_end_matches([' ', '\t', '"', '\'']);
+        let before = text[name_start..separator].trim_end_matches([' ', '\t', '"', '\'', '\\']);
         name_start = separator + 1;
         let name = before.rsplit(|c: char| !(c.is_alphanumeric() || matches!(c, '.' | '_' | '-'))).next()?;
         let name = name.to_ascii_lowercase().replace(['_', '-'], ".");

@@ -84,8 +84,11 @@ impl Plan {
             _ => None,
         });
         let users = &self.security.users;
-        for password in users.iter().map(|user| &user.password).chain(of_default_user) {
-            if password.len() >= MIN_SEARCHED_LENGTH && users.iter().all(|user| user.name != *password) {
+        let of_scenario = users.iter().map(|user| &user.password).chain(of_default_user).map(String::as_str);
+        let imported = &self.definitions.content;
+        let is_name = |it: &str| users.iter().any(|user| user.name == it) || imported.users.iter().any(|user| user["name"] == it);
+        for password in of_scenario.chain(imported.secrets()) {
+            if password.len() >= MIN_SEARCHED_LENGTH && text.len() >= password.len() && !is_name(password) {
                 text = text.replace(password, &mask(password));
                 text = text.replace(&crate::server::percent_encode(password), &mask(password));
             }
@@ -102,6 +105,7 @@ impl Plan {
             }
         }
         plan.security.users.iter_mut().for_each(|user| user.password = mask(&user.password));
+        std::sync::Arc::make_mut(&mut plan.definitions.content).remove_secrets();
         if let Some((_, Value::Text(password))) = self.cluster.config.given().find(|(name, _)| *name == DEFAULT_PASS) {
             plan.cluster.config.set(DEFAULT_PASS, Value::Text(mask(password)));
         }

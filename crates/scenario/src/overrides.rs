@@ -13,6 +13,7 @@ const ARRAY_TABLES: &[&str] = &[
     "queue",
     "exchange",
     "binding",
+    "policy",
     "producer",
     "consumer",
     "processor",

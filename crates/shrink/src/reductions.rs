@@ -53,6 +53,7 @@ pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Pla
     change(&mut smaller);
     remove_unused_entries(&mut smaller);
     smaller.derive_routes();
+    smaller.apply_definitions();
     (smaller != *plan).then_some(smaller)
 }
 

@@ -25,6 +25,11 @@ pub fn check(plan: &Plan, release: &RabbitMq) -> Result<(), ConfirmError> {
             "a real RabbitMQ cluster can have at most {limit} brokers: lower cluster.brokers"
         )));
     }
+    if !plan.definitions.is_empty() || !plan.security.users.is_empty() {
+        return Err(ConfirmError::Mismatch(
+            "a run in real time does not apply `definitions`, `vhosts`, [[policy]] or [[user]]: add --simulated".into(),
+        ));
+    }
     if planned == release.series() || (plan.queueing.is_rabbitmq_3() && installed.starts_with("4.")) {
         return Ok(());
     }

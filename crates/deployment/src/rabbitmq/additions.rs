@@ -42,7 +42,7 @@ impl Additions {
         let keys = policy.definition.entries.iter().map(|(key, it)| (key.as_str(), json_value(key, &it.value)));
         let apply_to = if self.dialect == Dialect::Definitions { "apply-to" } else { "applyTo" };
         let fields = [
-            ("pattern", &*quoted(&policy.pattern.text)),
+            ("pattern", &*quoted(policy.pattern.as_str())),
             (apply_to, &*quoted(&policy.apply_to)),
             ("priority", &*policy.priority.to_string()),
             ("definition", &*object(keys)),

@@ -91,7 +91,7 @@ fn queue_text(queue: &PartQueue) -> String {
 }
 
 pub(super) fn policy_text(policy: &Policy) -> String {
-    format!("{:?} {} {} {:?}", policy.pattern.text, policy.apply_to, policy.priority, values(&policy.definition))
+    format!("{:?} {} {} {:?}", policy.pattern.as_str(), policy.apply_to, policy.priority, values(&policy.definition))
 }
 
 fn values(settings: &Settings) -> Vec<(&String, &String)> {

@@ -39,6 +39,7 @@ pub fn check(plan: &Plan, releases: &[RabbitMq]) -> Result<(), String> {
         return Err(format!("the original RabbitMQ runs with at most {limit} brokers\nhelp: lower cluster.brokers"));
     }
     check_values(plan)?;
+    super::definitions::check(plan)?;
     check_memory(plan)
 }
 

@@ -8,7 +8,7 @@ use tracer::WORKING_DIRECTORY;
 
 use super::config::{COOKIE, advanced_config, rabbitmq_conf};
 use super::release::RabbitMq;
-use super::status;
+use super::{definitions, status};
 
 /// The folder of a node's data, and the file with the modules that it loads at once.
 pub const DATA: &str = "data";
@@ -80,8 +80,14 @@ pub fn launch(plan: &Plan, Runnable { release, plugins, home, modules }: &Runnab
     env.extend(constants.map(|(name, value)| (name, value.to_owned())));
 
     let enabled: Vec<String> = plugins.iter().map(|name| format!("'{name}'")).collect();
+    let (mut conf, imported) = (conf(plan, id), definitions::content(plan).filter(|_| id == 1));
+    if imported.is_some() {
+        // A second import would keep the node from starting while the others are down.
+        let path = format!("{WORKING_DIRECTORY}/{}", definitions::FILE);
+        conf += &format!("load_definitions = {path}\ndefinitions.skip_if_unchanged = true\n");
+    }
     let files = [
-        ("rabbitmq.conf", &*conf(plan, id)),
+        ("rabbitmq.conf", &*conf),
         ("advanced.config", &advanced_config(plan, id)),
         ("enabled_plugins", &format!("[{}].\n", enabled.join(", "))),
         // The hosts file has all nodes, and the system's resolver is a process of its own.
@@ -89,11 +95,12 @@ pub fn launch(plan: &Plan, Runnable { release, plugins, home, modules }: &Runnab
         ("status.erl", status::SCRIPT),
         (".erlang.cookie", COOKIE),
     ];
+    let files = files.into_iter().chain(imported.as_deref().map(|text| (definitions::FILE, text)));
     Launch {
         title: release.title(),
         command: command.into_iter().map(str::to_owned).collect(),
         env: env.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
-        files: files.map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())).into(),
+        files: files.map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())).collect(),
         ..Launch::default()
     }
 }

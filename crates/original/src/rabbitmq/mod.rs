@@ -1,6 +1,7 @@
 //! The original RabbitMQ: its releases, its configuration, and the status that its nodes report.
 
 pub mod config;
+mod definitions;
 mod distribution;
 mod fit;
 mod home;

@@ -76,7 +76,8 @@ pub fn formed_cluster(plan: &Plan, release: &Runnable, train: Train<'_>) -> Resu
 
 /// The Erlang expression with which the first broker mirrors the plan's mirrored queues on all nodes.
 fn mirror_policy(plan: &Plan) -> String {
-    let mirrored = plan.queueing.queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
+    let queues = plan.declared_topology().queues;
+    let mirrored = queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
     let escape = |name: &String| name.bytes().map(|byte| format!("\\\\x{byte:02x}")).collect::<String>();
     let names: Vec<String> = mirrored.map(|queue| escape(&queue.name)).collect();
     if names.is_empty() {

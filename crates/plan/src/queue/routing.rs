@@ -24,6 +24,11 @@ impl Queueing {
         self.exchange(name).map(|exchange| exchange.exchange_type).or_else(standard)
     }
 
+    /// Whether an exchange routes by the names of queues: the empty name, or `VHOST/` in a further virtual host.
+    pub fn is_default_exchange(&self, name: &str) -> bool {
+        name.is_empty() || (name.ends_with('/') && self.exchange(name).is_none())
+    }
+
     /// Whether an `x-local-random` exchange is bound to the queue. [`Queueing::route`] lists all queues of such an
     /// exchange, and a message reaches at most one of them.
     pub fn is_chosen_at_random(&self, queue: &str) -> bool {
@@ -37,8 +42,9 @@ impl Queueing {
     /// [`Subscription`](crate::Subscription) whose selector matches, even if it does not exist yet. The selector of a
     /// queue's consumer does not change the route: see [`Receiver::selects`](crate::Receiver::selects).
     pub fn route(&self, exchange: &str, routing_key: &str, headers: &BTreeMap<String, String>) -> BTreeSet<&str> {
-        if exchange.is_empty() {
-            return self.queue(routing_key).map(|queue| queue.name.as_str()).into_iter().collect();
+        if self.is_default_exchange(exchange) {
+            let queue = self.queues.iter().find(|queue| queue.name.strip_prefix(exchange) == Some(routing_key));
+            return queue.map(|queue| queue.name.as_str()).into_iter().collect();
         }
         let (mut queues, mut visited, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![exchange]);
         while let Some(name) = pending.pop() {

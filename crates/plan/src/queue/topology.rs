@@ -22,7 +22,8 @@ pub struct Queue {
     /// The id of the broker through which the queue is declared. Unused if the queue has an `owner`.
     pub leader: u32,
     /// The arguments of the declaration, such as `x-delivery-limit`, without `x-queue-type`. Times are in
-    /// milliseconds and sizes in bytes. A value is an integer, a text or a boolean.
+    /// milliseconds and sizes in bytes. A value is an integer, a text or a boolean. In [`Plan::queueing`](crate::Plan)
+    /// they include the effect of the queue's policies; see [`Plan::declared_topology`](crate::Plan::declared_topology).
     pub arguments: BTreeMap<String, Value>,
 }
 

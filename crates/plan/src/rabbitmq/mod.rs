@@ -4,6 +4,7 @@ mod allowances;
 mod bounds;
 mod buggify;
 mod catalogue;
+mod definitions;
 pub mod events;
 mod login;
 pub mod methods;
@@ -15,6 +16,7 @@ mod write;
 
 pub use self::allowances::QUEUE_ALLOWANCES;
 pub(crate) use self::catalogue::CATALOGUE;
+pub use self::definitions::{PlanDefinitions, qualified_name};
 use crate::{Cluster, Duration, Plan, Queueing};
 
 /// The values of `[cluster] version`, the default first.

@@ -20,9 +20,9 @@ pub(super) const BROKER: &[Setting] = &[
     millis(Broker, "dead_letter_worker_publisher_confirm_timeout", 180_000, 1, "The time after which a quorum queue sends an unconfirmed at-least-once dead letter again."),
     count(Broker, "dead_letter_worker_consumer_prefetch", 32, 1, "The number of unconfirmed at-least-once dead letters at which a quorum queue forwards no more, to any target."),
     millis(Broker, "raft.adaptive_failure_detector.poll_interval", 5_000, 1, "The interval at which the failure detector of quorum queues examines the other nodes."),
-    text(Broker, "default_user", Fallback::Text("guest"), "The only user. Built-in clients and `{url}` use it."),
+    text(Broker, "default_user", Fallback::Text("guest"), "The user that exists unless there is a `[[user]]`. Built-in clients and `{url}` use it."),
     text(Broker, "default_pass", Fallback::Text("guest"), "The password of `default_user`."),
-    text(Broker, "default_vhost", Fallback::Text("/"), "The only virtual host, which has the scenario's queues and exchanges."),
+    text(Broker, "default_vhost", Fallback::Text("/"), "The virtual host of `[[queue]]`, `[[exchange]]` and `{url}`."),
 ];
 
 /// The largest value of a numeric setting; `None` if RabbitMQ has no such setting.

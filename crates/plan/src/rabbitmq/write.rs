@@ -1,16 +1,50 @@
 //! Serializes the queues, routes and services of a plan for RabbitMQ as TOML.
 
+use rabbitmq_definitions::{Definitions, Policy, PolicyKind, VirtualHostEntry, table_to_json};
+
 use crate::queue::write::{connection, headers, processing, table};
 use crate::write::{Writer, quoted, string_array, text};
 use crate::{Binding, Consumer, Plan, Producer, Publisher, Queue, Subscriber, Value};
 
 pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
     out.key("version", text(&plan.queueing.version));
+    let mut file = Definitions::clone(&plan.definitions.content);
+    (file.policies, file.operator_policies) = Default::default();
+    let mut only_names = Definitions::default();
+    only_names.vhosts = file.vhosts.iter().map(|vhost| VirtualHostEntry::new(&vhost.name)).collect();
+    if file != only_names {
+        out.key("definitions", format!("{{ text = {} }}", text(&file.to_json().to_string())));
+    } else if !file.vhosts.is_empty() {
+        out.key("vhosts", string_array(&file.vhosts.into_iter().map(|vhost| vhost.name).collect::<Vec<_>>()));
+    }
+}
+
+fn policy(out: &mut Writer, kind: PolicyKind, policy: &Policy) {
+    fn value(json: &serde_json::Value) -> String {
+        match json {
+            serde_json::Value::String(string) => text(string),
+            serde_json::Value::Array(items) => format!("[{}]", items.iter().map(value).collect::<Vec<_>>().join(", ")),
+            number => number.to_string(),
+        }
+    }
+    out.header("[[policy]]");
+    out.key("name", text(&policy.name));
+    out.key("vhost", text(&policy.vhost));
+    out.optional("operator", (kind == PolicyKind::Operator).then_some(true));
+    out.key("pattern", text(policy.pattern.as_str()));
+    out.key("apply_to", text(policy.apply_to.name()));
+    out.key("priority", policy.priority);
+    let definition = table_to_json(&policy.definition);
+    let entries = definition.as_object().into_iter().flatten().map(|(key, it)| format!("{key} = {}", value(it)));
+    table(out, "definition", &entries.collect::<Vec<_>>());
 }
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
-    let queueing = &plan.queueing;
+    for kind in PolicyKind::ALL {
+        plan.definitions.content.policies(kind).iter().for_each(|it| policy(out, kind, it));
+    }
+    let queueing = &plan.declared_topology();
     for exchange in &queueing.exchanges {
         out.header("[[exchange]]");
         out.key("name", text(&exchange.name));

@@ -6,10 +6,10 @@ use host::{BoxFuture, Host};
 use plan::{Plan, QueueType};
 use queue_harness::audit::{Audit, CALL_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};
 use queue_harness::services::{CONNECT_TIMEOUT, REOPEN_DELAY};
-use rabbitmq_client::{Channel, ClientConfig, Connection, Error, Event, FieldTable, Method, request};
+use rabbitmq_client::{Channel, Connection, Error, Event, FieldTable, Method, request};
 use trace::{EventId, Name};
 
-use super::link::{address, login};
+use super::link::{address, local_name, login_for};
 use super::message;
 
 /// The reason why a broker does not serve a queue.
@@ -30,7 +30,7 @@ impl From<Error> for Failure {
 /// Drains all queues of the plan, and records the result for each.
 pub async fn audit(host: Host, plan: &Plan) {
     let audit = &Audit::new(&host, plan);
-    let auditor = Auditor { host: &host, plan, audit, config: login(plan) };
+    let auditor = Auditor { host: &host, plan, audit };
     let readers =
         audit.queues.iter().map(|(queue, status)| Box::pin(auditor.read(*queue, status)) as BoxFuture<'_, ()>);
     audit.run(readers.collect()).await;
@@ -40,7 +40,6 @@ struct Auditor<'a> {
     host: &'a Host,
     plan: &'a Plan,
     audit: &'a Audit<'a>,
-    config: ClientConfig,
 }
 
 impl Auditor<'_> {
@@ -98,17 +97,21 @@ impl Auditor<'_> {
         }
     }
 
-    async fn open(&self, broker: u32) -> Result<(Channel, EventId), Failure> {
+    fn local(&self, queue: Name) -> &'static str {
+        local_name(self.plan, queue.as_str())
+    }
+
+    async fn open(&self, broker: u32, queue: Name) -> Result<(Channel, EventId), Failure> {
         let connection =
-            Connection::open(self.host, address(broker), self.config.clone(), CONNECT_TIMEOUT, self.host.started());
+            Connection::open(self.host, address(broker), login_for(self.plan, queue.as_str()), CONNECT_TIMEOUT, self.host.started());
         let connection = connection.await.map_err(|_| Failure::Unreachable)?;
         Ok((self.in_time(connection.open_channel(connection.opened())).await?, connection.opened()))
     }
 
     async fn subscribe(&self, broker: u32, queue: Name) -> Result<Channel, Failure> {
-        let (mut channel, cause) = self.open(broker).await?;
+        let (mut channel, cause) = self.open(broker, queue).await?;
         self.in_time(channel.call(cause, request::prefetch(PREFETCH))).await?;
-        self.in_time(channel.call(cause, request::consume(queue.as_str(), false, FieldTable::default()))).await?;
+        self.in_time(channel.call(cause, request::consume(self.local(queue), false, FieldTable::default()))).await?;
         Ok(channel)
     }
 
@@ -120,8 +123,8 @@ impl Auditor<'_> {
         let connection = channel.connection();
         self.host.timeout(CALL_TIMEOUT, connection.close(connection.opened())).await.map_err(|_| Failure::Other)?;
         self.host.sleep(POLL_INTERVAL).await;
-        let (mut channel, cause) = self.open(broker).await?;
-        let (response, cause) = self.in_time(channel.call(cause, request::inspect_queue(queue.as_str()))).await?;
+        let (mut channel, cause) = self.open(broker, queue).await?;
+        let (response, cause) = self.in_time(channel.call(cause, request::inspect_queue(self.local(queue)))).await?;
         self.host.timeout(CALL_TIMEOUT, channel.connection().close(cause)).await.map_err(|_| Failure::Other)?;
         match response.method {
             Method::QueueDeclareOk { message_count: 0, consumer_count: 0, .. } => Ok(()),
@@ -130,7 +133,7 @@ impl Auditor<'_> {
     }
 
     async fn inspect(&self, channel: &mut Channel, queue: Name, cause: EventId) -> Result<Status, Failure> {
-        let (response, _) = self.in_time(channel.call(cause, request::inspect_queue(queue.as_str()))).await?;
+        let (response, _) = self.in_time(channel.call(cause, request::inspect_queue(self.local(queue)))).await?;
         Ok(match response.method {
             Method::QueueDeclareOk { message_count: 0, consumer_count: 1, .. } => Status::Empty,
             Method::QueueDeclareOk { message_count: 0, consumer_count: 2.., .. } => Status::Shared,

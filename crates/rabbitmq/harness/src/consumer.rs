@@ -13,7 +13,7 @@ use queue_harness::worker;
 use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
 use trace::{EventId, EventKind, Name, Settlement};
 
-use super::link::Link;
+use super::link::{Link, local_name, login_for};
 use super::{copies, declare, message};
 
 /// Runs node `instance` of a consumer. On `stop` it cancels its subscriptions, finishes its work and closes its connection.
@@ -26,7 +26,8 @@ pub async fn consume(
 ) {
     let process = &Consumer::new(&host, plan, consumer, state);
     let service = Service { host: &host, plan, consumer, process, to_close: RefCell::default() };
-    let link = Link::new(&host, plan, plan.broker_order(&consumer.name, instance), process.subscriber.heartbeat);
+    let config = login_for(plan, &consumer.topics[0]);
+    let link = Link::new(&host, config, plan.broker_order(&consumer.name, instance), process.subscriber.heartbeat);
     process.run(stop, Box::pin(service.stay_connected(link)), Box::pin(service.close())).await;
 }
 
@@ -92,9 +93,9 @@ impl Service<'_> {
             Some(channel) => channel,
             None => connection.open_channel(cause).await?,
         };
-        let queueing = &self.plan.queueing;
-        if let Some(owned) = queueing.queue(queue.as_str()).filter(|it| it.owner.as_ref() == Some(&self.consumer.name))
-        {
+        if self.plan.queueing.queue(queue.as_str()).is_some_and(|it| it.owner.as_ref() == Some(&self.consumer.name)) {
+            let queueing = &self.plan.declared_topology();
+            let owned = queueing.queue(queue.as_str()).expect("only a [[queue]] has an owner");
             for method in declare::queue_with_bindings(owned, queueing) {
                 cause = channel.call(cause, method).await?.1;
             }
@@ -106,7 +107,7 @@ impl Service<'_> {
         }
         cause = channel.call(cause, request::prefetch(self.process.subscriber.prefetch)).await?.1;
         cause = channel
-            .call(cause, request::consume(queue.as_str(), self.process.subscriber.ack == Ack::Auto, arguments))
+            .call(cause, request::consume(local_name(self.plan, queue.as_str()), self.process.subscriber.ack == Ack::Auto, arguments))
             .await?
             .1;
         self.host.emit(cause, EventKind::SubscriptionStarted { queue, broker: connection.peer() });
@@ -131,7 +132,7 @@ impl Service<'_> {
     async fn cancel(&self, mut channel: Channel, queue: Name) {
         let cause = *self.process.stopped.wait().await;
         // Closing the connection ends the subscription too, so a failure changes nothing.
-        let _ = self.host.timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(queue.as_str()))).await;
+        let _ = self.host.timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(local_name(self.plan, queue.as_str())))).await;
         while let Some(Ok((event, cause))) = channel.try_next() {
             if let Event::Delivery(delivery) = event {
                 self.on_delivery(queue, &delivery, channel.sender(), cause);
@@ -142,8 +143,9 @@ impl Service<'_> {
 
     fn on_delivery(&self, queue: Name, delivery: &Delivery, channel: Sender, cause: EventId) {
         let worker = &self.process.worker;
-        let original =
-            worker.failures.makes_copies().then(|| copies::original(&delivery.content, channel.connection()));
+        let prefix = || queue.as_str().len() - local_name(self.plan, queue.as_str()).len();
+        let original = || copies::original(&delivery.content, channel.connection(), prefix());
+        let original = worker.failures.makes_copies().then(original);
         let handle = Box::new(Unsettled { channel, tag: delivery.delivery_tag });
         worker.add(queue, message::info(&delivery.content), delivery.redelivered, (handle, original), cause);
     }

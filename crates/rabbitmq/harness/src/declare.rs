@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use plan::{Binding, Exchange, Queue, QueueType, Queueing, Value};
+use plan::{Binding, Exchange, Queue, Queueing};
 use rabbitmq_client::{AMQPValue, FieldTable, Method, request};
+use rabbitmq_definitions::Definitions;
 
 pub fn exchange(exchange: &Exchange) -> Method {
     let mut arguments = FieldTable::default();
@@ -13,20 +14,10 @@ pub fn exchange(exchange: &Exchange) -> Method {
     request::declare_exchange(&exchange.name, exchange.exchange_type.name(), arguments)
 }
 
-/// The declaration of a queue, followed by those of the bindings to it.
+/// The declaration of a queue, followed by those of the bindings to it. Both are from [`plan::Plan::declared_topology`].
 pub fn queue_with_bindings(queue: &Queue, queueing: &Queueing) -> Vec<Method> {
-    let mut arguments = FieldTable::default();
-    // A policy of the brokers makes a classic queue mirrored.
-    let queue_type = if queue.queue_type == QueueType::Quorum { "quorum" } else { "classic" };
-    arguments.insert("x-queue-type".into(), text(queue_type));
-    for (name, value) in &queue.arguments {
-        let value = match value {
-            Value::Integer(number) => AMQPValue::LongLongInt(*number),
-            Value::Boolean(flag) => AMQPValue::Boolean(*flag),
-            other => text(&other.to_string()),
-        };
-        arguments.insert(name.as_str().into(), value);
-    }
+    let mut arguments = queue.argument_table();
+    arguments.insert("x-queue-type".into(), text(queue.kind().name()));
     let declaration = Method::QueueDeclare {
         ticket: 0,
         queue: queue.name.as_str().into(),
@@ -44,6 +35,35 @@ pub fn queue_with_bindings(queue: &Queue, queueing: &Queueing) -> Vec<Method> {
 pub fn binding(binding: &Binding) -> Method {
     let bind = if binding.to_exchange { request::bind_exchange } else { request::bind_queue };
     bind(&binding.destination, &binding.exchange, &binding.routing_key, text_table(&binding.headers))
+}
+
+/// The declarations of a file's exchanges, queues and bindings, each with its description and its virtual host.
+pub fn definitions(definitions: &Definitions) -> Vec<(String, &str, Method)> {
+    let exchanges = definitions.exchanges.iter().map(|it| {
+        let mut method = request::declare_exchange(&it.name, &it.exchange_type, it.arguments.clone());
+        if let Method::ExchangeDeclare { durable, auto_delete, internal, .. } = &mut method {
+            (*durable, *auto_delete, *internal) = (it.durable, it.auto_delete, it.internal);
+        }
+        (it.to_string(), it.vhost.as_str(), method)
+    });
+    let queues = definitions.queues.iter().map(|it| {
+        let method = Method::QueueDeclare {
+            ticket: 0,
+            queue: it.name.as_str().into(),
+            passive: false,
+            durable: it.durable,
+            exclusive: false,
+            auto_delete: it.auto_delete,
+            nowait: false,
+            arguments: it.arguments.clone(),
+        };
+        (it.to_string(), it.vhost.as_str(), method)
+    });
+    let bindings = definitions.bindings.iter().map(|it| {
+        let bind = if it.to_exchange { request::bind_exchange } else { request::bind_queue };
+        (it.to_string(), it.vhost.as_str(), bind(&it.destination, &it.source, &it.routing_key, it.arguments.clone()))
+    });
+    exchanges.chain(queues).chain(bindings).collect()
 }
 
 pub fn text_table(entries: &BTreeMap<String, String>) -> FieldTable {

@@ -19,6 +19,17 @@ pub fn login(plan: &plan::Plan) -> ClientConfig {
     ClientConfig { user, password, virtual_host: virtual_host.as_str().into(), heartbeat: None }
 }
 
+/// Like [`login`], for the virtual host of the plan's queue or exchange `name`.
+pub fn login_for(plan: &plan::Plan, name: &str) -> ClientConfig {
+    let config = login(plan);
+    ClientConfig { virtual_host: plan.definitions.split(name).0.map_or(config.virtual_host, Into::into), ..config }
+}
+
+/// The name of the plan's queue or exchange within its virtual host.
+pub fn local_name<'a>(plan: &plan::Plan, name: &'a str) -> &'a str {
+    plan.definitions.split(name).1
+}
+
 /// The brokers of one service process, and its position among them.
 pub struct Link {
     host: Host,
@@ -28,9 +39,9 @@ pub struct Link {
 }
 
 impl Link {
-    pub fn new(host: &Host, plan: &plan::Plan, brokers: Vec<u32>, heartbeat: Option<plan::Duration>) -> Link {
+    pub fn new(host: &Host, config: ClientConfig, brokers: Vec<u32>, heartbeat: Option<plan::Duration>) -> Link {
         let heartbeat = heartbeat.map(|it| u16::try_from(it.millis() / 1000).unwrap_or(u16::MAX));
-        Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..login(plan) }, attempts: 0 }
+        Link { host: host.clone(), brokers, config: ClientConfig { heartbeat, ..config }, attempts: 0 }
     }
 
     /// Tries the brokers in turn, from the one after the last attempt, until one accepts the connection.

@@ -9,7 +9,7 @@ use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setu
 use rabbitmq_client::{Channel, Connection, Error, Event, request};
 use trace::{EventId, EventKind, PublishFailure};
 
-use super::link::Link;
+use super::link::{Link, local_name, login_for};
 use super::message;
 
 /// Runs node `instance` of a producer until it is killed.
@@ -18,20 +18,20 @@ pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer
     wait_for_owned_queues(&host, plan, state).await;
     wait_for_undeclared_queue(&host, plan, state, spec).await;
     let mut producer = Producer::new(&host, plan, (spec, instance), state);
-    let mut link = Link::new(&host, plan, plan.broker_order(&spec.name, instance), producer.source.publisher.heartbeat);
+    let mut link = Link::new(&host, login_for(plan, &spec.topic), plan.broker_order(&spec.name, instance), producer.source.publisher.heartbeat);
     loop {
         let connection = producer.create_messages_during(link.connect(cause)).await;
-        cause = use_connection(&mut producer, &connection).await;
+        cause = use_connection(&mut producer, plan, &connection).await;
     }
 }
 
 /// Publishes on one channel after another, and returns the event that ended the connection.
-async fn use_connection(producer: &mut Producer<'_>, connection: &Connection) -> EventId {
+async fn use_connection(producer: &mut Producer<'_>, plan: &Plan, connection: &Connection) -> EventId {
     let mut cause = connection.opened();
     loop {
         let error =
             match producer.create_messages_during(open_channel(connection, producer.source.publisher, cause)).await {
-                Ok(channel) => use_channel(producer, channel).await,
+                Ok(channel) => use_channel(producer, plan, channel).await,
                 Err(error) => error,
             };
         cause = error.cause;
@@ -51,9 +51,9 @@ async fn open_channel(connection: &Connection, publisher: &Publisher, cause: Eve
     Ok(channel)
 }
 
-async fn use_channel(producer: &mut Producer<'_>, mut channel: Channel) -> Error {
+async fn use_channel(producer: &mut Producer<'_>, plan: &Plan, mut channel: Channel) -> Error {
     loop {
-        let next_write = publish_waiting(producer, &mut channel);
+        let next_write = publish_waiting(producer, plan, &mut channel);
         tokio::select! {
             biased;
             event = channel.next() => match event {
@@ -66,13 +66,14 @@ async fn use_channel(producer: &mut Producer<'_>, mut channel: Channel) -> Error
 }
 
 /// Publishes the waiting messages as far as the socket takes them. Returns the time at which there may be more to do.
-fn publish_waiting(producer: &mut Producer, channel: &mut Channel) -> Time {
+fn publish_waiting(producer: &mut Producer, plan: &Plan, channel: &mut Channel) -> Time {
     let (now, publisher) = (producer.host.now(), producer.source.publisher);
     while channel.is_open() && channel.connection().unsent_bytes() < MAX_UNSENT_BYTES {
         let Some((attempt, cause)) = producer.take_next(now) else { return producer.outbox.next_retry() };
         let key = producer.source.routing_key(attempt.number);
         let content = message::content(&mut producer.source, attempt.number);
-        let sequence = channel.publish(cause, &publisher.exchange, &key, publisher.mandatory, &content);
+        let key = if publisher.exchange.is_empty() { local_name(plan, &key) } else { &key };
+        let sequence = channel.publish(cause, local_name(plan, &publisher.exchange), key, publisher.mandatory, &content);
         if publisher.confirms {
             producer.outbox.on_published(sequence, attempt);
         } else {

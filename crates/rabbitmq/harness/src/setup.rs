@@ -26,11 +26,11 @@ pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
     if plan.original.is_selected() {
         wait_for_brokers(&host, plan, state).await;
     }
-    for (subject, broker, method) in declarations(plan) {
+    for (subject, (broker, vhost), method) in declarations(plan) {
         let report =
             |problem: &str| state.setup_error.replace(Some(format!("{subject} on broker-{broker}: {problem}")));
         report("no response");
-        while let Err(error) = setup.call(broker, method.clone()).await {
+        while let Err(error) = setup.call(broker, &vhost, method.clone()).await {
             report(&error.to_string());
             if error.reply().is_some_and(|reply| PERMANENT_ERRORS.contains(&reply.code)) {
                 return;
@@ -65,8 +65,11 @@ async fn wait_for_brokers(host: &Host, plan: &Plan, state: &RunState) {
     }
 }
 
-/// Each method in order, with its subject for an error and the broker that gets it.
-fn declarations(Plan { queueing, .. }: &Plan) -> Vec<(String, u32, Method)> {
+/// Each method in order, with its subject for an error, and the broker and the virtual host that get it.
+fn declarations(plan: &Plan) -> Vec<(String, (u32, String), Method)> {
+    let (queueing, [.., default_vhost]) = (&plan.declared_topology(), plan.cluster.amqp_login());
+    let imported = declare::definitions(&plan.definitions.content).into_iter();
+    let imported = imported.map(|(subject, vhost, method)| (subject, (1, vhost.to_owned()), method));
     let exchanges = queueing.exchanges.iter().map(|it| (format!("exchange {}", it.name), 1, declare::exchange(it)));
     let bindings = queueing.bindings.iter().filter(|it| it.to_exchange);
     let bindings = bindings.map(|it| (format!("exchange {}", it.destination), 1, declare::binding(it)));
@@ -74,31 +77,33 @@ fn declarations(Plan { queueing, .. }: &Plan) -> Vec<(String, u32, Method)> {
         let methods = declare::queue_with_bindings(queue, queueing).into_iter();
         methods.map(|method| (format!("queue {}", queue.name), queue.leader, method))
     });
-    exchanges.chain(bindings).chain(queues).collect()
+    let own = exchanges.chain(bindings).chain(queues);
+    imported.chain(own.map(|(subject, broker, method)| (subject, (broker, default_vhost.clone()), method))).collect()
 }
 
 struct Setup<'a> {
     host: &'a Host,
     config: ClientConfig,
-    /// One channel for each broker.
-    channels: Map<u32, Channel>,
+    /// One channel for each broker and virtual host.
+    channels: Map<(u32, String), Channel>,
     /// The latest response.
     cause: EventId,
 }
 
 impl Setup<'_> {
-    async fn call(&mut self, broker: u32, method: Method) -> Result<(), Error> {
-        let mut channel = match self.channels.remove(&broker) {
+    async fn call(&mut self, broker: u32, vhost: &str, method: Method) -> Result<(), Error> {
+        let key = (broker, vhost.to_owned());
+        let mut channel = match self.channels.remove(&key) {
             Some(channel) => channel,
             None => {
-                let config = self.config.clone();
+                let config = ClientConfig { virtual_host: vhost.into(), ..self.config.clone() };
                 let connection =
                     Connection::open(self.host, address(broker), config, CONNECT_TIMEOUT, self.cause).await?;
                 connection.open_channel(connection.opened()).await?
             }
         };
         self.cause = channel.call(self.cause, method).await?.1;
-        self.channels.insert(broker, channel);
+        self.channels.insert(key, channel);
         Ok(())
     }
 }

@@ -43,7 +43,7 @@ impl Files {
 
 /// Reads `"PATH"`, `{ file = "PATH" }` or `{ text = "CONTENT" }`, and returns the content with `\n` as its line ending.
 /// `read_more` reads the further keys of a table.
-pub(super) fn content(
+pub(crate) fn content(
     item: &Item,
     key: &str,
     report: &mut Report,

@@ -18,7 +18,8 @@ impl Names {
     pub(crate) fn or_undeclared(&self, name: &str, declared: Result<(), Problem>) -> Result<(), Problem> {
         let has_other_meaning = self.topics.contains_key(name) || self.facts.contains(name);
         declared.or_else(|problem| {
-            if !self.has_programs || has_other_meaning || check_name(name).is_err() {
+            let local = self.vhosts.iter().find_map(|vhost| name.strip_prefix(vhost)?.strip_prefix('/'));
+            if !self.has_programs || has_other_meaning || check_name(local.unwrap_or(name)).is_err() {
                 return Err(problem);
             }
             self.undeclared.borrow_mut().insert(name.to_owned());

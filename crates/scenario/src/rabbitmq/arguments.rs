@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::equivalents;
 use crate::diagnostic::unknown;
-use crate::document::Entry;
+use crate::document::{Entry, Item};
 use crate::overrides::flatten;
 use crate::queue::read::check_short_string;
 use crate::read::config;
@@ -93,6 +93,26 @@ pub(super) fn read(
         arguments.insert(name, value);
     }
     arguments
+}
+
+/// Checks an argument of a queue in a definitions file. As in RabbitMQ, an unknown one is ignored.
+pub(super) fn check_imported(name: &str, value: &serde_json::Value, queue_type: QueueType) -> Result<(), String> {
+    let Some(argument) = QUEUE_ARGUMENTS.iter().find(|argument| argument.name == name) else { return Ok(()) };
+    let (least, most) = argument.range;
+    let (is_valid, expected) = match argument.kind {
+        _ if !argument.queue_types.contains(&queue_type) => (false, format!("left out in a {} queue", queue_type.name())),
+        Kind::Boolean => (value.is_boolean(), "true or false".into()),
+        Kind::Text => (value.as_str().is_some_and(|text| text.len() <= 255), "a string of at most 255 bytes".into()),
+        Kind::Choice(choices) => (choices.iter().any(|it| value == it), format!("one of {}", choices.join(", "))),
+        _ => (value.as_i64().is_some_and(|it| (least..=most).contains(&it)), format!("a whole number from {least} to {most}")),
+    };
+    if is_valid { Ok(()) } else { Err(format!("`{name}` must be {expected}")) }
+}
+
+/// Reads a text such as "30s" or "1MiB" for a key of a policy. `None` if the key is no time or size.
+pub(super) fn read_quantity(key: &str, item: &Item) -> Option<Result<Value, Problem>> {
+    let argument = QUEUE_ARGUMENTS.iter().find(|argument| argument.name.strip_prefix("x-") == Some(key))?;
+    matches!(argument.kind, Kind::Milliseconds | Kind::Bytes).then(|| config::parse_value(&argument.as_setting(), item))
 }
 
 fn find(name: &str, queue_type: QueueType, is_version_3: bool) -> Result<&'static QueueArgument, Problem> {

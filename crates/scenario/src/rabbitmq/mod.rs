@@ -3,10 +3,12 @@
 mod apis;
 mod arguments;
 pub(crate) mod chaos;
+mod definitions;
 pub(crate) mod dialect;
 mod equivalents;
 pub(crate) mod exits;
 pub(crate) mod grammar;
+mod policies;
 mod program_template;
 pub(crate) mod read;
 pub(crate) mod swarm;

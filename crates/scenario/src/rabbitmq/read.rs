@@ -1,6 +1,6 @@
 //! Reads the cluster of a RabbitMQ scenario, and checks its queues against the broker's rules.
 
-use super::{VERSIONS, arguments};
+use super::{VERSIONS, arguments, definitions};
 
 use crate::document::Node;
 use crate::queue::read::{clients, cluster, draws_topology, topology};
@@ -15,7 +15,9 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     let mut queueing = Queueing { version: version(reader, &mut table).to_owned(), ..Queueing::default() };
     let is_version_3 = queueing.is_rabbitmq_3();
     reader.names.has_metadata_leader = !is_version_3;
+    let source = definitions::read(reader, &mut table, queueing.rabbitmq_version());
     let cluster = cluster(reader, table, default_brokers);
+    let span = definitions::declare(reader, root, source, &cluster, queueing.rabbitmq_version());
     queueing.exchanges = topology::exchanges(reader, root);
     queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
         check_type(reader, table, queue, is_version_3);
@@ -31,6 +33,7 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     });
     queueing.bindings = topology::bindings(reader, root);
     let (producers, consumers) = clients::services(reader, root, &mut queueing);
+    definitions::check_tables(reader, span, &queueing, &consumers);
     Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
 }
 

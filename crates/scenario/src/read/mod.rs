@@ -44,6 +44,7 @@ pub(crate) struct Reader {
     pub(crate) original: crate::Original,
     pub(crate) original_sources: crate::original::settings::Sources,
     pub(crate) security: crate::Security,
+    pub(crate) definitions: plan::rabbitmq::PlanDefinitions,
     pub(crate) ends_early: bool,
     pub(crate) tests_crash_points: bool,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
@@ -80,6 +81,7 @@ impl Reader {
             original: crate::Original::default(),
             original_sources: BTreeMap::new(),
             security: crate::Security::default(),
+            definitions: Default::default(),
             ends_early: false,
             tests_crash_points: false,
             inputs: BTreeMap::new(),
@@ -349,6 +351,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         security: std::mem::take(&mut reader.security),
         topics,
         queueing,
+        definitions: std::mem::take(&mut reader.definitions),
         producers,
         consumers,
         producer_delays: std::mem::take(&mut reader.producer_delays),
@@ -382,6 +385,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         origin: Origin::default(),
     };
     draft.derive_routes();
+    draft.apply_definitions();
     program::read::endpoints::check(&draft, &reader.mentions, &mut reader.report);
     crate::caller::check::check(document, &draft, &mut reader.report);
     crate::original::upgrades::check_targets(document, &draft, &mut reader.report);

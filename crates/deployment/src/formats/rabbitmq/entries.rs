@@ -158,7 +158,7 @@ pub(super) fn policy(dialect: Dialect, entry: &Node, body: &Node, is_operator: b
         _ => Ok(Some(String::new())),
     })?;
     let expected = "a regular expression without back-references, and without look-around except a leading ^(?!...)";
-    let pattern = scalar(body, "pattern", expected, Pattern::parse)?;
+    let pattern = scalar(body, "pattern", expected, |text| Pattern::parse(text).ok())?;
     let apply_to = one_of(body, key(dialect, ["apply-to", "applyTo"]), &TARGETS)?;
     let name = required(entry, "name")?;
     Ok(Policy {

@@ -91,6 +91,9 @@ pub trait Decoder {
     /// Reads a frame that the program gets.
     fn on_received(&mut self, frame: &Bytes, out: &mut Vec<Observation>);
 
+    /// Takes the settings of the plan, before the first frame.
+    fn configure(&mut self, _: &plan::Plan) {}
+
     /// Notes that either side has ended the connection.
     fn on_closed(&mut self, out: &mut Vec<Observation>);
 }
@@ -198,6 +201,7 @@ impl Observer for QueueObserver {
     fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
         if let Some(Connection { broker, decoder: decoder @ None }) = self.connections.get_mut(&connection) {
             *decoder = Some((self.new_decoder)(Peers { node: self.host.name(), broker: *broker }, frame));
+            decoder.iter_mut().for_each(|decoder| decoder.configure(&self.run.plan));
         }
         self.observe(connection, cause, &|decoder, out| decoder.on_sent(frame, out))
     }

@@ -3,6 +3,7 @@
 mod channel;
 #[cfg(test)]
 mod tests;
+mod vhost;
 
 use std::collections::BTreeMap;
 
@@ -18,10 +19,12 @@ use self::channel::Channel;
 
 /// Creates the decoder for the version that the protocol header requests.
 pub(crate) fn new_decoder(peers: Peers, header: &[u8]) -> Box<dyn Decoder> {
-    match amqp::framing::is_v10_header(header) {
+    let is_v10 = amqp::framing::is_v10_header(header);
+    let decoder: Box<dyn Decoder> = match is_v10 {
         true => Box::new(v10::Connection::new(peers, v10::Dialect { route, queue, info })),
         false => Box::new(Connection { peers, channels: BTreeMap::new() }),
-    }
+    };
+    Box::new(vhost::Qualifier::new(decoder, is_v10))
 }
 
 fn route(address: &str, message: &Message) -> (Name, Name) {

@@ -16,7 +16,8 @@ pub(crate) type QueueReader<'a> = dyn Fn(&mut Reader, &mut Table<'_>, &mut Queue
 pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'static str) -> Vec<Table<'d>> {
     let mut tables = root.tables(key, &mut reader.report);
     if let Some(first) = tables.get(limits::QUEUES) {
-        let message = format!("there are {} {key}s, and the limit is {}", tables.len(), limits::QUEUES);
+        let plural = key.strip_suffix('y').map_or_else(|| format!("{key}s"), |stem| format!("{stem}ies"));
+        let message = format!("there are {} {plural}, and the limit is {}", tables.len(), limits::QUEUES);
         reader.report.error(first.span, Problem::new(message));
     }
     tables.truncate(limits::QUEUES);

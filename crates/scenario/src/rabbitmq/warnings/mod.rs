@@ -1,5 +1,6 @@
 //! Warns about input that RabbitMQ accepts, but that probably does not do what its author expects.
 
+mod definitions;
 mod faults;
 mod queues;
 mod services;
@@ -11,6 +12,7 @@ use crate::{Plan, Problem};
 /// Adds the warnings about the cluster, its queues and its services.
 pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     check_partition_handling(plan, warnings);
+    definitions::check(plan, warnings);
     queues::check(plan, warnings);
     services::check(plan, warnings);
 }

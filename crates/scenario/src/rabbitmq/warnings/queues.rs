@@ -43,7 +43,7 @@ fn unapplied_overflow(queue: &Queue) -> Option<Problem> {
 fn missing_target(queueing: &Queueing, queue: &Queue) -> Option<Problem> {
     let exchange = queue.text(DEAD_LETTER_EXCHANGE)?;
     let exchange_type = queueing.exchange_type(exchange);
-    if !exchange.is_empty() && exchange_type.is_none() {
+    if !queueing.is_default_exchange(exchange) && exchange_type.is_none() {
         let message = format!("the dead-letter exchange `{exchange}` of `{}` is not declared", queue.name);
         return Some(Problem::with_help(
             message,
@@ -57,7 +57,7 @@ fn missing_target(queueing: &Queueing, queue: &Queue) -> Option<Problem> {
         // The route depends on each message, so only an exchange without any route is known to have none.
         _ => {
             let has_alternate = queueing.exchange(exchange).is_some_and(|it| it.alternate.is_some());
-            exchange.is_empty() || has_alternate || queueing.bindings.iter().any(|it| it.exchange == exchange)
+            exchange_type.is_none() || has_alternate || queueing.bindings.iter().any(|it| it.exchange == exchange)
         }
     };
     (!reaches_queue).then(|| {
