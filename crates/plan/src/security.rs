@@ -86,7 +86,8 @@ impl Plan {
         let users = &self.security.users;
         let of_scenario = users.iter().map(|user| &user.password).chain(of_default_user).map(String::as_str);
         let imported = &self.definitions.content;
-        let is_name = |it: &str| users.iter().any(|user| user.name == it) || imported.users.iter().any(|user| user["name"] == it);
+        let is_name =
+            |it: &str| users.iter().any(|user| user.name == it) || imported.users.iter().any(|user| user["name"] == it);
         for password in of_scenario.chain(imported.secrets()) {
             if password.len() >= MIN_SEARCHED_LENGTH && text.len() >= password.len() && !is_name(password) {
                 text = text.replace(password, &mask(password));

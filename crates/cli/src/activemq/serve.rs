@@ -9,14 +9,11 @@ use crate::arguments::Serve;
 use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::error::CliError;
 use crate::kafka::serve::refuse_kafka_options;
+use crate::rabbitmq::serve::rabbitmq_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "ActiveMQ's brokers share one store", "activemq.xml")?;
-    refuse_options(
-        &[("--vhost", !arguments.vhost.is_empty()), ("--management-port", arguments.management_port.is_some())],
-        "RabbitMQ",
-        "leave it out",
-    )?;
+    refuse_options(&rabbitmq_options(arguments), "RabbitMQ", "leave it out")?;
     let setup = Arc::new(ActiveMqSetup::new(&ActiveMqOptions {
         brokers: arguments.brokers(),
         port: arguments.port.unwrap_or(ActiveMqOptions::default().port),

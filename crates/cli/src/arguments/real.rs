@@ -16,11 +16,11 @@ use crate::profile::Profile;
 /// `odradek serve`
 #[derive(Args)]
 #[command(
-    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other.\nThe options for ZooKeeper and controllers, --properties and --topic are Kafka's; --vhost is RabbitMQ's."
+    after_help = "Node N listens on its option's port + N - 1. ZooKeeper nodes also use the ports 707 and 1707 above their own, to reach each other.\nThe options for ZooKeeper and controllers, --properties and --topic are Kafka's; --vhost, --definitions and --management-port are RabbitMQ's."
 )]
 pub struct Serve {
     /// Run this scenario or plan, with its faults, in real time, and judge it as `run` does; then end.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "management_port", "user", "tls", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "vhost", "definitions", "management_port", "user", "tls", "brokers", "zookeepers", "controllers", "node", "port", "zookeeper_port", "controller_port", "bind", "advertise"])]
     pub scenario: Option<PathBuf>,
     /// The scenario's seed; default: 1, or that of a plan.
     #[arg(long, value_parser = seed, requires = "scenario")]
@@ -70,6 +70,9 @@ pub struct Serve {
     /// The first broker's port for RabbitMQ's management API; default: 15672 with port 5672, and otherwise free ports.
     #[arg(long, value_name = "PORT")]
     pub management_port: Option<u16>,
+    /// Import this file of RabbitMQ's definitions before the cluster is ready.
+    #[arg(long, value_name = "FILE")]
+    pub definitions: Option<PathBuf>,
     /// A user that clients must log in as; on Kafka with SASL PLAIN or SCRAM (repeatable).
     #[arg(long, value_name = "NAME:PASSWORD")]
     pub user: Vec<String>,

@@ -8,15 +8,12 @@ use serve::{ClusterSettings, KafkaSetup, Layout, LayoutOptions};
 use crate::arguments::Serve;
 use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::error::CliError;
+use crate::rabbitmq::serve::rabbitmq_options;
 
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
-    refuse_options(
-        &[("--vhost", !arguments.vhost.is_empty()), ("--management-port", arguments.management_port.is_some())],
-        "RabbitMQ",
-        "add --system rabbitmq, or leave it out",
-    )?;
+    refuse_options(&rabbitmq_options(arguments), "RabbitMQ", "add --system rabbitmq, or leave it out")?;
     let options = LayoutOptions {
         brokers: arguments.brokers(),
         zookeepers: arguments.zookeepers(),

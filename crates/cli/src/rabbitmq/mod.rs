@@ -3,7 +3,7 @@
 mod plan;
 mod queue_flag;
 pub mod report;
-mod serve;
+pub(crate) mod serve;
 mod state;
 
 use ::state::ClusterState;

@@ -1,5 +1,6 @@
 //! Builds a RabbitMQ cluster from the options of `odradek serve`.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use serde_json::json;
@@ -18,6 +19,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
              help: leave out --node, or leave out --control and send signals to the processes",
         ));
     }
+    let (settings, definitions) = split_definitions(arguments)?;
     let setup = RabbitMqSetup::new(&RabbitMqOptions {
         brokers: arguments.brokers(),
         port: arguments.port.unwrap_or(RabbitMqOptions::default().port),
@@ -25,11 +27,17 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         advertise: arguments.advertise.clone(),
         separate_processes: arguments.node.is_some(),
         virtual_hosts: arguments.vhost.clone(),
-        settings: arguments.settings(),
+        settings,
     })?;
     let nodes =
         arguments.node.as_deref().map_or(Ok(setup.nodes()), |name| setup.standalone_node(name).map(|it| vec![it]))?;
-    let setup = setup.with_users(&arguments.users()?)?.with_tls(arguments.tls);
+    let mut setup = setup.with_users(&arguments.users()?)?.with_tls(arguments.tls);
+    if let Some(path) = definitions {
+        let refused = |reason: String| CliError::input(format!("error: {}: {reason}", path.display()));
+        for warning in setup.load_definitions(&crate::input::text(&path)?).map_err(refused)? {
+            errln!("warning: {}: {warning}", path.display());
+        }
+    }
     let setup = setup.with_management(&nodes, arguments.management_port)?;
     let (urls, management) = (setup.urls(), setup.management_urls());
     // A process that runs one node names that node, since the others may not have been started.
@@ -50,4 +58,25 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         ],
     };
     Ok(ServedCluster { setup: Arc::new(setup), ready: Box::new(move || ready.clone()) })
+}
+
+/// The options that only RabbitMQ has, each with whether it is given.
+pub(crate) fn rabbitmq_options(arguments: &Serve) -> [(&'static str, bool); 3] {
+    [("--vhost", !arguments.vhost.is_empty()), ("--definitions", arguments.definitions.is_some()), ("--management-port", arguments.management_port.is_some())]
+}
+
+/// Separates the brokers' settings from the definitions file, which `rabbitmq.conf` has two names for.
+fn split_definitions(arguments: &Serve) -> Result<(Vec<String>, Option<PathBuf>), CliError> {
+    let (mut settings, mut paths) = (Vec::new(), Vec::from_iter(arguments.definitions.clone()));
+    for setting in arguments.settings() {
+        match setting.split_once('=').map(|(name, value)| (name.trim(), value.trim())) {
+            Some(("load_definitions" | "definitions.local.path", path)) => paths.push(path.into()),
+            Some(("definitions.import_backend", "local_filesystem")) => {}
+            _ => settings.push(setting),
+        }
+    }
+    if paths.len() > 1 {
+        return Err(CliError::input("error: there are several definitions files\nhelp: give only --definitions FILE"));
+    }
+    Ok((settings, paths.pop()))
 }

@@ -24,11 +24,11 @@ pub use self::clients::{Consumer, Publisher};
 pub(crate) use self::combine::combine;
 pub(crate) use self::environments::name_environments;
 pub(crate) use self::part::{Binding, Definitions, Exchange, Part, PartQueue, Policy, QueueSites};
-pub(crate) use rabbitmq_definitions::Pattern;
 pub(crate) use self::settings::is_read as is_read_setting;
 pub(crate) use self::version::of_tag as version_of_tag;
 use crate::kafka::Storage;
 use crate::{EditSite, Origin, Settings, Sourced};
+pub(crate) use rabbitmq_definitions::Pattern;
 
 /// A RabbitMQ cluster.
 #[derive(Clone, PartialEq, Debug)]

@@ -78,7 +78,8 @@ mod tests {
         let policy = |definition| format!("[[policy]]\nname = 'p'\npattern = ''\ndefinition = {{ {definition} }}\n");
         let federated = queue_plan("", &policy("federation-upstream-set = 'all'"));
         assert!(check(&federated).unwrap_err().contains("add \"rabbitmq_federation\" to `original.plugins`"));
-        let mirrored = queue_plan("version = '3.10'", &(policy("expires = 9") + "[[queue]]\nname = 'm'\ntype = 'mirrored'"));
+        let mirrored =
+            queue_plan("version = '3.10'", &(policy("expires = 9") + "[[queue]]\nname = 'm'\ntype = 'mirrored'"));
         assert!(check(&mirrored).unwrap_err().starts_with("`m` is mirrored by a policy"));
     }
 }

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rabbitmq_definitions::{
-    AMQPValue, BindingEntry, Definitions, FieldTable, Kind, PolicyKind, Selection, Target, Version, effective_arguments,
-    integer, is_mirroring, text,
+    AMQPValue, BindingEntry, Definitions, FieldTable, Kind, PolicyKind, Selection, Target, Version,
+    effective_arguments, integer, is_mirroring, text,
 };
 
 use crate::queue::DEAD_LETTER_EXCHANGE;

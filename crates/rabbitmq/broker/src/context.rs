@@ -95,9 +95,8 @@ impl Context {
         wal: Rc<WalWriter>,
         node: Weak<RefCell<Node>>,
     ) -> Context {
-        let default_user = || vec![User::administrator(&config.settings.default_user, &config.settings.default_pass)];
         Context {
-            users: options.users.clone().unwrap_or_else(default_user),
+            users: options.configured_users(&config.settings),
             options,
             id: config.id,
             thresholds: Thresholds::new(&host),

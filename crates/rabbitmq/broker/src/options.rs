@@ -25,6 +25,11 @@ pub struct StartOptions {
 }
 
 impl StartOptions {
+    /// The users that a node with these settings has without storing them.
+    pub(crate) fn configured_users(&self, settings: &Settings) -> Vec<User> {
+        self.users.clone().unwrap_or_else(|| vec![User::administrator(&settings.default_user, &settings.default_pass)])
+    }
+
     /// Replaces the default user by `users`. The default user stays if one of the `given` keys of `settings` configures it.
     pub fn replace_default_user(&mut self, mut users: Vec<User>, settings: &Settings, given: &[&str]) {
         if given.iter().any(|key| matches!(*key, "default_user" | "default_pass")) {

@@ -107,7 +107,14 @@ impl Service<'_> {
         }
         cause = channel.call(cause, request::prefetch(self.process.subscriber.prefetch)).await?.1;
         cause = channel
-            .call(cause, request::consume(local_name(self.plan, queue.as_str()), self.process.subscriber.ack == Ack::Auto, arguments))
+            .call(
+                cause,
+                request::consume(
+                    local_name(self.plan, queue.as_str()),
+                    self.process.subscriber.ack == Ack::Auto,
+                    arguments,
+                ),
+            )
             .await?
             .1;
         self.host.emit(cause, EventKind::SubscriptionStarted { queue, broker: connection.peer() });
@@ -132,7 +139,10 @@ impl Service<'_> {
     async fn cancel(&self, mut channel: Channel, queue: Name) {
         let cause = *self.process.stopped.wait().await;
         // Closing the connection ends the subscription too, so a failure changes nothing.
-        let _ = self.host.timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(local_name(self.plan, queue.as_str())))).await;
+        let _ = self
+            .host
+            .timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(local_name(self.plan, queue.as_str()))))
+            .await;
         while let Some(Ok((event, cause))) = channel.try_next() {
             if let Event::Delivery(delivery) = event {
                 self.on_delivery(queue, &delivery, channel.sender(), cause);

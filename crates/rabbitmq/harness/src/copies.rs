@@ -9,7 +9,11 @@ use trace::{EventId, Name, PublishFailure};
 pub fn original(content: &Content, connection: &Connection, prefix: usize) -> Original {
     let Properties { correlation_id, message_id, .. } = Properties::decode(&content.properties).unwrap_or_default();
     let identity = correlation_id.or(message_id).map(|id| id.as_str().to_owned());
-    Original { identity, body: content.body.clone(), connection: Box::new(Copier { connection: connection.clone(), prefix }) }
+    Original {
+        identity,
+        body: content.body.clone(),
+        connection: Box::new(Copier { connection: connection.clone(), prefix }),
+    }
 }
 
 struct Copier {

@@ -8,7 +8,7 @@ use host::{Address, Host, LocalBoxFuture};
 use plan::{Plan, QueueType};
 use queue_harness::nodes::{Role, supervise};
 use rabbitmq_broker::{
-    Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version,
+    Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version, check_definitions,
 };
 use trace::{EventId, broker_name};
 
@@ -20,11 +20,12 @@ use super::setup::declare_all;
 /// Registers the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
     for id in 1..=plan.cluster.brokers {
-        let (name, shutdowns, config) = (broker_name(id as i32), shutdowns.clone(), config(plan, id));
+        let (name, shutdowns) = (broker_name(id as i32), shutdowns.clone());
+        let config = config(plan, id).map_err(|error| error.to_string());
+        let config = config.and_then(|config| Ok((start_options(plan, &config)?, config)));
         if let Err(error) = &config {
             state.setup_error.replace(Some(format!("{name}: {error}")));
         }
-        let config = config.map(|config| (start_options(plan, &config), config));
         world.add_node(name, move |host| match config.clone() {
             Ok((options, config)) => {
                 rabbitmq_broker::run_broker_with(host, config, options, shutdowns.clone().wait_for_request(name))
@@ -42,7 +43,8 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     config.flaws = Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"));
     plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
-    let mirrored = plan.queueing.queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
+    let queues = plan.declared_topology().queues;
+    let mirrored = queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
     let patterns: Vec<_> = mirrored.map(|queue| format!("^{}$", queue.name.replace('.', "\\."))).collect();
     if !patterns.is_empty() {
         config.set("ha_policy.pattern", &patterns.join("|"))?;
@@ -50,7 +52,7 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     Ok(config)
 }
 
-fn start_options(plan: &Plan, config: &Config) -> StartOptions {
+fn start_options(plan: &Plan, config: &Config) -> Result<StartOptions, String> {
     let mut options = StartOptions::default();
     options.management_port = Some(MANAGEMENT_PORT);
     options.advertised = plan.security.tls.then_some(Ports::new(5671, 15671, true));
@@ -59,7 +61,12 @@ fn start_options(plan: &Plan, config: &Config) -> StartOptions {
         let given: Vec<&str> = plan.cluster.config.given().map(|(key, _)| key).collect();
         options.replace_default_user(users, &config.settings, &given);
     }
-    options
+    if !plan.definitions.is_empty() {
+        let checked = check_definitions(&plan.definitions.content, config, &options);
+        checked.map_err(|reason| format!("cannot import the definitions: {reason}"))?;
+        options.definitions = Some(plan.definitions.for_brokers().into());
+    }
+    Ok(options)
 }
 
 /// Runs one process of a service, the setup node or the auditor.

@@ -18,7 +18,12 @@ pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer
     wait_for_owned_queues(&host, plan, state).await;
     wait_for_undeclared_queue(&host, plan, state, spec).await;
     let mut producer = Producer::new(&host, plan, (spec, instance), state);
-    let mut link = Link::new(&host, login_for(plan, &spec.topic), plan.broker_order(&spec.name, instance), producer.source.publisher.heartbeat);
+    let mut link = Link::new(
+        &host,
+        login_for(plan, &spec.topic),
+        plan.broker_order(&spec.name, instance),
+        producer.source.publisher.heartbeat,
+    );
     loop {
         let connection = producer.create_messages_during(link.connect(cause)).await;
         cause = use_connection(&mut producer, plan, &connection).await;
@@ -73,7 +78,8 @@ fn publish_waiting(producer: &mut Producer, plan: &Plan, channel: &mut Channel) 
         let key = producer.source.routing_key(attempt.number);
         let content = message::content(&mut producer.source, attempt.number);
         let key = if publisher.exchange.is_empty() { local_name(plan, &key) } else { &key };
-        let sequence = channel.publish(cause, local_name(plan, &publisher.exchange), key, publisher.mandatory, &content);
+        let sequence =
+            channel.publish(cause, local_name(plan, &publisher.exchange), key, publisher.mandatory, &content);
         if publisher.confirms {
             producer.outbox.on_published(sequence, attempt);
         } else {

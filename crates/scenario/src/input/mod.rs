@@ -8,8 +8,8 @@ mod metadata;
 mod value;
 
 pub(crate) use check::check;
-pub(crate) use files::{Files, content};
 pub use files::ReadFile;
+pub(crate) use files::{Files, content};
 pub(crate) use metadata::{check_queue_header, kafka_headers, message_type, properties};
 pub(crate) use value::{key, value};
 

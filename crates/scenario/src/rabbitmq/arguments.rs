@@ -100,11 +100,16 @@ pub(super) fn check_imported(name: &str, value: &serde_json::Value, queue_type: 
     let Some(argument) = QUEUE_ARGUMENTS.iter().find(|argument| argument.name == name) else { return Ok(()) };
     let (least, most) = argument.range;
     let (is_valid, expected) = match argument.kind {
-        _ if !argument.queue_types.contains(&queue_type) => (false, format!("left out in a {} queue", queue_type.name())),
+        _ if !argument.queue_types.contains(&queue_type) => {
+            (false, format!("left out in a {} queue", queue_type.name()))
+        }
         Kind::Boolean => (value.is_boolean(), "true or false".into()),
         Kind::Text => (value.as_str().is_some_and(|text| text.len() <= 255), "a string of at most 255 bytes".into()),
         Kind::Choice(choices) => (choices.iter().any(|it| value == it), format!("one of {}", choices.join(", "))),
-        _ => (value.as_i64().is_some_and(|it| (least..=most).contains(&it)), format!("a whole number from {least} to {most}")),
+        _ => (
+            value.as_i64().is_some_and(|it| (least..=most).contains(&it)),
+            format!("a whole number from {least} to {most}"),
+        ),
     };
     if is_valid { Ok(()) } else { Err(format!("`{name}` must be {expected}")) }
 }

@@ -83,7 +83,8 @@ pub(super) fn declare(
 
 fn check_size(definitions: &Definitions) -> Result<(), String> {
     let Definitions { vhosts, policies, operator_policies, queues, exchanges, bindings, .. } = definitions;
-    let counts = [vhosts.len(), policies.len() + operator_policies.len(), queues.len(), exchanges.len(), bindings.len()];
+    let counts =
+        [vhosts.len(), policies.len() + operator_policies.len(), queues.len(), exchanges.len(), bindings.len()];
     for (count, kind) in counts.into_iter().zip(["virtual hosts", "policies", "queues", "exchanges", "bindings"]) {
         if count > limits::QUEUES {
             return Err(format!("there are {count} {kind}, and the limit of a scenario is {}", limits::QUEUES));
@@ -162,7 +163,8 @@ pub(super) fn check_tables(reader: &mut Reader, span: Span, queueing: &Queueing,
     let mut problems = Vec::new();
     let mut targets = ends.chain(queueing.exchanges.iter().flat_map(|exchange| &exchange.alternate));
     if let Some(name) = targets.find(|name| vhost_of(name).is_some()) {
-        let message = format!("[[binding]] and [[exchange]] belong to the default virtual host, and cannot name `{name}`");
+        let message =
+            format!("[[binding]] and [[exchange]] belong to the default virtual host, and cannot name `{name}`");
         problems.push(Problem::with_help(message, "add the route to the definitions file"));
     }
     for consumer in consumers.iter().filter(|consumer| reader.program(&consumer.name).is_none()) {

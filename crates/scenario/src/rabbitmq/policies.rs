@@ -55,7 +55,8 @@ fn policy(
     let pattern = table.required::<String>("pattern", report);
     let apply_to = table.optional::<String>("apply_to", report);
     let definition = table.entry("definition").map_or(Some(Json::Null), |entry| to_json("", &entry.item, report));
-    if let Some(vhost) = vhost.as_ref().filter(|it| it.value != default_vhost && definitions.vhost(&it.value).is_none()) {
+    if let Some(vhost) = vhost.as_ref().filter(|it| it.value != default_vhost && definitions.vhost(&it.value).is_none())
+    {
         let known = definitions.vhosts.iter().map(|it| it.name.as_str());
         let message = unknown("virtual host", &vhost.value, known).message;
         report.error(vhost.span, Problem::with_help(message, "add it to `vhosts` in [cluster]"));
@@ -73,7 +74,8 @@ fn policy(
                 _ => "definition",
             };
             let message = format!("RabbitMQ refuses the {} `{}`: {reason}", kind.name(), name.value);
-            let help = "write keys such as message-ttl, without the `x-` of arguments; docs/rabbitmq/policies.md lists them";
+            let help =
+                "write keys such as message-ttl, without the `x-` of arguments; docs/rabbitmq/policies.md lists them";
             report.error(table.value_span(key), Problem { message, help: (key == "definition").then(|| help.into()) });
             None
         }

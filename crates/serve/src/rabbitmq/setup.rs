@@ -2,12 +2,13 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
 
 use host::Address;
 use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use rabbitmq_broker::{
-    AMQP_PORT, Config, DISTRIBUTION_PORT, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version,
+    AMQP_PORT, Config, DISTRIBUTION_PORT, Definitions, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version, check_definitions,
 };
 use scenario::System;
 use tokio::sync::oneshot;
@@ -111,6 +112,27 @@ impl RabbitMqSetup {
         }
         self.replace_default_user(users.iter().map(|user| User::administrator(&user.name, &user.password)).collect());
         Ok(self)
+    }
+
+    /// Makes each node import the text of a definitions file when it starts. As in RabbitMQ, the file's users replace the
+    /// default user. Call this after [`RabbitMqSetup::with_users`]. Returns a warning for each part that is not applied.
+    ///
+    /// # Errors
+    /// The place of an entry that is invalid, or names something that neither the file nor the options have.
+    pub fn load_definitions(&mut self, text: &str) -> Result<Vec<String>, String> {
+        let definitions = Definitions::parse(text, None, self.version.into())?;
+        if !definitions.users.is_empty() && self.separate_processes {
+            let reason = "the file's users cannot protect the ports between the processes of --node, which have no login";
+            return Err(format!("{reason}; leave out --node, or remove \"users\" and \"permissions\""));
+        }
+        if !definitions.users.is_empty() && self.start_options.users.is_none() {
+            self.replace_default_user(Vec::new());
+        }
+        self.virtual_hosts.extend(definitions.vhosts.iter().map(|vhost| vhost.name.clone()));
+        let warnings = definitions.warnings();
+        check_definitions(&definitions, &self.config(1), &self.start_options)?;
+        self.start_options.definitions = Some(Arc::new(definitions));
+        Ok(warnings)
     }
 
     fn replace_default_user(&mut self, users: Vec<User>) {

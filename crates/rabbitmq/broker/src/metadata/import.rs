@@ -7,6 +7,7 @@ use rabbitmq_queue::{Declaration, QueueName, Version};
 
 use crate::config::Config;
 use crate::handle::Handle;
+use crate::options::StartOptions;
 
 /// One change of an import, with the entry that its errors name.
 struct Step {
@@ -19,16 +20,16 @@ enum Change {
     Queue(Declaration),
 }
 
-/// Checks that a new node with this configuration and these users can import the definitions.
+/// Checks that a new node with this configuration and these options can import the definitions.
 ///
 /// # Errors
 /// The first entry that RabbitMQ would refuse, and the reason.
-pub fn check_definitions(definitions: &Definitions, config: &Config, users: &[User]) -> Result<(), String> {
+pub fn check_definitions(definitions: &Definitions, config: &Config, options: &StartOptions) -> Result<(), String> {
     let mut metadata = Metadata::new();
     for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
         metadata.apply(0, Command::AddVirtualHost(config.stored_vhost(vhost).into()));
     }
-    rehearse(metadata, &steps(definitions, config)?, users, config.version.into())
+    rehearse(metadata, &steps(definitions, config)?, &options.configured_users(&config.settings), config.version.into())
 }
 
 /// The changes in the order of their dependencies, with the stored names of virtual hosts.

@@ -23,7 +23,8 @@ impl Qualifier {
     /// The virtual host, if the frame opens the connection.
     fn opened_vhost(&self, frame: &Bytes) -> Option<String> {
         if !self.is_v10 {
-            let v091::Payload::Method(v091::Method::ConnectionOpen { virtual_host, .. }) = super::decode(frame)?.payload
+            let v091::Payload::Method(v091::Method::ConnectionOpen { virtual_host, .. }) =
+                super::decode(frame)?.payload
             else {
                 return None;
             };
@@ -32,7 +33,9 @@ impl Qualifier {
         let frame = v10::Frame::take(&mut BytesMut::from(&frame[..]), v10::MAX_FRAME_LENGTH).ok()??;
         let v10::Payload::Amqp(performative, _) = frame.payload else { return None };
         let v10::Performative::Open(open) = *performative else { return None };
-        Some(open.hostname.as_deref().and_then(|name| name.strip_prefix("vhost:")).unwrap_or(&self.default_vhost).into())
+        Some(
+            open.hostname.as_deref().and_then(|name| name.strip_prefix("vhost:")).unwrap_or(&self.default_vhost).into(),
+        )
     }
 
     fn rename(&self, observations: &mut [Observation]) {
@@ -43,11 +46,15 @@ impl Qualifier {
                     *name = format!("{vhost}/{name}");
                     continue;
                 }
-                Observation::Published { content, .. } if content.exchange.as_str().is_empty() => &mut content.routing_key,
+                Observation::Published { content, .. } if content.exchange.as_str().is_empty() => {
+                    &mut content.routing_key
+                }
                 Observation::Published { content, .. } => &mut content.exchange,
                 Observation::Subscribed { queue, .. }
                 | Observation::Unsubscribed(queue, _)
-                | Observation::Event(EventKind::MessageReceived { queue, .. } | EventKind::MessageSettled { queue, .. }) => queue,
+                | Observation::Event(
+                    EventKind::MessageReceived { queue, .. } | EventKind::MessageSettled { queue, .. },
+                ) => queue,
                 _ => continue,
             };
             *name = Name::bounded(&format!("{vhost}/{name}"));

@@ -43,20 +43,23 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
         {
             let reason = format!("a {} queue does not support `{key}`", queue_kind.name());
             let help = format!("remove `{key}`: RabbitMQ skips the whole policy for such a queue");
-            unsupported.get_or_insert(Problem::with_help(format!("{subject} has no effect on `{name}`: {reason}"), help));
+            unsupported
+                .get_or_insert(Problem::with_help(format!("{subject} has no effect on `{name}`: {reason}"), help));
             continue;
         }
         let selection = plan.definitions.select(name, target);
         let winner = if kind == PolicyKind::Regular { selection.policy } else { selection.operator_policy }?;
         is_applied |= winner == policy && target != Target::Exchange;
         if winner != policy && winner.priority == policy.priority {
-            let message = format!("{subject} matches `{name}` with the priority of `{}`, which applies here", winner.name);
+            let message =
+                format!("{subject} matches `{name}` with the priority of `{}`, which applies here", winner.name);
             return Some(Problem::with_help(message, "give them different priorities: RabbitMQ applies either one"));
         }
     }
     // Programs declare further queues, and a file may describe more than the scenario uses.
     let is_unused = !is_matched && plan.programs.is_empty() && !plan.origin.locations.contains_key(FILE);
-    let unused = || Problem::with_help(format!("{subject} matches no queue or exchange"), "change `pattern` or `apply_to`");
+    let unused =
+        || Problem::with_help(format!("{subject} matches no queue or exchange"), "change `pattern` or `apply_to`");
     unsupported.filter(|_| !is_applied).or_else(|| is_unused.then(unused))
 }
 
