@@ -13,14 +13,14 @@ use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
 use crate::support::{Folder, odradek};
 
 /// Starts a cluster on free ports, and returns it with its ready line.
-fn start(folder: &Folder, options: &str) -> (ServeProcess, Value) {
+pub(super) fn start(folder: &Folder, options: &str) -> (ServeProcess, Value) {
     let line = format!("--system rabbitmq --port 0 --control 127.0.0.1:0 {options}");
     let mut serving = ServeProcess::start_with(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
     let ready = serving.ready();
     (serving, ready)
 }
 
-fn connect(ready: &Value, broker: usize) -> BlockingClient {
+pub(super) fn connect(ready: &Value, broker: usize) -> BlockingClient {
     BlockingClient::connect(ready["bootstrap"].as_str().unwrap().split(',').nth(broker - 1).unwrap())
 }
 

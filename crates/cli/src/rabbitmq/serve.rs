@@ -62,7 +62,11 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
 
 /// The options that only RabbitMQ has, each with whether it is given.
 pub(crate) fn rabbitmq_options(arguments: &Serve) -> [(&'static str, bool); 3] {
-    [("--vhost", !arguments.vhost.is_empty()), ("--definitions", arguments.definitions.is_some()), ("--management-port", arguments.management_port.is_some())]
+    [
+        ("--vhost", !arguments.vhost.is_empty()),
+        ("--definitions", arguments.definitions.is_some()),
+        ("--management-port", arguments.management_port.is_some()),
+    ]
 }
 
 /// Separates the brokers' settings from the definitions file, which `rabbitmq.conf` has two names for.

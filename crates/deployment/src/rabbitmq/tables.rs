@@ -1,8 +1,10 @@
 //! Writes a cluster and its definitions as the tables of a scenario.
 
 use plan::write::text;
+use rabbitmq_definitions::{PolicyKind, Version};
+use serde_json::{Value, json};
 
-use super::{Binding, Cluster, Queue};
+use super::{Binding, Cluster, MatchingPolicies, Policy, Queue};
 use crate::application::Table;
 use crate::{Message, Origin, Settings};
 
@@ -28,7 +30,16 @@ impl Cluster {
             );
             warnings.push(message.help("declare the queues that your services do not declare themselves"));
         }
+        let version = if self.is_before_4() { Version::V3_10 } else { Version::V4_2 };
+        let policies = self.topology.policies.all.iter().filter(|policy| policy.vhost == vhost);
+        let policies: Option<Vec<Table>> = policies.map(|policy| policy_table(policy, version)).collect();
         tables.extend(queues.iter().map(|queue| {
+            // If a policy cannot be written, each queue gets the effect of its policies as arguments.
+            let mut queue = Queue::clone(queue);
+            if policies.is_some() {
+                queue.policies = MatchingPolicies::default();
+                super::policies::apply(&mut queue, false);
+            }
             let table = Table::new("[[queue]]", "").text("name", &queue.name).text("type", queue.kind.value.name());
             let table = table.optional("durable", (!queue.durable.value).then_some(false));
             let table = table.optional("auto_delete", queue.auto_delete.value.then_some(true));
@@ -45,8 +56,28 @@ impl Cluster {
             let table = table.text(if *is_to_queue { "queue" } else { "to_exchange" }, destination);
             table.text("routing_key", routing_key)
         }));
+        tables.extend(policies.into_iter().flatten());
         (tables, queues.first().map(|queue| queue.name.clone()))
     }
+}
+
+/// `None` if the policy has a value that was not read, or RabbitMQ would refuse it.
+fn policy_table(policy: &Policy, version: Version) -> Option<Table> {
+    let (mut body, mut definition) = (json!({ "pattern": "", "apply-to": policy.apply_to }), Vec::new());
+    for (key, entry) in &policy.definition.entries {
+        let is_name = matches!(key.as_str(), "dead-letter-exchange" | "dead-letter-routing-key");
+        let number = entry.value.parse::<i64>().ok().filter(|_| !is_name);
+        if entry.value.is_empty() && !is_name {
+            return None;
+        }
+        body["definition"][key] = number.map_or_else(|| Value::from(&*entry.value), Value::from);
+        definition.push((key.clone(), number.map_or_else(|| text(&entry.value), |number| number.to_string())));
+    }
+    let kind = if policy.is_operator { PolicyKind::Operator } else { PolicyKind::Regular };
+    rabbitmq_definitions::Policy::from_json(&policy.vhost, &policy.name, &body, kind, version).ok()?;
+    let table = Table::new("[[policy]]", "").text("name", &policy.name).text("pattern", policy.pattern.as_str());
+    let table = table.text("apply_to", &policy.apply_to).value("priority", i32::try_from(policy.priority).ok()?);
+    Some(table.optional("operator", policy.is_operator.then_some(true)).map("definition", &definition))
 }
 
 /// The settings or arguments that are not assumed, as TOML.

@@ -141,6 +141,10 @@ fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
     let application = read(&[service], &[("d.json", definitions)]);
     assert!(text(&application).contains("routing_key = \"a.#\""), "{}", text(&application));
     assert!(plan(application).to_toml().contains("x-message-ttl"));
+    let policy = r#"{"policies": [{"name": "p", "vhost": "/", "pattern": "^m", "definition": {"max-length": 5}}],"#;
+    let with_policy = plan(read(&[service], &[("d.json", &definitions.replacen('{', policy, 1))]));
+    assert_eq!(with_policy.queueing.queues[0].integer("x-max-length"), Some(5));
+    assert_eq!(with_policy.declared_topology().queues[0].integer("x-max-length"), None);
     let application = read(&[service], &[("d.json", &definitions.replace("\"topic\"", "\"x-delayed-message\""))]);
     assert_warns(&application, "the declared topics or queues are left out");
     assert_eq!(plan(application).system, System::RabbitMq);

@@ -49,6 +49,7 @@ pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), rep
         state.programs.conflicting_queue.replace(Some(name.to_owned()));
     }
     let remedy = match kind {
+        _ if plan.definitions.has_entry(kind, name) => "Change the program, or that entry of the definitions file",
         "queue" => {
             "Remove that [[queue]], since flows and faults may name a queue that a program declares, or give it the \
              program's `type`, `durable` and `arguments`"

@@ -12,12 +12,10 @@ pub fn content(plan: &Plan) -> Option<String> {
         return None;
     }
     let mut definitions = plan.definitions.for_brokers();
-    let [default_user, default_password, default_vhost] = plan.cluster.amqp_login();
-    let mut users: Vec<_> = plan.security.users.iter().map(|user| (&*user.name, &*user.password)).collect();
-    users.extend(users.is_empty().then_some((&*default_user, &*default_password)));
+    let [default_user, _, default_vhost] = plan.cluster.amqp_login();
     let vhosts: Vec<String> = definitions.vhosts.iter().map(|it| it.name.clone()).chain([default_vhost]).collect();
     // As on the built-in brokers, the scenario's users replace the file's, and have every permission.
-    for (name, password) in users {
+    for (name, password) in plan.cluster.amqp_users(&plan.security.users) {
         definitions.users.retain(|user| user["name"] != name);
         definitions.users.push(json!({ "name": name, "password": password, "tags": ["administrator"] }));
         definitions.permissions.retain(|permission| permission["user"] != name);

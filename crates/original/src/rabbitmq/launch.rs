@@ -84,7 +84,8 @@ pub fn launch(plan: &Plan, Runnable { release, plugins, home, modules }: &Runnab
     if imported.is_some() {
         // A second import would keep the node from starting while the others are down.
         let path = format!("{WORKING_DIRECTORY}/{}", definitions::FILE);
-        conf += &format!("load_definitions = {path}\ndefinitions.skip_if_unchanged = true\n");
+        conf += "definitions.import_backend = local_filesystem\ndefinitions.skip_if_unchanged = true\n";
+        conf += &format!("definitions.local.path = {path}\n");
     }
     let files = [
         ("rabbitmq.conf", &*conf),

@@ -53,9 +53,9 @@ impl PlanDefinitions {
         self.default_vhost.is_empty()
     }
 
-    /// Whether the queue is an entry of the file, and no `[[queue]]`.
-    pub fn has_queue(&self, name: &str) -> bool {
-        self.added_queues.contains(name)
+    /// Whether the `queue` or `exchange` with this name is an entry of the file, and no table of the scenario.
+    pub fn has_entry(&self, kind: &str, name: &str) -> bool {
+        if kind == "queue" { &self.added_queues } else { &self.added_exchanges }.contains(name)
     }
 
     /// The virtual host of a queue or exchange of the plan, unless it is the default one, and the name within that.
@@ -145,7 +145,8 @@ impl PlanDefinitions {
         if is_mirroring(&definition) && !queue.exclusive {
             queue.queue_type = QueueType::Mirrored;
         }
-        if !self.has_queue(&queue.name) && (declared.0, &declared.1) != (queue.queue_type, &queue.arguments) {
+        if !self.added_queues.contains(&queue.name) && (declared.0, &declared.1) != (queue.queue_type, &queue.arguments)
+        {
             self.declarations.insert(queue.name.clone(), declared);
         }
     }

@@ -9,6 +9,16 @@ impl Cluster {
     pub fn amqp_login(&self) -> [String; 3] {
         ["default_user", "default_pass", "default_vhost"].map(|name| self.config.text(name).unwrap_or_default())
     }
+
+    /// The names and passwords of the users that have every permission: these, and `default_user` if there are none or a
+    /// setting configures it.
+    #[doc(hidden)]
+    pub fn amqp_users(&self, users: &[crate::User]) -> Vec<(String, String)> {
+        let [name, password, _] = self.amqp_login();
+        let has_default = users.is_empty() || self.config.gives("default_user") || self.config.gives("default_pass");
+        let declared = users.iter().map(|user| (user.name.clone(), user.password.clone()));
+        declared.chain(has_default.then_some((name, password))).collect()
+    }
 }
 
 /// The URL of the broker at `address`. An empty path would name the empty virtual host.

@@ -8,7 +8,8 @@ use host::{Address, Host, LocalBoxFuture};
 use plan::{Plan, QueueType};
 use queue_harness::nodes::{Role, supervise};
 use rabbitmq_broker::{
-    Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version, check_definitions,
+    Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version,
+    check_definitions,
 };
 use trace::{EventId, broker_name};
 

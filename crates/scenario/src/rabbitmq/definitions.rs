@@ -58,9 +58,7 @@ pub(super) fn declare(
     cluster: &Cluster,
     version: Version,
 ) -> Span {
-    let [default_user, _, default_vhost] = cluster.amqp_login();
-    let mut users: Vec<&str> = reader.security.users.iter().map(|user| user.name.as_str()).collect();
-    users.extend(users.is_empty().then_some(default_user.as_str()));
+    let ([.., default_vhost], users) = (cluster.amqp_login(), cluster.amqp_users(&reader.security.users));
     let checked = check_size(&source.definitions).and_then(|()| check(&source.definitions, &default_vhost, &users));
     reader.report.check(source.span, checked.map_err(|reason| source.problem(&reason)));
     policies::read(reader, root, &mut source.definitions, &default_vhost, version);
@@ -98,7 +96,7 @@ fn check_size(definitions: &Definitions) -> Result<(), String> {
 }
 
 /// Checks that the file has all that its entries name, and that each entity has a name of its own in the plan.
-fn check(definitions: &Definitions, default_vhost: &str, users: &[&str]) -> Result<(), String> {
+fn check(definitions: &Definitions, default_vhost: &str, users: &[(String, String)]) -> Result<(), String> {
     if default_vhost != "/" && definitions.vhost("/").is_some() {
         return Err(format!(
             "a scenario with the virtual host `/` cannot set `default_vhost`; leave it out, and name the queues of \
@@ -113,7 +111,7 @@ fn check(definitions: &Definitions, default_vhost: &str, users: &[&str]) -> Resu
         let [user, vhost] = ["user", "vhost"].map(|key| permission[key].as_str().unwrap_or_default());
         let subject = format!("permission of '{user}' in vhost '{vhost}'");
         check_vhost(&subject, vhost)?;
-        if !users.contains(&user) && definitions.users.iter().all(|it| it["name"] != user) {
+        if users.iter().all(|(name, _)| name != user) && definitions.users.iter().all(|it| it["name"] != user) {
             return Err(format!("{subject}: \"users\" does not list that user"));
         }
     }

@@ -20,6 +20,8 @@ pub(super) fn read(
     default_vhost: &str,
     version: Version,
 ) {
+    // A plan has the file's policies as tables too, and their warnings stay those of the file.
+    let is_from_file = root.has("seed") && reader.locations.contains_key("cluster.definitions");
     let mut seen = Vec::new();
     for mut table in topology::tables(reader, root, "policy") {
         let (span, read) = (table.span, policy(reader, &mut table, (definitions, default_vhost), version));
@@ -30,7 +32,9 @@ pub(super) fn read(
             reader.report.error(span, Problem::new(format!("duplicate {} `{}`", kind.name(), policy.name)));
         }
         seen.push(identity);
-        reader.record_location(path(kind, &policy), span);
+        if !is_from_file {
+            reader.record_location(path(kind, &policy), span);
+        }
         definitions.policies_mut(kind).retain(|other| (&other.vhost, &other.name) != (&policy.vhost, &policy.name));
         definitions.policies_mut(kind).push(policy);
     }

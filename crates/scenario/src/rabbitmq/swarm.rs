@@ -27,7 +27,9 @@ fn draw_nodes(_: &Plan, draw: &mut Draw<'_>) {
 
 /// Draws the broker that holds or first leads each queue.
 fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
-    for queue in plan.queueing.queues.iter().filter(|it| it.owner.is_none() && !plan.definitions.has_queue(&it.name)) {
+    for queue in
+        plan.queueing.queues.iter().filter(|it| it.owner.is_none() && !plan.definitions.has_entry("queue", &it.name))
+    {
         let leader = draw.stream.between(1, plan.cluster.brokers.into());
         draw.choice().set(format!("queue.{}.leader", queue.name), leader);
     }

@@ -69,7 +69,7 @@ fn a_scenario_without_programs_still_needs_a_cluster() {
 
 #[test]
 fn tables_and_keys_about_brokers_need_a_cluster() {
-    for table in ["topic", "queue", "exchange", "binding", "group", "processor"] {
+    for table in ["topic", "queue", "exchange", "binding", "policy", "group", "processor"] {
         assert_needs_cluster(&format!("{table} = [{{ name = 'a' }}]"), &format!("`{table}`"));
     }
     for (path, value) in [

@@ -8,7 +8,8 @@ use host::Address;
 use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use rabbitmq_broker::{
-    AMQP_PORT, Config, DISTRIBUTION_PORT, Definitions, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version, check_definitions,
+    AMQP_PORT, Config, DISTRIBUTION_PORT, Definitions, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version,
+    check_definitions,
 };
 use scenario::System;
 use tokio::sync::oneshot;
@@ -122,7 +123,8 @@ impl RabbitMqSetup {
     pub fn load_definitions(&mut self, text: &str) -> Result<Vec<String>, String> {
         let definitions = Definitions::parse(text, None, self.version.into())?;
         if !definitions.users.is_empty() && self.separate_processes {
-            let reason = "the file's users cannot protect the ports between the processes of --node, which have no login";
+            let reason =
+                "the file's users cannot protect the ports between the processes of --node, which have no login";
             return Err(format!("{reason}; leave out --node, or remove \"users\" and \"permissions\""));
         }
         if !definitions.users.is_empty() && self.start_options.users.is_none() {

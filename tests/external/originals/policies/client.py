@@ -4,6 +4,7 @@ With the URL of the management API, it also changes policies while queues have m
 """
 
 import base64
+import itertools
 import json
 import sys
 import time
@@ -16,6 +17,7 @@ from pika.exceptions import AMQPChannelError, AMQPConnectionError, NackError
 OPERATOR = ("operator", "operator-test-password")
 SHOP = ("shop-app", "shop-test-password")
 TYPES = ("classic", "quorum")
+IDS = itertools.count()
 Arguments = dict[str, int | str]
 
 
@@ -37,7 +39,7 @@ def publish(channel: BlockingChannel, key: str, count: int, exchange: str = "") 
     nacked = []
     for number in range(1, count + 1):
         try:
-            channel.basic_publish(exchange, key, str(number).encode())
+            channel.basic_publish(exchange, key, str(number).encode(), pika.BasicProperties(message_id=str(next(IDS))))
         except NackError:
             nacked.append(number)
         # A quorum queue tells a publisher that it is full after the confirm.
@@ -104,7 +106,7 @@ def limits(channel: BlockingChannel, kind: str) -> None:
 def errors(kind: str) -> None:
     for label, arguments in (("no arguments", {}), ("the policy's value", {"x-max-length": 3})):
         try:
-            print(f"redeclaration of {declare(connect(), f'cap.{kind}', kind, dict(arguments))} with {label}: ok")
+            print(f"redeclaration of {declare(connect(), f'cap.{kind}.new', kind, dict(arguments))} with {label}: ok")
         except AMQPChannelError as error:
             print(f"redeclaration with {label}: {error}")
     channel = connect()
@@ -165,6 +167,7 @@ def changes(channel: BlockingChannel, kind: str) -> None:
 
 def main() -> None:
     channel = connect()
+    channel.queue_bind(declare(channel, "other", "classic"), "amq.fanout")
     for kind in TYPES:
         limits(channel, kind)
     requeue(channel, "poison.quorum")
@@ -173,6 +176,7 @@ def main() -> None:
     for exchange, key in (("orders", "order.new"), ("orders", "other"), ("amq.direct", "k"), ("own-alternate", "k")):
         publish(channel, key, 1, exchange)
         report(channel, "mail", f"{exchange} with {key}")
+    report(channel, "other", "through amq.fanout")
     for kind in TYPES:
         errors(kind)
     virtual_hosts()

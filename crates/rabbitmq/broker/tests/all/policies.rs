@@ -99,7 +99,9 @@ fn definitions_that_rabbitmq_would_refuse_are_refused_before_any_change() {
         ),
     ] {
         let definitions = Definitions::parse(json, None, Version::V4_2.into()).unwrap();
-        let found = check_definitions(&definitions, &Config::new(1, BTreeMap::new(), Version::V4_2), &Default::default()).unwrap_err();
+        let found =
+            check_definitions(&definitions, &Config::new(1, BTreeMap::new(), Version::V4_2), &Default::default())
+                .unwrap_err();
         assert!(found.contains(error), "{found}");
     }
 }

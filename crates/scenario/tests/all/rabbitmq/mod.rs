@@ -1,6 +1,7 @@
 //! Scenarios with `system = "rabbitmq"`.
 
 mod chaos;
+mod definitions;
 mod errors;
 mod plans;
 mod warnings;
