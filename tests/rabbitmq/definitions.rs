@@ -49,6 +49,8 @@ fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
     let export: serde_json::Value = serde_json::from_str(&export()).unwrap();
     let hash = export["users"][1]["password_hash"].as_str().unwrap();
     let trace = trace::TraceReader::new(std::fs::File::open(folder.0.join("run/trace.jsonl.zst")).unwrap()).unwrap();
+    output("report run");
+    assert!(!std::fs::read_to_string(folder.0.join("run/report.html")).unwrap().contains(hash));
     assert!(plain.contains(hash) && !result.contains(hash) && !trace.header().plan.contains(hash));
 }
 

@@ -39,6 +39,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let own_nodes: Vec<String> = labels.keys().map(ToString::to_string).collect();
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
     let cluster = (View::of(&plan).new_report)(&plan, &events, violation, lanes.as_mut());
+    let without_passwords = plan.to_toml_without_passwords();
     let page = html(&Report {
         record: &record,
         system: cluster_system(&plan),
@@ -51,7 +52,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         cluster: &*cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         journeys: &journeys,
-        plan: &text,
+        plan: if without_passwords == plan.to_toml() { &text } else { &without_passwords },
         build: &build,
     });
     output::write(&report_path, output::Kind::Html, &state::printable(&page))?;

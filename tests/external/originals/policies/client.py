@@ -151,7 +151,8 @@ def changes(channel: BlockingChannel, kind: str) -> None:
         body = json.dumps({"pattern": "^changed", "definition": definition}).encode() if definition else None
         login = base64.b64encode(":".join(OPERATOR).encode()).decode()
         headers = {"authorization": f"Basic {login}", "content-type": "application/json"}
-        urllib.request.urlopen(urllib.request.Request(f"{sys.argv[2]}/api/policies/%2F/p", body, headers, method=method))
+        url = f"{sys.argv[2]}/api/policies/%2F/p"
+        urllib.request.urlopen(urllib.request.Request(url, body, headers, method=method))
         time.sleep(0.5)
 
     queue = declare(channel, f"changed.{kind}", kind)

@@ -1,4 +1,4 @@
-//! Imports definitions, as `rabbit_definitions` does: a policy or user is replaced, and an existing queue or exchange stays.
+//! Imports definitions as `rabbit_definitions` does: policies and users are replaced, and queues and exchanges stay.
 
 use amqp::v091::{Exception, ReplyCode};
 use rabbitmq_definitions::Definitions;

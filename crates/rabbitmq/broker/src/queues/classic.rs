@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use rabbitmq_definitions::is_mirroring;
 use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
 use sorted::Map;
 use trace::EventKind;
@@ -158,6 +159,13 @@ impl ClassicQueues {
             let config = Box::new(queue.info.config(ctx));
             if *config != *queue.queue.config() {
                 queue.apply(ctx, Command::Configure { config });
+            }
+            let info = &queue.info;
+            let may_have_mirrors = ctx.nodes().len() > 1 && info.owner.is_none();
+            if may_have_mirrors && !info.is_mirrored() && is_mirroring(&info.policy.borrow()) {
+                let reason =
+                    "`ha-mode` does not add mirrors to an existing queue; set the policy before the declaration";
+                ctx.emit(EventKind::RequestRefused { peer: info.name, reason: reason.into() });
             }
         }
     }

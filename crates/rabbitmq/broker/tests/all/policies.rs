@@ -57,9 +57,11 @@ fn the_next_leader_of_a_new_quorum_queue_has_the_same_messages_under_a_policy() 
 }
 
 #[test]
-fn a_policy_mirrors_a_new_queue_in_version_3() {
+fn a_policy_mirrors_a_new_queue_in_version_3_and_an_existing_one_gets_a_refusal() {
     Setup { version: Version::V3_10, ..Setup::default() }.run(async |cluster| {
+        cluster.declare(1, "q.earlier", classic()).await;
         load(cluster, &policy(r#"{"ha-mode": "all", "max-length": 2}"#), Version::V3_10).await;
+        assert_eq!(cluster.events(|it| matches!(it, EventKind::RequestRefused { .. })).len(), 1);
         cluster.declare(1, "q", classic()).await;
         assert_confirmed(&mut cluster.publisher(1).await, "q", 1..=3).await;
         cluster.kill(1);

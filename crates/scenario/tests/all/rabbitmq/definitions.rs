@@ -52,7 +52,10 @@ fn a_policy_mirrors_a_classic_queue_in_version_3() {
 
 #[test]
 fn the_entities_of_an_export_can_be_named_and_are_routed_in_their_virtual_hosts() {
-    let plan = plan_with_export("[[consumer]]\nname = 'till'\nqueues = ['shop/carts']");
+    let plan = plan_with_export(
+        "[[producer]]\nname = 'web'\nexchange = 'shop/carts'\nrouting_key = 'new'\nrate = '1/s'\n\
+         [[consumer]]\nname = 'till'\nqueues = ['shop/dead']",
+    );
     let route = |exchange, key| Vec::from_iter(plan.queueing.route(exchange, key, &BTreeMap::new()));
     assert_eq!([route("shop/carts", "new"), route("shop/", "dead")], [["shop/carts"], ["shop/dead"]]);
     // A policy gives these two an alternate exchange.
