@@ -41,6 +41,8 @@ pub(crate) struct Names {
     /// Consumers that producers call directly, with the span of the `direct` value.
     pub(crate) direct_targets: Map<String, Span>,
     pub(crate) queues: Set<String>,
+    /// Whether RabbitMQ's definitions file has an error, so that its queues and exchanges are unknown.
+    pub(crate) lacks_definitions: bool,
     /// RabbitMQ's virtual hosts besides the default one.
     pub(crate) vhosts: Vec<String>,
     /// The queues of ActiveMQ's subscriptions.

@@ -23,7 +23,8 @@ impl Names {
     }
 
     fn check_queue_or(&self, kind: &str, name: &str, others: &[&str]) -> Result<(), Problem> {
-        if self.queues.contains(name) || self.subscriptions.contains(name) || others.contains(&name) {
+        let is_known = self.queues.contains(name) || self.subscriptions.contains(name) || others.contains(&name);
+        if is_known || self.lacks_definitions {
             return Ok(());
         }
         let queues = self.queues.iter().chain(&self.subscriptions).map(String::as_str);
@@ -57,7 +58,9 @@ impl Names {
 
     /// Returns the type of a declared or standard exchange.
     pub(crate) fn check_exchange(&self, name: &str) -> Result<ExchangeType, Problem> {
-        self.exchanges.get(name).copied().ok_or_else(|| match name {
+        // A binding to a headers exchange may have any key.
+        let assumed = self.lacks_definitions.then_some(ExchangeType::Headers);
+        self.exchanges.get(name).copied().or(assumed).ok_or_else(|| match name {
             "" => Problem::with_help(
                 "the default exchange cannot be named here",
                 "it routes to every queue by its name: write `queue` in [[producer]]",

@@ -27,9 +27,11 @@ pub(super) fn read(reader: &mut Reader, cluster: &mut Table<'_>, version: Versio
         reader.record_location("cluster.definitions", entry.span);
         let name = entry.item.text().or_else(|| entry.item.get("file")?.text());
         source.file = name.map_or(source.file, str::to_owned);
-        if let Some(text) = crate::input::content(&entry.item, "definitions", &mut reader.report, |_, _| {}) {
-            let parsed = Definitions::parse(&text, None, version).map_err(|reason| source.problem(&reason));
-            source.definitions = reader.report.check(span, parsed).unwrap_or_default();
+        let text = crate::input::content(&entry.item, "definitions", &mut reader.report, |_, _| {});
+        let parsed = text.map(|text| Definitions::parse(&text, None, version).map_err(|it| source.problem(&it)));
+        match parsed.and_then(|parsed| reader.report.check(span, parsed)) {
+            Some(definitions) => source.definitions = definitions,
+            None => reader.names.lacks_definitions = true,
         }
     }
     let names = cluster.optional::<Vec<Spanned<String>>>("vhosts", &mut reader.report);

@@ -121,3 +121,10 @@ fn a_policy_without_its_whole_effect_gets_a_warning() {
         assert!(warnings.len() == 1 && warnings[0].contains(expected), "{warnings:?}");
     }
 }
+
+#[test]
+fn names_that_an_invalid_file_may_have_get_no_errors_of_their_own() {
+    let set = [&*definitions("{"), "producer.shop.exchange='shop/carts'", "consumer.mailer.queues=['shop/carts']"];
+    let errors = summarize(&parse("", &set).unwrap_err().diagnostics);
+    assert!(errors.len() == 1 && errors[0].contains("invalid JSON"), "{errors:?}");
+}
