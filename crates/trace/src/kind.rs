@@ -2026,6 +2026,17 @@ pub enum EventKind {
         /// The name of the feature or the user, and the remedy. Never contains a password.
         reason: Box<str>,
     },
+    /// A client of RabbitMQ's management API adds or removes messages, or changes the rules of queues.
+    ManagementRequested {
+        /// The client.
+        peer: Name,
+        /// `publish`, `get`, `purge`, `delete` or `policy`.
+        operation: Name,
+        /// The queue; the exchange for `publish`, and empty for `policy`.
+        queue: Name,
+        /// The message's id for `publish` and `get`, and otherwise 0.
+        message: u64,
+    },
 }
 
 impl EventKind {

@@ -25,6 +25,8 @@ pub(crate) enum Disposition {
     Dropped(RemovalReason),
     /// The queue was deleted as its declaration orders, for this reason of `QueueDeleted`.
     Deleted(Name),
+    /// A request to the management API removed the message, with this explanation.
+    Managed(&'static str),
     /// No subscription of ActiveMQ's topic is to get the message.
     Unselected,
     /// The message was sent to ActiveMQ's topic before the subscription's consumer first attached.

@@ -117,6 +117,7 @@ impl QueueTally {
             (Disposition::DeadLettered(reason), _) => (Fate::DeadLettered, self.removal_reason(life, queue, *reason)),
             (Disposition::Dropped(reason), _) => (Fate::Dropped, self.removal_reason(life, queue, *reason)),
             (Disposition::Deleted(reason), _) => (Fate::Dropped, format!("{queue} was deleted ({reason})")),
+            (Disposition::Managed(why), _) => (Fate::Dropped, (*why).into()),
             (Disposition::Unselected, _) => (Fate::Dropped, format!("no subscription of {queue} selects them")),
             (Disposition::BeforeSubscription, _) => {
                 (Fate::SentBeforeStart, "they were sent before the consumer first subscribed".into())

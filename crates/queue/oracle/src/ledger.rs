@@ -8,6 +8,7 @@ use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
 
 use super::activemq::async_sends::AsyncSends;
+use super::managed::Managed;
 use super::{BrokerContext, MessageLife, MessageStep, StepKind, programs};
 
 /// The folded state, and the history of messages, queues and nodes.
@@ -39,6 +40,8 @@ pub(crate) struct Ledger {
     pub stalled_dead_letters: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
     pub program_receipts: Set<(Name, Name)>,
+    /// The requests to the management API.
+    pub managed: Managed,
     /// The messages that consumers gave up on, by queue and id.
     pub abandonments: Abandonments<(Name, u64)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
@@ -105,6 +108,7 @@ impl Ledger {
             last_program_receipt: None,
             stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
+            managed: Managed::default(),
             abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
             backlogs: Map::new(),
@@ -208,6 +212,7 @@ impl Ledger {
         if self.context.properties.has_async_sends && self.context.visibility == Visibility::All {
             self.async_sends.observe(event);
         }
+        self.managed.observe(event);
         let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
         let end_subscription = |history: &mut QueueHistory| {
             if let Some(last) = history.subscriptions.get_mut(&event.node).and_then(|all| all.last_mut()) {

@@ -15,6 +15,7 @@ mod judge;
 mod ledger;
 mod life;
 mod loss;
+mod managed;
 mod order;
 mod programs;
 mod rabbitmq;

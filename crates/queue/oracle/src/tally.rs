@@ -195,6 +195,7 @@ impl QueueTally {
                 Some(Disposition::Dropped(reason)) => *row.dropped.entry(reason).or_default() += 1,
                 Some(Disposition::Deleted(_) | Disposition::Unreadable(_) | Disposition::Lost(_)) | None => {}
                 Some(Disposition::Unselected | Disposition::BeforeSubscription | Disposition::Unchecked) => {}
+                Some(Disposition::Managed(_)) => {}
             }
         }
         row

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use amqp::v091::{Exception, ReplyCode};
 use rabbitmq_metadata::{Access, Accounts, VirtualHost};
+use trace::{EventKind, Name};
 
 use crate::context::Context;
 use crate::metadata::MetadataStore;
@@ -18,6 +19,8 @@ pub struct Login {
     pub user: Rc<str>,
     /// Whether the client is [`StartOptions::trusted_peer`](crate::StartOptions::trusted_peer).
     pub is_trusted: bool,
+    /// The HTTP client for which the management API has opened the connection.
+    pub http_peer: Option<Name>,
 }
 
 /// A queue or an exchange, by its name.
@@ -96,6 +99,15 @@ impl<'a> Authorizer<'a> {
         }
         (!login.is_trusted && self.accounts().user(&login.user).is_none())
             .then(|| format!("user '{}' is deleted", login.user))
+    }
+}
+
+impl Context {
+    /// Records an operation of the management API for the oracles, which see no frames of it. `peer` is `None` for AMQP.
+    pub fn emit_managed(&self, peer: Option<Name>, operation: &str, queue: Name, message: u64) {
+        if let Some(peer) = peer {
+            self.emit(EventKind::ManagementRequested { peer, operation: Name::new(operation), queue, message });
+        }
     }
 }
 

@@ -144,6 +144,9 @@ fn describe_broker(kind: &EventKind) -> String {
         K::AlarmChanged { resource, active } => {
             format!("{resource} alarm {}", if *active { "raised" } else { "cleared" })
         }
+        K::ManagementRequested { peer, operation, queue, .. } => {
+            format!("the management API gets a request of {peer}: {operation} {queue}").trim_end().into()
+        }
         K::LimitReached { setting, subject, text } => format!("{subject}: {text} ({setting})"),
         K::MinorityPauseChanged { paused: true } => "pauses, because it is in a minority".into(),
         K::MinorityPauseChanged { paused: false } => "resumes, because it is in a majority".into(),

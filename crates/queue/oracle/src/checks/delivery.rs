@@ -29,7 +29,7 @@ impl QueueOracle for Delivery {
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let reduced = Router::new(without_temporary_queues(&ctx.ledger.context.router.topology));
         let mut violations = Grouped::default();
-        for life in ctx.ledger.messages.values() {
+        for life in ctx.ledger.messages.values().filter(|life| !ctx.ledger.managed.has_published(life.id)) {
             let queues: Set<Name> =
                 life.steps.iter().filter(|step| is_read(step)).filter_map(|step| step.queue).collect();
             for queue in queues.into_iter().filter(|queue| !ctx.ledger.context.is_undeclared(*queue)) {

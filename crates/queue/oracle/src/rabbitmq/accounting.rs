@@ -110,7 +110,10 @@ impl Trace<'_> {
             let StepKind::Removed(reason, _) = removal.kind else { unreachable!("the step is a removal") };
             return match rules.permit(reason, removal.at, ledger.backlog_before(removal)) {
                 true => self.follow_removal(&rules, arrival, *removal),
-                false => Disposition::Lost(Box::new(removed_without_rule(&rules, removal, reason))),
+                false => match ledger.managed.explain_removal(queue, life.id, reason, removal.event) {
+                    Some(why) => Disposition::Managed(why),
+                    None => Disposition::Lost(Box::new(removed_without_rule(&rules, removal, reason))),
+                },
             };
         }
         if let Some(reason) = self.ordered_deletion(&rules, arrival) {
@@ -134,7 +137,9 @@ impl Trace<'_> {
             let enqueued = self.life.steps_in(arrival.queue).rfind(|step| step.kind == StepKind::Enqueued);
             let since = enqueued.map_or(arrival.from.event, |step| step.event.max(arrival.from.event));
             let deletion = history.deletions.iter().find(|it| it.event > since)?;
-            return rules.permit_deletion(deletion.name.as_str()).then_some(deletion.name);
+            let is_managed =
+                deletion.name.as_str() == "client" && self.ledger.managed.has_deleted(arrival.queue, deletion.event);
+            return (is_managed || rules.permit_deletion(deletion.name.as_str())).then_some(deletion.name);
         }
         let mut subscriptions = history.subscriptions.values().flatten();
         let may_be_deleted = subscriptions.any(|it| it.ended.is_some_and(|ended| ended > arrival.from.event))

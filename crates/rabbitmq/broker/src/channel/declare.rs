@@ -122,6 +122,7 @@ impl Operation {
         let Some(queue) = self.lookup(name) else { return Ok(0) };
         self.check_home(&queue)?;
         self.check_access(&queue)?;
+        self.handle.with(|node| node.ctx.emit_managed(self.login.http_peer, "delete", queue.name, 0));
         let check = |counts| queue.declaration.check_delete(if_unused, if_empty, counts);
         let mut ready = 0;
         if queue.kind == Kind::Quorum {
@@ -149,6 +150,7 @@ impl Operation {
         let attempts = &mut Attempts::default();
         loop {
             let queue = self.find_accessible(name, attempts).await?;
+            self.handle.with(|node| node.ctx.emit_managed(self.login.http_peer, "purge", queue.name, 0));
             let request = Request::new(rabbitmq_queue::Command::Purge { channel: self.channel });
             if let Some(Reply::PurgeOk { count }) = self.call(&queue, request).await? {
                 return Ok(count);

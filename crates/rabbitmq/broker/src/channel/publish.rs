@@ -28,6 +28,9 @@ impl ChannelContext<'_> {
         if let Some(claimed) = &publish.properties.user_id {
             self.authorizer().check_user_id(&self.state.login, claimed.as_str().as_bytes())?;
         }
+        if let peer @ Some(_) = self.state.login.http_peer {
+            self.ctx.emit_managed(peer, "publish", trace_name(&self.state.vhost, message.exchange()), message.id());
+        }
         let queues = self.metadata.route(self.ctx, &self.state.vhost, &message, publish.properties.headers.as_ref());
         Ok(Routed { publish, message, queues: queues.iter().map(|queue| queue.id).collect() })
     }

@@ -40,7 +40,7 @@ impl AccessControl for Handshake<'_> {
     }
 
     fn open(&self, user: &str, name: &str) -> Result<(), Exception> {
-        let login = Login { user: user.into(), is_trusted: self.origin == Origin::Trusted };
+        let login = Login { user: user.into(), is_trusted: self.origin == Origin::Trusted, http_peer: None };
         self.authorizer.open(&login, name).map(drop).map_err(|refusal| {
             let text = match refusal {
                 VhostRefusal::Missing => format!("vhost {name} not found"),
@@ -54,7 +54,8 @@ impl AccessControl for Handshake<'_> {
 
 impl ClientConnection {
     pub(super) fn login(&self) -> Login {
-        Login { user: self.core.session().user.as_str().into(), is_trusted: self.origin == Origin::Trusted }
+        let http_peer = (self.origin == Origin::Management).then_some(self.peer);
+        Login { user: self.core.session().user.as_str().into(), is_trusted: self.origin == Origin::Trusted, http_peer }
     }
 }
 

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use host::{Connection, Listener};
 use http1::{Parsed, Parser, Request};
 use rabbitmq_management::{Action, NodeStatus, Ports, Response, Session, Statistics, View};
-use rabbitmq_metadata::DEFAULT_VHOST;
+use rabbitmq_metadata::{Command, DEFAULT_VHOST};
 use rabbitmq_queue::Kind;
 use trace::{EventKind, Name, Protocol, QueueType};
 
@@ -80,6 +80,7 @@ async fn respond(handle: &Handle, peer: Name, request: &Request, headers: &[(Str
             Action::CollectStatistics => statistics = Some(handle.collect_statistics().await),
             Action::Change(commands, response) => {
                 for command in commands {
+                    handle.with(|node| node.announce(peer, &command));
                     match handle.change(command).await {
                         Some(Ok(_)) => {}
                         Some(Err(exception)) => return Response::bad_request(exception.explanation),
@@ -89,6 +90,9 @@ async fn respond(handle: &Handle, peer: Name, request: &Request, headers: &[(Str
                 return response;
             }
             Action::Import(definitions, response) => {
+                if !definitions.policies.is_empty() || !definitions.operator_policies.is_empty() {
+                    handle.with(|node| node.ctx.emit_managed(Some(peer), "policy", Name::new(""), 0));
+                }
                 return handle.import_definitions(&definitions).await.map_or_else(Response::bad_request, |()| response);
             }
             Action::Connect(session) => return run_session(handle, peer, *session).await,
@@ -123,6 +127,21 @@ async fn run_session(handle: &Handle, peer: Name, mut session: Session) -> Respo
 }
 
 impl Node {
+    /// Records a command that can remove messages.
+    fn announce(&self, peer: Name, command: &Command) {
+        match command {
+            Command::DeleteVirtualHost(name) => {
+                let queues = self.metadata.queues().filter(|queue| queue.declaration.name.vhost == *name);
+                queues.for_each(|queue| self.ctx.emit_managed(Some(peer), "delete", queue.name, 0));
+            }
+            Command::SetPolicy(_)
+            | Command::ClearPolicy { .. }
+            | Command::SetOperatorPolicy(_)
+            | Command::ClearOperatorPolicy { .. } => self.ctx.emit_managed(Some(peer), "policy", Name::new(""), 0),
+            _ => {}
+        }
+    }
+
     fn view<'a>(&'a self, statistics: Option<&'a Statistics>) -> View<'a> {
         let (ctx, is_quorum) = (&self.ctx, self.ctx.settings().default_queue_type == QueueType::Quorum);
         let status = |id| NodeStatus {
