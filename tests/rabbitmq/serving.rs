@@ -161,6 +161,24 @@ fn declared_users_replace_guest_and_added_ones_are_stored_without_their_password
 }
 
 #[test]
+fn a_directory_of_format_2_opens_with_its_users_and_permissions() {
+    // The Base64 of `app:secret` and `guest:guest`.
+    let (app, guest) = ("YXBwOnNlY3JldA==", "Z3Vlc3Q6Z3Vlc3Q=");
+    let folder = unpack("format-2-rabbitmq-users", "users");
+    let (serving, ready) = start(&folder, "--data data --brokers 1");
+    for (login, line, expected) in [
+        (app, "PUT /api/queues/shop/app.mail", "201"),
+        (app, "PUT /api/queues/shop/other", "401"),
+        (guest, "GET /api/aliveness-test/shop", "401"),
+        (guest, "GET /api/vhosts/gone", "404"),
+        (guest, "GET /api/users/old", "404"),
+    ] {
+        assert_eq!(status(&ready["management"], login, line, ""), expected, "{line}");
+    }
+    stop(serving);
+}
+
+#[test]
 fn a_client_of_another_protocol_gets_one_line_in_the_log() {
     let folder = Folder::new("rabbitmq-protocols");
     let (serving, ready) = start(&folder, "--brokers 1");
