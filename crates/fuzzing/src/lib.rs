@@ -14,6 +14,7 @@ mod amqp10;
 mod compat;
 mod kafka;
 pub mod mutation;
+mod rabbitmq;
 
 pub use self::activemq::openwire::openwire_frames;
 pub use self::activemq::stomp::stomp_frames;
@@ -22,6 +23,7 @@ pub use self::amqp10::amqp10_frames;
 #[allow(deprecated)]
 pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, sasl_login, seeds};
+pub use rabbitmq::management_requests;
 
 /// The names of all targets, as accepted by [`Target::named`].
 pub const TARGETS: &[&str] = &[
@@ -35,6 +37,7 @@ pub const TARGETS: &[&str] = &[
     "amqp10-frames",
     "openwire-frames",
     "stomp-frames",
+    "management-requests",
 ];
 
 /// A fuzz target, with any state that it keeps between inputs.
@@ -59,6 +62,8 @@ pub enum Target {
     OpenWireFrames,
     /// STOMP's frames.
     StompFrames,
+    /// The parser of HTTP requests, and RabbitMQ's management API.
+    ManagementRequests,
 }
 
 impl Target {
@@ -75,6 +80,7 @@ impl Target {
             "amqp10-frames" => Target::Amqp10Frames,
             "openwire-frames" => Target::OpenWireFrames,
             "stomp-frames" => Target::StompFrames,
+            "management-requests" => Target::ManagementRequests,
             _ => return None,
         })
     }
@@ -95,6 +101,7 @@ impl Target {
             Target::Amqp10Frames => amqp10_frames(input),
             Target::OpenWireFrames => openwire_frames(input),
             Target::StompFrames => stomp_frames(input),
+            Target::ManagementRequests => management_requests(input),
         }
     }
 }

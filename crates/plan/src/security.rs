@@ -84,18 +84,25 @@ impl Plan {
         })
     }
 
-    fn passwords(&self) -> impl Iterator<Item = &String> {
-        self.security.users.iter().map(|user| &user.password).chain(self.default_password())
+    fn passwords(&self) -> impl Iterator<Item = &str> {
+        let own = self.security.users.iter().map(|user| &user.password).chain(self.default_password());
+        own.map(String::as_str).chain(self.definitions.content.secrets())
+    }
+
+    fn is_user_name(&self, text: &str) -> bool {
+        self.security.users.iter().any(|user| user.name == text)
+            || self.definitions.content.users.iter().any(|user| user["name"] == text)
     }
 
     /// Replaces each password in a text by as many asterisks. A password that is short, or is a user's name, is only
     /// recognised in a URL or in quotes after `password=`.
     pub fn hide_passwords(&self, mut text: String) -> String {
-        for password in self.passwords() {
+        let length = text.len();
+        for password in self.passwords().filter(|password| (1..=length).contains(&password.len())) {
             let (encoded, mask) = (crate::server::percent_encode(password), mask(password));
             text = text.replace(&format!(":{encoded}@"), &format!(":{mask}@"));
             text = text.replace(&format!("password=\"{password}\""), &format!("password=\"{mask}\""));
-            if password.len() >= MIN_SEARCHED_LENGTH && self.security.users.iter().all(|user| user.name != *password) {
+            if password.len() >= MIN_SEARCHED_LENGTH && !self.is_user_name(password) {
                 text = text.replace(password, &mask).replace(&encoded, &mask);
             }
         }
@@ -114,6 +121,7 @@ impl Plan {
             }
         }
         plan.security.users.iter_mut().for_each(|user| user.password = mask(&user.password));
+        std::sync::Arc::make_mut(&mut plan.definitions.content).remove_secrets();
         if let Some(password) = self.default_password() {
             plan.cluster.config.set(DEFAULT_PASS, Value::Text(mask(password)));
         }

@@ -10,10 +10,11 @@ use crate::arguments::Serve;
 use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::error::CliError;
 use crate::kafka::serve::refuse_kafka_options;
+use crate::rabbitmq::serve::rabbitmq_options;
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_kafka_options(arguments, "ActiveMQ's brokers share one store", "activemq.xml")?;
-    refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "leave it out")?;
+    refuse_options(&rabbitmq_options(arguments), "RabbitMQ", "leave it out")?;
     let default_port = ActiveMqOptions::default().port;
     let port = arguments.port.unwrap_or(default_port);
     let mut setup = ActiveMqSetup::new(&ActiveMqOptions {

@@ -9,6 +9,7 @@ use crate::arguments::Serve;
 use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
 use crate::commands::shell_quote;
 use crate::error::CliError;
+use crate::rabbitmq::serve::rabbitmq_options;
 
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 const PLAINTEXT: &str = "PLAINTEXT";
@@ -17,7 +18,7 @@ const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const SERVED_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
-    refuse_options(&[("--vhost", !arguments.vhost.is_empty())], "RabbitMQ", "add --system rabbitmq, or leave it out")?;
+    refuse_options(&rabbitmq_options(arguments), "RabbitMQ", "add --system rabbitmq, or leave it out")?;
     crate::activemq::serve::refuse_activemq_options(arguments)?;
     let options = LayoutOptions {
         brokers: arguments.brokers(),

@@ -71,6 +71,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
         "amqp10-frames" => crate::amqp10::seeds(),
         "openwire-frames" => crate::activemq::openwire::seeds(),
         "stomp-frames" => crate::activemq::stomp::seeds(),
+        "management-requests" => crate::rabbitmq::seeds(),
         _ => batches(),
     }
 }

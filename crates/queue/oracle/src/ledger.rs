@@ -8,6 +8,7 @@ use state::{ClusterState, Table, queue_change};
 use trace::{DrainOutcome, Event, EventId, EventKind, Name, Phase, RemovalReason};
 
 use super::activemq::async_sends::AsyncSends;
+use super::managed::Managed;
 use super::{BrokerContext, MessageLife, MessageStep, StepKind, programs};
 
 /// The folded state, and the history of messages, queues and nodes.
@@ -41,6 +42,8 @@ pub(crate) struct Ledger {
     pub program_receipts: Set<(Name, Name)>,
     /// The delivery tag of each settlement by a program.
     program_settlements: BTreeMap<EventId, u64>,
+    /// The requests to the management API.
+    pub managed: Managed,
     /// The messages that consumers gave up on, by queue and id.
     pub abandonments: Abandonments<(Name, u64)>,
     /// The queue and entry of each copy that a primary of ActiveMQ has reported.
@@ -108,6 +111,7 @@ impl Ledger {
             stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
             program_settlements: BTreeMap::new(),
+            managed: Managed::default(),
             abandonments: Abandonments::default(),
             reported_entries: BTreeSet::new(),
             backlogs: Map::new(),
@@ -214,6 +218,7 @@ impl Ledger {
         if self.context.properties.has_async_sends && self.context.visibility == Visibility::All {
             self.async_sends.observe(event);
         }
+        self.managed.observe(event);
         let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
         let end_subscription = |history: &mut QueueHistory| {
             if let Some(last) = history.subscriptions.get_mut(&event.node).and_then(|all| all.last_mut()) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
 use host::{Entropy, Host, Notify, Time};
+use rabbitmq_metadata::User;
 use rabbitmq_queue::{ChannelId, Message};
 use rabbitmq_raft::Now;
 use trace::{EventId, EventKind, Name};
@@ -17,6 +18,7 @@ use crate::config::{Config, Settings, Version};
 use crate::handle::Handle;
 use crate::mnesia::{RunningNodes, Tasks};
 use crate::node::Node;
+use crate::options::StartOptions;
 use crate::thresholds::Thresholds;
 use crate::timers::{Timer, Timers};
 
@@ -56,6 +58,9 @@ pub enum Internal {
 pub struct Context {
     pub host: Host,
     pub config: Rc<Config>,
+    pub options: StartOptions,
+    /// The users of the configuration, which are not in the metadata.
+    pub users: Vec<User>,
     pub thresholds: Thresholds,
     pub id: NodeId,
     pub incarnation: Incarnation,
@@ -85,11 +90,14 @@ impl Context {
     pub fn new(
         host: Host,
         config: Config,
+        options: StartOptions,
         incarnation: Incarnation,
         wal: Rc<WalWriter>,
         node: Weak<RefCell<Node>>,
     ) -> Context {
         Context {
+            users: options.configured_users(&config.settings),
+            options,
             id: config.id,
             thresholds: Thresholds::new(&host),
             incarnation,
@@ -121,10 +129,7 @@ impl Context {
     }
 
     pub fn queue_version(&self) -> rabbitmq_queue::Version {
-        match self.config.version {
-            Version::V3_10 => rabbitmq_queue::Version::V3_10,
-            Version::V4_2 => rabbitmq_queue::Version::V4_2,
-        }
+        self.config.version.into()
     }
 
     /// The node's name in error texts.

@@ -2,6 +2,7 @@
 //!
 //! One synchronous `Node` makes all decisions. Tasks move frames, write files and wait. README.md lists the modules.
 
+mod access;
 mod channel;
 mod client;
 mod cluster;
@@ -10,9 +11,11 @@ mod connection;
 mod context;
 mod fatal;
 mod handle;
+mod management;
 mod metadata;
 mod mnesia;
 mod node;
+mod options;
 mod outbox;
 mod queues;
 mod run;
@@ -22,9 +25,15 @@ mod v10;
 
 pub use cluster::distribution_framing;
 pub use config::{
-    AMQP_PORT, Config, ConfigError, DISTRIBUTION_PORT, LeaderLocator, PartitionHandling, Settings, Version,
+    AMQP_PORT, Config, ConfigError, DISTRIBUTION_PORT, LeaderLocator, MANAGEMENT_PORT, PartitionHandling, Settings,
+    Version,
 };
 pub use connection::amqp_framing;
 pub use flaws::rabbitmq::{Flaw, Flaws};
-pub use run::{run_broker, run_broker_until};
+pub use metadata::check_definitions;
+pub use options::StartOptions;
+pub use rabbitmq_definitions::Definitions;
+pub use rabbitmq_management::Ports;
+pub use rabbitmq_metadata::User;
+pub use run::{run_broker, run_broker_until, run_broker_with};
 pub use v10::address::Address as LinkAddress;

@@ -7,9 +7,11 @@ use bytes::Bytes;
 use rabbitmq_raft::codec::{DecodeError, Reader, Writer};
 
 use crate::{
-    ApplyTo, Binding, Command, DeleteReason, Destination, Exchange, ExchangeType, Metadata, Pattern, Policy, Queue,
-    QueueKind,
+    ApplyTo, Binding, Command, DeleteReason, Destination, Exchange, ExchangeType, Metadata, Pattern, Policy,
+    PolicyKind, Queue, QueueKind,
 };
+
+use crate::{DEFAULT_VHOST, HashingAlgorithm, Permission, User};
 
 const SNAPSHOT_VERSION: u8 = 1;
 
@@ -22,8 +24,14 @@ const DELETE_REASONS: [DeleteReason; 5] = [
     DeleteReason::Expired,
     DeleteReason::NodeDown,
 ];
-const APPLY_TO: [ApplyTo; 5] =
-    [ApplyTo::All, ApplyTo::Exchanges, ApplyTo::Queues, ApplyTo::ClassicQueues, ApplyTo::QuorumQueues];
+const APPLY_TO: [ApplyTo; 6] = [
+    ApplyTo::All,
+    ApplyTo::Exchanges,
+    ApplyTo::Queues,
+    ApplyTo::ClassicQueues,
+    ApplyTo::QuorumQueues,
+    ApplyTo::Streams,
+];
 
 fn variant_index<T: PartialEq>(variants: &[T], variant: T) -> u8 {
     variants.iter().position(|listed| *listed == variant).expect("every variant is listed") as u8
@@ -125,6 +133,31 @@ fn read_policy(reader: &mut Reader) -> Result<Policy, DecodeError> {
     })
 }
 
+fn write_user<'w>(writer: &'w mut Writer, user: &User) -> &'w mut Writer {
+    writer.string(&user.name).list(user.tags.iter(), |writer, tag| writer.string(tag));
+    writer.string(user.algorithm.name()).bytes(&user.hash)
+}
+
+fn read_user(reader: &mut Reader) -> Result<User, DecodeError> {
+    Ok(User {
+        name: reader.string()?,
+        tags: reader.list(Reader::string)?,
+        algorithm: HashingAlgorithm::parse(&reader.string()?).map_err(|_| DecodeError::Invalid("hashing algorithm"))?,
+        hash: reader.bytes()?.to_vec(),
+    })
+}
+
+fn write_permission<'w>(writer: &'w mut Writer, permission: &Permission) -> &'w mut Writer {
+    writer.string(&permission.user).string(&permission.vhost);
+    permission.patterns.iter().fold(writer, |writer, pattern| writer.string(pattern.as_str()))
+}
+
+fn read_permission(reader: &mut Reader) -> Result<Permission, DecodeError> {
+    let (user, vhost) = (reader.string()?, reader.string()?);
+    Permission::new(&user, &vhost, [&reader.string()?, &reader.string()?, &reader.string()?])
+        .map_err(|_| DecodeError::Invalid("pattern of a permission"))
+}
+
 impl Command {
     /// Appends the command to `writer`.
     ///
@@ -133,6 +166,11 @@ impl Command {
     pub fn encode<'w>(&self, writer: &'w mut Writer) -> &'w mut Writer {
         match self {
             Command::AddVirtualHost(name) => writer.u8(0).string(name),
+            Command::DeleteVirtualHost(name) => writer.u8(20).string(name),
+            Command::SetUser(user) => write_user(writer.u8(21), user),
+            Command::DeleteUser(name) => writer.u8(22).string(name),
+            Command::SetPermission(permission) => write_permission(writer.u8(23), permission),
+            Command::ClearPermission { user, vhost } => writer.u8(24).string(user).string(vhost),
             Command::DeclareExchange(exchange) => write_exchange(writer.u8(1), exchange),
             Command::DeleteExchange { vhost, name, if_unused } => {
                 writer.u8(2).string(vhost).string(name).bool(*if_unused)
@@ -146,6 +184,11 @@ impl Command {
             Command::Unbind(binding) => write_binding(writer.u8(7), binding),
             Command::SetPolicy(policy) => write_policy(writer.u8(8), policy),
             Command::ClearPolicy { vhost, name } => writer.u8(9).string(vhost).string(name),
+            Command::SetOperatorPolicy(policy) => write_policy(writer.u8(10), policy),
+            Command::ClearOperatorPolicy { vhost, name } => writer.u8(11).string(vhost).string(name),
+            Command::SetDefaultQueueKind { vhost, kind } => {
+                writer.u8(12).string(vhost).option(kind.map(|kind| variant_index(&QUEUE_KINDS, kind)), Writer::u8)
+            }
         }
     }
 
@@ -164,6 +207,17 @@ impl Command {
             7 => Command::Unbind(read_binding(reader)?),
             8 => Command::SetPolicy(read_policy(reader)?),
             9 => Command::ClearPolicy { vhost: reader.string()?, name: reader.string()? },
+            10 => Command::SetOperatorPolicy(read_policy(reader)?),
+            11 => Command::ClearOperatorPolicy { vhost: reader.string()?, name: reader.string()? },
+            12 => Command::SetDefaultQueueKind {
+                vhost: reader.string()?,
+                kind: reader.option(|reader| read_variant(reader, &QUEUE_KINDS, "queue type"))?,
+            },
+            20 => Command::DeleteVirtualHost(reader.string()?),
+            21 => Command::SetUser(read_user(reader)?),
+            22 => Command::DeleteUser(reader.string()?),
+            23 => Command::SetPermission(read_permission(reader)?),
+            24 => Command::ClearPermission { user: reader.string()?, vhost: reader.string()? },
             _ => return Err(DecodeError::Invalid("type of a metadata command")),
         })
     }
@@ -179,8 +233,15 @@ impl Metadata {
             commands.extend(declared.cloned().map(Command::DeclareExchange));
             commands.extend(vhost.queues.values().map(|queue| Command::DeclareQueue(Queue::clone(queue))));
             commands.extend(vhost.bindings().cloned().map(Command::Bind));
-            commands.extend(vhost.policies.values().cloned().map(Command::SetPolicy));
+            for kind in PolicyKind::ALL {
+                commands.extend(vhost.policies(kind).map(|policy| Command::set_policy(kind, policy.clone())));
+            }
+            if let kind @ Some(_) = vhost.default_queue_kind() {
+                commands.push(Command::SetDefaultQueueKind { vhost: vhost.name().to_owned(), kind });
+            }
         }
+        commands.extend(self.vhost(DEFAULT_VHOST).is_none().then(|| Command::DeleteVirtualHost(DEFAULT_VHOST.into())));
+        commands.extend(self.accounts.commands());
         Writer::new().u8(SNAPSHOT_VERSION).list(commands.iter(), |writer, command| command.encode(writer)).finish()
     }
 

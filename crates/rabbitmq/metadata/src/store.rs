@@ -5,6 +5,8 @@ use std::rc::Rc;
 
 use amqp::v091::{Exception, ReplyCode};
 
+use crate::PolicyKind::{Operator, Regular};
+use crate::accounts::StoredAccounts;
 use crate::{Applied, Change, Command, DEFAULT_VHOST, DeleteReason, Outcome, Queue, QueueId, VirtualHost};
 
 /// One node's copy of the cluster's metadata.
@@ -12,6 +14,7 @@ use crate::{Applied, Change, Command, DEFAULT_VHOST, DeleteReason, Outcome, Queu
 pub struct Metadata {
     pub(crate) vhosts: BTreeMap<String, VirtualHost>,
     pub(crate) queues: BTreeMap<QueueId, Rc<Queue>>,
+    pub(crate) accounts: StoredAccounts,
 }
 
 impl Default for Metadata {
@@ -24,7 +27,7 @@ impl Metadata {
     /// Returns the state before the first command: the virtual host `/` with its predeclared exchanges.
     pub fn new() -> Metadata {
         let vhosts = [(DEFAULT_VHOST.to_owned(), VirtualHost::new(DEFAULT_VHOST))].into();
-        Metadata { vhosts, queues: BTreeMap::new() }
+        Metadata { vhosts, queues: BTreeMap::new(), accounts: StoredAccounts::default() }
     }
 
     /// Returns the virtual host with this name.
@@ -74,6 +77,20 @@ impl Metadata {
     fn execute(&mut self, index: u64, command: Command, changes: &mut Vec<Change>) -> Result<Outcome, Exception> {
         match command {
             Command::AddVirtualHost(name) => self.add_vhost(name, changes),
+            Command::DeleteVirtualHost(name) => self.delete_vhost(&name, changes),
+            Command::SetUser(user) => drop(self.accounts.users.insert(user.name.clone(), Some(user))),
+            Command::DeleteUser(name) => {
+                self.accounts.delete_user(name);
+                changes.push(Change::AccessRevoked);
+            }
+            Command::SetPermission(permission) => {
+                self.vhost_mut(&permission.vhost)?;
+                self.accounts.replace_permission(permission.vhost.clone(), permission.user.clone(), Some(permission));
+            }
+            Command::ClearPermission { user, vhost } => {
+                self.vhost_mut(&vhost)?;
+                self.accounts.replace_permission(vhost, user, None);
+            }
             Command::DeclareExchange(exchange) => {
                 self.vhost_mut(&exchange.vhost)?.declare_exchange(exchange, changes)?
             }
@@ -91,10 +108,13 @@ impl Metadata {
             }
             Command::Bind(binding) => self.vhost_mut(&binding.vhost)?.bind(binding, changes)?,
             Command::Unbind(binding) => self.vhost_mut(&binding.vhost)?.unbind(&binding, changes)?,
-            Command::SetPolicy(policy) => {
-                self.vhost_mut(&policy.vhost)?.replace_policy(policy.name.clone(), Some(policy), changes);
+            Command::SetPolicy(policy) => self.vhost_mut(&policy.vhost)?.set_policy(Regular, policy, changes),
+            Command::SetOperatorPolicy(policy) => self.vhost_mut(&policy.vhost)?.set_policy(Operator, policy, changes),
+            Command::ClearPolicy { vhost, name } => self.vhost_mut(&vhost)?.clear_policy(Regular, &name, changes),
+            Command::ClearOperatorPolicy { vhost, name } => {
+                self.vhost_mut(&vhost)?.clear_policy(Operator, &name, changes);
             }
-            Command::ClearPolicy { vhost, name } => self.vhost_mut(&vhost)?.replace_policy(name, None, changes),
+            Command::SetDefaultQueueKind { vhost, kind } => self.vhost_mut(&vhost)?.default_queue_kind = kind,
         }
         Ok(Outcome::Done)
     }
@@ -110,6 +130,17 @@ impl Metadata {
             changes.extend(vhost.exchanges().cloned().map(Change::ExchangeAdded));
             vhost
         });
+    }
+
+    fn delete_vhost(&mut self, name: &str, changes: &mut Vec<Change>) {
+        for id in self.queues().filter(|queue| queue.vhost == name).map(|queue| queue.id).collect::<Vec<_>>() {
+            self.delete_queue(id, DeleteReason::Client, changes);
+        }
+        let Some(vhost) = self.vhosts.remove(name) else { return };
+        self.accounts.permissions.remove(name);
+        changes.extend(vhost.bindings().cloned().map(Change::BindingRemoved));
+        changes.extend(vhost.exchanges().cloned().map(Change::ExchangeRemoved));
+        changes.push(Change::AccessRevoked);
     }
 
     fn declare_queue(&mut self, queue: Queue, changes: &mut Vec<Change>) -> Result<Outcome, Exception> {

@@ -1,5 +1,6 @@
 //! The connections of AMQP 0-9-1 clients: their frames, their channels, flow control and closing.
 
+mod login;
 mod reasons;
 mod socket;
 
@@ -12,6 +13,8 @@ use host::Time;
 use sorted::Map;
 use trace::Name;
 
+pub use self::login::Origin;
+pub use self::reasons::{is_external, is_refused_by_host, with_remedy};
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
 use crate::config::{PartitionHandling, Version};
@@ -28,6 +31,9 @@ pub struct ClientConnection {
     pub core: Connection,
     socket: Rc<Socket>,
     pub peer: Name,
+    origin: Origin,
+    /// The log's text for the refusal of the login or the virtual host, until the refusal is recorded.
+    refusal: Option<String>,
     channels: Map<u16, ChannelKey>,
     /// The channels that take no more commands for now.
     throttled: sorted::Set<ChannelKey>,
@@ -46,8 +52,8 @@ impl ClientConnection {
         }
     }
 
-    fn send(&self, ctx: &Context, frame: Bytes) {
-        let cause = ctx.emit_close_frame(self.peer, &frame).unwrap_or(ctx.cause);
+    fn send(&mut self, ctx: &Context, frame: Bytes) {
+        let cause = ctx.emit_close_frame(self.peer, &frame, &mut self.refusal).unwrap_or(ctx.cause);
         self.socket.outbox.push(cause, frame);
     }
 }
@@ -74,6 +80,12 @@ impl Connections {
 
     pub fn is_empty(&self) -> bool {
         self.connections.is_empty()
+    }
+
+    /// The numbers of the clients' open connections and of their channels.
+    pub fn count_clients(&self) -> (usize, usize) {
+        let clients = self.connections.values().filter(|it| it.origin == Origin::Client && it.core.is_open(0));
+        clients.fold((0, 0), |(connections, channels), it| (connections + 1, channels + it.channels.len()))
     }
 
     pub fn channel(&self, key: ChannelKey) -> Option<&Channel> {
@@ -109,7 +121,7 @@ impl Connections {
 }
 
 impl Node {
-    fn open_connection(&mut self, peer: Name, socket: Rc<Socket>) -> ConnectionKey {
+    pub fn open_connection(&mut self, peer: Name, origin: Origin, socket: Rc<Socket>) -> ConnectionKey {
         let key = self.ctx.next_id();
         let mut core = Connection::new(self.connections.config.clone(), core_time(&self.ctx)).with_deferred_closes();
         if self.ctx.has_mnesia() {
@@ -120,6 +132,8 @@ impl Node {
             core,
             socket,
             peer,
+            origin,
+            refusal: None,
             channels,
             throttled,
             is_blocked: false,
@@ -143,12 +157,27 @@ impl Node {
         true
     }
 
+    /// Responds to the first bytes of another protocol, without a second event for that refusal.
+    fn refuse_greeting(&mut self, key: ConnectionKey, bytes: &[u8]) {
+        self.with_core(key, |core, now| {
+            core.on_bytes(bytes, now);
+            core.take_silent_close();
+            core.disconnect();
+        });
+    }
+
     /// Gives a connection's core an input.
     fn with_core(&mut self, key: ConnectionKey, input: impl FnOnce(&mut Connection, Duration)) {
         if let Some(connection) = self.connections.connections.get_mut(&key) {
             input(&mut connection.core, core_time(&self.ctx));
+            self.after_input(key);
+        }
+    }
+
+    fn after_input(&mut self, key: ConnectionKey) {
+        if let Some(connection) = self.connections.connections.get_mut(&key) {
             if let Some(reason) = connection.core.take_silent_close() {
-                self.ctx.emit_silent_close(connection.peer, &reason);
+                self.ctx.emit_silent_close(connection.peer, &reason, connection.refusal.take());
             }
             self.handle_outputs(key);
         }
@@ -238,13 +267,13 @@ impl Node {
             Output::Send(frame) if frame.len() > MAX_FRAME_LENGTH => {
                 let exception =
                     Exception::new(ReplyCode::FrameError, "the headers of a delivery do not fit into a frame");
-                self.ctx.emit_silent_close(connection.peer, &SilentClose::Refused(exception));
+                self.ctx.emit_silent_close(connection.peer, &SilentClose::Refused(exception), None);
                 self.remove_connection(key);
             }
             Output::Send(frame) => connection.send(&self.ctx, frame),
             Output::ChannelOpened(number) => {
                 let vhost = self.ctx.config.stored_vhost(&connection.core.session().virtual_host);
-                let channel = Channel::new(self.ctx.next_id(), key, number, vhost);
+                let channel = Channel::new(self.ctx.next_id(), key, number, vhost, connection.login());
                 connection.channels.insert(number, channel.key);
                 self.connections.channels.insert(channel.key, channel);
             }
@@ -282,7 +311,7 @@ impl Node {
         queues
     }
 
-    fn remove_connection(&mut self, key: ConnectionKey) {
+    pub fn remove_connection(&mut self, key: ConnectionKey) {
         self.release_resources(key);
         let Some(connection) = self.connections.connections.remove(&key) else { return };
         connection.socket.outbox.close();

@@ -46,6 +46,7 @@ impl Node {
             }
             GroupEvent::Restore(snapshot) => {
                 self.metadata.restore(snapshot)?.into_iter().for_each(|id| self.stop_queue(id));
+                self.close_revoked_connections();
                 self.metadata.resend(&mut self.ctx);
                 if self.is_ready {
                     self.start_queues();
@@ -81,6 +82,7 @@ impl Node {
             self.ctx.emit(event);
         }
         match change {
+            Change::AccessRevoked => self.close_revoked_connections(),
             Change::QueueAdded(queue) if self.is_ready => {
                 self.metadata.queue(queue.id).cloned().into_iter().for_each(|info| self.start_queue(info));
             }
@@ -90,8 +92,15 @@ impl Node {
                 queue.owner.into_iter().for_each(|owner| self.connections.release_queue(owner, queue.id));
                 self.stop_queue(queue.id);
             }
+            Change::PoliciesChanged(_) => self.apply_policies(),
             _ => {}
         }
+    }
+
+    /// Gives each queue of this node the settings of its current policies.
+    fn apply_policies(&mut self) {
+        self.classic.apply_policies(&mut self.ctx);
+        self.quorum.apply_policies(&mut self.ctx);
     }
 
     /// Starts this node's queues that do not run yet, and deletes the Raft logs of all others.
@@ -102,6 +111,7 @@ impl Node {
             }
         }
         self.metadata.queues().cloned().collect::<Vec<_>>().into_iter().for_each(|info| self.start_queue(info));
+        self.apply_policies();
     }
 
     fn start_queue(&mut self, info: Rc<QueueInfo>) {
@@ -129,6 +139,7 @@ impl Node {
 
 fn event_of(index: u64, change: &Change) -> Option<EventKind> {
     Some(match change {
+        Change::AccessRevoked => return None,
         Change::QueueAdded(queue) => declared_event(queue, index),
         Change::QueueRemoved(queue, reason) => EventKind::QueueDeleted {
             queue: trace_name(&queue.vhost, &queue.name),

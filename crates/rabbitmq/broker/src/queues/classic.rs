@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use rabbitmq_definitions::is_mirroring;
 use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
 use sorted::Map;
 use trace::EventKind;
@@ -118,6 +119,11 @@ impl ClassicQueues {
         self.0.get(&id).is_some_and(|queue| queue.state == State::Running)
     }
 
+    /// The counts of the queues that this node serves.
+    pub fn counts(&self) -> impl Iterator<Item = (QueueId, rabbitmq_queue::Counts)> {
+        self.0.iter().filter(|(_, it)| it.state == State::Running).map(|(id, it)| (*id, it.queue.counts()))
+    }
+
     pub fn is_deleting(&self, id: QueueId) -> bool {
         self.0.get(&id).is_some_and(|queue| queue.state == State::Deleting)
     }
@@ -145,6 +151,22 @@ impl ClassicQueues {
     pub fn on_request(&mut self, ctx: &mut Context, id: QueueId, channel: ChannelId, request: Request) {
         if let Some(queue) = self.0.get_mut(&id) {
             queue.on_request(ctx, channel, request);
+        }
+    }
+
+    pub fn apply_policies(&mut self, ctx: &mut Context) {
+        for queue in self.0.values_mut() {
+            let config = Box::new(queue.info.config(ctx));
+            if *config != *queue.queue.config() {
+                queue.apply(ctx, Command::Configure { config });
+            }
+            let info = &queue.info;
+            let may_have_mirrors = ctx.nodes().len() > 1 && info.owner.is_none();
+            if may_have_mirrors && !info.is_mirrored() && is_mirroring(&info.policy.borrow()) {
+                let reason =
+                    "`ha-mode` does not add mirrors to an existing queue; set the policy before the declaration";
+                ctx.emit(EventKind::RequestRefused { peer: info.name, reason: reason.into() });
+            }
         }
     }
 

@@ -67,6 +67,14 @@ impl QuorumQueues {
         self.update_all(ctx, |member, ctx| member.report_node(ctx, node));
     }
 
+    pub fn apply_policies(&mut self, ctx: &mut Context) {
+        for member in self.0.values_mut() {
+            if member.apply_policy(ctx) {
+                member.drive(ctx);
+            }
+        }
+    }
+
     pub fn transfer_leaderships(&mut self, ctx: &mut Context) {
         self.update_all(ctx, |member, ctx| _ = member.group.member.transfer_leadership(ctx.raft_now()));
     }
@@ -78,6 +86,11 @@ impl QuorumQueues {
 
     pub fn names_of_led(&self) -> impl Iterator<Item = trace::Name> {
         self.0.values().filter(|member| member.group.is_leader()).map(|member| member.group.name)
+    }
+
+    /// The counts of the queues that this node leads.
+    pub fn counts(&self) -> impl Iterator<Item = (QueueId, rabbitmq_queue::Counts)> {
+        self.0.iter().filter(|(_, member)| member.group.is_leader()).map(|(id, member)| (*id, member.counts()))
     }
 
     pub fn leads_any(&self) -> bool {
