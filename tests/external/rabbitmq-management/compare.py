@@ -1,7 +1,8 @@
 """Sends the requests of requests.txt to RabbitMQ and to Odradek, and prints the differences of the responses.
 
-Usage: compare.py REAL_PORT ODRADEK_PORT. With one port, prints its responses. Each field of Odradek's response must have
-RabbitMQ's value; RabbitMQ has more fields. The exit status is 1 if the differences are not those of differences.txt.
+Usage: compare.py REAL_PORT ODRADEK_PORT. With one port, prints its responses.
+Each field of Odradek's response must have RabbitMQ's value; RabbitMQ has more fields.
+The exit status is 1 if the differences are not those of differences.txt.
 """
 
 import base64

@@ -24,8 +24,10 @@ enum Role {
 
 use Role::{Administrator, Member, Monitor, Policymaker};
 
+type Handler = fn(&Call) -> Handled;
+
 /// The method, the path after `/api/` with `:NAME` for any segment, the role and the handler.
-type Route = (&'static str, &'static str, Role, fn(&Call) -> Handled);
+type Route = (&'static str, &'static str, Role, Handler);
 
 #[rustfmt::skip] // one route per line
 const ROUTES: &[Route] = &[
@@ -105,15 +107,16 @@ const ROUTES: &[Route] = &[
     ("DELETE", "permissions/:vhost/:user", Administrator, users::delete_permission),
 ];
 
-/// RabbitMQ's paths that have no route here, by their beginning. A log line has only this, since a path may hold a password.
+/// The beginnings of RabbitMQ's paths without a route. A log line has no more, since a path may hold a password.
 const NOT_SERVED: &str = "all-configuration auth channels config connections consumers deprecated-features extensions \
     feature-flags federation-links global-parameters health/checks healthchecks/node/: login nodes/:/memory parameters \
     queues/quorum/:/: queues/:/:/actions rebalance reset shovels stream topic-permissions traces user-limits \
     users/bulk-delete users/:/topic-permissions vhost-limits vhosts/:/channels vhosts/:/connections vhosts/:/deletion \
     vhosts/:/start vhosts/:/topic-permissions";
 
-/// The query parameters. `pagination`, `disable_stats` and `enable_queue_totals` only save RabbitMQ work, and have no effect.
-const PARAMETERS: &str = "columns sort sort_reverse page page_size name use_regex if-empty if-unused pagination disable_stats enable_queue_totals";
+/// The query parameters. The last three only save RabbitMQ work, and have no effect.
+const PARAMETERS: &str = "columns sort sort_reverse page page_size name use_regex if-empty if-unused \
+    pagination disable_stats enable_queue_totals";
 
 /// The longest part of a client's text in a log line, in characters.
 const MAX_LOGGED_LENGTH: usize = 100;
@@ -182,7 +185,7 @@ fn is_not_served(prefix: &str, segments: &[String]) -> bool {
 /// The segments that a route's path names.
 type Bound = Vec<(&'static str, String)>;
 
-fn find_route(method: &str, segments: &[String]) -> Result<(Role, fn(&Call) -> Handled, Bound), Response> {
+fn find_route(method: &str, segments: &[String]) -> Result<(Role, Handler, Bound), Response> {
     let method = if method == "HEAD" { "GET" } else { method };
     let mut allowed = Vec::new();
     for (own_method, path, role, handler) in ROUTES {

@@ -82,8 +82,8 @@ impl<'a> Accounts<'a> {
             let problem = if user.is_some() { "wrong password for user" } else { "there is no user" };
             let name = String::from_utf8_lossy(&name[..name.len().min(MAX_NAME_BYTES)]);
             format!(
-                "{mechanism} login refused: {problem} '{name}'; declare users with `serve --user NAME:PASSWORD`, or with \
-                 [[user]] in a scenario"
+                "{mechanism} login refused: {problem} '{name}'; declare users with `serve --user NAME:PASSWORD`, \
+                 or with [[user]] in a scenario"
             )
         })
     }

@@ -95,8 +95,8 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
              If the node exists under another name or port, add HOST:PORT to its `aliases`, or to those of [cluster]."
         }
         "unserved-protocol" => {
-            "No built-in broker serves this protocol. Run with --original, and enable the plugin or connector in [original]. \
-             If the program means another server, add a [[server]]."
+            "No built-in broker serves this protocol. Run with --original, and enable the plugin or connector in \
+             [original]. If the program means another server, add a [[server]]."
         }
         "loopback-only" => "Other nodes cannot reach a loopback address. Let the program bind to 0.0.0.0.",
         "unreachable" => {

@@ -64,7 +64,8 @@ fn any_node_counts_the_messages_and_consumers_of_all_queues() {
         let mut consumer = cluster.consumer(1, "quorum", 1).await;
         next_delivery(&mut consumer).await;
         let listed = assert_status(cluster, 3, 200, "GET queues?columns=node,messages,messages_ready,consumers").await;
-        let row = |node, ready, consumers| json!({"node": node, "messages": 3, "messages_ready": ready, "consumers": consumers});
+        let row =
+            |node, ready, count| json!({"node": node, "messages": 3, "messages_ready": ready, "consumers": count});
         let (first, second) = ("rabbit@broker-1", "rabbit@broker-2");
         assert_eq!(listed, json!([row(first, 3, 0), row(first, 3, 0), row(second, 2, 1)]));
         let overview = assert_status(cluster, 3, 200, "GET overview").await;

@@ -76,8 +76,8 @@ fn each_mechanism_refuses_wrong_credentials_and_the_log_names_the_user_and_the_o
             {
                 let before = refusals(cluster).len();
                 let expected = format!(
-                    "403 ACCESS_REFUSED - Login was refused using authentication mechanism {mechanism}. For details see \
-                     the broker logfile."
+                    "403 ACCESS_REFUSED - Login was refused using authentication mechanism {mechanism}. \
+                     For details see the broker logfile."
                 );
                 assert_eq!(log_in_091(cluster, mechanism, user, password).await, Err(expected));
                 assert_eq!(log_in_10(cluster, mechanism, user, password).await, 1);
