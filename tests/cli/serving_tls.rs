@@ -11,8 +11,8 @@ use crate::support::Folder;
 use crate::support::data_directory::stop;
 
 const KAFKA: [&str; 6] = ["--controllers", "1", "--controller-port", "0", "--system", "kafka"];
-/// ApiVersions with the correlation id 7, and then an oversized frame, which ends the connection.
-const API_VERSIONS: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff\x7f\xff\xff\xff";
+/// ApiVersions with the correlation id 7.
+const API_VERSIONS: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff";
 /// A broker responds to an unknown version with its own protocol header, and closes the connection.
 const AMQP_HEADER: &[u8] = b"AMQP\0\x09\x09\x09";
 
@@ -34,7 +34,12 @@ fn exchange_plain(ready: &Value, request: &[u8]) -> Vec<u8> {
 fn exchange_over_tls(ready: &Value, authority: &str, request: &[u8]) -> Vec<u8> {
     let (host, port) = ready["bootstrap"].as_str().unwrap().split_once(':').unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_tls-client"));
-    command.args([host, port, authority]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+    command
+        .args([host, port, authority])
+        .env("HALF_CLOSE", "1")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
     let mut client = command.spawn().unwrap();
     let _ = client.stdin.take().unwrap().write_all(request); // the handshake may have failed
     client.wait_with_output().unwrap().stdout

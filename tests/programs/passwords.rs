@@ -27,3 +27,17 @@ fn a_password_is_in_no_output_of_a_run_except_its_plan() {
     }
     assert!(odradek(&folder, &["replay", "."]).status.success());
 }
+
+#[test]
+fn an_error_loop_and_the_summary_of_a_plan_hide_the_password() {
+    let scenario = "[cluster]\nbrokers = 1\ncontrollers = 'combined'\n[[user]]\nname = 'app'\npassword = 'hunter-2'\n\
+                    [[service]]\nname = 'app'\ncommand = ['sh', 'app.sh', '{password:app}']";
+    let script = Script::new("password-loop", "while :; do echo \"ConnectionError: $1\" >&2; done", scenario);
+    let run = script.run();
+    run.assert_ends(1, &["ConnectionError: ********"]);
+    let summary = String::from_utf8(odradek(&script.path("service"), &["plan", "s.toml"]).stdout).unwrap();
+    assert!(
+        summary.contains("app.sh") && !format!("{summary}{}{:?}", run.text, run.events).contains("hunter"),
+        "{summary}"
+    );
+}

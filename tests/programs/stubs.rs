@@ -48,3 +48,11 @@ fn a_flow_matches_a_mail_by_a_header_and_starttls_gets_a_warning() {
     let run = run("smtp", &format!("echo ordered o-7; {script}"), &scenario);
     run.assert_ends(0, &["1 input, 1 output", "mail refused TLS to app-0", "Switch off STARTTLS"]);
 }
+
+#[test]
+fn a_stub_keeps_localhost_at_a_further_port_of_the_brokers() {
+    let script = r"printf 'GET /api HTTP/1.1\r\nConnection: close\r\n\r\n' | ./client send localhost 15672; sleep 99";
+    let scenario = "[cluster]\nsystem = 'rabbitmq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '2s'\n\
+                    [[service]]\nname = 'app'\ncommand = ['sh', 'app.sh']\n[[stub]]\nname = 'api'\nport = 15672";
+    assert_eq!(run("stub-at-management-port", script, scenario).facts(), ["api /api"]);
+}

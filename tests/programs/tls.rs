@@ -57,6 +57,15 @@ fn a_program_with_tls_is_told_the_key_that_a_stub_lacks() {
 }
 
 #[test]
+fn close_notify_after_a_request_gets_the_response_and_then_the_end_of_the_stream() {
+    let request = r"printf 'POST /charge/o-7 HTTP/1.1\r\n\r\n'";
+    let script = format!("./client produce o-7; {request} | HALF_CLOSE=1 {CLIENT} pay 443 && echo closed");
+    let run = run("close-notify", &script, &with_stub("tls = true"));
+    run.assert_ends(0, &["1 input, 1 output"]);
+    assert_eq!(run.lines().last().unwrap(), "closed");
+}
+
+#[test]
 fn a_mail_stub_with_tls_greets_after_the_handshake() {
     let script = format!(r"printf 'QUIT\r\n' | {CLIENT} mail 465; sleep 99");
     let run = run("smtps", &script, &format!("{PRODUCER}[[stub]]\nname = 'mail'\npreset = 'smtp'\ntls = true"));

@@ -1,5 +1,5 @@
 //! `tls-client HOST PORT [CA_FILE]` sends its standard input over TLS, and prints the response until the server closes the
-//! connection. The authority is that of `SSL_CERT_FILE` by default.
+//! connection. The authority is that of `SSL_CERT_FILE` by default. With the variable `HALF_CLOSE`, `close_notify` follows the input.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -25,6 +25,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let connection = ClientConnection::new(Arc::new(config), host.clone().try_into()?)?;
     let mut stream = StreamOwned::new(connection, TcpStream::connect((host.as_str(), port.parse()?))?);
     io::copy(&mut io::stdin(), &mut stream)?;
+    if std::env::var_os("HALF_CLOSE").is_some() {
+        stream.conn.send_close_notify();
+    }
     stream.flush()?;
     io::copy(&mut stream, &mut io::stdout())?;
     Ok(())

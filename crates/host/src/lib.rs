@@ -40,6 +40,7 @@ pub use greeting::Greeting;
 pub use host::{DROP_RECORDS, Host, Lost, Task};
 pub use network::{
     Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener, TcpTimeouts,
+    is_external,
 };
 pub use notify::{Notified, Notify};
 pub use tls::{NewTlsSession, TlsSession};

@@ -109,6 +109,11 @@ pub struct Connection {
     pub id: u32,
 }
 
+/// Whether the [`Connection::peer`] is a client in another process, which has an IP address in place of a name.
+pub fn is_external(peer: Name) -> bool {
+    peer.as_str().parse::<std::net::IpAddr>().is_ok()
+}
+
 /// The socket options with which one end detects a dead peer; see tcp(7). The default is that of Linux.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]

@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 /// The server's side of one TLS connection, without I/O. Crate `tls` implements it.
 pub trait TlsSession {
-    /// Takes bytes from the client, and returns the application data that they complete.
+    /// Takes bytes from the client, and appends the application data that they complete to `data`, also before an error.
     ///
     /// # Errors
     /// The reason why the connection must be closed, after [`TlsSession::take_output`] has been sent.
-    fn decrypt(&mut self, bytes: &[u8]) -> Result<Vec<u8>, String>;
+    fn decrypt(&mut self, bytes: &[u8], data: &mut Vec<u8>) -> Result<(), String>;
+
+    /// Whether the client has sent `close_notify`, which stands for the end of its stream.
+    fn has_peer_closed(&self) -> bool;
 
     /// Queues application data for the client. Before the end of the handshake, the session holds it back.
     fn encrypt(&mut self, data: &[u8]);

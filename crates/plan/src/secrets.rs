@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 
 /// Parts of the names of settings whose values are secret.
-const SECRET_NAMES: [&str; 14] = [
+const SECRET_NAMES: [&str; 15] = [
     "password",
+    "pasword",
     "passwd",
     "passphrase",
     "secret",
@@ -37,6 +38,10 @@ pub(crate) fn secret_start(text: &str) -> Option<usize> {
         let before = text[name_start..separator].trim_end_matches([' ', '\t', '"', '\'', '\\']);
         name_start = separator + 1;
         let name = before.rsplit(|c: char| !(c.is_alphanumeric() || matches!(c, '.' | '_' | '-'))).next()?;
+        // The placeholder `{password:NAME}` names a user.
+        if before.ends_with("{password") && text[separator..].starts_with(':') {
+            return None;
+        }
         let name = name.to_ascii_lowercase().replace(['_', '-'], ".");
         SECRET_NAMES.iter().any(|secret| name.contains(secret)).then_some(separator + 1)
     });
@@ -79,6 +84,7 @@ mod tests {
             ),
             ("KAFKA_SSL_KEYSTORE_KEY: x", "KAFKA_SSL_KEYSTORE_KEY:(hidden)"),
             ("a = \"-----BEGIN KEY----- x", "a = \"(hidden)"),
+            ("env = { A = \"{password:ops}\" }", "env = { A = \"{password:ops}\" }"),
             ("name = \"password-resets\"", "name = \"password-resets\""),
             ("key = \"größe-{k}\"", "key = \"größe-{k}\""),
         ] {

@@ -1,7 +1,10 @@
 //! Models the users and the encryption with which programs connect to the brokers.
 
+use std::cmp::Reverse;
 use std::fmt;
 
+use crate::program::placeholders;
+use crate::secrets::secret_start;
 use crate::write::{Writer, text};
 use crate::{Plan, Value};
 
@@ -97,35 +100,62 @@ impl Plan {
     /// Replaces each password in a text by as many asterisks. A password that is short, or is a user's name, is only
     /// recognised in a URL or in quotes after `password=`.
     pub fn hide_passwords(&self, mut text: String) -> String {
-        let length = text.len();
-        for password in self.passwords().filter(|password| (1..=length).contains(&password.len())) {
+        let mut passwords: Vec<&str> = self.passwords().filter(|it| (1..=text.len()).contains(&it.len())).collect();
+        // One password may contain another.
+        passwords.sort_by_key(|password| Reverse(password.len()));
+        for password in passwords {
             let (encoded, mask) = (crate::server::percent_encode(password), mask(password));
             text = text.replace(&format!(":{encoded}@"), &format!(":{mask}@"));
             text = text.replace(&format!("password=\"{password}\""), &format!("password=\"{mask}\""));
             if password.len() >= MIN_SEARCHED_LENGTH && !self.is_user_name(password) {
-                text = text.replace(password, &mask).replace(&encoded, &mask);
+                let escaped = password.replace('\\', "\\\\").replace('"', "\\\"");
+                text = text.replace(password, &mask).replace(&encoded, &mask).replace(&escaped, &mask);
             }
         }
         text
     }
 
-    /// The plan as TOML for a trace or a report, with asterisks for its passwords. The lengths stay, since those of frames
-    /// depend on them.
-    pub fn to_toml_without_passwords(&self) -> String {
+    /// Hides the passwords in a text that has placeholders, whose names may contain one.
+    fn hide_around_placeholders(&self, text: &mut String) {
+        let (mut hidden, mut copied) = (String::new(), 0);
+        for (start, name) in placeholders::find(text).filter(|(_, name)| self.placeholder(name, "-").is_some()) {
+            hidden += &self.hide_passwords(text[copied..start].to_owned());
+            copied = start + name.len() + "{}".len();
+            hidden += &text[start..copied];
+        }
+        *text = hidden + &self.hide_passwords(text[copied..].to_owned());
+    }
+
+    /// The plan with asterisks for its passwords. The lengths stay, since those of frames depend on them.
+    #[must_use]
+    pub fn without_passwords(&self) -> Plan {
         let mut plan = self.clone();
-        for program in &mut plan.programs {
-            program.command.iter_mut().for_each(|word| *word = self.hide_passwords(std::mem::take(word)));
+        for program in plan.programs.iter_mut().chain(plan.servers.iter_mut().map(|server| &mut server.program)) {
+            program.command.iter_mut().for_each(|word| self.hide_around_placeholders(word));
             for (name, value) in &mut program.env {
-                let is_password = name.to_ascii_lowercase().contains("pass") && self.passwords().any(|it| it == value);
-                *value = if is_password { mask(value) } else { self.hide_passwords(std::mem::take(value)) };
+                let is_secret =
+                    name.to_ascii_lowercase().contains("pass") || secret_start(&format!("{name}=")).is_some();
+                if is_secret && self.passwords().any(|password| password == value) {
+                    *value = mask(value);
+                }
+                self.hide_around_placeholders(value);
             }
+        }
+        for caller in &mut plan.callers {
+            let texts = caller.headers.values_mut().chain(&mut caller.body).chain([&mut caller.url]);
+            texts.for_each(|text| self.hide_around_placeholders(text));
         }
         plan.security.users.iter_mut().for_each(|user| user.password = mask(&user.password));
         std::sync::Arc::make_mut(&mut plan.definitions.content).remove_secrets();
         if let Some(password) = self.default_password() {
             plan.cluster.config.set(DEFAULT_PASS, Value::Text(mask(password)));
         }
-        plan.to_toml()
+        plan
+    }
+
+    /// The plan as TOML for a trace or a report; see [`Plan::without_passwords`].
+    pub fn to_toml_without_passwords(&self) -> String {
+        self.without_passwords().to_toml()
     }
 }
 

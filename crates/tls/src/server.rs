@@ -72,6 +72,7 @@ struct Session {
     connection: ServerConnection,
     entropy: Option<Entropy>,
     first_bytes: Vec<u8>,
+    has_peer_closed: bool,
 }
 
 impl Session {
@@ -79,7 +80,7 @@ impl Session {
         let mut connection = ServerConnection::new(config.clone()).expect("the default size of fragments is valid");
         // The caller limits the data that waits.
         connection.set_buffer_limit(None);
-        Box::new(Session { connection, entropy, first_bytes: Vec::new() })
+        Box::new(Session { connection, entropy, first_bytes: Vec::new(), has_peer_closed: false })
     }
 
     fn describe(&self, error: &Error) -> String {
@@ -101,17 +102,20 @@ impl Session {
 }
 
 impl TlsSession for Session {
-    fn decrypt(&mut self, mut bytes: &[u8]) -> Result<Vec<u8>, String> {
+    fn decrypt(&mut self, mut bytes: &[u8], data: &mut Vec<u8>) -> Result<(), String> {
         self.first_bytes.extend(bytes.iter().take(GREETING_BYTES - self.first_bytes.len()));
-        let mut data = Vec::new();
-        // rustls takes no more bytes after `close_notify`.
-        while !bytes.is_empty() && self.connection.read_tls(&mut bytes).map_err(|it| format!("TLS failed: {it}"))? > 0 {
+        while !bytes.is_empty() && !self.has_peer_closed {
+            self.connection.read_tls(&mut bytes).map_err(|error| format!("TLS failed: {error}"))?;
             let state = seeded::with_entropy(&mut self.entropy, || self.connection.process_new_packets());
-            let start = data.len();
-            data.resize(start + state.map_err(|error| self.describe(&error))?.plaintext_bytes_to_read(), 0);
-            self.connection.reader().read_exact(&mut data[start..]).expect("rustls has counted these bytes");
+            // Reading ends with `WouldBlock` unless the client has closed the session.
+            self.has_peer_closed = self.connection.reader().read_to_end(data).is_ok();
+            state.map_err(|error| self.describe(&error))?;
         }
-        Ok(data)
+        Ok(())
+    }
+
+    fn has_peer_closed(&self) -> bool {
+        self.has_peer_closed
     }
 
     fn encrypt(&mut self, data: &[u8]) {

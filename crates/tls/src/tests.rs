@@ -32,7 +32,7 @@ fn exchange(
         let mut sent = Vec::new();
         client.write_tls(&mut sent).unwrap();
         for piece in sent.chunks(50) {
-            at_server.extend(server.decrypt(piece)?);
+            server.decrypt(piece, &mut at_server)?;
         }
         let output = server.take_output();
         let mut rest = &output[..];
@@ -83,7 +83,7 @@ fn a_client_that_refuses_the_certificate_is_told_to_trust_the_authority() {
 #[test]
 fn a_client_without_tls_is_named_by_its_protocol() {
     let server = real_server(&Identity::generate(&names()).unwrap()).unwrap();
-    let error = server().decrypt(b"AMQP\0\0\x09\x01").unwrap_err();
+    let error = server().decrypt(b"AMQP\0\0\x09\x01", &mut Vec::new()).unwrap_err();
     assert_eq!(error, "the client speaks AMQP without TLS, which this port requires");
 }
 

@@ -1,6 +1,5 @@
 //! The store's process. One task handles all requests in order, so no write overlaps a change of the lock.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use host::{Connection, Host, Listener, LocalBoxFuture, Time};
@@ -92,8 +91,7 @@ impl Server {
         self.host.spawn("store-listener", async move {
             loop {
                 let connection = listener.accept().await;
-                // Only a client in another process is named by its address.
-                if is_private && connection.peer.as_str().parse::<IpAddr>().is_ok() {
+                if is_private && host::is_external(connection.peer) {
                     let reason = "the store serves only its brokers; connect to a port of the ready block".into();
                     host.emit(
                         connection.receiver.last_event(),

@@ -106,11 +106,11 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
     args
 }
 
-/// Hides the value of a `--set` that gives a broker's user a password, since commands are printed and stored.
+/// Hides the value of a `--set` that gives a password, since commands are printed and stored.
 fn without_password(set: &str) -> String {
     let path = set.split_once('=').map_or(set, |(path, _)| path).trim();
-    let is_secret =
-        path == "user" || path.starts_with("user.") && path.ends_with(".password") || path.ends_with(".default_pass");
+    let key = path.rsplit('.').next().unwrap_or(path).to_ascii_lowercase();
+    let is_secret = path == "user" || ["password", "_pass", "secret"].iter().any(|end| key.ends_with(end));
     if is_secret { format!("{path}=(hidden)") } else { set.to_owned() }
 }
 

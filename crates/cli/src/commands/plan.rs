@@ -124,6 +124,7 @@ fn print_original(out: &mut impl Write, original: &scenario::Original) -> std::i
 
 /// Prints the programs, the routes of the stubs and the flows.
 fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Result<()> {
+    let plan = &plan.without_passwords();
     for program in &plan.programs {
         let node = format!("{}-0", program.service);
         let words: Vec<String> = program.command.iter().map(|it| shell_quote(&plan.expand(it, &node))).collect();

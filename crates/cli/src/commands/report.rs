@@ -40,6 +40,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
     let cluster = (View::of(&plan).new_report)(&plan, &events, violation, lanes.as_mut());
     let without_passwords = plan.to_toml_without_passwords();
+    let hides_passwords = without_passwords != plan.to_toml();
     let page = html(&Report {
         record: &record,
         system: cluster_system(&plan),
@@ -52,7 +53,8 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         cluster: &*cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         journeys: &journeys,
-        plan: if without_passwords == plan.to_toml() { &text } else { &without_passwords },
+        plan: if hides_passwords { &without_passwords } else { &text },
+        hides_passwords,
         build: &build,
     });
     output::write(&report_path, output::Kind::Html, &state::printable(&page))?;

@@ -62,6 +62,8 @@ pub struct Report<'a> {
     pub journeys: &'a [trace::Journey],
     /// The plan as TOML.
     pub plan: &'a str,
+    /// Whether `plan` has asterisks for its passwords.
+    pub hides_passwords: bool,
     /// The version and commit of the build that made the run. Empty if unknown.
     pub build: &'a str,
 }
@@ -277,6 +279,7 @@ fn reproduction_section(report: &Report<'_>) -> Markup {
     html! {
         @if !report.record.again.is_empty() { pre { (report.record.again) } }
         p { "Or save the plan below as " code { "plan.toml" } ": it holds all that was drawn, and runs without the scenario's file." }
+        @if report.hides_passwords { p { "Asterisks hide its passwords, so a program that has its own copy of one needs the " code { "plan.toml" } " in the run's folder." } }
         pre { "odradek replay plan.toml" }
         details { summary { "plan.toml" } pre { (report.plan) } }
     }
@@ -320,6 +323,7 @@ mod tests {
             why: Some("<a href=x>why</a>".into()),
             journeys: &[crate::journey::tests::journey("<script>in a journey")],
             plan: "name = \"<em>\"",
+            hides_passwords: false,
             build: "1 <2>",
         };
         let page = html(&report);

@@ -79,10 +79,10 @@ impl Route {
         }
         // A server's `localhost` is its own machine, even on the brokers' port.
         let is_own = host == LOCALHOST && run.plan.server(from.as_str()).is_some();
-        let to_brokers = || {
-            let mut listeners = run.listeners.iter().enumerate().filter(|(_, it)| it.is_balanced && !is_own);
+        let to_brokers = |count: usize| {
+            let listeners = run.listeners.iter().enumerate().filter(|(_, it)| it.is_balanced && !is_own);
             // The port of an alias leads to the first listener.
-            let (index, listener) = listeners.find(|(_, listener)| {
+            let (index, listener) = listeners.take(count).find(|(_, listener)| {
                 let target = |port| follow(&run.plan.cluster_aliases, Some(listener.port), (host, port));
                 [port, run.plan.plain_port(port)].into_iter().any(|port| target(port) == Some(listener.port))
             })?;
@@ -96,9 +96,11 @@ impl Route {
         };
         let to_endpoint = || Route::to_endpoint(run, from, (host, port));
         let to_original = || Route::to_original(run, (host, port));
-        to_brokers()
+        // A program or a stub may have a port of the brokers other than the clients' first one, such as the management API's.
+        to_brokers(1)
             .or_else(|| Route::to_component(run, (host, port)))
             .or_else(to_endpoint)
+            .or_else(|| to_brokers(run.listeners.len()))
             .or_else(to_node)
             .or_else(to_original)
     }

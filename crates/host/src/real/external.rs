@@ -1,7 +1,7 @@
 //! Decrypts the bytes of a client in another process, and explains those that its port cannot serve.
 
 use bytes::BytesMut;
-use trace::Protocol;
+use trace::{CloseReason, Protocol};
 
 use crate::{Greeting, TlsSession};
 
@@ -9,12 +9,14 @@ use crate::{Greeting, TlsSession};
 pub(super) struct ExternalClient {
     protocol: Protocol,
     pub tls: Option<Box<dyn TlsSession>>,
+    /// Set once TLS has ended the stream. The frames that arrived before are still delivered.
+    pub end: Option<CloseReason>,
     is_recognised: bool,
 }
 
 impl ExternalClient {
     pub fn new(protocol: Protocol, tls: Option<Box<dyn TlsSession>>) -> ExternalClient {
-        ExternalClient { protocol, tls, is_recognised: false }
+        ExternalClient { protocol, tls, end: None, is_recognised: false }
     }
 
     /// Replaces the bytes of `buffer` from `start` on, which have just arrived, by their application data.
@@ -23,9 +25,15 @@ impl ExternalClient {
     /// The reason why TLS has failed.
     pub fn decrypt(&mut self, buffer: &mut BytesMut, start: usize) -> Result<(), String> {
         let Some(tls) = &mut self.tls else { return Ok(()) };
-        let encrypted = buffer.split_off(start);
-        buffer.extend_from_slice(&tls.decrypt(&encrypted)?);
-        Ok(())
+        let mut data = Vec::new();
+        let result = tls.decrypt(&buffer.split_off(start), &mut data);
+        buffer.extend_from_slice(&data);
+        self.end = if result.is_err() {
+            Some(CloseReason::BadFrame)
+        } else {
+            tls.has_peer_closed().then_some(CloseReason::PeerClosed)
+        };
+        result
     }
 
     /// Returns the reason, once, if the connection begins with another protocol than that of its port.

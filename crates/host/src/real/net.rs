@@ -496,20 +496,18 @@ impl ConnectionShared {
     }
 
     /// Handles the bytes of `buffer` from `start` on, which have just arrived.
-    fn on_read(&self, buffer: &mut BytesMut, start: usize) -> Result<(), CloseReason> {
+    fn on_read(&self, buffer: &mut BytesMut, start: usize) {
         self.last_activity.set(Instant::now());
-        let Some(external) = &self.external else { return Ok(()) };
+        let Some(external) = &self.external else { return };
         let decrypted = external.borrow_mut().decrypt(buffer, start);
         self.update_tls(|_| {});
         if let Err(reason) = decrypted {
             self.explain_refusal(reason);
-            self.close();
-            return Err(self.report_closed(CloseReason::BadFrame));
+            return self.close();
         }
         // The node still gets the bytes, since its protocol may have a response to a wrong header.
         let mismatch = external.borrow_mut().check_greeting(buffer);
         mismatch.into_iter().for_each(|reason| self.explain_refusal(reason));
-        Ok(())
     }
 
     /// Records why an external client loses its connection, unless that is known already.
@@ -621,6 +619,9 @@ impl Receiver {
                     return Err(shared.report_closed(reason));
                 }
             }
+            if let Some(reason) = shared.external.as_ref().and_then(|external| external.borrow().end) {
+                return Err(shared.report_closed(reason));
+            }
             let failed = async {
                 if shared.state.borrow().broken.is_none() {
                     shared.failed.notified().await;
@@ -642,7 +643,7 @@ impl Receiver {
                 Ok(0) => CloseReason::PeerClosed,
                 Ok(count) => {
                     let start = self.buffer.len() - count;
-                    shared.on_read(&mut self.buffer, start)?;
+                    shared.on_read(&mut self.buffer, start);
                     continue;
                 }
                 Err(error) => close_reason(&error),

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Connection, Frame, Host, Listener};
+use host::{Connection, Frame, Host, Listener, is_external};
 use trace::{EventId, EventKind, Name};
 use wire::kafka::{self, Api, Request, RequestError, Response, decode_request, encode_response};
 
@@ -13,7 +13,6 @@ use crate::apis::{self, Handled, Services};
 use crate::request::Context;
 use crate::sasl::authenticator::{Authenticator, MAX_LOGIN_FRAME, Step};
 use crate::sasl::credentials::Credentials;
-use crate::sasl::users::is_external;
 
 /// The request handler behind a listener: a broker or a controller.
 pub trait Service: 'static {

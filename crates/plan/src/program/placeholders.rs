@@ -30,7 +30,7 @@ impl Plan {
         expanded + &text[copied..]
     }
 
-    fn placeholder(&self, name: &str, node: &str) -> Option<String> {
+    pub(crate) fn placeholder(&self, name: &str, node: &str) -> Option<String> {
         let of_system = self.system.catalogue().placeholders.iter().find(|(own, _)| *own == name);
         if let Some((_, value)) = of_system.filter(|_| self.has_cluster()) {
             return Some(value(self));

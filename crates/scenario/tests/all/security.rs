@@ -53,3 +53,14 @@ fn an_invalid_user_is_an_error_that_does_not_show_the_password() {
         assert!(error.contains(expected) && !error.contains("hunter"), "{error}");
     }
 }
+
+#[test]
+fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
+    let user = |(name, password)| format!("[[user]]\nname = '{name}'\npassword = '{password}'\n");
+    let users = [("a", "hunter"), ("b", "hunter-two"), ("c", "password"), ("d", "say\"when"), ("e", "hunt")].map(user);
+    let env = "env = { A = '{password:c}', API_SECRET = 'hunt', B = 'hunt' }";
+    let plan = parse("controllers = 1", &format!("{}{SERVICE}{env}", users.concat())).unwrap();
+    assert_eq!(plan.hide_passwords(r#"hunter-two "say\"when""#.into()), r#"********** "********""#);
+    let env = &plan.without_passwords().programs[0].env;
+    assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
+}

@@ -1,5 +1,7 @@
 //! Ends TLS at the sockets of a process, so that the network, the observers and the step readers get plain bytes.
 
+use std::mem::take;
+
 use host::TlsSession;
 use tracer::{ConnectionId, Input, Output};
 
@@ -31,28 +33,34 @@ impl Process<'_> {
         if session.has_failed {
             return Output::Wrote(id, Vec::new());
         }
-        let decrypted = session.tls.decrypt(bytes);
+        let mut data = Vec::new();
+        let result = session.tls.decrypt(bytes, &mut data);
         // The response takes its place among the inputs, since the records of TLS must keep their order.
         if session.tls.has_output() {
             self.connections.add_input(Input::Received(id, Vec::new()), self.connections.cause());
         }
-        let data = match decrypted {
-            Ok(data) => data,
-            Err(reason) => {
-                session.has_failed = true;
-                let subject = format!("{}: {reason}", session.address);
-                let cause = self.warn("tls-failed", subject);
-                self.connections.end(id, CloseKind::Close);
-                self.connections.add_input(Input::PeerClosed(id), cause);
-                Vec::new()
-            }
-        };
+        if let Err(reason) = result {
+            session.has_failed = true;
+            let subject = format!("{}: {reason}", session.address);
+            let cause = self.warn("tls-failed", subject);
+            self.connections.add_input(Input::PeerClosed(id), cause);
+        }
         Output::Wrote(id, data)
     }
 
-    /// The number of bytes that the program wrote for this application data.
-    pub(super) fn take_written(&mut self, id: ConnectionId, data: &[u8]) -> usize {
-        self.sessions.get_mut(&id).map_or(data.len(), |session| std::mem::take(&mut session.written))
+    /// Queues the application data of a write, and then the end of the stream if TLS has ended.
+    pub(super) fn send(&mut self, id: ConnectionId, data: &[u8]) {
+        let (written, close) = match self.sessions.get_mut(&id) {
+            Some(Session { has_failed: true, written, .. }) => (take(written), Some(CloseKind::Close)),
+            Some(Session { tls, written, .. }) => {
+                (take(written), tls.has_peer_closed().then_some(CloseKind::HalfClose))
+            }
+            None => (data.len(), None),
+        };
+        if let Err(description) = self.connections.write(id, data, written) {
+            self.warn("bad-protocol", description);
+        }
+        close.into_iter().for_each(|close| self.connections.end(id, close));
     }
 
     /// Gives the program an input, as records if its connection has TLS.

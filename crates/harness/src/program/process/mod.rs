@@ -263,12 +263,7 @@ impl<'a> Process<'a> {
                 }
             }
             Output::Connect { id, host, port } => self.connect(id, &host, port),
-            Output::Wrote(id, bytes) => {
-                let written = self.take_written(id, &bytes);
-                if let Err(description) = self.connections.write(id, &bytes, written) {
-                    self.warn("bad-protocol", description);
-                }
-            }
+            Output::Wrote(id, bytes) => self.send(id, &bytes),
             Output::HalfClosed(id) => self.connections.end(id, CloseKind::HalfClose),
             Output::Closed(id) => {
                 self.steps.on_closed(id);
@@ -331,7 +326,9 @@ impl<'a> Process<'a> {
         if self.node.original().is_some_and(|node| node.original.read_status(self.host, &line)) {
             return;
         }
-        let text = lines::recorded(&self.run.plan.hide_passwords(line.clone()));
+        // Facts come from the line itself, since an id that is changed would not match its message.
+        let shown = self.run.plan.hide_passwords(line.clone());
+        let text = lines::recorded(&shown);
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =
             self.programs().log.borrow_mut().add_line(OutputLine { at_ns, node, is_stderr, text: text.clone() });
@@ -342,8 +339,8 @@ impl<'a> Process<'a> {
             false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
         };
         match &self.node.owner {
-            Some(owner) => owner.on_line(self.host, printed, &line),
-            None => self.node.on_line(self.run, self.host, &line, printed),
+            Some(owner) => owner.on_line(self.host, printed, &shown),
+            None => self.node.on_line(self.run, self.host, &shown, printed),
         }
         for (what, id) in self.node.facts.find(&line) {
             self.host.emit(printed, EventKind::Did { what, id: id.into() });

@@ -1,8 +1,8 @@
 //! The accounts of a cluster, and the peers that must log in to one.
 
-use std::net::IpAddr;
 use std::rc::Rc;
 
+use host::is_external;
 use trace::Name;
 
 /// The accounts with which clients log in. With any, a client in another process must log in. The nodes of this process
@@ -50,9 +50,4 @@ impl Users {
     pub(crate) fn advertises_sasl_to(&self, peer: Name) -> bool {
         is_external(peer) || self.must_log_in(peer)
     }
-}
-
-/// Whether the peer is a client in another process, which has an IP address in place of a name.
-pub fn is_external(peer: Name) -> bool {
-    peer.as_str().parse::<IpAddr>().is_ok()
 }

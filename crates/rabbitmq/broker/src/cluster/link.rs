@@ -10,7 +10,6 @@ use rabbitmq_raft::HEARTBEAT_INTERVAL;
 
 use super::message::{PeerMessage, distribution_framing};
 use super::peers::{SETUP_TIME, Session};
-use crate::connection::is_external;
 use crate::context::NodeId;
 use crate::handle::Handle;
 use crate::outbox::Outbox;
@@ -32,7 +31,7 @@ pub async fn accept_nodes(handle: Handle, listener: Listener) {
         let connection = listener.accept().await;
         handle.on(connection.receiver.last_event(), |node| {
             // The protocol between nodes has no login, so with users it must not be open to another process.
-            if node.ctx.options.users.is_some() && is_external(connection.peer) {
+            if node.ctx.options.users.is_some() && host::is_external(connection.peer) {
                 let reason = "this port is only for the cluster's own nodes; use the URL of the ready block".into();
                 node.ctx.emit(trace::EventKind::ClientDropped { peer: connection.peer, reason });
                 return;

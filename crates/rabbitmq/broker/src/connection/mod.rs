@@ -14,7 +14,7 @@ use sorted::Map;
 use trace::Name;
 
 pub use self::login::Origin;
-pub use self::reasons::{is_external, is_refused_by_host, with_remedy};
+pub use self::reasons::{is_refused_by_host, with_remedy};
 pub use self::socket::{Socket, accept_clients, amqp_framing, server_config};
 use crate::channel::{Channel, ChannelContext};
 use crate::config::{PartitionHandling, Version};

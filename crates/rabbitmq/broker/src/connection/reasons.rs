@@ -1,11 +1,11 @@
 //! Records why the node closes a client's connection or channel.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use amqp::v091::{Frame, Method, Payload, SilentClose};
 use bytes::{Bytes, BytesMut};
 use host::Greeting;
+use host::is_external;
 use trace::{EventId, EventKind, Name, Protocol};
 
 use crate::context::Context;
@@ -33,11 +33,6 @@ pub fn with_remedy(error: &str) -> Box<str> {
         Some((_, remedy)) => format!("{error}; {remedy}").into(),
         None => error.into(),
     }
-}
-
-/// Whether a peer is in another process. The host names such a peer by its IP address.
-pub fn is_external(peer: Name) -> bool {
-    peer.as_str().parse::<IpAddr>().is_ok()
 }
 
 /// Whether the host has recorded that a connection with these first bytes has the wrong protocol.

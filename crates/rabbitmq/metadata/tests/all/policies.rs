@@ -34,7 +34,7 @@ fn a_policy_sets_the_alternate_exchange_unless_an_argument_does() {
 fn a_snapshot_and_an_export_have_the_default_queue_type_and_no_exclusive_queue() {
     let mut store = Store::with_queues(&["shared"]);
     store.run(Command::DeclareQueue(Queue { owner: Some(7), ..queue("own") }));
-    ["shared", "own"].into_iter().for_each(|name| _ = store.bind(to_queue("amq.fanout", name, "")));
+    ["shared", "own"].into_iter().for_each(|name| store.bind(to_queue("amq.fanout", name, "")));
     store.run(Command::SetDefaultQueueKind { vhost: "/".into(), kind: Some(QueueKind::Quorum) });
     let exported = Metadata::restore(store.metadata.snapshot()).unwrap().export(None).to_json();
     assert_eq!(exported["vhosts"][0]["metadata"]["default_queue_type"], "quorum");
