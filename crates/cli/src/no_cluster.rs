@@ -87,6 +87,7 @@ mod tests {
             why: None,
             journeys: &[],
             plan: "",
+            hides_passwords: false,
             build: "",
         });
         assert_names_no_cluster(page.split_once("<body>").unwrap().1);
