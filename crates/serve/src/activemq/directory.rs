@@ -23,8 +23,12 @@ enum Kind {
 
 impl QueueManifest for Manifest {
     const SYSTEM: System = System::ActiveMq;
-    /// The first is 3, so that releases without ActiveMQ refuse the directory.
-    const VERSION: u32 = 3;
+    /// The first is 3, so that releases without ActiveMQ refuse the directory. 4 adds OpenWire's messages.
+    const VERSION: u32 = 4;
+
+    fn version(&self) -> u32 {
+        self.version
+    }
 
     fn find_difference(&self, _: &Manifest, root: &Path, nodes: &[Node]) -> Option<String> {
         let (folder, store) = (|node: Node| root.join(node.to_string()), Node::Store);
@@ -54,7 +58,7 @@ mod tests {
     use crate::queue::directory::directory_with;
 
     const NODES: [Node; 3] = [Node::Store, Node::Broker(1), Node::Broker(2)];
-    const STORED: &str = r#"{"version":3,"kind":"activemq"}"#;
+    const STORED: &str = r#"{"version":4,"kind":"activemq"}"#;
 
     #[test]
     fn a_new_directory_gets_a_manifest_and_opens_with_any_number_of_brokers() {
@@ -68,12 +72,25 @@ mod tests {
     }
 
     #[test]
+    fn the_manifest_of_release_0_3_0_is_upgraded_unless_the_directory_is_in_use() {
+        let old = r#"{"version":3,"kind":"activemq"}"#;
+        let root = directory_with(&[(MANIFEST, old)]);
+        let manifest = || fs::read_to_string(root.path().join(MANIFEST)).unwrap();
+        let running = NodeDirectory::open(root.path(), NODES[0]).unwrap();
+        assert!(matches!(claim(root.path(), &NODES), Err(ServeError::Locked(_))));
+        assert_eq!(manifest(), old);
+        drop(running);
+        claim(root.path(), &NODES).unwrap();
+        assert_eq!(manifest().trim(), STORED);
+    }
+
+    #[test]
     fn a_directory_that_does_not_fit_is_refused_and_gets_no_new_entry() {
         let cases: [(&[(&str, &str)], &str); 7] = [
             (&[("kahadb/db-1.log", "x")], "contains no cluster (it has `kahadb`)"),
             (&[("store-1/notes.txt", "x")], "contains no cluster (it has `store-1`)"),
             (&[("broker-1/rabbitmq/wal", "x")], "contains a RabbitMQ cluster, and these options start an ActiveMQ"),
-            (&[(MANIFEST, r#"{"version":4,"kind":"activemq"}"#)], "format version 4"),
+            (&[(MANIFEST, r#"{"version":5,"kind":"activemq"}"#)], "format version 5"),
             (&[(MANIFEST, "{")], "is damaged"),
             (&[("store-1/kahadb/db-1.log", "x")], "ActiveMQ nodes, but no manifest"),
             (&[("broker-1/incarnation", "1"), (MANIFEST, STORED)], "has no folder store-1"),

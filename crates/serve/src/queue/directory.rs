@@ -22,6 +22,8 @@ pub(crate) trait QueueManifest: Serialize + DeserializeOwned {
     /// The newest format. Raise it when an older release would misread or damage the files of the nodes.
     const VERSION: u32;
 
+    fn version(&self) -> u32;
+
     /// The reason why `nodes` of this cluster must not start on the directory `root`, whose manifest is `stored`.
     fn find_difference(&self, stored: &Self, root: &Path, nodes: &[Node]) -> Option<String>;
 }
@@ -42,9 +44,10 @@ pub(crate) fn claim<M: QueueManifest>(root: &Path, wanted: &M, nodes: &[Node]) -
     for node in nodes.iter().filter(|node| entries.contains(&node.to_string())) {
         NodeDirectory::open(root, *node)?;
     }
-    if stored.is_none() {
+    // An older manifest is replaced before a node writes records that the release of that manifest cannot read.
+    if stored.as_ref().is_none_or(|it| it.version() < M::VERSION) {
         let path = root.join(MANIFEST);
-        match manifest::write(root, wanted, false) {
+        match manifest::write(root, wanted, stored.is_some()) {
             // Another process has just created the manifest.
             Err(error) if error.kind() == ErrorKind::AlreadyExists && path.is_file() => {
                 return claim(root, wanted, nodes);

@@ -27,8 +27,13 @@ enum Kind {
 
 impl QueueManifest for Manifest {
     const SYSTEM: System = System::RabbitMq;
-    /// The first is 2, so that releases without RabbitMQ refuse the directory.
-    const VERSION: u32 = 2;
+    /// The first is 2, so that releases without RabbitMQ refuse the directory. 3 adds policies, users,
+    /// permissions and the deletion of virtual hosts.
+    const VERSION: u32 = 3;
+
+    fn version(&self) -> u32 {
+        self.version
+    }
 
     fn find_difference(&self, stored: &Manifest, root: &Path, nodes: &[Node]) -> Option<String> {
         find_difference(root, stored.brokers, self.brokers, nodes)
@@ -72,7 +77,7 @@ mod tests {
     use crate::queue::directory::directory_with;
 
     const NODES: [Node; 3] = [Node::Broker(1), Node::Broker(2), Node::Broker(3)];
-    const STORED: &str = r#"{"version":2,"kind":"rabbitmq","brokers":3}"#;
+    const STORED: &str = r#"{"version":3,"kind":"rabbitmq","brokers":3}"#;
 
     #[test]
     fn a_new_directory_gets_a_manifest_and_opens_again() {
@@ -85,6 +90,19 @@ mod tests {
     }
 
     #[test]
+    fn the_manifest_of_release_0_3_0_is_upgraded_unless_the_directory_is_in_use() {
+        let old = r#"{"version":2,"kind":"rabbitmq","brokers":3}"#;
+        let root = directory_with(&[(MANIFEST, old)]);
+        let manifest = || fs::read_to_string(root.path().join(MANIFEST)).unwrap();
+        let running = NodeDirectory::open(root.path(), NODES[0]).unwrap();
+        assert!(matches!(claim(root.path(), 3, &NODES), Err(ServeError::Locked(_))));
+        assert_eq!(manifest(), old);
+        drop(running);
+        claim(root.path(), 3, &NODES).unwrap();
+        assert_eq!(manifest().trim(), STORED);
+    }
+
+    #[test]
     fn a_directory_that_does_not_fit_is_refused_and_gets_no_new_entry() {
         let data = ("broker-1/rabbitmq/wal", "x");
         let cases: [(&[(&str, &str)], &str); 9] = [
@@ -92,7 +110,7 @@ mod tests {
             (&[("broker-1/notes.txt", "x")], "contains no cluster (it has `broker-1`)"),
             (&[("broker-1/data/orders-0/0.log", "")], "contains a Kafka cluster"),
             (&[(MANIFEST, r#"{"version":1,"kind":"kraft","metadata_nodes":1,"brokers":3}"#)], "`--system kafka`"),
-            (&[(MANIFEST, r#"{"version":3,"kind":"rabbitmq"}"#)], "format version 3"),
+            (&[(MANIFEST, r#"{"version":4,"kind":"rabbitmq"}"#)], "format version 4"),
             (&[(MANIFEST, "{")], "is damaged"),
             (&[(MANIFEST, r#"{"version":2,"kind":"rabbitmq","brokers":5}"#)], "`--system rabbitmq --brokers 5`"),
             (&[data], "but no manifest"),
