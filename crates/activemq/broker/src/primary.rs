@@ -28,6 +28,14 @@ pub struct Primary {
     pub cause: EventId,
 }
 
+pub struct ClientStatus {
+    /// Whether the connection waits for a send.
+    pub is_waiting: bool,
+    pub is_logged_in: bool,
+    /// The time of its next timer.
+    pub timer: Duration,
+}
+
 /// The tasks' access to the primary.
 #[derive(Clone)]
 pub struct Handle(Rc<RefCell<Primary>>);
@@ -57,9 +65,12 @@ impl Handle {
         result
     }
 
-    /// Returns whether a connection waits for a send, and the time of its next timer; `None` once it has ended.
-    pub fn client_status(&self, connection: ConnectionId) -> Option<(bool, Duration)> {
-        self.0.borrow().clients.get(&connection).map(|(client, _)| (client.is_waiting(), client.next_timer()))
+    /// Returns `None` once the connection has ended.
+    pub fn client_status(&self, connection: ConnectionId) -> Option<ClientStatus> {
+        let primary = self.0.borrow();
+        let (client, _) = primary.clients.get(&connection)?;
+        let is_logged_in = primary.destinations.is_connected(connection);
+        Some(ClientStatus { is_waiting: client.is_waiting(), is_logged_in, timer: client.next_timer() })
     }
 
     /// Returns the records that wait for the journal, and the primary's latest event.

@@ -14,6 +14,10 @@ impl Users {
         self.0.insert(name.into(), password.into());
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Admits everyone if there are no users.
     pub fn check(&self, user: Option<&str>, password: Option<&str>) -> Result<(), Refusal> {
         let expected = user.and_then(|name| self.0.get(name));

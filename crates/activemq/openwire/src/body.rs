@@ -8,7 +8,7 @@ use crate::primitive::{Primitive, PrimitiveMap, decode_map, decode_stream, encod
 use crate::{DecodeError, MAX_FRAME_SIZE, Message, MessageType, text};
 
 /// The most bytes to which a compressed body is inflated. ActiveMQ's `maxInflatedDataSizeRatio` is 10.
-pub const MAX_INFLATED_LENGTH: usize = 10 * MAX_FRAME_SIZE;
+pub const MAX_INFLATED_LENGTH: usize = MAX_FRAME_SIZE;
 
 /// The decoded body of a message.
 #[derive(Clone, PartialEq, Debug)]

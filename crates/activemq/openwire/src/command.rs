@@ -121,6 +121,7 @@ impl Command {
     }
 
     fn read_typed(input: &mut Reader) -> Result<Command, DecodeError> {
+        input.count(1)?;
         input.enter()?;
         let code = input.read()?;
         let (id, needs_response) = if code == WIRE_FORMAT_INFO { (0, false) } else { (input.read()?, input.read()?) };

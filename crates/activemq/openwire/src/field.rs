@@ -6,15 +6,18 @@ use crate::{DecodeError, text};
 
 /// The deepest nesting of objects, and of maps and lists.
 const MAX_DEPTH: usize = 32;
+/// The most commands and array items in one frame. A command of six bytes takes hundreds in memory.
+const MAX_OBJECTS: usize = 1 << 16;
 
 pub struct Reader {
     pub rest: Bytes,
     depth: usize,
+    objects: usize,
 }
 
 impl Reader {
     pub fn new(bytes: Bytes) -> Reader {
-        Reader { rest: bytes, depth: 0 }
+        Reader { rest: bytes, depth: 0, objects: 0 }
     }
 
     pub fn take(&mut self, length: usize) -> Result<Bytes, DecodeError> {
@@ -35,6 +38,12 @@ impl Reader {
     pub fn utf(&mut self) -> Result<String, DecodeError> {
         let length = self.read::<u16>()?;
         text::decode(&self.take(length.into())?)
+    }
+
+    /// Counts objects before they are decoded.
+    pub fn count(&mut self, objects: usize) -> Result<(), DecodeError> {
+        self.objects += objects;
+        if self.objects > MAX_OBJECTS { Err(DecodeError::Limit("the number of objects", MAX_OBJECTS)) } else { Ok(()) }
     }
 
     /// Enters a nested value, which [`Reader::leave`] ends.
@@ -143,11 +152,9 @@ impl Nullable for Bytes {
 
 impl<T: Nullable> Nullable for Vec<T> {
     fn read_value(input: &mut Reader) -> Result<Vec<T>, DecodeError> {
-        let mut items = Vec::new();
-        for _ in 0..input.read::<u16>()? {
-            items.push(input.read()?);
-        }
-        Ok(items)
+        let length = input.read::<u16>()?;
+        input.count(length.into())?;
+        (0..length).map(|_| input.read()).collect()
     }
 
     fn write_value(&self, out: &mut Vec<u8>) {

@@ -2,9 +2,9 @@
 
 use crate::command::name_of_type;
 
-/// The largest frame that is read, in bytes with its prefix. It exceeds [`crate::MAX_FRAME_SIZE`], so that a message
-/// that is too large can get an exception.
-pub const MAX_FRAME_LENGTH: usize = 100 << 20;
+/// The largest frame, in bytes with its prefix. It exceeds [`crate::MAX_FRAME_SIZE`], so that a message that is too
+/// large can get an exception, and so that the largest message of AMQP can be dispatched.
+pub const MAX_FRAME_LENGTH: usize = 256 << 20;
 
 /// Returns the length of the frame at the start of `buffered`, or `None` if too few bytes are buffered to know.
 pub fn frame_length(buffered: &[u8]) -> Option<usize> {

@@ -2,14 +2,16 @@
 
 use std::ops::RangeInclusive;
 
-use crate::DecodeError;
+use bytes::Bytes;
+
 use crate::field::{Field, Reader};
 use crate::primitive::{Primitive, PrimitiveMap, decode_map, encode_map};
+use crate::{DecodeError, MAX_FRAME_LENGTH};
 
 /// The versions whose commands have the fields of this codec. Clients of ActiveMQ 5.9 and later have one of them.
 pub const VERSIONS: RangeInclusive<i32> = 10..=12;
-/// The `wireFormat.maxFrameSize` in the `activemq.xml` of ActiveMQ 6.3, in bytes.
-pub const MAX_FRAME_SIZE: usize = 10 << 20;
+/// The largest message that a client may send, in bytes.
+pub const MAX_FRAME_SIZE: usize = 100 << 20;
 /// The options of an original broker's connector with which it negotiates the encoding of this codec.
 pub const CONNECTOR_OPTIONS: &str =
     "wireFormat.tightEncodingEnabled=false&wireFormat.cacheEnabled=false&wireFormat.stackTraceEnabled=false";
@@ -37,7 +39,8 @@ impl WireFormatInfo {
             ("StackTraceEnabled", Primitive::Bool(false)),
             ("SizePrefixDisabled", Primitive::Bool(false)),
             ("TcpNoDelayEnabled", Primitive::Bool(true)),
-            ("MaxFrameSize", Primitive::Long(MAX_FRAME_SIZE as i64)),
+            // The Java client applies this limit to the frames that it receives.
+            ("MaxFrameSize", Primitive::Long(MAX_FRAME_LENGTH as i64)),
             (MAX_INACTIVITY_DURATION, Primitive::Long(max_inactivity_duration)),
             (INITIAL_DELAY, Primitive::Long(initial_delay)),
             ("ProviderName", Primitive::String("ActiveMQ".into())),
@@ -66,7 +69,10 @@ impl WireFormatInfo {
         if input.take(MAGIC.len())? != MAGIC {
             return Err(DecodeError::Invalid("WireFormatInfo does not begin with `ActiveMQ`"));
         }
-        Ok(WireFormatInfo { version: input.read()?, properties: decode_map(input.read()?)? })
+        let (version, options) = (input.read()?, input.read::<Option<Bytes>>()?);
+        // Each byte of the options can be a value.
+        input.count(options.as_ref().map_or(0, Bytes::len))?;
+        Ok(WireFormatInfo { version, properties: decode_map(options)? })
     }
 
     pub(crate) fn write_fields(&self, out: &mut Vec<u8>) {

@@ -163,6 +163,20 @@ fn nesting_values_and_inflation_beyond_their_limits_are_errors() {
 }
 
 #[test]
+fn nested_commands_array_items_and_options_share_one_limit() {
+    let peers = |count, kind: Kind| {
+        let peer_broker_infos = Some(vec![Box::new(Command::from(kind)); count]);
+        Kind::BrokerInfo(BrokerInfo { peer_broker_infos, ..Default::default() })
+    };
+    let options = WireFormatInfo { version: 12, properties: vec![(String::new(), Primitive::Null); 1000] };
+    let path = ProducerInfo { broker_path: Some(vec![BrokerId::default(); 1000]), ..Default::default() };
+    for inner in [peers(1000, Kind::KeepAliveInfo), Kind::WireFormatInfo(options), Kind::ProducerInfo(path)] {
+        let error = |count| Command::decode(&Command::from(peers(count, inner.clone())).encode()).err();
+        assert_eq!([error(2), error(70)], [None, Some(DecodeError::Limit("the number of objects", 1 << 16))]);
+    }
+}
+
+#[test]
 fn a_header_beyond_65535_bytes_is_cut_between_characters() {
     let message = through_frame(Message { jms_type: Some("😀".repeat(20_000)), ..Message::default() }).unwrap();
     assert_eq!(message.jms_type, Some("😀".repeat(65_535 / 6)));

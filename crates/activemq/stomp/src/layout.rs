@@ -9,8 +9,8 @@ const MAX_COMMAND_LENGTH: usize = 1024;
 const MAX_HEADER_LENGTH: usize = 10 << 10;
 const MAX_HEADERS: usize = 1000;
 const MAX_BODY_LENGTH: usize = 100 << 20;
-/// The largest result of [`frame_length`], in bytes.
-pub const MAX_FRAME_LENGTH: usize = MAX_BODY_LENGTH + (MAX_HEADERS + 2) * (MAX_HEADER_LENGTH + 1);
+/// The largest result of [`frame_length`], in bytes. It leaves room for a `MESSAGE` with the largest message of AMQP.
+pub const MAX_FRAME_LENGTH: usize = 256 << 20;
 
 const BODY_TOO_LONG: DecodeError = DecodeError("The maximum data length was exceeded");
 #[rustfmt::skip]

@@ -130,6 +130,21 @@ impl Connection {
         }
     }
 
+    /// Sender: whether the delivery with this number is unsettled, as it may be after an outcome in a transaction.
+    pub fn is_unsettled(&self, link: LinkId, number: u64) -> bool {
+        self.usable_link(link).is_some() && self.sessions[&link.channel].unsettled_id(link.handle, number).is_some()
+    }
+
+    /// Sender: settles a delivery that a committed transaction has accepted, unless the receiver has settled it.
+    ///
+    /// # Panics
+    /// If this end is the link's receiver.
+    pub fn settle_committed(&mut self, link: LinkId, number: u64) {
+        if let Some((session, ctx)) = self.session_as(link, &Role::Sender) {
+            session.settle_committed(link.handle, number, ctx);
+        }
+    }
+
     fn link(&self, id: LinkId) -> Option<&Link> {
         self.sessions.get(&id.channel)?.links.get(&id.handle).filter(|link| link.id == id)
     }

@@ -62,7 +62,8 @@ pub enum Output {
     /// Close the socket after writing the earlier frames. Nothing follows.
     Disconnect(Disconnect),
     /// After [`super::Connection::allow_transactions`]: the transactional part of the next output, which is an
-    /// `AttachRequested`, a `Delivery` or a `Settled`.
+    /// `AttachRequested`, a `Delivery` or a `Settled`. Such a `Settled` does not settle an unsettled delivery, so
+    /// another may follow.
     Transactional(Transactional),
 }
 

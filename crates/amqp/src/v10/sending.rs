@@ -8,7 +8,7 @@ use super::frame::encode_performative;
 use super::output::Context;
 use super::session::Session;
 use super::{
-    DeliveryState, DeliveryTags, Disposition, Flow, Handle, Outcome, Output, Performative, Role, SendError,
+    Accepted, DeliveryState, DeliveryTags, Disposition, Flow, Handle, Outcome, Output, Performative, Role, SendError,
     SenderSettleMode, Transfer,
 };
 
@@ -167,18 +167,38 @@ impl Session {
         if outcome.is_none() && !disposition.settled {
             return;
         }
-        let (settled, part) = (remove_range(&mut self.sent, first, last), ctx.transactional.take());
+        let (deliveries, part) = (remove_range(&mut self.sent, first, last), ctx.transactional.take());
+        // An outcome in a transaction is provisional: the receiver may give another after a rollback (section 4.4.4).
+        let settled = disposition.settled || part.is_none();
         // A receiver in the mode `second` settles only after the sender has.
-        if !disposition.settled && !settled.is_empty() {
-            let response = Disposition { role: Role::Sender, settled: true, batchable: false, ..disposition };
+        if !disposition.settled && !deliveries.is_empty() {
+            let response = Disposition { role: Role::Sender, settled, batchable: false, ..disposition };
             ctx.send_with(self.channel, Performative::Disposition(response), part.as_ref());
         }
-        for Unsettled { handle, number, tag } in settled {
-            let link = self.link_mut(handle);
-            link.sending.free_tags.extend(tag);
+        for (id, delivery) in deliveries {
+            let link = self.link_mut(delivery.handle);
             ctx.outputs.extend(part.clone().map(Output::Transactional));
-            ctx.outputs.push(Output::Settled { link: link.id, number, outcome: outcome.clone() });
+            ctx.outputs.push(Output::Settled { link: link.id, number: delivery.number, outcome: outcome.clone() });
+            if settled {
+                link.sending.free_tags.extend(delivery.tag);
+            } else {
+                self.sent.insert(id, delivery);
+            }
         }
+    }
+
+    /// The id of a sent delivery, unless it is settled.
+    pub fn unsettled_id(&self, handle: u32, number: u64) -> Option<u32> {
+        self.sent.iter().find(|(_, it)| (it.handle, it.number) == (handle, number)).map(|(id, _)| *id)
+    }
+
+    pub fn settle_committed(&mut self, handle: u32, number: u64, ctx: &mut Context) {
+        let Some(first) = self.unsettled_id(handle, number) else { return };
+        let tag = self.sent.remove(&first).and_then(|it| it.tag);
+        self.link_mut(handle).sending.free_tags.extend(tag);
+        let (last, state) = (ctx.config.always_sends_last.then_some(first), Some(DeliveryState::Accepted(Accepted {})));
+        let disposition = Disposition { role: Role::Sender, first, last, settled: true, state, batchable: false };
+        ctx.send(self.channel, Performative::Disposition(disposition));
     }
 }
 
@@ -194,8 +214,8 @@ fn outcome_of(state: DeliveryState) -> Option<Outcome> {
 
 /// Removes the deliveries from `first` to `last`, in a time that does not depend on the width of the range. Ids wrap around
 /// (RFC 1982), so a lower `last` ends a range only if it is less than half of all ids ahead.
-fn remove_range<T>(deliveries: &mut BTreeMap<u32, T>, first: u32, last: u32) -> Vec<T> {
-    let mut remove = |ids| deliveries.extract_if(ids, |_, _| true).map(|(_, it)| it).collect::<Vec<T>>();
+fn remove_range<T>(deliveries: &mut BTreeMap<u32, T>, first: u32, last: u32) -> Vec<(u32, T)> {
+    let mut remove = |ids| deliveries.extract_if(ids, |_, _| true).collect::<Vec<_>>();
     if first <= last {
         remove(first..=last)
     } else if last.wrapping_sub(first) <= u32::MAX / 2 {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// OpenWire's `maxInactivityDurationInitalDelay`.
-const OPENWIRE_INITIAL_DELAY: Duration = Duration::from_secs(10);
+pub const OPENWIRE_INITIAL_DELAY: Duration = Duration::from_secs(10);
 
 /// The timer that gives a silent peer up. The Java client has the same one.
 pub struct IdleMonitor {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use host::{Host, Time};
 use trace::{EventId, EventKind, Name};
 
-pub use self::idle::IdleMonitor;
+pub use self::idle::{IdleMonitor, OPENWIRE_INITIAL_DELAY};
 pub use self::socket::{Socket, accept_clients, listen};
 use crate::config::Config;
 use crate::destinations::{ConnectionId, Destinations, Notice, Output, Refusal};
@@ -38,6 +38,13 @@ pub trait Client {
     fn step(&mut self, _context: &mut Context) -> bool {
         false
     }
+}
+
+/// The state of a request after its frame is handled.
+pub enum Progress {
+    Done,
+    /// The result follows in [`Notice::Completed`].
+    Waiting,
 }
 
 /// A client's access to the broker during one call.
@@ -76,7 +83,13 @@ impl<'a> Context<'a> {
         Context { id, peer: socket.peer, now, is_stopping, config, destinations, host, socket, cause }
     }
 
+    /// Drops the client if the frame is too long. A message can grow in its conversion for another protocol.
     pub fn send(&mut self, frame: Bytes) {
+        let (length, maximum) = (frame.len(), self.socket.max_frame_length);
+        if length > maximum {
+            return self
+                .drop_client(format!("a message for the client needs {length} bytes, and a frame has {maximum}"));
+        }
         self.destinations.outputs.push_back(Output::Frame(self.id, frame));
     }
 
@@ -89,6 +102,18 @@ impl<'a> Context<'a> {
         self.socket.is_closed.set(true);
         self.destinations.outputs.push_back(Output::Closed(self.id));
         self.destinations.disconnect(self.id);
+    }
+
+    /// Ends the connection, and records the reason.
+    pub fn drop_client(&mut self, reason: String) {
+        self.emit(EventKind::ClientDropped { peer: self.peer, reason: reason.into() });
+        self.close();
+    }
+
+    /// Completes the request once all earlier records are durable.
+    pub fn await_journal(&mut self) -> Progress {
+        self.destinations.await_journal(self.id);
+        Progress::Waiting
     }
 
     /// Records that the client was silent for longer than `setting` allows.

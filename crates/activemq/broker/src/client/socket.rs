@@ -16,7 +16,7 @@ use super::{Client, Context};
 use crate::config::Config;
 use crate::connection::{AmqpClient, amqp_framing};
 use crate::openwire::{OpenWireClient, openwire_framing};
-use crate::primary::Handle;
+use crate::primary::{ClientStatus, Handle};
 use crate::stomp::{StompClient, stomp_framing};
 
 type NewClient = fn(&mut Context) -> Box<dyn Client>;
@@ -25,10 +25,16 @@ type NewClient = fn(&mut Context) -> Box<dyn Client>;
 const LINGER: Duration = Duration::from_secs(5);
 /// The number of unsent frames above which a connection is not read, so that a client that never reads cannot fill the memory.
 const MAX_UNSENT_FRAMES: usize = 1 << 16;
+/// The largest frame of a client that has not logged in, in bytes.
+const MAX_LOGIN_FRAME: usize = 64 << 10;
+
+/// A listener, the largest frame of its protocol, and the constructor of its clients.
+pub struct Port(Listener, usize, NewClient);
 
 /// The state that a connection's task shares with the primary.
 pub struct Socket {
     pub peer: Name,
+    pub max_frame_length: usize,
     frames: mpsc::UnboundedSender<(EventId, Bytes)>,
     unsent_frames: Rc<Cell<usize>>,
     /// Notified when the connection may be read again, or has an earlier timer.
@@ -51,7 +57,7 @@ impl Socket {
 }
 
 /// Opens the port of each protocol. The error is a sentence that names the port.
-pub async fn listen(host: &Host, config: &Config) -> Result<Vec<(Listener, NewClient)>, String> {
+pub async fn listen(host: &Host, config: &Config) -> Result<Vec<Port>, String> {
     let protocols: &[(Option<u16>, Framing, NewClient)] = &[
         (Some(config.port), amqp_framing(), |context| Box::new(AmqpClient::new(context))),
         (config.stomp_port, stomp_framing(), |context| Box::new(StompClient::new(context))),
@@ -61,34 +67,36 @@ pub async fn listen(host: &Host, config: &Config) -> Result<Vec<(Listener, NewCl
     for &(port, framing, new_client) in protocols {
         let Some(port) = port else { continue };
         let listener = host.listen(port, framing).await;
-        listeners.push((listener.map_err(|error| format!("could not listen on port {port}: {error}"))?, new_client));
+        let listener = listener.map_err(|error| format!("could not listen on port {port}: {error}"))?;
+        listeners.push(Port(listener, framing.maximum, new_client));
     }
     Ok(listeners)
 }
 
 /// Accepts clients until the future is dropped.
-pub async fn accept_clients(handle: &Handle, listeners: Vec<(Listener, NewClient)>) -> Infallible {
-    let mut loops: Vec<_> = listeners.into_iter().map(|it| Box::pin(accept_on(handle, it.0, it.1))).collect();
+pub async fn accept_clients(handle: &Handle, listeners: Vec<Port>) -> Infallible {
+    let mut loops: Vec<_> = listeners.into_iter().map(|it| Box::pin(accept_on(handle, it))).collect();
     poll_fn(|task| loops.iter_mut().map(|it| it.as_mut().poll(task)).find(Poll::is_ready).unwrap_or(Poll::Pending))
         .await
 }
 
-async fn accept_on(handle: &Handle, listener: Listener, new_client: NewClient) -> Infallible {
+async fn accept_on(handle: &Handle, Port(listener, maximum, new_client): Port) -> Infallible {
     loop {
         let connection = listener.accept().await;
         handle.on(connection.receiver.last_event(), |primary| {
             let id = connection.id;
-            let serving = serve(primary.host.clone(), handle.clone(), connection, new_client);
+            let serving = serve(primary.host.clone(), handle.clone(), connection, maximum, new_client);
             primary.tasks.insert(id, primary.host.spawn("connection", serving));
         });
     }
 }
 
-async fn serve(host: Host, handle: Handle, connection: Connection, new_client: NewClient) {
+async fn serve(host: Host, handle: Handle, connection: Connection, max_frame_length: usize, new_client: NewClient) {
     let Connection { sender, mut receiver, peer, id } = connection;
     let ((frames, mut outbox), opened) = (mpsc::unbounded_channel(), receiver.last_event());
     let socket = Socket {
         peer,
+        max_frame_length,
         frames,
         unsent_frames: Rc::default(),
         resumed: Rc::default(),
@@ -110,10 +118,15 @@ async fn serve(host: Host, handle: Handle, connection: Connection, new_client: N
     };
     let reading = async {
         // As in ActiveMQ, a connection is not read while one of its sends waits.
-        while let Some((is_waiting, timer)) = handle.client_status(id) {
+        while let Some(ClientStatus { is_waiting, is_logged_in, timer }) = handle.client_status(id) {
+            receiver.set_maximum((!is_logged_in).then_some(MAX_LOGIN_FRAME));
             tokio::select! {
                 biased;
                 frame = receiver.next(), if !is_waiting && unsent.get() <= MAX_UNSENT_FRAMES => match frame {
+                    Ok(frame) if !is_logged_in && frame.bytes.len() > MAX_LOGIN_FRAME => {
+                        let reason = format!("the client sent a frame of over {MAX_LOGIN_FRAME} bytes before a login");
+                        handle.on(frame.cause, |primary| primary.with_client(id, |_, it| it.drop_client(reason)));
+                    }
                     Ok(frame) => handle.on(frame.cause, |primary| {
                         primary.with_client(id, |client, context| client.on_frame(context, frame.bytes));
                     }),

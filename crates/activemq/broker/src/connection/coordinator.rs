@@ -1,5 +1,7 @@
 //! The coordinator of local transactions (part 4 of AMQP 1.0).
 
+use std::collections::BTreeSet;
+
 use amqp::v10::{self, Attach, Control, Delivery, LinkId, ReceiverSettleMode, Transactional, attach_response};
 
 use super::{AmqpClient, Wait};
@@ -33,14 +35,12 @@ impl AmqpClient {
         self.wait = Some(Wait::Send(link, id, None));
         let control = v10::Message::decode(delivery.payload).and_then(|message| Control::from_message(&message));
         let result = match control {
-            Ok(Control::Declare { is_global: false }) => {
-                let transaction = context.destinations.begin(context.id);
+            Ok(Control::Declare { is_global: false }) => context.destinations.begin(context.id).map(|transaction| {
                 self.coordinators.get_mut(&link).expect("the link is a coordinator's").push(transaction);
                 let declared = Transactional::Declared(transaction.to_be_bytes().into());
                 self.wait = Some(Wait::Send(link, id, Some(declared)));
                 context.destinations.notify(context.id, Notice::Completed(Ok(())));
-                Ok(())
-            }
+            }),
             Ok(Control::Discharge { id, fail }) => self.discharge(context, id, fail),
             Ok(_) => Err(Refusal::not_modelled("XA transactions")),
             Err(error) => Err(Refusal::new("amqp:decode-error", error.to_string())),
@@ -56,15 +56,31 @@ impl AmqpClient {
         if fail {
             context.destinations.notify(context.id, Notice::Completed(Ok(())));
             self.roll_back(context, transaction);
-        } else {
-            context.destinations.commit(transaction);
+            return Ok(());
+        }
+        context.destinations.commit(transaction).inspect_err(|_| self.roll_back(context, transaction))?;
+        for state in self.links.values_mut() {
+            for (number, _) in state.enlisted.extract_if(.., |_, it| it.0 == transaction) {
+                self.core.settle_committed(state.link, number);
+            }
         }
         Ok(())
     }
 
-    /// Sends the messages that the transaction had accepted to their consumers again.
+    /// Sends the messages that the transaction had accepted to their consumers again. As in ActiveMQ, a delivery that
+    /// the client has not settled stays with it, and awaits another outcome.
     pub(super) fn roll_back(&mut self, context: &mut Context, transaction: TransactionId) {
-        for (consumer, entry) in context.destinations.rollback(transaction) {
+        let mut kept = BTreeSet::new();
+        for (consumer, state) in self.links.iter_mut() {
+            for (number, (_, entry)) in state.enlisted.extract_if(.., |_, it| it.0 == transaction) {
+                if self.core.is_unsettled(state.link, number) {
+                    state.unsettled.insert(number, entry);
+                    kept.insert((*consumer, entry));
+                }
+            }
+        }
+        for (consumer, entry) in context.destinations.rollback(transaction).into_iter().filter(|it| !kept.contains(it))
+        {
             context.destinations.settle(consumer, entry, Outcome::Returned { has_failed: true });
         }
     }

@@ -30,7 +30,7 @@ impl AmqpClient {
     fn attach_producer(&mut self, context: &mut Context, link: LinkId, mut response: Attach) -> Result<(), Refusal> {
         let mut target = target_of(&response).cloned().unwrap_or_else(Target::default);
         if target.dynamic {
-            target.address = Some(self.create_temporary(context, link, target.capabilities.as_ref()));
+            target.address = Some(self.create_temporary(context, link, target.capabilities.as_ref())?);
         }
         let destination = target.address.as_deref().filter(|it| !it.is_empty()).map(Destination::parse).transpose()?;
         destination.as_ref().map(|it| context.destinations.resolve(it)).transpose()?;
@@ -47,7 +47,7 @@ impl AmqpClient {
             None => stored_source(context, &response.name)?,
         };
         if source.dynamic {
-            source.address = Some(self.create_temporary(context, link, source.capabilities.as_ref()));
+            source.address = Some(self.create_temporary(context, link, source.capabilities.as_ref())?);
         }
         let address =
             source.address.as_deref().ok_or_else(|| Refusal::new("amqp:invalid-field", "source address not set"))?;
@@ -67,7 +67,10 @@ impl AmqpClient {
         let consumers = context.destinations.add_consumers(&destination, &options)?;
         response.source = Some(Box::new(source));
         for consumer in &consumers {
-            self.links.insert(*consumer, ConsumerLink { link, is_presettled, unsettled: BTreeMap::new() });
+            self.links.insert(
+                *consumer,
+                ConsumerLink { link, is_presettled, unsettled: BTreeMap::new(), enlisted: BTreeMap::new() },
+            );
         }
         self.consumers.insert(link, consumers);
         if options.is_durable {
@@ -84,12 +87,12 @@ impl AmqpClient {
         context: &mut Context,
         link: LinkId,
         capabilities: Option<&Array<Symbol>>,
-    ) -> String {
+    ) -> Result<String, Refusal> {
         let is_topic = capabilities.is_some_and(|all| all.iter().any(|it| it.0 == "temporary-topic"));
-        let destination = context.destinations.create_temporary(context.id, is_topic);
+        let destination = context.destinations.create_temporary(context.id, is_topic)?;
         let address = destination.address();
         self.temporaries.insert(link, destination);
-        address
+        Ok(address)
     }
 
     pub(super) fn on_detached(&mut self, context: &mut Context, link: LinkId, detachment: &Detachment) {

@@ -64,6 +64,8 @@ pub struct AmqpClient {
     /// The transactional part of the core's next output.
     transactional: Option<Transactional>,
     wait: Option<Wait>,
+    /// The transaction of the waiting delivery, if that is pre-settled and so cannot be rejected.
+    presettled_in: Option<TransactionId>,
 }
 
 enum Step {
@@ -79,6 +81,8 @@ struct ConsumerLink {
     is_presettled: bool,
     /// The entry of each unsettled delivery, by its number on the link.
     unsettled: BTreeMap<u64, u64>,
+    /// The open transaction that has accepted a delivery, and the entry, by the delivery's number.
+    enlisted: BTreeMap<u64, (TransactionId, u64)>,
 }
 
 enum Wait {
@@ -132,7 +136,7 @@ impl Client for AmqpClient {
     fn on_notice(&mut self, context: &mut Context, notice: Notice) {
         match notice {
             Notice::Deliver(delivery) => self.deliver(&delivery, context.destinations.wall),
-            Notice::Completed(result) => self.complete(result),
+            Notice::Completed(result) => self.complete(context, result),
             Notice::Cancelled(consumer) => self.cancel(consumer),
             // A browser learns of its end by draining its link.
             Notice::BrowseEnded(_) | Notice::TemporaryChanged { .. } => {}
@@ -198,6 +202,7 @@ impl AmqpClient {
             coordinators: Map::new(),
             transactional: None,
             wait: None,
+            presettled_in: None,
         }
     }
 

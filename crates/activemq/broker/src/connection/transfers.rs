@@ -45,7 +45,10 @@ impl AmqpClient {
     }
 
     /// Ends the connection's wait, and responds to the client.
-    pub(super) fn complete(&mut self, result: Result<(), Refusal>) {
+    pub(super) fn complete(&mut self, context: &mut Context, result: Result<(), Refusal>) {
+        if let Some(transaction) = self.presettled_in.take().filter(|_| result.is_err()) {
+            context.destinations.set_rollback_only(transaction);
+        }
         match self.wait.take() {
             Some(Wait::Attach(link, response)) => self.core.accept_link(link, *response),
             Some(Wait::Send(link, delivery, transaction)) => {
@@ -77,6 +80,7 @@ impl AmqpClient {
         let transaction = state.as_ref().map(|it| self.find_transaction(it)).transpose();
         self.wait = Some(Wait::Send(link, delivery.id, state));
         let (target, is_settled) = (self.producers.get(&link).cloned().flatten(), delivery.is_settled);
+        self.presettled_in = transaction.clone().ok().flatten().filter(|_| is_settled);
         match (read_message(delivery, target, self.is_openwire, context.destinations.wall), transaction) {
             (Ok(_), Ok(_)) if is_dropped => context.destinations.notify(id, Notice::Completed(Ok(()))),
             (Ok((destination, message)), Ok(transaction)) => {
@@ -115,15 +119,19 @@ impl AmqpClient {
         outcome: Option<v10::Outcome>,
         state: Option<Transactional>,
     ) {
+        // An enlisted delivery is not in `unsettled`, so it gets no other outcome before its transaction ends.
         let take = |consumer: &ConsumerId| Some((*consumer, self.links.get_mut(consumer)?.unsettled.remove(&number)?));
         let Some((consumer, entry)) = self.consumers.get(&link).into_iter().flatten().find_map(take) else { return };
         if let Some(state) = state {
-            // ActiveMQ ignores other outcomes in a transaction, so the consumer holds the message until it leaves.
-            match (self.find_transaction(&state), outcome) {
+            let transaction = self.find_transaction(&state);
+            let deliveries = self.links.get_mut(&consumer).expect("the delivery was found in it");
+            match (transaction, outcome) {
                 (Ok(transaction), Some(v10::Outcome::Accepted(_))) => {
-                    context.destinations.enlist(transaction, consumer, entry)
+                    deliveries.enlisted.insert(number, (transaction, entry));
+                    context.destinations.enlist(transaction, consumer, entry);
                 }
-                (Ok(_), _) => {}
+                // ActiveMQ ignores other outcomes in a transaction, so the consumer still holds the message.
+                (Ok(_), _) => _ = deliveries.unsettled.insert(number, entry),
                 (Err(refusal), _) => self.core.detach(link, false, Some(refusal.into())),
             }
             return;

@@ -1,8 +1,17 @@
 //! The client ids of the connections of all protocols, and the end of a connection.
 
-use trace::Name;
+use trace::{EventKind, Name};
 
 use super::{ConnectionId, Departure, Destinations, Output, Refusal};
+
+/// The most open transactions of one connection, and the most temporary destinations.
+const MAX_PER_CONNECTION: usize = 10_000;
+
+#[derive(Clone, Copy)]
+pub(super) enum Resource {
+    Transaction,
+    Temporary,
+}
 
 pub(super) struct Identity {
     pub peer: Name,
@@ -10,6 +19,8 @@ pub(super) struct Identity {
     /// OpenWire's connection id, which a client keeps across failovers.
     connection_id: Option<String>,
     pub watches_temporaries: bool,
+    /// For each [`Resource`].
+    counts: [usize; 2],
 }
 
 impl Destinations {
@@ -37,8 +48,33 @@ impl Destinations {
             return Err(Refusal::new("amqp:invalid-field", text).thrown_as("jakarta.jms.InvalidClientIDException"));
         }
         let (client_id, connection_id) = (client_id.into(), connection_id.map(String::from));
-        self.connections.insert(id, Identity { peer, client_id, connection_id, watches_temporaries: false });
+        self.connections
+            .insert(id, Identity { peer, client_id, connection_id, watches_temporaries: false, counts: [0; 2] });
         Ok(())
+    }
+
+    pub fn is_connected(&self, connection: ConnectionId) -> bool {
+        self.connections.contains_key(&connection)
+    }
+
+    /// Counts a new resource of a connection, or refuses one too many.
+    pub(super) fn acquire(&mut self, connection: ConnectionId, resource: Resource) -> Result<(), Refusal> {
+        let identity = self.connections.get_mut(&connection).expect("no request is served before the login");
+        if identity.counts[resource as usize] < MAX_PER_CONNECTION {
+            identity.counts[resource as usize] += 1;
+            return Ok(());
+        }
+        let (name, remedy) = match resource {
+            Resource::Transaction => ("open transactions", "commit or roll back some"),
+            Resource::Temporary => ("temporary destinations", "reuse or delete some"),
+        };
+        let (subject, text) = (identity.peer, format!("has {MAX_PER_CONNECTION} {name} on one connection"));
+        self.emit(EventKind::LimitReached { setting: Name::new(name), subject, text: text.into() });
+        Err(Refusal::no_resources(format!("Odradek allows a connection {MAX_PER_CONNECTION} {name}; {remedy}")))
+    }
+
+    pub(super) fn release(&mut self, connection: ConnectionId, resource: Resource) {
+        self.connections.entry(connection).and_modify(|it| it.counts[resource as usize] -= 1);
     }
 
     pub(super) fn identity(&self, connection: ConnectionId) -> &Identity {

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::rc::Rc;
 
 use super::{
     ConnectionId, ConsumerId, ConsumerOptions, Delivery, Departure, Destination, Destinations, Notice, Outcome,
@@ -14,6 +15,8 @@ pub struct Ack {
     /// `None` for the oldest message that the consumer holds.
     pub first: Option<u64>,
     pub last: u64,
+    /// The source of the last message. The copies of a message in the queues of a composite source share their entry.
+    pub source: Option<Rc<Destination>>,
     pub count: u32,
     pub transaction: Option<TransactionId>,
 }
@@ -45,9 +48,15 @@ pub(super) struct Window {
     /// A plain subscriber of a topic gets no error for an acknowledgement.
     is_lenient: bool,
     /// The unacknowledged entries in the order of dispatch.
-    dispatched: VecDeque<(ConsumerId, u64)>,
+    dispatched: VecDeque<Dispatched>,
     /// The number of messages so far. The end of a browser counts as one.
     pub dispatched_count: u64,
+}
+
+struct Dispatched {
+    consumer: ConsumerId,
+    entry: u64,
+    source: Rc<Destination>,
 }
 
 impl Window {
@@ -66,17 +75,26 @@ impl Window {
         }
     }
 
-    /// The part of `dispatched` from the entry `first` to the entry `last`.
-    fn range(&self, first: Option<u64>, last: u64) -> Option<Range<usize>> {
-        let start = first.map_or(Some(0), |first| self.dispatched.iter().position(|it| it.1 == first))?;
-        Some(start..start + 1 + self.dispatched.range(start..).position(|it| it.1 == last)?)
+    /// The part of `dispatched` from an acknowledgement's first message to its last.
+    fn range(&self, ack: &Ack) -> Option<Range<usize>> {
+        let copies = |entry| self.dispatched.iter().enumerate().filter(move |(_, it)| it.entry == entry);
+        let named = copies(ack.last).find(|(_, it)| ack.source.as_ref() == Some(&it.source));
+        let end = named.or_else(|| copies(ack.last).next())?.0 + 1;
+        let start = match (&ack.kind, ack.first) {
+            (AckKind::Individual | AckKind::Delivered, _) => end - 1,
+            (_, None) => 0,
+            // Only the count tells the copies of the first message apart.
+            (_, Some(first)) => match end.checked_sub(ack.count.max(1) as usize) {
+                Some(start) if self.dispatched[start].entry == first => start,
+                _ => copies(first).next()?.0,
+            },
+        };
+        (start < end).then_some(start..end)
     }
 
     /// The part of `dispatched` that an acknowledgement concerns.
     fn correlate(&self, ack: &Ack) -> Result<Range<usize>, Refusal> {
-        let first =
-            if matches!(ack.kind, AckKind::Individual | AckKind::Delivered) { Some(ack.last) } else { ack.first };
-        let range = self.range(first, ack.last);
+        let range = self.range(ack);
         let text = match (&ack.kind, &range) {
             (AckKind::Poison(_), _) if ack.transaction.is_some() => "Poison ack cannot be transacted".into(),
             // An acknowledgement before the first dispatch was meant for the broker before a failover.
@@ -160,7 +178,8 @@ impl Destinations {
             (AckKind::Delivered, _) => (None, count * i64::from(ack.count)),
             (kind @ (AckKind::Standard | AckKind::Individual), Some(transaction)) => {
                 window.extend(if kind == AckKind::Individual { count } else { 0 });
-                for (consumer, entry) in window.dispatched.range(range.clone()).copied().collect::<Vec<_>>() {
+                let acknowledged = window.dispatched.range(range.clone()).map(|it| (it.consumer, it.entry));
+                for (consumer, entry) in acknowledged.collect::<Vec<_>>() {
                     self.enlist(transaction, consumer, entry);
                 }
                 (None, 0)
@@ -172,7 +191,7 @@ impl Destinations {
         let window = self.windows.get_mut(&id).expect("the window was found above");
         window.extend(extension);
         if let Some(outcome) = outcome {
-            for (consumer, entry) in window.dispatched.drain(range).collect::<Vec<_>>() {
+            for Dispatched { consumer, entry, .. } in window.dispatched.drain(range).collect::<Vec<_>>() {
                 self.settle(consumer, entry, outcome.clone());
             }
         }
@@ -190,7 +209,9 @@ impl Destinations {
         let id = self.consumers.get(&consumer)?.window?;
         let window = self.windows.get_mut(&id)?;
         window.extend(-1);
-        if is_committed && let Some(index) = window.dispatched.iter().position(|it| *it == (consumer, entry)) {
+        if is_committed
+            && let Some(index) = window.dispatched.iter().position(|it| (it.consumer, it.entry) == (consumer, entry))
+        {
             window.dispatched.remove(index);
         }
         Some(id)
@@ -207,7 +228,8 @@ impl Destinations {
         if let Some(window) = window.and_then(|id| self.windows.get_mut(&id)) {
             window.dispatched_count += 1;
             window.extension -= u32::from(window.prefetch == 0);
-            window.dispatched.extend((!window.is_presettled).then_some((delivery.consumer, delivery.entry)));
+            let (consumer, entry, source) = (delivery.consumer, delivery.entry, delivery.source.clone());
+            window.dispatched.extend((!window.is_presettled).then_some(Dispatched { consumer, entry, source }));
         }
         let consumer = window.unwrap_or(delivery.consumer);
         self.notify(connection, Notice::Deliver(Delivery { consumer, ..delivery }));

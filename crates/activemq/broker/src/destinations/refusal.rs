@@ -33,6 +33,10 @@ impl Refusal {
             .thrown_as("java.lang.SecurityException")
     }
 
+    pub fn no_resources(text: String) -> Refusal {
+        Refusal::new("amqp:resource-limit-exceeded", text).thrown_as("jakarta.jms.ResourceAllocationException")
+    }
+
     pub fn missing_destination(name: &str) -> Refusal {
         Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")).thrown_as(MISSING_DESTINATION)
     }

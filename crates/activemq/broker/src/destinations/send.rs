@@ -36,8 +36,12 @@ impl Destinations {
             (Some(limit), _) if self.config.settings.send_fail_if_no_space => {
                 self.emit_refused(&destination, &message, "queue-full");
                 let text = format!("{limit}. Stopping producer to prevent flooding {}.", destination.name());
-                Err(Refusal::new("amqp:resource-limit-exceeded", text)
-                    .thrown_as("jakarta.jms.ResourceAllocationException"))
+                Err(Refusal::no_resources(text))
+            }
+            (Some(limit), _) if self.would_wait_for_ever(connection) => {
+                self.emit_refused(&destination, &message, "queue-full");
+                self.report_full_transactions(connection);
+                Err(Refusal::no_resources(format!("{limit} by open transactions. Commit or roll back sooner.")))
             }
             // A repeated message is a duplicate only if the journal takes the first one.
             (limit, _) if limit.is_some() || self.is_being_stored(&message) => {

@@ -2,11 +2,12 @@
 
 use trace::{EventKind, Name};
 
+use super::connections::Resource;
 use super::{ConnectionId, Declaration, Destination, Destinations, Notice, Refusal};
 
 impl Destinations {
     /// Creates a temporary queue or topic with a name of the broker's choice.
-    pub fn create_temporary(&mut self, owner: ConnectionId, is_topic: bool) -> Destination {
+    pub fn create_temporary(&mut self, owner: ConnectionId, is_topic: bool) -> Result<Destination, Refusal> {
         let broker = self.config.settings.broker_name.replace(['?', ','], "-");
         loop {
             let destination = match is_topic {
@@ -14,8 +15,7 @@ impl Destinations {
                 false => Destination::Temporary(format!("temp-queue://ID:{broker}:{}", self.last_id)),
             };
             if !self.temporaries.contains_key(&destination) {
-                self.open_temporary(owner, &destination);
-                return destination;
+                return self.open_temporary(owner, &destination).map(|()| destination);
             }
             self.next_id();
         }
@@ -25,13 +25,13 @@ impl Destinations {
     pub fn add_temporary(&mut self, owner: ConnectionId, destination: Destination) -> Result<(), Refusal> {
         assert!(destination.is_temporary(), "other destinations are created by `resolve`");
         match self.temporaries.contains_key(&destination) {
-            true => self.check_owner(owner, &destination, "create")?,
+            true => self.check_owner(owner, &destination, "create"),
             false => self.open_temporary(owner, &destination),
         }
-        Ok(())
     }
 
-    fn open_temporary(&mut self, owner: ConnectionId, destination: &Destination) {
+    fn open_temporary(&mut self, owner: ConnectionId, destination: &Destination) -> Result<(), Refusal> {
+        self.acquire(owner, Resource::Temporary)?;
         if destination.is_topic() {
             // The next name of `create_temporary` must differ, also after this topic is deleted.
             self.next_id();
@@ -41,6 +41,7 @@ impl Destinations {
         }
         self.temporaries.insert(destination.clone(), owner);
         self.advise(destination, true);
+        Ok(())
     }
 
     pub(super) fn check_owner(
@@ -74,7 +75,7 @@ impl Destinations {
         let Ok(queues) = self.resolve(destination) else { return };
         queues.into_iter().for_each(|id| self.delete_queue(id, "owner-closed"));
         self.named.remove(destination);
-        self.temporaries.remove(destination);
+        self.temporaries.remove(destination).into_iter().for_each(|owner| self.release(owner, Resource::Temporary));
         if destination.is_topic() {
             self.topics.remove(destination.name());
             let (exchange, exchange_type) = (Name::bounded(destination.name()), Name::new("fanout"));

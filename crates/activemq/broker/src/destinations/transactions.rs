@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use super::connections::Resource;
 use super::{ConnectionId, ConsumerId, Destination, Destinations, Notice, Outcome, Refusal, TransactionId, Waiter};
 use crate::audit::{CURSOR_AUDIT_PRODUCERS, ProducerAudit};
 use crate::message::Message;
@@ -9,17 +10,41 @@ use crate::message::Message;
 pub(super) struct Transaction {
     pub connection: ConnectionId,
     sends: Vec<(Destination, Rc<Message>)>,
+    /// The size of `sends`.
+    pub bytes: u64,
+    /// Whether a request has failed without a response that could carry the error.
+    is_rollback_only: bool,
+    /// Whether an event has said that the transaction fills the memory.
+    pub has_filled_memory: bool,
     /// The entries that their consumers hold until the commit.
     acks: Vec<(ConsumerId, u64)>,
     /// After a failover, the Java client repeats the transaction's sends, and then the one that had failed.
     pub audit: ProducerAudit,
 }
 
+fn has_ended() -> Refusal {
+    Refusal::jms("The transaction has ended.")
+}
+
 impl Destinations {
-    pub fn begin(&mut self, connection: ConnectionId) -> TransactionId {
-        let (id, audit) = (self.next_id(), ProducerAudit::new(CURSOR_AUDIT_PRODUCERS));
-        self.transactions.insert(id, Transaction { connection, sends: Vec::new(), acks: Vec::new(), audit });
-        id
+    pub fn begin(&mut self, connection: ConnectionId) -> Result<TransactionId, Refusal> {
+        self.acquire(connection, Resource::Transaction)?;
+        let transaction = Transaction {
+            connection,
+            sends: Vec::new(),
+            bytes: 0,
+            is_rollback_only: false,
+            has_filled_memory: false,
+            acks: Vec::new(),
+            audit: ProducerAudit::new(CURSOR_AUDIT_PRODUCERS),
+        };
+        let id = self.next_id();
+        self.transactions.insert(id, transaction);
+        Ok(id)
+    }
+
+    pub fn set_rollback_only(&mut self, id: TransactionId) {
+        self.transactions.entry(id).and_modify(|it| it.is_rollback_only = true);
     }
 
     pub(super) fn defer_send(
@@ -28,9 +53,10 @@ impl Destinations {
         destination: Destination,
         message: Rc<Message>,
     ) -> Result<(), Refusal> {
-        let transaction = self.transactions.get_mut(&id).ok_or_else(|| Refusal::jms("The transaction has ended."))?;
+        let transaction = self.transactions.get_mut(&id).ok_or_else(has_ended)?;
         message.producer.iter().for_each(|producer| transaction.audit.record(producer));
         self.usage.uncommitted += message.size();
+        transaction.bytes += message.size();
         transaction.sends.push((destination, message));
         Ok(())
     }
@@ -46,8 +72,13 @@ impl Destinations {
     }
 
     /// Starts the commit of an open transaction, which ends with [`Notice::Completed`]. On a full disk it waits for space.
-    pub fn commit(&mut self, id: TransactionId) {
-        let Some(Transaction { connection, sends, acks, .. }) = self.take_transaction(id) else { return };
+    /// After an error the caller must roll the transaction back.
+    pub fn commit(&mut self, id: TransactionId) -> Result<(), Refusal> {
+        if self.transactions.get(&id).is_some_and(|it| it.is_rollback_only) {
+            let text = "COMMIT FAILED: Transaction marked rollback only xaErrorCode:100";
+            return Err(Refusal::new("amqp:transaction:rollback", text).thrown_as("javax.transaction.xa.XAException"));
+        }
+        let Transaction { connection, sends, acks, .. } = self.take_transaction(id).ok_or_else(has_ended)?;
         let (record_count, mut admitted) = (self.batch.records.len(), Vec::new());
         for (destination, message) in sends {
             let queues = self.route(connection, &destination, &message).unwrap_or_default();
@@ -77,6 +108,7 @@ impl Destinations {
             self.notify(connection, Notice::Completed(Ok(())))
         }
         self.release_consumers(&acks, true);
+        Ok(())
     }
 
     /// Drops the transaction's sends. Returns the entries that it had acknowledged, which stay with their consumers.
@@ -93,7 +125,8 @@ impl Destinations {
 
     fn take_transaction(&mut self, id: TransactionId) -> Option<Transaction> {
         let transaction = self.transactions.remove(&id)?;
-        self.usage.uncommitted -= transaction.sends.iter().map(|(_, message)| message.size()).sum::<u64>();
+        self.usage.uncommitted -= transaction.bytes;
+        self.release(transaction.connection, Resource::Transaction);
         Some(transaction)
     }
 

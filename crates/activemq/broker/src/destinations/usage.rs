@@ -2,7 +2,7 @@
 
 use trace::{EventKind, Name};
 
-use super::{Destinations, Output};
+use super::{ConnectionId, Destinations, Output};
 use crate::message::Message;
 
 /// The share of the memory limit above which non-persistent messages move to the temp store, in percent.
@@ -75,6 +75,28 @@ impl Destinations {
         } else {
             (!is_persistent && usage.temp >= settings.temp_limit)
                 .then(|| format!("Temp Store is Full (100% of {})", settings.temp_limit))
+        }
+    }
+
+    /// Whether the connection's uncommitted messages would never leave the memory if its send waited. A waiting
+    /// connection is not read, so it neither ends its transactions nor acknowledges.
+    pub(super) fn would_wait_for_ever(&self, connection: ConnectionId) -> bool {
+        if !self.transactions.values().any(|it| it.connection == connection && it.bytes > 0) {
+            return false;
+        }
+        let waits = |id| id == connection || self.blocked.iter().any(|(other, ..)| *other == id);
+        let uncommitted = self.transactions.values().filter(|it| waits(it.connection)).map(|it| it.bytes);
+        let held = self.consumers.values().filter(|it| waits(it.connection)).flat_map(|it| it.held.values());
+        uncommitted.chain(held.map(|it| it.entry.message.size())).sum::<u64>() >= self.config.settings.memory_limit
+    }
+
+    /// Emits one event for all sends that the connection's open transactions cause to be refused.
+    pub(super) fn report_full_transactions(&mut self, connection: ConnectionId) {
+        let mut own = self.transactions.values_mut().filter(|it| it.connection == connection && it.bytes > 0);
+        if own.next().is_some_and(|it| !std::mem::replace(&mut it.has_filled_memory, true)) {
+            let (setting, subject) = (Name::new("memoryUsage.limit"), self.identity(connection).peer);
+            let text = "had a send refused, because open transactions fill the memory".into();
+            self.emit(EventKind::LimitReached { setting, subject, text });
         }
     }
 

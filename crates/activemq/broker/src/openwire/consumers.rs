@@ -2,6 +2,7 @@
 //!
 //! A message's entry is its `broker_sequence_id`, which the client returns in acknowledgements.
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use activemq_openwire::{
@@ -10,8 +11,8 @@ use activemq_openwire::{
 use sorted::Map;
 
 use super::transactions::Transactions;
-use super::{Progress, Request, await_journal, parse_destination, send};
-use crate::client::Context;
+use super::{Request, parse_destination, send};
+use crate::client::{Context, Progress};
 use crate::destinations::{Ack, AckKind, ConsumerId, ConsumerOptions, Delivery, Departure, Refusal};
 
 /// The `last_delivered_sequence_id` of a client that does not know it.
@@ -61,7 +62,7 @@ impl Consumers {
         let id = context.destinations.open_consumer(&source, &options, prefetch)?;
         self.ids.insert(info.consumer_id.clone(), id);
         self.all.insert(id, Consumer { id: info.consumer_id, destination: info.destination, prefetch });
-        Ok(if is_durable { await_journal(context) } else { Progress::Done })
+        Ok(if is_durable { context.await_journal() } else { Progress::Done })
     }
 
     pub fn remove(
@@ -105,8 +106,9 @@ impl Consumers {
             AckType::Expired => AckKind::Expired,
         };
         let (first, count) = (ack.first_message_id.map(entry), ack.message_count.try_into().unwrap_or(0));
-        context.destinations.acknowledge(id, Ack { kind, first, last, count, transaction })?;
-        Ok(if request.needs_response && transaction.is_none() { await_journal(context) } else { Progress::Done })
+        let source = ack.destination.and_then(|it| parse_destination(&it).ok()).map(Rc::new);
+        context.destinations.acknowledge(id, Ack { kind, first, last, source, count, transaction })?;
+        Ok(if request.needs_response && transaction.is_none() { context.await_journal() } else { Progress::Done })
     }
 
     pub fn set_prefetch(&mut self, context: &mut Context, control: &ConsumerControl) {

@@ -5,16 +5,17 @@ use std::time::Duration;
 use activemq_openwire::{Kind, WireFormatInfo};
 
 use super::send;
-use crate::client::{Context, IdleMonitor};
+use crate::client::{Context, IdleMonitor, OPENWIRE_INITIAL_DELAY};
 use crate::config::Settings;
 
-/// The broker's `wireFormat.maxInactivityDurationInitalDelay`.
-const INITIAL_DELAY: Duration = Duration::from_secs(10);
 /// Keeps a client from making the broker check without pause.
 const MIN_PERIOD: Duration = Duration::from_millis(30);
 
 pub fn offer(settings: &Settings) -> WireFormatInfo {
-    WireFormatInfo::loose(settings.max_inactivity_duration.as_millis() as i64, INITIAL_DELAY.as_millis() as i64)
+    WireFormatInfo::loose(
+        settings.max_inactivity_duration.as_millis() as i64,
+        OPENWIRE_INITIAL_DELAY.as_millis() as i64,
+    )
 }
 
 pub struct Inactivity {
@@ -29,7 +30,7 @@ impl Inactivity {
         let duration = |milliseconds: i64| Duration::from_millis(milliseconds.try_into().unwrap_or(0));
         let period = Some(duration(offer.max_inactivity_duration())).filter(|it| !it.is_zero())?;
         let mut reads = IdleMonitor::openwire(period.clamp(MIN_PERIOD, settings.max_inactivity_duration), now);
-        reads.next_check = now + duration(offer.initial_delay()).min(INITIAL_DELAY);
+        reads.next_check = now + duration(offer.initial_delay()).min(OPENWIRE_INITIAL_DELAY);
         Some(Inactivity { next_write_check: reads.next_check, reads, has_sent: true })
     }
 

@@ -21,11 +21,13 @@ use self::inactivity::Inactivity;
 use self::producers::Producers;
 use self::temporaries::Advisories;
 use self::transactions::Transactions;
-use crate::client::{Client, Context, Login};
+use crate::client::{Client, Context, Login, Progress};
 use crate::destinations::{Destination, Notice, Refusal};
 
 /// The time in which a client must send its `WireFormatInfo` (`connectAttemptTimeout`).
 const NEGOTIATION_TIMEOUT: Duration = Duration::from_secs(30);
+/// The time in which a client must log in if there are users. The Java client does so at the first use of a connection.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
 /// The time for which a refused connection stays open, so that `failover:` reports the error and does not reconnect.
 const REFUSAL_DELAY: Duration = Duration::from_secs(2);
 /// The time of a timer that is not set.
@@ -55,12 +57,18 @@ pub struct OpenWireClient {
 enum State {
     /// Until this time.
     Negotiating(Duration),
-    /// Before the login, and after the client has removed its connection.
-    Anonymous,
+    /// Before the login, and after the client has removed its connection. With users, until this time.
+    Anonymous(Option<Duration>),
     /// With the connection's id.
     Open(String),
     /// Every request gets this error until the socket is closed at this time.
     Refused(Refusal, Duration),
+}
+
+impl State {
+    fn anonymous(context: &Context) -> State {
+        State::Anonymous((!context.config.users.is_empty()).then(|| context.now + LOGIN_TIMEOUT))
+    }
 }
 
 /// The parts of a command that decide how its result is sent.
@@ -71,23 +79,12 @@ struct Request {
     producer_ack: Option<ProducerAck>,
 }
 
-enum Progress {
-    Done,
-    /// The result follows in [`Notice::Completed`].
-    Waiting,
-}
-
 fn send(context: &mut Context, kind: Kind) {
     context.send(Command::from(kind).encode());
 }
 
 fn parse_destination(destination: &openwire::Destination) -> Result<Destination, Refusal> {
     Destination::parse(&destination.to_string())
-}
-
-fn drop_client(context: &mut Context, reason: String) {
-    context.emit(EventKind::ClientDropped { peer: context.peer, reason: reason.into() });
-    context.close();
 }
 
 impl OpenWireClient {
@@ -118,22 +115,22 @@ impl OpenWireClient {
                 VERSIONS.start(),
                 VERSIONS.end()
             );
-            return drop_client(context, reason);
+            return context.drop_client(reason);
         }
         self.inactivity = Inactivity::negotiate(&context.config.settings, offer, context.now);
-        self.state = State::Anonymous;
+        self.state = State::anonymous(context);
     }
 
     fn serve(&mut self, context: &mut Context, kind: Kind, request: &mut Request) -> Result<Progress, Refusal> {
         match (&self.state, kind) {
             (State::Refused(refusal, _), _) => return Err(refusal.clone()),
             (_, Kind::BrokerInfo(_)) => return Err(self.refuse(context, Refusal::not_modelled("networks of brokers"))),
-            (State::Anonymous, Kind::ConnectionInfo(info)) => self.log_in(context, &info)?,
+            (State::Anonymous(_), Kind::ConnectionInfo(info)) => self.log_in(context, &info)?,
             // A consumer's thread may still acknowledge after its connection was removed.
-            (State::Anonymous, Kind::MessageAck(_)) => {}
+            (State::Anonymous(_), Kind::MessageAck(_)) => {}
             // The failover transport begins each new connection with this command, before it restores its state.
-            (State::Anonymous, Kind::ConnectionControl(_)) => {}
-            (State::Anonymous | State::Negotiating(_), _) => {
+            (State::Anonymous(_), Kind::ConnectionControl(_)) => {}
+            (State::Anonymous(_) | State::Negotiating(_), _) => {
                 let text = "Cannot lookup a connection that had not been registered";
                 let reason = "the client sent a request before its ConnectionInfo".into();
                 context.emit(EventKind::RequestRefused { peer: context.peer, reason });
@@ -152,7 +149,7 @@ impl OpenWireClient {
             (_, Kind::ConsumerControl(control)) => self.consumers.set_prefetch(context, &control),
             (_, Kind::RemoveSubscriptionInfo(info)) => {
                 context.destinations.delete_subscription(context.id, &info.subscription_name)?;
-                return Ok(await_journal(context));
+                return Ok(context.await_journal());
             }
             (_, Kind::TransactionInfo(info)) => return self.transactions.apply(context, &info),
             (_, Kind::DestinationInfo(info)) => temporaries::apply(context, &info)?,
@@ -208,7 +205,7 @@ impl OpenWireClient {
                 self.consumers.remove(context, last_delivered, &|_| true);
                 context.destinations.disconnect(context.id);
                 (self.producers, self.transactions, self.advisories) = Default::default();
-                self.state = State::Anonymous;
+                self.state = State::anonymous(context);
             }
         }
     }
@@ -226,7 +223,9 @@ impl OpenWireClient {
                 Some(Kind::ExceptionResponse(ExceptionResponse { correlation_id, exception: exception(refusal) }))
             }
             (Err(refusal), false) => {
-                self.transactions.set_rollback_only(request.transaction.as_ref());
+                if let Ok(Some(transaction)) = self.transactions.find(request.transaction.as_ref()) {
+                    context.destinations.set_rollback_only(transaction);
+                }
                 Some(Kind::ConnectionError(ConnectionError { exception: exception(refusal), connection_id: None }))
             }
         };
@@ -241,22 +240,17 @@ impl OpenWireClient {
     }
 }
 
-fn await_journal(context: &mut Context) -> Progress {
-    context.destinations.await_journal(context.id);
-    Progress::Waiting
-}
-
 impl Client for OpenWireClient {
     fn on_frame(&mut self, context: &mut Context, frame: Bytes) {
         self.inactivity.iter_mut().for_each(Inactivity::on_received);
         let Command { id, needs_response, kind } = match Command::decode(&frame) {
             Ok(command) => command,
-            Err(error) => return drop_client(context, format!("the client sent an invalid OpenWire frame: {error}")),
+            Err(error) => return context.drop_client(format!("the client sent an invalid OpenWire frame: {error}")),
         };
         match (&self.state, kind) {
             _ if context.is_stopping => context.close(),
             (State::Negotiating(_), Kind::WireFormatInfo(offer)) => self.negotiate(context, &offer),
-            (State::Negotiating(_), _) => drop_client(context, "the client did not begin with WireFormatInfo".into()),
+            (State::Negotiating(_), _) => context.drop_client("the client did not begin with WireFormatInfo".into()),
             (_, Kind::ShutdownInfo) => context.close(),
             (_, Kind::KeepAliveInfo) if needs_response => send(context, Kind::KeepAliveInfo),
             (_, Kind::KeepAliveInfo | Kind::WireFormatInfo(_)) => {}
@@ -300,7 +294,11 @@ impl Client for OpenWireClient {
     fn on_timer(&mut self, context: &mut Context) {
         match self.state {
             State::Negotiating(deadline) if context.now >= deadline => {
-                return drop_client(context, format!("the client sent no WireFormatInfo in {NEGOTIATION_TIMEOUT:?}"));
+                return context.drop_client(format!("the client sent no WireFormatInfo in {NEGOTIATION_TIMEOUT:?}"));
+            }
+            State::Anonymous(Some(deadline)) if context.now >= deadline => {
+                let reason = format!("the client did not log in within {LOGIN_TIMEOUT:?}; start its connection sooner");
+                return context.drop_client(reason);
             }
             State::Refused(_, deadline) if context.now >= deadline => return context.close(),
             _ => {}
@@ -314,7 +312,8 @@ impl Client for OpenWireClient {
     fn next_timer(&self) -> Duration {
         let deadline = match self.state {
             State::Negotiating(deadline) | State::Refused(_, deadline) => Some(deadline),
-            State::Anonymous | State::Open(_) => None,
+            State::Anonymous(deadline) => deadline,
+            State::Open(_) => None,
         };
         let timers = [deadline, self.consumers.next_timeout(), self.inactivity.as_ref().map(Inactivity::next_check)];
         timers.into_iter().flatten().fold(NEVER, Duration::min)

@@ -6,8 +6,8 @@ use activemq_openwire::{self as openwire, MAX_FRAME_SIZE, ProducerAck, ProducerI
 use trace::EventKind;
 
 use super::transactions::Transactions;
-use super::{Progress, Request, parse_destination};
-use crate::client::Context;
+use super::{Request, parse_destination};
+use crate::client::{Context, Progress};
 use crate::destinations::Refusal;
 use crate::message::Message;
 
@@ -60,7 +60,7 @@ impl Producers {
 
 /// The Java client throws this exception by itself, but only in the tight encoding.
 fn refuse_size(context: &mut Context, size: usize) -> Refusal {
-    let reason = format!("a message of {size} bytes exceeds `wireFormat.maxFrameSize`, which is {MAX_FRAME_SIZE}");
+    let reason = format!("a message of {size} bytes exceeds the limit of {MAX_FRAME_SIZE} bytes");
     context.emit(EventKind::RequestRefused { peer: context.peer, reason: reason.into() });
     let text = format!("Frame size of {} MB is larger than max allowed {} MB", size >> 20, MAX_FRAME_SIZE >> 20);
     Refusal::jms(text).thrown_as("org.apache.activemq.MaxFrameSizeExceededException")

@@ -11,11 +11,12 @@ use std::time::Duration;
 use activemq_stomp::{Frame, MAX_FRAME_LENGTH, Version, frame_label, frame_length};
 use bytes::Bytes;
 use host::{Framing, Label};
-use trace::{EventKind, Name, Protocol};
+use trace::{Name, Protocol};
 
 use self::heart_beats::HeartBeats;
 use self::subscriptions::Subscription;
-use crate::client::{Client, Context, Login};
+use self::translation::INVALID_NUMBER;
+use crate::client::{Client, Context, Login, Progress};
 use crate::destinations::{ConsumerId, Destination, Notice, Refusal, TransactionId};
 
 /// `wireFormat.connectionAttemptTimeout`.
@@ -44,7 +45,7 @@ pub struct StompClient {
     subscriptions: BTreeMap<ConsumerId, Subscription>,
     /// By the client's names, such as `/temp-queue/replies`.
     temporaries: BTreeMap<String, Destination>,
-    transactions: BTreeMap<String, Transaction>,
+    transactions: BTreeMap<String, TransactionId>,
     /// The request that waits for [`Notice::Completed`].
     wait: Option<Request>,
     /// A new subscription, which gets no message before its receipt.
@@ -53,22 +54,10 @@ pub struct StompClient {
     next_pull: Option<Duration>,
 }
 
-struct Transaction {
-    id: TransactionId,
-    /// Whether a send without a receipt has failed, after which a commit rolls back.
-    is_rollback_only: bool,
-}
-
 /// The headers of a frame that matter for its result.
 struct Request {
     receipt: Option<String>,
     transaction: Option<String>,
-}
-
-/// The state of a request after its frame is handled.
-enum Progress {
-    Done,
-    Waiting,
 }
 
 fn protocol_error(text: impl Into<String>) -> Refusal {
@@ -88,7 +77,13 @@ impl Client for StompClient {
         let result = match (frame.command.as_str(), self.heart_beats.is_some()) {
             ("", _) => return,
             ("CONNECT" | "STOMP", false) => return self.connect(context, &frame),
-            ("SEND", true) => self.send_message(context, &frame),
+            ("SEND", true) => match self.send_message(context, &frame) {
+                // As in ActiveMQ, the connection ends, and its transactions with it.
+                Err(it) if it.exception == INVALID_NUMBER => {
+                    return self.drop_client(context, request.receipt, it.text);
+                }
+                result => result,
+            },
             ("SUBSCRIBE", true) => self.subscribe(context, &frame),
             ("UNSUBSCRIBE", true) => self.unsubscribe(context, &frame),
             ("ACK" | "NACK", true) => self.acknowledge(context, &frame),
@@ -134,11 +129,7 @@ impl Client for StompClient {
         match &mut self.heart_beats {
             Some(heart_beats) => heart_beats.on_timer(context, self.wait.is_some()),
             None if context.now < self.connect_deadline => {}
-            None => {
-                let reason = format!("the client sent no CONNECT of STOMP within {CONNECT_TIMEOUT:?}").into();
-                context.emit(EventKind::ClientDropped { peer: context.peer, reason });
-                context.close();
-            }
+            None => context.drop_client(format!("the client sent no CONNECT of STOMP within {CONNECT_TIMEOUT:?}")),
         }
     }
 
@@ -182,8 +173,8 @@ impl StompClient {
             (Ok(()), None) => {}
             (Err(refusal), receipt) => {
                 let is_unreported = receipt.is_none() && refusal.exception != protocol_error("").exception;
-                if let Some(transaction) = request.transaction.and_then(|name| self.transactions.get_mut(&name)) {
-                    transaction.is_rollback_only |= is_unreported;
+                if is_unreported && let Some(id) = request.transaction.and_then(|name| self.transactions.get(&name)) {
+                    context.destinations.set_rollback_only(*id);
                 }
                 self.send_error(context, receipt, &refusal);
             }
@@ -209,9 +200,8 @@ impl StompClient {
 
     /// Ends the connection of a client that has broken the protocol.
     fn drop_client(&mut self, context: &mut Context, receipt: Option<String>, text: String) {
-        context.emit(EventKind::ClientDropped { peer: context.peer, reason: format!("STOMP: {text}").into() });
-        self.send_error(context, receipt, &protocol_error(text));
-        context.close();
+        self.send_error(context, receipt, &protocol_error(&text));
+        context.drop_client(format!("STOMP: {text}"));
     }
 
     fn connect(&mut self, context: &mut Context, frame: &Frame) {
@@ -255,7 +245,7 @@ impl StompClient {
 
     /// The open transaction that a frame names, if it names one.
     fn transaction_of(&self, frame: &Frame) -> Result<Option<TransactionId>, Refusal> {
-        let find = |name| self.transactions.get(name).map(|it| it.id).ok_or_else(|| unknown_transaction(name));
+        let find = |name| self.transactions.get(name).copied().ok_or_else(|| unknown_transaction(name));
         frame.header("transaction").map(find).transpose()
     }
 
@@ -264,29 +254,24 @@ impl StompClient {
         if self.transactions.contains_key(name) {
             return Err(protocol_error(format!("The transaction was already started: {name}")));
         }
-        let id = context.destinations.begin(context.id);
-        self.transactions.insert(name.into(), Transaction { id, is_rollback_only: false });
+        self.transactions.insert(name.into(), context.destinations.begin(context.id)?);
         Ok(Progress::Done)
     }
 
     /// After a rollback the client still holds the messages that it had acknowledged. They are not sent again.
     fn end_transaction(&mut self, context: &mut Context, frame: &Frame) -> Result<Progress, Refusal> {
         let name = required(frame, "transaction", "Must specify the transaction you are committing")?;
-        let Transaction { id, is_rollback_only } =
-            self.transactions.remove(name).ok_or_else(|| unknown_transaction(name))?;
-        let wants_commit = frame.command == "COMMIT";
-        let commits = wants_commit && !is_rollback_only;
-        self.subscriptions.values_mut().for_each(|it| it.on_transaction_ended(id, commits));
-        if commits {
-            context.destinations.commit(id);
-            return Ok(Progress::Waiting);
+        let id = self.transactions.remove(name).ok_or_else(|| unknown_transaction(name))?;
+        let result = match frame.command.as_str() {
+            "COMMIT" => context.destinations.commit(id).map(|()| Progress::Waiting),
+            _ => Ok(Progress::Done),
+        };
+        let is_committed = matches!(result, Ok(Progress::Waiting));
+        self.subscriptions.values_mut().for_each(|it| it.on_transaction_ended(id, is_committed));
+        if !is_committed {
+            context.destinations.rollback(id);
         }
-        context.destinations.rollback(id);
-        if wants_commit {
-            let text = format!("COMMIT FAILED: Transaction marked rollback only xid={name}");
-            return Err(Refusal::jms(text).thrown_as("jakarta.jms.TransactionRolledBackException"));
-        }
-        Ok(Progress::Done)
+        result
     }
 }
 

@@ -1,13 +1,14 @@
 //! Subscriptions, their messages and their acknowledgements (`StompSubscription`).
 
 use std::collections::VecDeque;
+use std::rc::Rc;
 use std::time::Duration;
 
 use activemq_stomp::{Frame, Version};
 
 use super::translation::{check_transformation, number};
-use super::{Progress, StompClient, protocol_error, required};
-use crate::client::Context;
+use super::{StompClient, protocol_error, required};
+use crate::client::{Context, Progress};
 use crate::destinations::{
     Ack, AckKind, ConsumerId, ConsumerOptions, Delivery, Departure, Destination, Refusal, TransactionId,
 };
@@ -43,6 +44,7 @@ struct Unacknowledged {
     /// The header `ack` of version 1.2.
     ack_id: Option<String>,
     entry: u64,
+    source: Rc<Destination>,
     /// The open transaction that has acknowledged the message.
     transaction: Option<TransactionId>,
 }
@@ -105,8 +107,7 @@ impl StompClient {
             .insert(consumer, Subscription { id, destination, mode, is_browser, prefetch, pulled: 0, unacknowledged });
         self.starting = Some(consumer);
         if options.is_durable {
-            context.destinations.await_journal(context.id);
-            return Ok(Progress::Waiting);
+            return Ok(context.await_journal());
         }
         Ok(Progress::Done)
     }
@@ -129,8 +130,7 @@ impl StompClient {
         }
         if let Some(name) = frame.header("activemq.subscriptionName") {
             context.destinations.delete_subscription(context.id, name)?;
-            context.destinations.await_journal(context.id);
-            return Ok(Progress::Waiting);
+            return Ok(context.await_journal());
         }
         let found = self.subscriptions.iter().rfind(|(_, it)| match id {
             Some(_) => it.id.as_deref() == id,
@@ -151,7 +151,9 @@ impl StompClient {
             let ack_id = (self.version == Version::V1_2).then(|| format!("{}:{}", self.id, self.delivered_count));
             frame.headers.extend(ack_id.clone().map(|id| ("ack".into(), id)));
             let (message_id, entry) = (frame.header("message-id").unwrap_or_default().into(), delivery.entry);
-            subscription.unacknowledged.push_back(Unacknowledged { message_id, ack_id, entry, transaction: None });
+            let message =
+                Unacknowledged { message_id, ack_id, entry, source: delivery.source.clone(), transaction: None };
+            subscription.unacknowledged.push_back(message);
         }
         subscription.pulled = subscription.pulled.saturating_sub(1);
         let needs_pull = subscription.mode == AckMode::Auto && subscription.pulled == 0;
@@ -207,8 +209,11 @@ impl StompClient {
             _ => (AckKind::Individual, index),
         };
         let messages = &mut subscription.unacknowledged;
-        let (first_entry, last) = (Some(messages[first].entry), messages[index].entry);
-        let ack = |kind, count: usize| Ack { kind, first: first_entry, last, count: count as u32, transaction };
+        let (first_entry, Unacknowledged { entry: last, source, .. }) = (messages[first].entry, &messages[index]);
+        let ack = |kind, count: usize| {
+            let (first, source) = (Some(first_entry), Some(source.clone()));
+            Ack { kind, first, last: *last, source, count: count as u32, transaction }
+        };
         if transaction.is_some() && kind == AckKind::Standard {
             let count = messages.range(..=index).filter(|it| it.transaction.is_none()).count();
             context.destinations.acknowledge(consumer, ack(AckKind::Delivered, count))?;
@@ -222,8 +227,7 @@ impl StompClient {
         if frame.header("receipt").is_none() {
             return Ok(Progress::Done);
         }
-        context.destinations.await_journal(context.id);
-        Ok(Progress::Waiting)
+        Ok(context.await_journal())
     }
 
     /// Returns the subscription of the message that an `ACK` or a `NACK` names, and the message's index in it.
@@ -243,13 +247,16 @@ impl StompClient {
         }
         let [ack_id, subscription, message_id] = ["id", "subscription", "message-id"].map(|name| frame.header(name));
         let found = self.subscriptions.iter().find_map(|(consumer, it)| {
-            let index = it.unacknowledged.iter().position(|message| match ack_id {
+            let is_named = |message: &Unacknowledged| match ack_id {
                 Some(_) => message.ack_id.as_deref() == ack_id && message.transaction.is_none(),
                 None => {
                     Some(&*message.message_id) == message_id
                         && subscription.is_none_or(|id| it.id.as_deref() == Some(id))
                 }
-            });
+            };
+            // The copies from the queues of a composite destination have the same `message-id`.
+            let open = it.unacknowledged.iter().position(|message| is_named(message) && message.transaction.is_none());
+            let index = open.or_else(|| it.unacknowledged.iter().position(is_named));
             Some((*consumer, index?))
         });
         found.ok_or_else(|| {

@@ -44,8 +44,14 @@ const NOT_PROPERTIES: [&str; 21] = [
     "JMSDeliveryMode",
 ];
 
+/// The exception of a header with an invalid number.
+pub const INVALID_NUMBER: &str = "java.lang.NumberFormatException";
+
 pub fn number<T: FromStr>(frame: &Frame, name: &str) -> Result<Option<T>, Refusal> {
-    let invalid = |text| protocol_error(format!("The header {name} has an invalid number: {text}"));
+    let invalid = |text: &str| {
+        let text = &text[..text.floor_char_boundary(40)];
+        Refusal::jms(format!("The header {name} has an invalid number: {text:?}")).thrown_as(INVALID_NUMBER)
+    };
     frame.header(name).map(|text| text.parse().map_err(|_| invalid(text))).transpose()
 }
 

@@ -169,6 +169,71 @@ fn messages_pass_between_stomp_and_amqp_also_after_a_failover() {
 }
 
 #[test]
+fn a_subscriber_of_two_consumer_queues_acknowledges_the_copies_that_it_names() {
+    const QUEUES: &str = "destination:/queue/Consumer.A.VirtualTopic.v,/queue/Consumer.B.VirtualTopic.v";
+    let cases: [(_, _, &[usize], &[usize]); 4] = [
+        ("1.2", "client", &[1], &[]),
+        ("1.2", "client-individual", &[1], &[0]),
+        ("1.2", "client-individual", &[1, 0], &[]),
+        ("1.1", "client-individual", &[0, 1], &[]),
+    ];
+    for ((version, mode, acks, left), tx) in cases.into_iter().flat_map(|it| [(it, ""), (it, "|transaction:t")]) {
+        on_pair(async move |cluster| {
+            let mut stomp = Stomp::open(cluster, 1).await;
+            stomp.send(&format!("CONNECT|accept-version:{version}")).await;
+            stomp.call(&format!("SUBSCRIBE|id:1|{QUEUES}|ack:{mode}")).await;
+            let copies = stomp.call("SEND|destination:/topic/VirtualTopic.v|persistent:true||x").await;
+            stomp.send("BEGIN|transaction:t").await;
+            for copy in acks.iter().map(|index| &copies[*index]) {
+                let message_id = format!("subscription:1|message-id:{}", copy.header("message-id").unwrap());
+                let name = copy.header("ack").map_or(message_id, |id| format!("id:{id}"));
+                assert_eq!(stomp.call(&format!("ACK|{name}{tx}")).await, []);
+            }
+            stomp.send("COMMIT|transaction:t").await;
+            stomp.send("UNSUBSCRIBE|id:1").await;
+            let again = stomp.call(&format!("SUBSCRIBE|id:2|{QUEUES}")).await;
+            let expected = left.iter().map(|index| copies[*index].header("destination"));
+            assert!(again.iter().map(|it| it.header("destination")).eq(expected), "{version} {mode}{tx}: {again:?}");
+        });
+    }
+}
+
+#[test]
+fn a_send_with_an_invalid_number_ends_its_connection_and_its_transaction() {
+    on_pair(async |cluster| {
+        for header in ["priority:high", "expires:soon|receipt:1", "timestamp:now", "JMSXGroupSeq:x"] {
+            let mut stomp = Stomp::connect(cluster, 1, "").await;
+            stomp.send("BEGIN|transaction:t").await;
+            stomp.send("SEND|destination:q|transaction:t||first").await;
+            stomp.send(&format!("SEND|destination:q|transaction:t|{header}||second")).await;
+            let [error] = &stomp.call("COMMIT|transaction:t|receipt:2").await[..] else { panic!("{header}") };
+            assert!(error.header("message").unwrap().contains("invalid number") && stomp.is_closed, "{header}");
+        }
+        assert!(cluster.take("q").await.is_empty());
+    });
+}
+
+#[test]
+fn a_connection_is_refused_a_transaction_or_a_temporary_destination_too_many() {
+    on_pair(async |cluster| {
+        let mut stomp = Stomp::connect(cluster, 1, "").await;
+        for number in 0..=10_000 {
+            stomp.send(&format!("BEGIN|transaction:{number}")).await;
+        }
+        stomp.send("ABORT|transaction:0").await;
+        let [error] = &stomp.call("BEGIN|transaction:again").await[..] else { panic!() };
+        assert!(error.header("message").unwrap().contains("10000 open transactions"));
+
+        for number in 0..10_000 {
+            stomp.send(&format!("SEND|destination:/temp-topic/{number}")).await;
+        }
+        let [error] = &stomp.call("SEND|destination:/temp-queue/more").await[..] else { panic!() };
+        assert!(error.header("message").unwrap().contains("10000 temporary destinations"));
+        assert_eq!(cluster.events(|it| matches!(it, EventKind::LimitReached { .. })).len(), 2);
+    });
+}
+
+#[test]
 fn a_client_id_is_unique_over_all_protocols() {
     on_pair(async |cluster| {
         let _stomp = Stomp::connect(cluster, 1, "|client-id:me").await;

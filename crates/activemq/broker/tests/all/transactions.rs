@@ -64,6 +64,29 @@ fn the_messages_of_an_open_transaction_count_towards_the_memory_limit_until_it_e
     });
 }
 
+#[test]
+fn a_send_is_refused_if_only_waiting_connections_could_free_the_memory() {
+    with_settings(&[("memoryUsage.limit", "2000")], async |cluster| {
+        let send = |size| format!("SEND|destination:/queue/q|transaction:t||{}", "x".repeat(size));
+        let (mut one, mut two) = (Stomp::connect(cluster, 1, "").await, Stomp::connect(cluster, 1, "").await);
+        for stomp in [&mut one, &mut two] {
+            stomp.send("BEGIN|transaction:t").await;
+            stomp.call(&send(1000)).await;
+        }
+        assert_eq!(one.call(&send(1000)).await, []);
+        for line in [&send(1), "SEND|destination:/queue/q"] {
+            assert!(two.call(line).await[0].body.starts_with(b"jakarta.jms.ResourceAllocationException"));
+        }
+        assert!(two.call("COMMIT|transaction:t").await[0].header("message").unwrap().contains("rollback only"));
+        assert_eq!(one.call(&send(1)).await[0].command, "ERROR");
+        drop(one);
+        assert_eq!(two.call("SEND|destination:/queue/q|receipt:1").await[0].command, "RECEIPT");
+        let is_refusal =
+            |it: &EventKind| matches!(it, EventKind::LimitReached { text, .. } if text.contains("refused"));
+        assert_eq!(cluster.events(is_refusal).len(), 2);
+    });
+}
+
 /// An AMQP client that adds a transactional part to the frames of its core.
 struct Controller<'a> {
     cluster: &'a Cluster,
@@ -72,6 +95,29 @@ struct Controller<'a> {
 }
 
 impl Controller<'_> {
+    /// Returns a client with its links to the coordinator, to `out`, and from `in`.
+    async fn open(cluster: &Cluster) -> (Controller<'_>, [LinkId; 3]) {
+        let socket = cluster.client.connect(Address::new("broker-1", AMQP_PORT), amqp_framing(), ROOT).await.unwrap();
+        let mut client =
+            Controller { cluster, socket, core: v10::Connection::client(Rc::new(named("")), Duration::ZERO) };
+        client.core.allow_transactions();
+        client.exchange(None).await;
+        client.core.begin_session();
+        client.exchange(None).await;
+        let coordinator = client.attach(Role::Sender, "", Some(Transactional::Coordinator)).await;
+        let (output, input) =
+            (client.attach(Role::Sender, "out", None).await, client.attach(Role::Receiver, "in", None).await);
+        client.core.set_credit(input, 10, false);
+        client.exchange(None).await;
+        (client, [coordinator, output, input])
+    }
+
+    async fn declare(&mut self, coordinator: LinkId) -> (Vec<u8>, Transactional) {
+        let declared = self.send(coordinator, &Control::Declare { is_global: false }.to_message(), None).await;
+        let Output::Transactional(Transactional::Declared(id)) = declared[0].clone() else { panic!("{declared:?}") };
+        (id.clone(), Transactional::Enlisted(id))
+    }
+
     /// Sends the core's frames, and returns its other outputs until there is a pause.
     async fn exchange(&mut self, mut part: Option<Transactional>) -> Vec<Output> {
         let mut outputs = Vec::new();
@@ -108,48 +154,69 @@ impl Controller<'_> {
         self.exchange(part).await
     }
 
-    async fn accept(&mut self, first: u32, part: &Transactional) {
+    async fn accept(&mut self, first: u32, settled: bool, part: &Transactional) {
         let state = Some(DeliveryState::Accepted(Accepted {}));
-        let disposition =
-            Disposition { role: Role::Receiver, first, last: None, settled: true, state, batchable: false };
+        let disposition = Disposition { role: Role::Receiver, first, last: None, settled, state, batchable: false };
         let payload = Payload::Amqp(Performative::Disposition(disposition).into(), Default::default());
         self.socket.sender.send(ROOT, Frame { channel: 0, payload }.encode_transactional(part)).await.unwrap();
     }
+}
+
+fn delivery_counts(outputs: Vec<Output>) -> Vec<u32> {
+    let count = |output| match output {
+        Output::Delivery(_, delivery) => Some(Message::decode(delivery.payload).unwrap().header().delivery_count),
+        _ => None,
+    };
+    outputs.into_iter().filter_map(count).collect()
+}
+
+#[test]
+fn amqp_leaves_an_unsettled_delivery_to_its_client_after_a_rollback() {
+    on_pair(async |cluster| {
+        cluster.put("in", [1]).await;
+        let (mut client, [coordinator, _, input]) = Controller::open(cluster).await;
+        for (delivery, fail) in [(0, true), (0, true), (1, false)] {
+            if delivery == 1 {
+                client.core.settle(input, 0, v10::Outcome::Released(v10::Released {}));
+                assert_eq!(delivery_counts(client.exchange(None).await), [0]);
+            }
+            let (id, state) = client.declare(coordinator).await;
+            client.accept(delivery, false, &state).await;
+            let outputs = client.send(coordinator, &Control::Discharge { id, fail }.to_message(), None).await;
+            assert_eq!(delivery_counts(outputs), [0; 0]);
+        }
+        drop(client);
+        assert!(cluster.take("in").await.is_empty());
+    });
+}
+
+#[test]
+fn amqp_fails_the_commit_after_a_presettled_send_was_refused() {
+    with_settings(&[("memoryUsage.limit", "1")], async |cluster| {
+        let (mut client, [coordinator, output, _]) = Controller::open(cluster).await;
+        let (id, state) = client.declare(coordinator).await;
+        for number in 0..2 {
+            client.core.send(output, Message::new(persistent(number)).bytes().clone(), true).unwrap();
+            client.exchange(Some(state.clone())).await;
+        }
+        let outputs = client.send(coordinator, &Control::Discharge { id, fail: false }.to_message(), None).await;
+        assert!(format!("{outputs:?}").contains("rollback only"), "{outputs:?}");
+        assert!(cluster.take("out").await.is_empty());
+    });
 }
 
 #[test]
 fn amqp_redelivers_after_a_rollback_applies_a_commit_and_rejects_unknown_and_global_transactions() {
     on_pair(async |cluster| {
         cluster.put("in", [1]).await;
-        let socket = cluster.client.connect(Address::new("broker-1", AMQP_PORT), amqp_framing(), ROOT).await.unwrap();
-        let mut client =
-            Controller { cluster, socket, core: v10::Connection::client(Rc::new(named("")), Duration::ZERO) };
-        client.core.allow_transactions();
-        client.exchange(None).await;
-        client.core.begin_session();
-        client.exchange(None).await;
-        let coordinator = client.attach(Role::Sender, "", Some(Transactional::Coordinator)).await;
-        let (output, input) =
-            (client.attach(Role::Sender, "out", None).await, client.attach(Role::Receiver, "in", None).await);
-        client.core.set_credit(input, 10, false);
-        client.exchange(None).await;
+        let (mut client, [coordinator, output, _]) = Controller::open(cluster).await;
         for (delivery, fail) in [(0, true), (1, false)] {
-            let declared = client.send(coordinator, &Control::Declare { is_global: false }.to_message(), None).await;
-            let Output::Transactional(Transactional::Declared(id)) = declared[0].clone() else {
-                panic!("{declared:?}")
-            };
-            let state = Transactional::Enlisted(id.clone());
-            client.accept(delivery, &state).await;
+            let (id, state) = client.declare(coordinator).await;
+            client.accept(delivery, true, &state).await;
             let settled = client.send(output, &Message::new(persistent(delivery)), Some(state.clone())).await;
             assert_eq!((&settled[0], cluster.take("out").await.len()), (&Output::Transactional(state.clone()), 0));
             let outputs = client.send(coordinator, &Control::Discharge { id, fail }.to_message(), None).await;
-            let counts = outputs.into_iter().filter_map(|it| match it {
-                Output::Delivery(_, delivery) => {
-                    Some(Message::decode(delivery.payload).unwrap().header().delivery_count)
-                }
-                _ => None,
-            });
-            assert_eq!(counts.collect::<Vec<_>>(), if fail { vec![1] } else { vec![] });
+            assert_eq!(delivery_counts(outputs), if fail { vec![1] } else { vec![] });
             let late = client.send(output, &Message::new(persistent(9)), Some(state)).await;
             assert!(format!("{late:?}").contains("amqp:transaction:unknown-id"), "{late:?}");
         }

@@ -89,6 +89,10 @@ pub struct Range {
     pub consumer: Option<String>,
     pub first: Option<String>,
     pub last: String,
+    /// The address of the last delivery. The copies of a message in several queues have the same key.
+    pub source: Option<String>,
+    /// Whether the range has only its last delivery.
+    pub is_single: bool,
 }
 
 /// The parts of a message that events, flows and steps need.

@@ -306,10 +306,14 @@ impl Connection {
 fn take(deliveries: &mut Deliveries, range: &Range, consumers: &BTreeMap<Rc<str>, Consumer>) -> Deliveries {
     let is_last =
         |it: &Delivery| it.key == range.last && range.consumer.as_deref().is_none_or(|id| id == &*it.consumer);
-    let Some((&last, delivery)) = deliveries.iter().find(|(_, it)| is_last(it)) else { return Deliveries::new() };
+    let mut copies = deliveries.iter().filter(|(_, it)| is_last(it));
+    let queue = range.source.as_deref().map(queue_name);
+    let named = copies.clone().find(|(_, it)| queue.is_none_or(|queue| it.queue == queue));
+    let Some((&last, delivery)) = named.or_else(|| copies.next()) else { return Deliveries::new() };
     let consumer = delivery.consumer.clone();
     let is_cumulative = consumers.get(&consumer).is_some_and(|it| it.source.ack_mode == AckMode::Cumulative);
     let first = match &range.first {
+        _ if range.is_single => None,
         // The broker applies no range whose first message it does not have. The client has finished the last one.
         Some(key) => deliveries.range(..last).find(|(_, it)| it.consumer == consumer && it.key == *key).map(|it| *it.0),
         None => is_cumulative.then_some(0),

@@ -113,9 +113,9 @@ fn settle(ack: &MessageAck) -> Option<Request> {
         AckType::Delivered | AckType::Redelivered => return None,
     };
     let last = key(ack.last_message_id.as_ref()?);
-    let first =
-        if ack.ack_type == AckType::Individual { Some(last.clone()) } else { ack.first_message_id.as_ref().map(key) };
-    let range = Range { consumer: Some(ack.consumer_id.to_string()), first, last };
+    let (first, source) = (ack.first_message_id.as_ref().map(key), ack.destination.as_ref().map(ToString::to_string));
+    let is_single = ack.ack_type == AckType::Individual || (ack.message_count == 1 && first.as_ref() == Some(&last));
+    let range = Range { consumer: Some(ack.consumer_id.to_string()), first, last, source, is_single };
     Some(Request::Settle { range, outcome, transaction: ack.transaction_id.as_ref().map(transaction) })
 }
 

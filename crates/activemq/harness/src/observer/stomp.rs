@@ -93,9 +93,13 @@ impl Reader for Stomp {
                 let last = self.key(&frame, "id")?;
                 let consumer = frame.header("subscription").filter(|_| self.version != Version::V1_2).map(escape);
                 // ActiveMQ rejects only the named message, in every mode.
-                let (first, outcome) =
-                    if command == "ACK" { (None, Settlement::Ack) } else { (Some(last.clone()), Settlement::Reject) };
-                Request::Settle { range: Range { consumer, first, last }, outcome, transaction }
+                let is_single = command == "NACK";
+                let outcome = if is_single { Settlement::Reject } else { Settlement::Ack };
+                Request::Settle {
+                    range: Range { consumer, first: None, last, source: None, is_single },
+                    outcome,
+                    transaction,
+                }
             }
             "COMMIT" => Request::Commit(transaction?),
             "ABORT" => Request::Rollback(transaction?),

@@ -1,5 +1,7 @@
 //! The negotiation, logins, inactivity, refusals and malformed frames.
 
+use odradek_activemq_broker::{AMQP_PORT, STOMP_PORT, amqp_framing, stomp_framing};
+
 use super::*;
 use crate::support::{Setup, on_pair};
 
@@ -119,12 +121,54 @@ fn a_message_over_the_frame_size_gets_an_exception_and_the_connection_goes_on() 
     on_pair(async |cluster| {
         let mut jms = Jms::connect(cluster, 1, "a").await;
         let mut large = jms.text("q", 1);
-        large.set_body(Body::Bytes(vec![0; 11 << 20].into()));
-        assert!(jms.send(large).await.unwrap_err().ends_with("Frame size of 11 MB is larger than max allowed 10 MB"));
+        large.set_body(Body::Bytes(vec![0; 101 << 20].into()));
+        assert!(jms.send(large).await.unwrap_err().ends_with("Frame size of 101 MB is larger than max allowed 100 MB"));
         jms.put("q", [2]).await;
         assert_eq!(counts(&jms.consume(1, "q", 10).await), [(2, 0)]);
-        assert!(log(cluster)[0].contains("wireFormat.maxFrameSize"));
+        assert!(log(cluster)[0].contains("exceeds the limit of 104857600 bytes"));
     });
+}
+
+#[test]
+fn the_largest_message_of_amqp_fits_the_frames_of_the_other_protocols_and_the_announced_size() {
+    let offer = WireFormatInfo::loose(0, 0).properties;
+    assert!(offer.contains(&("MaxFrameSize".into(), Primitive::Long(openwire_framing().maximum as i64))));
+    for framing in [openwire_framing(), stomp_framing()] {
+        assert!(framing.maximum as u64 >= 2 * amqp_client::v10::Config::default().max_message_size);
+    }
+}
+
+#[test]
+fn a_large_frame_before_the_login_ends_its_connection_in_each_protocol() {
+    on_pair(async |cluster| {
+        let body = vec![b'x'; 70_000];
+        let openwire = [&70_000_u32.to_be_bytes()[..], &body].concat();
+        let amqp = [&70_008_u32.to_be_bytes()[..], &[2, 1, 0, 0], &body].concat();
+        let stomp = [&b"CONNECT\n\n"[..], &body, b"\0"].concat();
+        for (port, framing, frame) in [
+            (OPENWIRE_PORT, openwire_framing(), openwire),
+            (AMQP_PORT, amqp_framing(), amqp),
+            (STOMP_PORT, stomp_framing(), stomp),
+        ] {
+            let mut socket = cluster.client.connect(Address::new(broker_name(1), port), framing, ROOT).await.unwrap();
+            socket.sender.send(ROOT, frame.into()).await.unwrap();
+            while socket.receiver.next().await.is_ok() {}
+        }
+        assert_eq!(log(cluster), ["the client sent a frame of over 65536 bytes before a login"; 3]);
+    });
+}
+
+#[test]
+fn a_client_that_never_logs_in_is_dropped_only_if_there_are_users() {
+    for users in [&[("app", "secret")][..], &[]] {
+        Setup { users, ..Setup::default() }.run(async move |cluster| {
+            let _idle = Jms::negotiate(cluster, 1, "a").await;
+            cluster.sleep(299.0).await;
+            assert_eq!(log(cluster), [""; 0]);
+            cluster.sleep(2.0).await;
+            assert_eq!(log(cluster).iter().filter(|it| it.contains("did not log in")).count(), users.len());
+        });
+    }
 }
 
 #[test]

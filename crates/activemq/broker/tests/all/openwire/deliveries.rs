@@ -22,6 +22,31 @@ fn acknowledgements_make_room_and_a_close_counts_only_the_messages_that_the_appl
 }
 
 #[test]
+fn a_consumer_of_two_queues_acknowledges_the_copies_that_it_names() {
+    let cases: [(_, _, &[&str]); 4] = [
+        (AckType::Individual, 1..2, &["a", "a", "b"]),
+        (AckType::Standard, 0..2, &["a", "b"]),
+        (AckType::Standard, 1..3, &["a", "b"]),
+        (AckType::Standard, 0..4, &[]),
+    ];
+    for (ack_type, range, expected) in cases {
+        on_pair(async move |cluster| {
+            let mut jms = Jms::connect(cluster, 1, "c").await;
+            jms.consume(1, "a,b", 10).await;
+            jms.put("a,b", [1, 2]).await;
+            let mut copies = jms.messages().await;
+            jms.call(Kind::MessageAck(jms.ack(ack_type, &copies[range.clone()]))).await.unwrap();
+            jms.remove(ObjectId::Consumer(jms.consumer(1)), None).await;
+            copies.drain(range);
+            copies.sort_by_key(|it| it.destination.name.clone());
+            let left = jms.consume(2, "a,b", 10).await;
+            assert_eq!(left.iter().map(|it| &it.destination.name).collect::<Vec<_>>(), expected);
+            assert_eq!(counts(&left), counts(&copies));
+        });
+    }
+}
+
+#[test]
 fn a_poisoned_message_reaches_the_dead_letter_queue_with_its_cause_also_after_a_failover() {
     on_pair(async |cluster| {
         let mut jms = Jms::connect(cluster, 1, "a").await;

@@ -140,6 +140,7 @@ impl Jms {
     fn ack(&self, ack_type: AckType, messages: &[Message]) -> MessageAck {
         MessageAck {
             consumer_id: self.consumer(1),
+            destination: messages.last().map(|it| it.destination.clone()),
             ack_type,
             first_message_id: messages.first().map(|it| it.message_id.clone()),
             last_message_id: messages.last().map(|it| it.message_id.clone()),

@@ -99,6 +99,23 @@ fn in_transaction() -> Observed {
 }
 
 #[test]
+fn an_acknowledgement_settles_the_copy_of_the_queue_that_it_names() {
+    let (mut connection, consumer_id) = (open(&Rc::default()), consumer_id());
+    let destination = Destination::parse("a,b");
+    let info = ConsumerInfo { consumer_id: consumer_id.clone(), destination, ..Default::default() };
+    connection.send(frame(Kind::ConsumerInfo(info), true)).receive(response());
+    for queue in ["a", "b"] {
+        let message = Some(Box::new(Message { destination: Destination::parse(queue), ..sent(1, false) }));
+        let dispatch = MessageDispatch { consumer_id: consumer_id.clone(), message, ..Default::default() };
+        connection.receive(frame(Kind::MessageDispatch(dispatch), false)).take();
+    }
+    let (destination, last_message_id) = (Some(Destination::parse("b")), Some(message_id(1)));
+    let ack =
+        MessageAck { consumer_id, destination, last_message_id, ack_type: AckType::Standard, ..Default::default() };
+    assert_eq!(connection.send(frame(Kind::MessageAck(ack), false)).take(), ["ack p:1:1:1"; 2]);
+}
+
+#[test]
 fn a_send_ends_with_its_response_its_connection_or_at_once() {
     let outcome = |needs_response, end: &dyn Fn(&mut Observed) -> &mut Observed| {
         end(open(&Rc::default()).send(send(1, false, needs_response))).take().join(", ")
