@@ -53,6 +53,14 @@ fn messages_that_the_api_publishes_fetches_limits_or_purges_are_no_violations() 
 }
 
 #[test]
+fn a_policy_from_the_api_with_a_missing_dead_letter_exchange_loses_messages() {
+    let request = r#"PUT /api/policies/%2F/p
+        {"pattern": "mail", "definition": {"message-ttl": 100, "dead-letter-exchange": "typo"}}"#;
+    let run = send("management-typo", &[(OPS, &request.replace("\n       ", ""))], r#"queue = [{ name = "mail" }]"#);
+    run.assert_ends(1, &["lost-write/dead-letter-dropped/unroutable", "\"typo\""]);
+}
+
+#[test]
 fn a_connection_to_the_port_of_a_plugin_names_its_protocol_and_the_original() {
     let script = "for port in 61613 1883 5552; do ./client send broker-1 $port < /dev/null; done; sleep 100";
     let run = run("unserved-ports", script, &format!("{RABBITMQ}queue = [{{ name = \"mail\" }}]"));

@@ -2026,16 +2026,31 @@ pub enum EventKind {
         /// The name of the feature or the user, and the remedy. Never contains a password.
         reason: Box<str>,
     },
-    /// A client of RabbitMQ's management API adds or removes messages, or changes the rules of queues.
+    /// A client of RabbitMQ's management API adds or removes messages.
     ManagementRequested {
         /// The client.
         peer: Name,
-        /// `publish`, `get`, `purge`, `delete` or `policy`.
+        /// `publish`; `get` or `reject` for a message that is fetched and not requeued; `purge` or `delete`, which
+        /// precede their effect; or `end`, after which that purge or deletion has no further effect.
         operation: Name,
-        /// The queue; the exchange for `publish`, and empty for `policy`.
+        /// The queue; the exchange for `publish`.
         queue: Name,
-        /// The message's id for `publish` and `get`, and otherwise 0.
+        /// The message's id for `publish`, `get` and `reject`, and otherwise 0.
         message: u64,
+    },
+    /// A policy of RabbitMQ changes an effective argument of a queue. For a new queue, the difference is that from the
+    /// definitions with which the broker has started.
+    QueueArgumentChanged {
+        /// The queue.
+        queue: Name,
+        /// The argument, such as `x-max-length`.
+        argument: Name,
+        /// Whether the queue has the argument from here on.
+        is_set: bool,
+        /// The new value: a number, a text, or an exchange's name as in other events.
+        value: Name,
+        /// The index of the change in the metadata log.
+        index: u64,
     },
 }
 

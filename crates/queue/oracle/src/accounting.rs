@@ -23,7 +23,7 @@ pub(crate) enum Disposition {
     DeadLettered(RemovalReason),
     /// A rule of the scenario dropped the message.
     Dropped(RemovalReason),
-    /// The queue was deleted as its declaration orders, for this reason of `QueueDeleted`.
+    /// The queue was deleted as its declaration or an operator orders, for this reason of `QueueDeleted`.
     Deleted(Name),
     /// A request to the management API removed the message, with this explanation.
     Managed(&'static str),

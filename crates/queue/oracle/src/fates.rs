@@ -129,8 +129,14 @@ impl QueueTally {
     /// The rule that removed the message, with the settings behind it.
     fn removal_reason(&self, life: &MessageLife, queue: Name, reason: RemovalReason) -> String {
         let context = &self.ledger.context;
-        let setting = |name: &str| Some(format!("{name}={}", context.queue(queue)?.integer(name)?));
+        let removal = life.steps_in(queue).rfind(|step| matches!(step.kind, StepKind::Removed(..)));
+        let (managed, until) = (&self.ledger.managed, removal.map_or(EventId::ROOT, |step| step.event));
+        let specs = managed.specs(queue, context, life.steps[0].at, until);
+        let setting = |name: &str| Some(format!("{name}={}", specs.iter().find_map(|spec| spec.integer(name))?));
         let (text, settings) = match reason {
+            RemovalReason::Rejected if removal.is_some_and(|step| managed.has_removed(life, step)) => {
+                ("the management API rejected them", vec![])
+            }
             RemovalReason::Rejected => ("a consumer rejected them", vec![]),
             RemovalReason::Expired => {
                 // Dead-lettering removes the property `expiration`.

@@ -40,6 +40,8 @@ pub(crate) struct Ledger {
     pub stalled_dead_letters: Set<Name>,
     /// Each node of a program with a queue from which it has got a message.
     pub program_receipts: Set<(Name, Name)>,
+    /// The queues that have had a message of a program.
+    pub program_targets: Set<Name>,
     /// The delivery tag of each settlement by a program.
     program_settlements: BTreeMap<EventId, u64>,
     /// The requests to the management API.
@@ -110,6 +112,7 @@ impl Ledger {
             last_program_receipt: None,
             stalled_dead_letters: Set::new(),
             program_receipts: Set::new(),
+            program_targets: Set::new(),
             program_settlements: BTreeMap::new(),
             managed: Managed::default(),
             abandonments: Abandonments::default(),
@@ -127,6 +130,7 @@ impl Ledger {
             self.observe_program(event);
         }
         self.observe_failures(event);
+        self.managed.observe(event, &self.context);
         match MessageStep::of(event) {
             Some(_) if self.context.visibility == Visibility::Brokers => {}
             // A primary that was paused reports a copy that its successor has already recovered.
@@ -179,6 +183,9 @@ impl Ledger {
             programs::withdraw_settlement(life, event, &mut self.program_settlements);
         }
         life.steps.push(step);
+        if step.kind == StepKind::Enqueued && self.context.is_from_program(life) {
+            self.program_targets.extend(step.queue);
+        }
         if self.context.properties.has_async_sends && step.is_handling() {
             self.async_sends.on_handled(life);
         }
@@ -218,7 +225,6 @@ impl Ledger {
         if self.context.properties.has_async_sends && self.context.visibility == Visibility::All {
             self.async_sends.observe(event);
         }
-        self.managed.observe(event);
         let occurrence = |name| Occurrence { event: event.id, at: event.at, name };
         let end_subscription = |history: &mut QueueHistory| {
             if let Some(last) = history.subscriptions.get_mut(&event.node).and_then(|all| all.last_mut()) {

@@ -109,6 +109,11 @@ impl Ledger {
             || self.history(queue).is_some_and(|history| history.subscriptions.contains_key(&node))
     }
 
+    /// Whether a program has published to the queue, or has read it.
+    pub(crate) fn is_used_by_program(&self, queue: Name) -> bool {
+        self.program_targets.contains(&queue) || self.context.programs.keys().any(|node| self.has_read(*node, queue))
+    }
+
     /// The programs that have got messages from the queue.
     pub(crate) fn program_readers(&self, queue: Name) -> impl Iterator<Item = Name> {
         self.program_receipts.iter().filter(move |(_, from)| *from == queue).map(|(node, _)| *node)

@@ -2,7 +2,7 @@
 
 use plan::{Queue, QueueType};
 use sorted::Set;
-use trace::{DeadLetter, Name, RemovalReason, Settlement};
+use trace::{DeadLetter, EventId, Name, RemovalReason, Settlement};
 
 use super::ledger::Ledger;
 use super::{MessageLife, MessageStep, StepKind};
@@ -11,28 +11,35 @@ use super::{MessageLife, MessageStep, StepKind};
 const TTL_TOLERANCE_NS: u64 = 2_000_000;
 
 /// The rules of one queue, for one stay of a message in it.
+#[derive(Clone, Copy)]
 pub(crate) struct Rules<'a> {
     pub ledger: &'a Ledger,
     pub life: &'a MessageLife,
     pub queue: Name,
+    /// The queue's declaration, with the effect of its policies.
+    pub spec: Option<&'a Queue>,
     /// The earliest time at which the message can have entered the queue, in nanoseconds.
     pub entered_at: u64,
     /// Dead-lettering removes the property `expiration`.
     pub is_dead_letter: bool,
 }
 
-impl Rules<'_> {
-    fn spec(&self) -> Option<&Queue> {
-        self.ledger.context.queue(self.queue)
+impl<'a> Rules<'a> {
+    /// The rules under each policy that the queue may have applied from the time `from` to the event, latest first.
+    /// There is at least one.
+    pub fn in_force(&self, from: u64, until: EventId) -> Vec<Rules<'a>> {
+        let specs = self.ledger.managed.specs(self.queue, &self.ledger.context, from, until);
+        let under = |spec| Rules { spec: Some(spec), ..*self };
+        if specs.is_empty() { vec![*self] } else { specs.into_iter().map(under).collect() }
     }
 
     fn limit(&self, argument: &str) -> Option<u64> {
-        u64::try_from(self.spec()?.integer(argument)?).ok()
+        u64::try_from(self.spec?.integer(argument)?).ok()
     }
 
     /// The dead-letter exchange, and the routing key that replaces the message's.
     pub fn dead_letter_route(&self) -> Option<(Name, Option<Name>)> {
-        dead_letter_route(self.spec()?)
+        dead_letter_route(self.spec?)
     }
 
     fn ttl_ns(&self) -> Option<u64> {
@@ -52,7 +59,7 @@ impl Rules<'_> {
     /// The delivery limit that the queue has although the scenario sets none.
     pub fn default_delivery_limit(&self) -> Option<u64> {
         let context = &self.ledger.context;
-        context.broker.default_delivery_limit(context, self.spec()?)
+        context.broker.default_delivery_limit(context, self.spec?)
     }
 
     fn delivery_limit(&self) -> Option<u64> {
@@ -75,7 +82,7 @@ impl Rules<'_> {
             RemovalReason::Expired => {
                 self.ttl_ns().is_some_and(|ttl| at + TTL_TOLERANCE_NS >= self.entered_at.saturating_add(ttl))
             }
-            RemovalReason::MaxLength => self.is_over_length(backlog) && !self.spec().is_some_and(rejects_when_full),
+            RemovalReason::MaxLength => self.is_over_length(backlog) && !self.spec.is_some_and(rejects_when_full),
             RemovalReason::DeliveryLimit => self.delivery_limit().is_some_and(|limit| self.deliveries() > limit),
             // No scenario purges a queue, and an acknowledgement counts only by the consumer's own event.
             RemovalReason::Acked | RemovalReason::Purged => false,
@@ -107,7 +114,7 @@ impl Rules<'_> {
 
     /// Whether the scenario's declaration of the queue orders a deletion for this reason of `QueueDeleted`.
     pub fn permit_deletion(&self, reason: &str) -> bool {
-        self.spec().is_some_and(|spec| match reason {
+        self.spec.is_some_and(|spec| match reason {
             "auto-delete" => spec.auto_delete,
             "owner-closed" => spec.exclusive,
             "expired" => spec.integer("x-expires").is_some(),
@@ -125,7 +132,10 @@ pub(crate) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
 pub(crate) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Name, target: Name) -> bool {
     let (context, router) = (&ledger.context, &ledger.state.queueing.router);
     let Some(spec) = context.queue(source) else { return true };
-    let Some((exchange, own_key)) = dead_letter_route(spec) else { return false };
+    let Some((exchange, own_key)) = dead_letter_route(spec) else {
+        let specs = ledger.managed.specs(source, context, life.steps[0].at, ledger.state.last);
+        return specs.into_iter().any(|spec| dead_letter_route(spec).is_some());
+    };
     let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
     // An earlier queue of the message may have replaced its routing key.
     let replacements = life.steps.iter().filter_map(|step| dead_letter_route(context.queue(step.queue?)?)?.1);

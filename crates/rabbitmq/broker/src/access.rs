@@ -21,6 +21,8 @@ pub struct Login {
     pub is_trusted: bool,
     /// The HTTP client for which the management API has opened the connection.
     pub http_peer: Option<Name>,
+    /// Whether that client rejects the messages that it fetches, without a requeue.
+    pub rejects_fetched: bool,
 }
 
 /// A queue or an exchange, by its name.

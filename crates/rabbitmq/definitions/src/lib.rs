@@ -11,7 +11,7 @@ mod table;
 
 pub use amq_protocol_types::{AMQPValue, FieldTable};
 
-pub use self::document::{BindingEntry, Definitions, ExchangeEntry, QueueEntry, VirtualHostEntry};
+pub use self::document::{BindingEntry, Definitions, ExchangeEntry, QueueEntry, VirtualHostEntry, is_valid_name};
 pub use self::pattern::{Pattern, UnsupportedPattern};
 pub use self::policy::{ApplyTo, Policy, PolicyKind};
 pub use self::selection::{Selection, Target, effective_arguments, is_mirroring, unsupported_key};

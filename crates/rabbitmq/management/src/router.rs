@@ -172,6 +172,11 @@ fn dispatch(view: &View, user: &User, request: &Request) -> Handled {
     let (role, handler, segments) = find_route(&request.method, &segments)?;
     let call = Call { view, user, segments, query: parse_query(query)?, body: &request.body };
     authorize(&call, role)?;
+    // An export with such a name could not be imported, and AMQP would remove the line breaks.
+    let adds = matches!(request.method.as_str(), "PUT" | "POST");
+    if adds && !call.segments.iter().all(|(_, name)| rabbitmq_definitions::is_valid_name(name)) {
+        return Err(Response::bad_request("a name must have at most 255 bytes, and no line break"));
+    }
     handler(&call)
 }
 

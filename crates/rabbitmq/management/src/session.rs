@@ -39,6 +39,11 @@ impl Session {
         Session { connection: ClientConnection::new(config), job: Some(job), response: None }
     }
 
+    /// Whether the session fetches messages, and rejects them without a requeue.
+    pub fn rejects_fetched(&self) -> bool {
+        matches!(&self.job, Some(Job::Fetch(fetch)) if fetch.rejects())
+    }
+
     /// Handles a frame from the node.
     pub fn on_frame(&mut self, frame: &[u8]) {
         // The time matters only for heartbeats, which are off.

@@ -12,6 +12,8 @@ use crate::{Access, Command, Metadata, Permission, User};
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(crate) struct StoredAccounts {
     pub users: BTreeMap<String, Option<User>>,
+    /// The names of all users that were ever deleted. A successor does not inherit a configured user's permissions.
+    deleted: BTreeSet<String>,
     /// By virtual host, and then by user.
     pub permissions: BTreeMap<String, BTreeMap<String, Option<Permission>>>,
 }
@@ -20,6 +22,7 @@ impl StoredAccounts {
     pub fn delete_user(&mut self, name: String) {
         self.permissions.values_mut().for_each(|of_vhost| drop(of_vhost.remove(&name)));
         self.permissions.retain(|_, of_vhost| !of_vhost.is_empty());
+        self.deleted.insert(name.clone());
         self.users.insert(name, None);
     }
 
@@ -32,10 +35,8 @@ impl StoredAccounts {
 
     /// The commands that rebuild these records.
     pub fn commands(&self) -> Vec<Command> {
-        let mut commands = Vec::new();
-        for (name, user) in &self.users {
-            commands.push(user.clone().map_or_else(|| Command::DeleteUser(name.clone()), Command::SetUser));
-        }
+        let mut commands: Vec<_> = self.deleted.iter().cloned().map(Command::DeleteUser).collect();
+        commands.extend(self.users.values().flatten().cloned().map(Command::SetUser));
         for (vhost, of_vhost) in &self.permissions {
             for (user, permission) in of_vhost {
                 let clear = || Command::ClearPermission { user: user.clone(), vhost: vhost.clone() };
@@ -96,7 +97,7 @@ impl<'a> Accounts<'a> {
 
     /// Whether a user has a permission in a virtual host that exists.
     pub fn may_open(self, user: &str, vhost: &str) -> bool {
-        let is_configured = || self.configured(user).is_some();
+        let is_configured = || self.configured(user).is_some() && !self.stored.deleted.contains(user);
         self.user(user).is_some() && self.stored_permission(user, vhost).map_or_else(is_configured, Option::is_some)
     }
 

@@ -144,9 +144,14 @@ fn describe_broker(kind: &EventKind) -> String {
         K::AlarmChanged { resource, active } => {
             format!("{resource} alarm {}", if *active { "raised" } else { "cleared" })
         }
-        K::ManagementRequested { peer, operation, queue, .. } => {
-            format!("the management API gets a request of {peer}: {operation} {queue}").trim_end().into()
-        }
+        K::ManagementRequested { peer, operation, queue, .. } => match operation.as_str() {
+            "end" => format!("the management API has finished the request of {peer} for {queue}"),
+            _ => format!("the management API gets a request of {peer}: {operation} {queue}").trim_end().into(),
+        },
+        K::QueueArgumentChanged { queue, argument, is_set, value, .. } => match is_set {
+            true => format!("a change of policies gives {queue} {argument}={value}"),
+            false => format!("a change of policies leaves {queue} without {argument}"),
+        },
         K::LimitReached { setting, subject, text } => format!("{subject}: {text} ({setting})"),
         K::MinorityPauseChanged { paused: true } => "pauses, because it is in a minority".into(),
         K::MinorityPauseChanged { paused: false } => "resumes, because it is in a majority".into(),

@@ -211,6 +211,7 @@ define_kinds! {
         MessageRemoved:                     Queue,       Warning,   Anything, true;
         DeadLetterReleased:                 Queue,       Normal,    Traffic,  true;
         MessageRefused:                     Queue,       Warning,   Nothing,  true;
+        QueueArgumentChanged:               Queue,       Notice,    Anything, true;
         ManagementRequested:                Queue,       Notice,    Anything, true;
         RaftRoleChanged:                    Raft,        Warning,   Anything, true;
         RaftApplied:                        Raft,        Trace,     Traffic,  true;

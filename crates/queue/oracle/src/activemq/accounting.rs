@@ -72,7 +72,8 @@ fn follow(ledger: &Ledger, life: &MessageLife, queue: Name) -> Disposition {
         return Disposition::Left;
     }
     let is_dead_letter = !life.queues.contains(&queue);
-    let rules = Rules { ledger, life, queue, entered_at: life.steps[0].at, is_dead_letter };
+    let rules =
+        Rules { ledger, life, queue, spec: ledger.context.queue(queue), entered_at: life.steps[0].at, is_dead_letter };
     // A removal that the primary had not stored is undone by the next one.
     let last_move = life.steps_in(queue).rfind(|it| matches!(it.kind, StepKind::Removed(..) | StepKind::Recovered));
     if let Some(removal @ MessageStep { kind: StepKind::Removed(reason, _), .. }) = last_move {

@@ -102,19 +102,12 @@ impl Trace<'_> {
         if is_left(ledger, life, queue) {
             return Disposition::Left;
         }
-        let rules =
-            Rules { ledger, life, queue, entered_at: arrival.from.at, is_dead_letter: arrival.is_dead_letter() };
+        let (spec, entered_at) = (ledger.context.queue(queue), arrival.from.at);
+        let rules = Rules { ledger, life, queue, spec, entered_at, is_dead_letter: arrival.is_dead_letter() };
         let is_removal =
             |step: &&MessageStep| step.event > arrival.from.event && matches!(step.kind, StepKind::Removed(..));
         if let Some(removal) = life.steps_in(queue).rfind(is_removal) {
-            let StepKind::Removed(reason, _) = removal.kind else { unreachable!("the step is a removal") };
-            return match rules.permit(reason, removal.at, ledger.backlog_before(removal)) {
-                true => self.follow_removal(&rules, arrival, *removal),
-                false => match ledger.managed.explain_removal(queue, life.id, reason, removal.event) {
-                    Some(why) => Disposition::Managed(why),
-                    None => Disposition::Lost(Box::new(removed_without_rule(&rules, removal, reason))),
-                },
-            };
+            return self.judge_removal(&rules, arrival, removal);
         }
         if let Some(reason) = self.ordered_deletion(&rules, arrival) {
             return Disposition::Deleted(reason);
@@ -129,7 +122,34 @@ impl Trace<'_> {
         }
     }
 
-    /// The reason for a deletion of the queue that its declaration orders, and that took the message with it.
+    /// Decides about a removal that the queue has reported.
+    fn judge_removal(&mut self, rules: &Rules, arrival: Arrival, removal: &MessageStep) -> Disposition {
+        let StepKind::Removed(reason, dead_letter) = removal.kind else { unreachable!("the step is a removal") };
+        // A message keeps the time to live with which it has entered the queue.
+        let since = if reason == RemovalReason::Expired { rules.entered_at } else { removal.at };
+        let permits = |rules: &Rules| rules.permit(reason, removal.at, self.ledger.backlog_before(removal));
+        let mut current = rules.in_force(removal.at, removal.event);
+        let latest = current[0];
+        match (self.ledger.managed.has_removed(self.life, removal), reason) {
+            (true, RemovalReason::Purged) => return Disposition::Managed("the management API purged the queue"),
+            (true, RemovalReason::Acked) => return Disposition::Managed("the management API fetched them"),
+            (true, _) => {}
+            (false, _) if rules.in_force(since, removal.event).iter().any(permits) => {}
+            (false, _) => return Disposition::Lost(Box::new(removed_without_rule(&latest, removal, reason))),
+        }
+        // Just after a change of policies, the queue may still have used its earlier dead-letter exchange.
+        current.retain(|rules| rules.dead_letter_route().is_some() == (dead_letter != DeadLetter::No));
+        let known_targets = self.targets.len();
+        for rules in current.iter().skip(1) {
+            match self.follow_removal(rules, arrival, *removal) {
+                Disposition::Lost(_) => self.targets.truncate(known_targets),
+                disposition => return disposition,
+            }
+        }
+        self.follow_removal(current.first().unwrap_or(&latest), arrival, *removal)
+    }
+
+    /// The reason for a deletion of the queue that its declaration or an operator orders, and that took the message.
     fn ordered_deletion(&self, rules: &Rules, arrival: Arrival) -> Option<Name> {
         let history = self.ledger.history(arrival.queue)?;
         if self.ledger.context.sees_brokers() {
@@ -137,9 +157,10 @@ impl Trace<'_> {
             let enqueued = self.life.steps_in(arrival.queue).rfind(|step| step.kind == StepKind::Enqueued);
             let since = enqueued.map_or(arrival.from.event, |step| step.event.max(arrival.from.event));
             let deletion = history.deletions.iter().find(|it| it.event > since)?;
-            let is_managed =
-                deletion.name.as_str() == "client" && self.ledger.managed.has_deleted(arrival.queue, deletion.event);
-            return (is_managed || rules.permit_deletion(deletion.name.as_str())).then_some(deletion.name);
+            let permits = |rules: &Rules| rules.permit_deletion(deletion.name.as_str());
+            let is_ordered = self.ledger.managed.has_deleted(deletion.event)
+                || rules.in_force(deletion.at, deletion.event).iter().any(permits);
+            return is_ordered.then_some(deletion.name);
         }
         let mut subscriptions = history.subscriptions.values().flatten();
         let may_be_deleted = subscriptions.any(|it| it.ended.is_some_and(|ended| ended > arrival.from.event))

@@ -147,7 +147,7 @@ impl ClientCheck<'_> {
             return None;
         }
         // Only programs use groups and exclusive consumers, which no event shows.
-        let may_be_reserved = context.properties.has_message_groups && !context.programs.is_empty();
+        let may_be_reserved = context.properties.has_message_groups && self.ledger.is_used_by_program(name);
         if !context.queue(name).is_some_and(crate::checks::has_single_active_consumer) && !may_be_reserved {
             return Some(0);
         }

@@ -36,31 +36,6 @@ fn the_brokers_word_is_no_acknowledgement() {
 }
 
 #[test]
-fn a_removal_is_no_loss_only_if_the_management_api_has_ordered_it_for_that_queue() {
-    let request = |operation, queue| {
-        let [peer, operation, queue] = ["app-0", operation, queue].map(Name::new);
-        K::ManagementRequested { peer, operation, queue, message: 0 }
-    };
-    for (operation, queue, reason, signature) in [
-        ("purge", "mail", RemovalReason::Purged, "lost-write/removed/purged"),
-        ("get", "mail", Acked, "lost-write/removed/acked"),
-        ("policy", "", MaxLength, "lost-write/removed/max-length"),
-    ] {
-        let removed = |request| {
-            let mut run = TestRun::new();
-            run.store(0).emit("broker-1", request).remove(0, reason, No).drain(&[]);
-            run
-        };
-        removed(request(operation, queue)).assert_passes("lost-write");
-        removed(request(operation, "other")).assert_fires(signature);
-    }
-    let deletion = K::QueueDeleted { queue: Name::new("mail"), reason: Name::new("client"), index: 99 };
-    let mut run = TestRun::new();
-    run.store(0).emit("broker-1", request("delete", "mail")).emit("broker-1", deletion);
-    run.drain_with(&[], DrainOutcome::Missing).assert_passes("lost-write");
-}
-
-#[test]
 fn a_queue_that_cannot_be_read_proves_nothing() {
     TestRun::new().store(0).drain_with(&[], DrainOutcome::Unavailable).assert_fires("lost-write/unreadable");
     TestRun::new().store(0).assert_fires("lost-write/unreadable");

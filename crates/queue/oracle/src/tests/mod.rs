@@ -5,6 +5,7 @@ mod brokers;
 mod clients;
 mod liveness;
 mod losses;
+mod managed;
 mod preconditions;
 mod programs;
 mod recovery;

@@ -245,4 +245,10 @@ fn a_message_of_a_program_may_wait_for_its_group_only_while_another_consumer_is_
     with_ready_message("command = ['shop']").deliver(0, false).pass(30).assert_overdue(&[]);
     with_ready_message("command = ['shop']").pass(30).assert_overdue(&starved);
     with_ready_message("rate = '1/h'").deliver(0, false).pass(30).assert_overdue(&starved);
+    let beside_program = || with_ready_message("rate = '1/h'\n[[service]]\nname = 'app'\ncommand = ['app']");
+    beside_program().deliver(0, false).pass(30).assert_overdue(&starved);
+    for (queue, expected) in [("mail", &[][..]), ("other", &starved)] {
+        let subscribed = K::SubscriptionStarted { queue: Name::new(queue), broker: Name::new("broker-1") };
+        beside_program().emit("app-0", subscribed).deliver(0, false).pass(30).assert_overdue(expected);
+    }
 }

@@ -135,8 +135,9 @@ impl Operation {
                 Command::Get { channel: self.channel, consumer, auto_ack: no_ack && queue.kind == Kind::Classic };
             match self.call(&queue, Request::new(command)).await? {
                 Some(Reply::GetOk { delivery, ready }) => {
-                    let (peer, message) = (self.login.http_peer, delivery.message.id());
-                    self.handle.with(|node| node.ctx.emit_managed(peer, "get", queue.name, message));
+                    if no_ack || self.login.rejects_fetched {
+                        self.record_order(if no_ack { "get" } else { "reject" }, &queue, delivery.message.id());
+                    }
                     return self.with(|channel| channel.send_get_ok(queue.id, &delivery, no_ack, ready)).map(|()| None);
                 }
                 Some(Reply::Refused { refusal, .. }) => return Err(refusal.to_exception(&queue.declaration.name)),

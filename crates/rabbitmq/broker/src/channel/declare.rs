@@ -1,6 +1,6 @@
 //! The methods that declare, delete and purge queues.
 
-use amqp::v091::{Exception, FieldTable, Method};
+use amqp::v091::{Exception, FieldTable, Method, ReplyCode};
 use rabbitmq_metadata::{Access, Command};
 use rabbitmq_queue::{Counts, Declaration, Kind, QueueName, Reply};
 
@@ -122,15 +122,23 @@ impl Operation {
         let Some(queue) = self.lookup(name) else { return Ok(0) };
         self.check_home(&queue)?;
         self.check_access(&queue)?;
-        self.handle.with(|node| node.ctx.emit_managed(self.login.http_peer, "delete", queue.name, 0));
+        self.record_order("delete", &queue, 0);
+        let result = self.delete_queue(&queue, if_unused, if_empty).await;
+        // After a timeout, or without the channel, the deletion may still happen.
+        if !result.as_ref().is_err_and(|it| matches!(it.code, ReplyCode::InternalError | ReplyCode::ChannelError)) {
+            self.record_order("end", &queue, 0);
+        }
+        result
+    }
+
+    async fn delete_queue(&self, queue: &QueueInfo, if_unused: bool, if_empty: bool) -> Result<u32, Exception> {
         let check = |counts| queue.declaration.check_delete(if_unused, if_empty, counts);
         let mut ready = 0;
         if queue.kind == Kind::Quorum {
             check(Counts::default())?;
-            ready = self.counts(&queue).await?.unwrap_or_default().ready;
-        } else if !self.is_stopped(&queue) {
-            if let Some(Reply::DeclareOk { counts }) =
-                self.call(&queue, Request::Delete { if_unused, if_empty }).await?
+            ready = self.counts(queue).await?.unwrap_or_default().ready;
+        } else if !self.is_stopped(queue) {
+            if let Some(Reply::DeclareOk { counts }) = self.call(queue, Request::Delete { if_unused, if_empty }).await?
             {
                 // The queue has made the same check, and removes its record itself.
                 check(counts)?;
@@ -150,9 +158,11 @@ impl Operation {
         let attempts = &mut Attempts::default();
         loop {
             let queue = self.find_accessible(name, attempts).await?;
-            self.handle.with(|node| node.ctx.emit_managed(self.login.http_peer, "purge", queue.name, 0));
+            self.record_order("purge", &queue, 0);
             let request = Request::new(rabbitmq_queue::Command::Purge { channel: self.channel });
-            if let Some(Reply::PurgeOk { count }) = self.call(&queue, request).await? {
+            let reply = self.call(&queue, request).await?;
+            self.record_order("end", &queue, 0);
+            if let Some(Reply::PurgeOk { count }) = reply {
                 return Ok(count);
             }
         }

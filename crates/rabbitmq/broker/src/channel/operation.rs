@@ -118,6 +118,11 @@ impl Operation {
         result.ok_or_else(|| Exception::new(ReplyCode::ChannelError, "the channel is closed"))
     }
 
+    /// Records an operation on a queue for the oracles, if it comes from the management API.
+    pub fn record_order(&self, operation: &str, queue: &QueueInfo, message: u64) {
+        self.handle.with(|node| node.ctx.emit_managed(self.login.http_peer, operation, queue.name, message));
+    }
+
     /// Checks the user's permission.
     pub fn authorize(&self, access: Access, resource: Resource) -> Result<(), Exception> {
         self.handle.with(|node| node.authorizer().check(&self.login, &self.vhost, access, resource))

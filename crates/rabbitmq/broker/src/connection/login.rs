@@ -14,7 +14,10 @@ use crate::node::Node;
 pub enum Origin {
     Client,
     /// The management API, which has checked the password.
-    Management,
+    Management {
+        /// See [`Login::rejects_fetched`].
+        rejects_fetched: bool,
+    },
     /// [`StartOptions::trusted_peer`](crate::StartOptions::trusted_peer).
     Trusted,
 }
@@ -40,7 +43,7 @@ impl AccessControl for Handshake<'_> {
     }
 
     fn open(&self, user: &str, name: &str) -> Result<(), Exception> {
-        let login = Login { user: user.into(), is_trusted: self.origin == Origin::Trusted, http_peer: None };
+        let login = Login { user: user.into(), is_trusted: self.origin == Origin::Trusted, ..Login::default() };
         self.authorizer.open(&login, name).map(drop).map_err(|refusal| {
             let text = match refusal {
                 VhostRefusal::Missing => format!("vhost {name} not found"),
@@ -54,8 +57,14 @@ impl AccessControl for Handshake<'_> {
 
 impl ClientConnection {
     pub(super) fn login(&self) -> Login {
-        let http_peer = (self.origin == Origin::Management).then_some(self.peer);
-        Login { user: self.core.session().user.as_str().into(), is_trusted: self.origin == Origin::Trusted, http_peer }
+        let http_peer = matches!(self.origin, Origin::Management { .. }).then_some(self.peer);
+        let rejects_fetched = self.origin == Origin::Management { rejects_fetched: true };
+        Login {
+            user: self.core.session().user.as_str().into(),
+            is_trusted: self.origin == Origin::Trusted,
+            http_peer,
+            rejects_fetched,
+        }
     }
 }
 

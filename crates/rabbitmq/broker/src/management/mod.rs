@@ -90,9 +90,6 @@ async fn respond(handle: &Handle, peer: Name, request: &Request, headers: &[(Str
                 return response;
             }
             Action::Import(definitions, response) => {
-                if !definitions.policies.is_empty() || !definitions.operator_policies.is_empty() {
-                    handle.with(|node| node.ctx.emit_managed(Some(peer), "policy", Name::new(""), 0));
-                }
                 return handle.import_definitions(&definitions).await.map_or_else(Response::bad_request, |()| response);
             }
             Action::Connect(session) => return run_session(handle, peer, *session).await,
@@ -103,7 +100,8 @@ async fn respond(handle: &Handle, peer: Name, request: &Request, headers: &[(Str
 /// Connects an AMQP client to this node without a socket.
 async fn run_session(handle: &Handle, peer: Name, mut session: Session) -> Response {
     let socket = Rc::new(Socket::default());
-    let key = handle.with(|node| node.open_connection(peer, Origin::Management, socket.clone()));
+    let origin = Origin::Management { rejects_fetched: session.rejects_fetched() };
+    let key = handle.with(|node| node.open_connection(peer, origin, socket.clone()));
     let exchange = async {
         loop {
             let (frames, response) = session.poll();
@@ -127,19 +125,11 @@ async fn run_session(handle: &Handle, peer: Name, mut session: Session) -> Respo
 }
 
 impl Node {
-    /// Records a command that can remove messages.
+    /// Records the deletions of queues that a command orders.
     fn announce(&self, peer: Name, command: &Command) {
-        match command {
-            Command::DeleteVirtualHost(name) => {
-                let queues = self.metadata.queues().filter(|queue| queue.declaration.name.vhost == *name);
-                queues.for_each(|queue| self.ctx.emit_managed(Some(peer), "delete", queue.name, 0));
-            }
-            Command::SetPolicy(_)
-            | Command::ClearPolicy { .. }
-            | Command::SetOperatorPolicy(_)
-            | Command::ClearOperatorPolicy { .. } => self.ctx.emit_managed(Some(peer), "policy", Name::new(""), 0),
-            _ => {}
-        }
+        let Command::DeleteVirtualHost(name) = command else { return };
+        let queues = self.metadata.queues().filter(|queue| queue.declaration.name.vhost == *name);
+        queues.for_each(|queue| self.ctx.emit_managed(Some(peer), "delete", queue.name, 0));
     }
 
     fn view<'a>(&'a self, statistics: Option<&'a Statistics>) -> View<'a> {

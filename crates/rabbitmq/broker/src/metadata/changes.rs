@@ -81,6 +81,9 @@ impl Node {
         if let Some(event) = self.metadata.is_leader(&self.ctx).then(|| event_of(index, change)).flatten() {
             self.ctx.emit(event);
         }
+        if self.metadata.is_leader(&self.ctx) {
+            self.report_arguments(index, change);
+        }
         match change {
             Change::AccessRevoked => self.close_revoked_connections(),
             Change::QueueAdded(queue) if self.is_ready => {

@@ -2,12 +2,12 @@
 
 use amqp::v091::{AMQPValue, Exception, ReplyCode};
 use rabbitmq_definitions::{Target, effective_arguments, is_mirroring, text};
-use rabbitmq_metadata::{Command, Outcome, Queue, QueueKind, VirtualHost};
+use rabbitmq_metadata::{Command, Metadata, Outcome, Queue, QueueKind, VirtualHost};
 use rabbitmq_queue::{Declaration, Kind};
 use trace::{BrokerList, QueueType};
 
 use crate::cluster::{PeerMessage, SETUP_TIME};
-use crate::config::LeaderLocator;
+use crate::config::{Config, LeaderLocator};
 use crate::context::{ConnectionKey, NodeId, QueueId};
 use crate::handle::Handle;
 use crate::node::Node;
@@ -71,11 +71,7 @@ impl Node {
         if declaration.name.name.is_empty() {
             declaration.name.name = self.ctx.random_name("amq.gen");
         }
-        let of_vhost = self.metadata.state.vhost(&declaration.name.vhost).and_then(VirtualHost::default_queue_kind);
-        let of_node = self.ctx.settings().default_queue_type == QueueType::Quorum;
-        if of_vhost.map_or(of_node, |kind| kind == QueueKind::Quorum) {
-            default_to_quorum(declaration);
-        }
+        add_default_type(declaration, &self.metadata.state, &self.ctx.config);
     }
 
     /// Chooses a new queue's nodes, its home or first leader first. Connected nodes with few queues are preferred.
@@ -118,9 +114,13 @@ impl Node {
     }
 }
 
-/// Makes a declaration without `x-queue-type` that of a quorum queue, if its flags permit that.
-pub(super) fn default_to_quorum(declaration: &mut Declaration) {
-    if declaration.durable && !declaration.auto_delete && !declaration.arguments.contains_key("x-queue-type") {
+/// Makes a declaration without `x-queue-type` that of a quorum queue, if that is the default of its virtual host or
+/// else of the node, and its flags permit that.
+pub(super) fn add_default_type(declaration: &mut Declaration, metadata: &Metadata, config: &Config) {
+    let of_vhost = metadata.vhost(&declaration.name.vhost).and_then(VirtualHost::default_queue_kind);
+    let of_node = config.settings.default_queue_type == QueueType::Quorum;
+    let fits = declaration.durable && !declaration.auto_delete && !declaration.arguments.contains_key("x-queue-type");
+    if fits && of_vhost.map_or(of_node, |kind| kind == QueueKind::Quorum) {
         declaration.arguments.insert("x-queue-type".into(), AMQPValue::LongString("quorum".into()));
     }
 }

@@ -3,7 +3,7 @@
 use amqp::v091::{Exception, ReplyCode};
 use rabbitmq_definitions::Definitions;
 use rabbitmq_metadata::{Binding, Command, Exchange, Metadata, Permission, PolicyKind, Queue, QueueKind, User};
-use rabbitmq_queue::{Declaration, QueueName, Version};
+use rabbitmq_queue::{Declaration, QueueName};
 
 use crate::config::Config;
 use crate::handle::Handle;
@@ -29,7 +29,7 @@ pub fn check_definitions(definitions: &Definitions, config: &Config, options: &S
     for vhost in config.virtual_hosts.iter().chain([&config.settings.default_vhost]) {
         metadata.apply(0, Command::AddVirtualHost(config.stored_vhost(vhost).into()));
     }
-    rehearse(metadata, &steps(definitions, config)?, &options.configured_users(&config.settings), config.version.into())
+    rehearse(metadata, &steps(definitions, config)?, &options.configured_users(&config.settings), config)
 }
 
 /// The changes in the order of their dependencies, with the stored names of virtual hosts.
@@ -112,7 +112,7 @@ impl Step {
 }
 
 /// Applies the steps to a copy of the metadata, so that invalid definitions change nothing.
-fn rehearse(mut metadata: Metadata, steps: &[Step], users: &[User], version: Version) -> Result<(), String> {
+fn rehearse(mut metadata: Metadata, steps: &[Step], users: &[User], config: &Config) -> Result<(), String> {
     let first_index = metadata.queues().last().map_or(0, |queue| queue.id) + 1;
     for (step, index) in steps.iter().zip(first_index..) {
         let command = match &step.change {
@@ -124,10 +124,9 @@ fn rehearse(mut metadata: Metadata, steps: &[Step], users: &[User], version: Ver
             Change::Queue(declaration) => {
                 let mut declaration = declaration.clone();
                 let QueueName { vhost, name } = declaration.name.clone();
-                if metadata.vhost(&vhost).and_then(|it| it.default_queue_kind()) == Some(QueueKind::Quorum) {
-                    super::creation::default_to_quorum(&mut declaration);
-                }
-                let kind = declaration.validate(false, version).map_err(|error| step.error(&error))?.into();
+                super::creation::add_default_type(&mut declaration, &metadata, config);
+                let kind =
+                    declaration.validate(false, config.version.into()).map_err(|error| step.error(&error))?.into();
                 Command::DeclareQueue(Queue { vhost, name, kind, members: vec![1], ..Queue::default() })
             }
         };
@@ -164,7 +163,7 @@ impl Handle {
     fn checked_steps(&self, definitions: &Definitions) -> Result<Vec<Step>, String> {
         self.with(|node| {
             let steps = steps(definitions, &node.ctx.config)?;
-            rehearse(node.metadata.state.clone(), &steps, &node.ctx.users, node.ctx.queue_version()).map(|()| steps)
+            rehearse(node.metadata.state.clone(), &steps, &node.ctx.users, &node.ctx.config).map(|()| steps)
         })
     }
 

@@ -1,5 +1,6 @@
 //! The metadata store, like Khepri: a Raft group of all nodes. Reads are local, and a change needs a majority.
 
+mod arguments;
 mod changes;
 mod cleanup;
 mod creation;

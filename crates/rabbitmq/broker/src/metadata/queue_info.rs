@@ -21,6 +21,8 @@ pub struct QueueInfo {
     pub owner: Option<ConnectionKey>,
     /// The merged definition of the queue's policies; empty if none applies.
     pub policy: RefCell<FieldTable>,
+    /// The definition before the latest change of the virtual host's policies.
+    pub previous_policy: RefCell<FieldTable>,
 }
 
 impl QueueInfo {
@@ -39,6 +41,7 @@ impl QueueInfo {
             members: record.members.iter().map(|node| node.cast_signed()).collect(),
             owner: record.owner,
             policy: RefCell::default(),
+            previous_policy: RefCell::default(),
         }
     }
 

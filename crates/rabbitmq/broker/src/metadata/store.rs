@@ -191,7 +191,8 @@ impl MetadataStore {
 
     fn update_policy(&self, queue: &Queue) {
         let definition = self.vhost(&queue.vhost).queue_policies(queue, self.version).definition();
-        self.queues[&queue.id].policy.replace(definition);
+        let info = &self.queues[&queue.id];
+        info.previous_policy.replace(info.policy.replace(definition));
     }
 
     /// Replaces the state, and returns the queues that the new one lacks.

@@ -192,3 +192,74 @@ fn a_malformed_oversized_or_idle_connection_is_closed_and_the_next_is_served() {
         assert_status(cluster, 1, 200, "GET aliveness-test/%2F").await;
     });
 }
+
+#[test]
+fn a_name_that_an_import_would_refuse_is_not_added() {
+    on_one_node(async |cluster| {
+        let exported = assert_status(cluster, 1, 200, "GET definitions").await;
+        let body = r#"{"pattern": "q", "definition": {"max-length": 5}, "password": "p", "tags": []}"#;
+        for path in ["vhosts", "users", "policies/%2F", "operator-policies/%2F", "queues/%2F", "exchanges/%2F"] {
+            for name in ["%0A", "a%0Db", &"n".repeat(300)] {
+                assert_status(cluster, 1, 400, &format!("PUT {path}/{name} {body}")).await;
+            }
+        }
+        assert_status(cluster, 1, 400, "POST bindings/%2F/e/amq.topic%0A/e/amq.direct").await;
+        assert_eq!(assert_status(cluster, 1, 200, "GET definitions").await, exported);
+    });
+}
+
+#[test]
+fn only_requests_that_can_remove_messages_are_recorded_as_orders() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", classic()).await;
+        assert_confirmed(&mut cluster.publisher(1).await, "q", 1..=3).await;
+        for mode in ["ack_requeue_true", "reject_requeue_true", "ack_requeue_false", "reject_requeue_false"] {
+            let body = json!({"count": 1, "ackmode": mode, "encoding": "auto"});
+            assert_status(cluster, 1, 200, &format!("POST queues/%2F/q/get {body}")).await;
+        }
+        assert_status(cluster, 1, 400, "DELETE queues/%2F/q?if-empty=true").await;
+        assert_status(cluster, 1, 204, "DELETE queues/%2F/q/contents").await;
+        assert_status(cluster, 1, 204, "DELETE queues/%2F/q").await;
+        let name = |event: trace::Event| match event.kind {
+            EventKind::ManagementRequested { operation, .. } => Some(operation.to_string()),
+            EventKind::MessageRemoved { reason, .. } => Some(reason.to_string()),
+            EventKind::QueueDeleted { .. } => Some("deleted".into()),
+            _ => None,
+        };
+        let names: Vec<_> = cluster.events(|_| true).into_iter().filter_map(name).collect();
+        assert_eq!(names.join(" "), "acked get reject rejected delete end purge purged end delete deleted end");
+    });
+}
+
+#[test]
+fn a_policy_is_recorded_only_for_the_queues_and_arguments_that_it_changes() {
+    on_three_nodes(async |cluster| {
+        for line in [
+            "PUT vhosts/v",
+            "PUT queues/%2F/q",
+            "PUT queues/v/other",
+            r#"PUT queues/v/q {"arguments": {"x-max-length": 1}}"#,
+            r#"PUT policies/v/p {"pattern": "^q", "definition": {"max-length": 5, "dead-letter-exchange": "x"}}"#,
+            r#"PUT policies/v/none {"pattern": "^none", "definition": {"max-length": 5}}"#,
+            "PUT queues/v/q2",
+        ] {
+            assert_status(cluster, 2, 201, line).await;
+        }
+        assert_status(cluster, 2, 204, "DELETE queues/v/q2").await;
+        assert_status(cluster, 2, 204, "DELETE policies/v/p").await;
+        let describe = |event: trace::Event| match event.kind {
+            EventKind::QueueArgumentChanged { queue, argument, value, .. } => {
+                Some(format!("{queue} {argument}={value}"))
+            }
+            _ => None,
+        };
+        let changes: Vec<_> = cluster.events(|_| true).into_iter().filter_map(describe).collect();
+        let expected = [
+            "v/q x-dead-letter-exchange=v/x",
+            "v/q2 x-dead-letter-exchange=v/x",
+            "v/q2 x-max-length=5",
+            "v/q x-dead-letter-exchange=",
+        ];
+        assert_eq!(changes, expected);
+    });
+}

@@ -107,3 +107,13 @@ fn definitions_that_rabbitmq_would_refuse_are_refused_before_any_change() {
         assert!(found.contains(error), "{found}");
     }
 }
+
+#[test]
+fn the_check_of_definitions_gives_a_queue_the_default_type_of_the_node() {
+    let json = r#"{"queues": [{"vhost": "/", "name": "q", "arguments": {"x-max-priority": 5}}]}"#;
+    let definitions = Definitions::parse(json, None, Version::V4_2.into()).unwrap();
+    let mut config = Config::new(1, BTreeMap::new(), Version::V4_2);
+    assert_eq!(check_definitions(&definitions, &config, &Default::default()), Ok(()));
+    config.settings.default_queue_type = QueueType::Quorum;
+    assert!(check_definitions(&definitions, &config, &Default::default()).unwrap_err().contains("x-max-priority"));
+}

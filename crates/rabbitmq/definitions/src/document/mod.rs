@@ -8,6 +8,7 @@ use std::fmt;
 use amq_protocol_types::FieldTable;
 use serde_json::Value;
 
+pub use self::read::is_valid_name;
 use crate::{Kind, Policy, PolicyKind, Selection, Target, text};
 
 /// The key under which [`Definitions::to_json`] keeps [`Definitions::skipped`]. RabbitMQ ignores unknown keys.

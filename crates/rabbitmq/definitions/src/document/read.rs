@@ -24,6 +24,8 @@ const DESCRIPTIVE_KEYS: &[&str] = &[
     "description",
     "metadata",
 ];
+/// The lists that belong to no single virtual host.
+const CLUSTER_LISTS: &[&str] = &["vhosts", "users", "permissions", "topic_permissions", "global_parameters"];
 /// The global parameters that change nothing for a client.
 const DESCRIPTIVE_PARAMETERS: &[&str] =
     &["cluster_name", "cluster_tags", "internal_cluster_id", "imported_definition_hash"];
@@ -40,7 +42,8 @@ impl Definitions {
         Definitions::from_json(&document.map_err(|error| format!("invalid JSON: {error}"))?, vhost, version)
     }
 
-    /// Reads a document. With `vhost`, all entries go to that virtual host, and users and virtual hosts are not read.
+    /// Reads a document. With `vhost`, all entries go to that virtual host, and the lists of the whole cluster, such as
+    /// `users`, are left out with a warning.
     ///
     /// References between entries are not checked, since they may name entities that the broker has already.
     ///
@@ -63,7 +66,13 @@ impl Definitions {
             ("queues", Reader::queue),
             ("bindings", Reader::binding),
         ];
-        for (key, read) in &lists[if vhost.is_some() { 6 } else { 0 }..] {
+        for (key, read) in &lists {
+            if vhost.is_some() && CLUSTER_LISTS.contains(key) {
+                if !is_empty(&document[*key]) {
+                    reader.skip(&format!("the key {key:?}"), "an import into one virtual host does not read it");
+                }
+                continue;
+            }
             for (index, entry) in entries(document, key)?.iter().enumerate() {
                 let result = match entry.is_object() || *key == SKIPPED {
                     true => read(&mut reader, entry),
@@ -107,8 +116,13 @@ fn short_text(entry: &Value, key: &str) -> Result<String, String> {
 }
 
 fn name(entry: &Value, key: &str) -> Result<String, String> {
-    let is_valid = |name: &String| !name.is_empty() && !name.contains(['\r', '\n']);
-    Some(short_text(entry, key)?).filter(is_valid).ok_or_else(|| format!("\"{key}\" is empty or has a line break"))
+    let name = Some(short_text(entry, key)?).filter(|name| is_valid_name(name));
+    name.ok_or_else(|| format!("\"{key}\" is empty or has a line break"))
+}
+
+/// Whether a file can have an entity with this name: one of 1 to 255 bytes, without a line break.
+pub fn is_valid_name(name: &str) -> bool {
+    (1..=255).contains(&name.len()) && !name.contains(['\r', '\n'])
 }
 
 fn flag(entry: &Value, key: &str, default: bool) -> Result<bool, String> {
@@ -171,13 +185,14 @@ impl Reader<'_> {
 
     fn virtual_host(&mut self, entry: &Value) -> Result<(), String> {
         let name = name(entry, "name")?;
-        let default_queue_type = match entry["metadata"]["default_queue_type"].as_str() {
-            None | Some("undefined") => None,
-            Some(_) if self.version == Version::V3_10 => None,
-            Some(given) => Some(Kind::parse(given).ok_or_else(|| {
-                format!("the default queue type {given:?} is not modelled; use \"classic\" or \"quorum\"")
-            })?),
-        };
+        let subject = format!("vhost '{name}'");
+        let default_queue_type = self.default_queue_type(entry, &subject)?;
+        for (object, own) in [(entry, &["metadata", "limits"][..]), (&entry["metadata"], &[])] {
+            // Exports have these flags also where they are off.
+            let off = ["tracing", "protected_from_deletion"].into_iter().filter(|key| object[*key] != true);
+            let known = ["description", "tags", "default_queue_type"].into_iter().chain(own.iter().copied()).chain(off);
+            self.skip_unknown_keys(object, &subject, &known.collect::<Vec<_>>());
+        }
         if !is_empty(&entry["limits"]) {
             self.skip(&format!("\"limits\" of the vhost '{name}'"), "limits are not modelled");
         }
@@ -186,6 +201,28 @@ impl Reader<'_> {
         }
         self.definitions.vhosts.push(VirtualHostEntry { name, default_queue_type });
         Ok(())
+    }
+
+    /// RabbitMQ exports the type both in a virtual host's entry and in its `metadata`, but imports only the latter.
+    fn default_queue_type(&mut self, entry: &Value, subject: &str) -> Result<Option<Kind>, String> {
+        let [outer, given] = [entry, &entry["metadata"]].map(|object| match &object["default_queue_type"] {
+            Value::Null => Ok(None),
+            Value::String(name) => Ok(Some(name.as_str()).filter(|name| *name != "undefined")),
+            _ => Err("\"default_queue_type\" must be a string"),
+        });
+        let (outer, given, subject) = (outer?, given?, format!("\"default_queue_type\" of the {subject}"));
+        if outer.is_some_and(|outer| outer != given.unwrap_or(Kind::Classic.name())) {
+            self.skip(&subject, "as on RabbitMQ, only the one in \"metadata\" counts");
+        }
+        let Some(given) = given else { return Ok(None) };
+        if self.version == Version::V3_10 {
+            if given != Kind::Classic.name() {
+                self.skip(&subject, "RabbitMQ 3.10 does not have it");
+            }
+            return Ok(None);
+        }
+        let unknown = || format!("the default queue type {given:?} is not modelled; use \"classic\" or \"quorum\"");
+        Kind::parse(given).map(Some).ok_or_else(unknown)
     }
 
     fn user(&mut self, entry: &Value) -> Result<(), String> {
@@ -197,17 +234,20 @@ impl Reader<'_> {
             self.skip(&format!("\"limits\" of the user '{name}'"), "limits are not modelled");
         }
         let kept = ["name", "password", "password_hash", "hashing_algorithm", "tags"];
+        self.skip_unknown_keys(entry, &format!("user '{name}'"), &[&kept[..], &["limits"]].concat());
         self.definitions.users.push(with_keys(entry, &kept));
         Ok(())
     }
 
     fn permission(&mut self, entry: &Value) -> Result<(), String> {
-        name(entry, "user").and_then(|_| name(entry, "vhost"))?;
+        let (user, vhost) = (name(entry, "user")?, name(entry, "vhost")?);
         for key in ["configure", "write", "read"] {
             let pattern = entry[key].as_str().ok_or_else(|| format!("\"{key}\" must be a string"))?;
             Pattern::parse(pattern).map_err(|error| format!("\"{key}\": {error}"))?;
         }
-        self.definitions.permissions.push(with_keys(entry, &["user", "vhost", "configure", "write", "read"]));
+        let kept = ["user", "vhost", "configure", "write", "read"];
+        self.skip_unknown_keys(entry, &format!("permission of '{user}' in vhost '{vhost}'"), &kept);
+        self.definitions.permissions.push(with_keys(entry, &kept));
         Ok(())
     }
 

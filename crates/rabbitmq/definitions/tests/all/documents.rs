@@ -59,6 +59,32 @@ fn parts_that_are_not_modelled_are_left_out_with_a_warning_and_without_their_val
 }
 
 #[test]
+fn keys_of_virtual_hosts_and_users_that_are_not_read_get_a_warning() {
+    let definitions = read(&json!({
+        "vhosts": [
+            {"name": "outer", "default_queue_type": "quorum"},
+            {"name": "both", "default_queue_type": "quorum", "metadata": {"default_queue_type": "quorum"}},
+            {"name": "plain", "default_queue_type": "undefined", "tracing": false, "limits": [], "tags": []},
+            {"name": "keys", "tracing": true, "metadata": {"queue_type": "quorum"}},
+        ],
+        "users": [{"name": "u", "password": "", "tag": "administrator"}],
+    }));
+    let definitions = definitions.unwrap();
+    let types: Vec<_> = definitions.vhosts.iter().map(|vhost| vhost.default_queue_type).collect();
+    assert_eq!(types, [None, Some(Kind::Quorum), None, None]);
+    let names = [r#""default_queue_type" of the vhost 'outer'"#, r#""tracing""#, r#""queue_type""#, r#""tag""#];
+    assert_eq!(definitions.warnings().len(), names.len());
+    assert!(definitions.warnings().iter().zip(names).all(|(warning, name)| warning.contains(name)));
+}
+
+#[test]
+fn an_import_into_one_virtual_host_warns_of_each_list_of_the_cluster() {
+    let warnings = Definitions::parse(EXPORT, Some("shop"), Version::V4_2).unwrap().warnings();
+    let keys: Vec<_> = warnings.iter().filter_map(|warning| warning.split('"').nth(1)).collect();
+    assert_eq!(keys, ["vhosts", "users", "permissions", "global_parameters"]);
+}
+
+#[test]
 fn definitions_without_secrets_can_be_read_again() {
     let mut definitions = read(&json!({"users": [{"name": "u", "password": "secret"}]})).unwrap();
     assert_eq!(definitions.secrets().collect::<Vec<_>>(), ["secret"]);

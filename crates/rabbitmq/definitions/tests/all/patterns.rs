@@ -29,3 +29,20 @@ fn invalid_or_unsupported_syntax_is_an_error() {
         assert_eq!(Pattern::parse(pattern).unwrap_err().character, character, "{pattern}");
     }
 }
+
+#[test]
+fn a_pattern_beyond_a_limit_is_refused_with_that_limit() {
+    for (pattern, error) in [
+        ("(a{500}){500}".into(), "the limit is 64 KiB once compiled"),
+        (format!("(a{{999}}){{999}}{}", "b".repeat(250)), "the limit is 64 KiB once compiled"),
+        ("^(?!(a{500}){500})".into(), "the limit is 64 KiB once compiled"),
+        (format!("^{}$", "a".repeat(2047)), "the pattern has 2049 bytes, and the limit is 2048"),
+        ("(a)".repeat(51), "has more than 50 groups"),
+    ] {
+        let found = Pattern::parse(&pattern).unwrap_err().to_string();
+        assert!(found.contains(error), "{found}");
+    }
+    for pattern in ["^.{1,255}$".into(), "(a)".repeat(50), ["queue-name"; 100].join("|")] {
+        assert!(Pattern::parse(&pattern).is_ok(), "{pattern}");
+    }
+}

@@ -66,6 +66,10 @@ pub(crate) struct Fetch {
 }
 
 impl Fetch {
+    pub fn rejects(&self) -> bool {
+        self.ack_mode == "reject_requeue_false"
+    }
+
     /// Returns the next methods, and the response if they are the last. All messages are settled at the end, so that
     /// a requeued one is not fetched again.
     pub fn on_reply(&mut self, reply: Method, content: Option<Content>) -> (Vec<Method>, Option<Response>) {

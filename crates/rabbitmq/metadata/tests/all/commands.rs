@@ -154,3 +154,19 @@ fn only_repeated_declarations_are_handled_locally() {
     }
     assert_eq!(store.metadata.try_locally(&delete_exchange("missing", false)), None);
 }
+
+#[test]
+fn the_successor_of_a_deleted_configured_user_has_no_permission_also_after_a_snapshot() {
+    let (configured, mut metadata) = ([User::with_password("guest", "guest", Vec::new())], Metadata::new());
+    let set_user = || Command::SetUser(User::with_password("guest", "other", vec!["management".into()]));
+    metadata.apply(1, set_user());
+    assert!(metadata.accounts(&configured).may_open("guest", "/"));
+    metadata.apply(2, Command::DeleteUser("guest".into()));
+    metadata.apply(3, set_user());
+    for mut metadata in [Metadata::restore(metadata.snapshot()).unwrap(), metadata] {
+        let accounts = metadata.accounts(&configured);
+        assert!(accounts.user("guest").is_some() && accounts.permission("guest", "/").is_none());
+        metadata.apply(4, Command::SetPermission(Permission::full("guest", "/")));
+        assert!(metadata.accounts(&configured).may_open("guest", "/"));
+    }
+}
