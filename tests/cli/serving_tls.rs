@@ -36,10 +36,12 @@ fn exchange_over_tls(ready: &Value, authority: &str, request: &[u8]) -> Vec<u8> 
     let mut command = Command::new(env!("CARGO_BIN_EXE_tls-client"));
     command
         .args([host, port, authority])
-        .env("HALF_CLOSE", "1")
+        
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
+    // Kafka closes the connection only after the client's `close_notify`.
+    command.envs((request == API_VERSIONS).then_some(("HALF_CLOSE", "1")));
     let mut client = command.spawn().unwrap();
     let _ = client.stdin.take().unwrap().write_all(request); // the handshake may have failed
     client.wait_with_output().unwrap().stdout

@@ -41,3 +41,16 @@ fn an_error_loop_and_the_summary_of_a_plan_hide_the_password() {
         "{summary}"
     );
 }
+
+#[test]
+fn a_flow_without_outputs_names_the_refused_login_of_its_service() {
+    let scenario = "[cluster]\nsystem = 'activemq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '4s'\n\
+                    [[user]]\nname = 'app'\npassword = 'hunter-2'\n[[queue]]\nname = 'in'\n[[queue]]\nname = 'out'\n\
+                    [[producer]]\nname = 'shop'\nqueue = 'in'\nrate = '2/s'\nfields = { id = '{n}' }\n\
+                    [[consumer]]\nname = 'app'\nqueues = ['in']\ncommand = ['sh', 'app.sh']\n\
+                    [expect]\nflows = [{ from = 'in', to = 'out', by = 'id' }]";
+    let script = r"printf 'CONNECT\nlogin:app\npasscode:wrong\n\n\0' | ./client send localhost 61613; sleep 99";
+    let run = Script::new("refused-login", script, scenario).run();
+    run.assert_ends(1, &["a broker refused a request of app-0: "]);
+    assert!(!run.text.contains("only slow"), "{}", run.text);
+}

@@ -66,6 +66,20 @@ fn close_notify_after_a_request_gets_the_response_and_then_the_end_of_the_stream
 }
 
 #[test]
+fn a_program_at_a_port_of_tls_is_told_the_key_that_the_scenario_lacks() {
+    let run = run("tls-port", &format!("{CLIENT} broker-1 9093 </dev/null; sleep 99"), PRODUCER);
+    run.assert_ends(1, &["broker-1:9093, a port of TLS", "Write `tls = true` in [cluster]"]);
+    assert!(!run.text.contains("Give it the address"), "{}", run.text);
+    charge("https-port", &format!("{CLIENT} api.pay.example 443"), "").assert_ends(1, &["443, a port of TLS"]);
+}
+
+#[test]
+fn a_client_that_leaves_a_handshake_without_an_alert_gets_a_warning() {
+    let run = charge("no-alert", &format!("LEAVE=1 {CLIENT} pay 443"), "tls = true");
+    run.assert_ends(1, &["pay:443: the client closed the connection before any request, probably at the certificate"]);
+}
+
+#[test]
 fn a_mail_stub_with_tls_greets_after_the_handshake() {
     let script = format!(r"printf 'QUIT\r\n' | {CLIENT} mail 465; sleep 99");
     let run = run("smtps", &script, &format!("{PRODUCER}[[stub]]\nname = 'mail'\npreset = 'smtp'\ntls = true"));

@@ -1,5 +1,6 @@
 //! `tls-client HOST PORT [CA_FILE]` sends its standard input over TLS, and prints the response until the server closes the
-//! connection. The authority is that of `SSL_CERT_FILE` by default. With the variable `HALF_CLOSE`, `close_notify` follows the input.
+//! connection. The authority is that of `SSL_CERT_FILE` by default. With the variable `HALF_CLOSE`, `close_notify` follows the
+//! input, and with `LEAVE` the client exits after the handshake.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -24,6 +25,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let config = config.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth();
     let connection = ClientConnection::new(Arc::new(config), host.clone().try_into()?)?;
     let mut stream = StreamOwned::new(connection, TcpStream::connect((host.as_str(), port.parse()?))?);
+    if std::env::var_os("LEAVE").is_some() {
+        return Ok(stream.conn.complete_io(&mut stream.sock).map(drop)?);
+    }
     io::copy(&mut io::stdin(), &mut stream)?;
     if std::env::var_os("HALF_CLOSE").is_some() {
         stream.conn.send_close_notify();

@@ -10,6 +10,10 @@ pub trait TlsSession {
     /// The reason why the connection must be closed, after [`TlsSession::take_output`] has been sent.
     fn decrypt(&mut self, bytes: &[u8], data: &mut Vec<u8>) -> Result<(), String>;
 
+    /// Explains the end of a connection on which the client has begun a handshake and sent no application data. Node.js
+    /// refuses a certificate so, without an alert.
+    fn explain_early_close(&self) -> Option<String>;
+
     /// Whether the client has sent `close_notify`, which stands for the end of its stream.
     fn has_peer_closed(&self) -> bool;
 

@@ -95,6 +95,8 @@ pub use queue::{
 pub use rabbitmq::QUEUE_ALLOWANCES;
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use secrets::hide_secrets;
+#[doc(hidden)]
+pub use secrets::hide_url_passwords;
 pub use security::{Security, User};
 pub use selector::{ClusterView, Draw, Selector};
 pub use selectors::SelectorForm;

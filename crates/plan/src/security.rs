@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::fmt;
 
 use crate::program::placeholders;
-use crate::secrets::secret_start;
+use crate::secrets::{hide_url_passwords, secret_start};
 use crate::write::{Writer, text};
 use crate::{Plan, Value};
 
@@ -70,6 +70,12 @@ impl Plan {
         self.tls_ports().find(|(_, tls)| *tls == port).map_or(port, |(plain, _)| *plain)
     }
 
+    /// Whether the brokers would offer TLS at this port with `tls = true`, and do not.
+    #[doc(hidden)]
+    pub fn lacks_tls_at(&self, port: u16) -> bool {
+        self.has_cluster() && !self.security.tls && self.system.catalogue().tls_ports.iter().any(|it| it.1 == port)
+    }
+
     /// The port that placeholders name for one of the brokers' plain ports.
     pub(crate) fn offered_port(&self, port: u16) -> u16 {
         self.tls_ports().find(|(plain, _)| *plain == port).map_or(port, |(_, tls)| *tls)
@@ -92,6 +98,12 @@ impl Plan {
         own.map(String::as_str).chain(self.definitions.content.secrets())
     }
 
+    /// The password of a `[[user]]`, or of a user that RabbitMQ's definitions give one in plain text.
+    pub fn password_of(&self, name: &str) -> Option<&str> {
+        let imported = || self.definitions.content.users.iter().find(|user| user["name"] == name)?["password"].as_str();
+        self.security.users.iter().find(|user| user.name == name).map(|user| user.password.as_str()).or_else(imported)
+    }
+
     fn is_user_name(&self, text: &str) -> bool {
         self.security.users.iter().any(|user| user.name == text)
             || self.definitions.content.users.iter().any(|user| user["name"] == text)
@@ -112,7 +124,7 @@ impl Plan {
                 text = text.replace(password, &mask).replace(&encoded, &mask).replace(&escaped, &mask);
             }
         }
-        text
+        hide_url_passwords(text)
     }
 
     /// Hides the passwords in a text that has placeholders, whose names may contain one.

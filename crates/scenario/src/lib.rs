@@ -42,6 +42,8 @@ mod warnings;
 pub use input::ReadFile;
 #[allow(deprecated)]
 pub use plan::Keepers;
+#[doc(hidden)]
+pub use plan::hide_url_passwords;
 pub use plan::settings::all as settings;
 pub use plan::{
     ALLOWANCES, APIS, Ack, Alias, Allowance, AllowanceRule, Argument, BUGGIFY, Bandwidth, Binding, Bound, Bounds,

@@ -59,7 +59,7 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 fn without_value(plan: &Plan, placeholder: &str) -> Option<Problem> {
     let help = match placeholder.strip_prefix(placeholders::PASSWORD) {
-        Some(name) if plan.security.users.iter().all(|it| it.name != name) => {
+        Some(name) if plan.password_of(name).is_none() => {
             format!("add a [[user]] named \"{name}\"")
         }
         None if matches!(placeholder, "ca" | "truststore") && !plan.uses_tls() => {

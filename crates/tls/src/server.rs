@@ -15,6 +15,7 @@ use crate::seeded::{self, DeterministicKey};
 
 /// The number of bytes by which a client without TLS is described.
 const GREETING_BYTES: usize = 16;
+const REMEDY: &str = "give the client Odradek's certificate authority, and connect by a name in the certificate";
 
 /// Returns the sessions for real sockets, whose keys come from the operating system.
 ///
@@ -72,6 +73,7 @@ struct Session {
     connection: ServerConnection,
     entropy: Option<Entropy>,
     first_bytes: Vec<u8>,
+    has_data: bool,
     has_peer_closed: bool,
 }
 
@@ -80,19 +82,18 @@ impl Session {
         let mut connection = ServerConnection::new(config.clone()).expect("the default size of fragments is valid");
         // The caller limits the data that waits.
         connection.set_buffer_limit(None);
-        Box::new(Session { connection, entropy, first_bytes: Vec::new(), has_peer_closed: false })
+        Box::new(Session { connection, entropy, first_bytes: Vec::new(), has_data: false, has_peer_closed: false })
     }
 
     fn describe(&self, error: &Error) -> String {
         use AlertDescription::{BadCertificate, CertificateUnknown, UnknownCA};
-        let untrusted = "give the client Odradek's certificate authority, and connect by a name in the certificate";
         match (Greeting::of(&self.first_bytes), error) {
             (Some(Greeting::Tls), Error::AlertReceived(alert @ (BadCertificate | CertificateUnknown | UnknownCA))) => {
-                format!("the client refused the certificate ({alert:?}); {untrusted}")
+                format!("the client refused the certificate ({alert:?}); {REMEDY}")
             }
             // OpenSSL sends this alert of TLS 1.3 without encryption.
             (Some(Greeting::Tls), Error::DecryptError) if self.connection.is_handshaking() => {
-                format!("the client ended the TLS handshake, probably at the certificate; {untrusted}")
+                format!("the client ended the TLS handshake, probably at the certificate; {REMEDY}")
             }
             (Some(Greeting::Tls), _) => format!("TLS failed: {error}"),
             (Some(Greeting::Unknown) | None, _) => "the client does not use TLS, which this port requires".to_owned(),
@@ -109,9 +110,18 @@ impl TlsSession for Session {
             let state = seeded::with_entropy(&mut self.entropy, || self.connection.process_new_packets());
             // Reading ends with `WouldBlock` unless the client has closed the session.
             self.has_peer_closed = self.connection.reader().read_to_end(data).is_ok();
+            self.has_data |= !data.is_empty();
             state.map_err(|error| self.describe(&error))?;
         }
         Ok(())
+    }
+
+    fn explain_early_close(&self) -> Option<String> {
+        let is_early =
+            Greeting::of(&self.first_bytes) == Some(Greeting::Tls) && !self.has_data && !self.has_peer_closed;
+        is_early.then(|| {
+            format!("the client closed the connection before any request, probably at the certificate; {REMEDY}")
+        })
     }
 
     fn has_peer_closed(&self) -> bool {

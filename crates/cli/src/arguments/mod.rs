@@ -75,7 +75,7 @@ pub enum Command {
     Export(Export),
     /// Replay a run in the desktop app.
     View(View),
-    /// Start the cluster on real sockets, for any Kafka or AMQP client.
+    /// Start the cluster on real sockets, for any client of Kafka, AMQP, OpenWire or STOMP.
     Serve(Serve),
     /// Repeat a run on real Kafka, RabbitMQ or ActiveMQ and compare the results.
     #[command(after_help = "Exit status: 0 if they agree, 1 if they differ, 4 if they are not comparable.")]

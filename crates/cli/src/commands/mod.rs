@@ -111,7 +111,7 @@ fn without_password(set: &str) -> String {
     let path = set.split_once('=').map_or(set, |(path, _)| path).trim();
     let key = path.rsplit('.').next().unwrap_or(path).to_ascii_lowercase();
     let is_secret = path == "user" || ["password", "_pass", "secret"].iter().any(|end| key.ends_with(end));
-    if is_secret { format!("{path}=(hidden)") } else { set.to_owned() }
+    if is_secret { format!("{path}=(hidden)") } else { scenario::hide_url_passwords(set.to_owned()) }
 }
 
 /// Returns the first unexpected violation, or else the first one, with its number counted from 1.

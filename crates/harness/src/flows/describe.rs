@@ -36,6 +36,8 @@ pub struct Description<'a> {
     pub queries: &'a [&'a FlowEnd],
     /// A clause about the work that still waited in the brokers at the end.
     pub backlog: Option<&'a str>,
+    /// A clause about a request of those services that a broker has refused, such as a login.
+    pub refusal: Option<&'a str>,
 }
 
 impl Description<'_> {
@@ -89,7 +91,11 @@ impl Description<'_> {
                 let inputs = count(self.input_count(), "input");
                 let yet = if anomaly == Anomaly::Unfinished { " yet at the end of the run" } else { "" };
                 let (reason, evidence) = self.reason(first);
-                let detail = format!("{}; {reason}{}", self.input(first, group), self.empty_end_advice());
+                let reason = match self.refusal.filter(|_| self.outputs.is_empty()) {
+                    Some(refusal) if anomaly == Anomaly::Unfinished => refusal.to_owned(),
+                    _ => reason + &self.empty_end_advice(),
+                };
+                let detail = format!("{}; {reason}", self.input(first, group));
                 (format!("{total} of {inputs} {} no output{yet}", verb(total, "has", "have")), (detail, evidence))
             }
         };

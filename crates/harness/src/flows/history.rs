@@ -33,6 +33,8 @@ pub struct History {
     pub(super) servers: Set<Name>,
     /// The time of the last acknowledgement or new commit before the final read, in nanoseconds.
     pub(super) last_consumed: Option<u64>,
+    /// The reason of the first request that a broker has refused, by the node that sent it.
+    pub(super) refusals: Map<Name, Box<str>>,
     /// Whether a process of an original broker has started.
     has_original: bool,
     /// The highest commits, by group.
@@ -77,6 +79,9 @@ impl History {
             }
             EventKind::FaultEnded { fault } => {
                 self.faults.iter_mut().filter(|it| it.id == fault).for_each(|it| _ = it.ended.get_or_insert(event.at));
+            }
+            EventKind::RequestRefused { peer, ref reason } => {
+                _ = self.refusals.entry(peer).or_insert_with(|| reason.clone())
             }
             EventKind::ServerReady => _ = self.servers.insert(event.node),
             EventKind::QueryRan { query, .. } => _ = self.queries.insert((query, event.node)),

@@ -76,6 +76,8 @@ struct Circumstances<'a> {
     last_work: Option<u64>,
     /// See [`Fold::backlog`](crate::component::Fold::backlog).
     backlog: Option<String>,
+    /// A clause about a request of the services that a broker has refused.
+    refusal: Option<String>,
     /// The ids of the inputs of other flows that lead to the same end.
     other_inputs: BTreeSet<Bytes>,
     /// `expect.allow`.
@@ -104,12 +106,15 @@ fn circumstances<'a>(sources: &Sources<'a>, flow: &'a Flow, log: &'a Log) -> Cir
         false => services.contains(&service),
     };
     let is_relevant = |stop: &&Stop| is_involved(service_of(stop.node)) || history.servers.contains(&stop.node);
+    let refusal = history.refusals.iter().find(|(node, _)| is_involved(service_of(**node)));
+    let refusal = refusal.map(|(node, reason)| format!("a broker refused a request of {node}: {reason}"));
     Circumstances {
         end: history.verify.map_or(0, |verify| verify.at),
         stops: history.stops.iter().filter(is_relevant).copied().collect(),
         faults: &history.faults,
         queries: flow.ends().filter(|end| sources.is_query(end)).collect(),
         last_work: history.last_consumed.filter(|_| flow.destinations().any(|to| sources.is_query(to))),
+        refusal,
         backlog: sources.folds.iter().find_map(|fold| fold.backlog()),
         services,
         other_inputs: other_inputs(sources, flow),
@@ -172,6 +177,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
         faults: run.faults,
         queries: &run.queries,
         backlog: run.backlog.as_deref(),
+        refusal: run.refusal.as_deref(),
     };
     let no_input_id = description.no_id(&comparison.inputs_without_id, inputs.items.len() - excluded.len(), "input");
     let no_output_id = description.no_id(&comparison.outputs_without_id, entries.len(), "output");

@@ -135,11 +135,12 @@ impl Failure {
     ) -> Failure {
         let obstacles = describe_obstacles(log, node);
         let lines = if obstacles.is_empty() { quote_last_lines(log, node, 0) } else { String::new() };
-        let help = match log.warnings.iter().any(|it| it.node == node && it.problem == "openwire") {
-            true => "On ActiveMQ, give it the address {openwire}, or an alias without a port".to_owned(),
-            false => {
-                format!("Give it the address {address} in `env` or `command`, or use localhost:{port}")
-            }
+        // These problems have remedies of their own, and concern an address that the program has already.
+        let is_explained = |problem: &str| ["openwire", "tls-port", "tls-failed", "bad-protocol"].contains(&problem);
+        let explained = log.warnings.iter().find(|it| it.node == node && is_explained(&it.problem));
+        let help = match explained.and_then(|it| state::program_warning_help(&it.problem)) {
+            Some(help) => help.trim_end_matches('.').to_owned(),
+            None => format!("Give it the address {address} in `env` or `command`, or use localhost:{port}"),
         };
         let message =
             format!("the run proved nothing: {service} never sent a request to a broker{obstacles}. {help}{lines}");
@@ -161,6 +162,7 @@ pub(super) fn describe_obstacles(log: &ProgramLog, node: &str) -> String {
     let kinds = [
         ("address-refused", "it was refused at", ", which no node of the scenario has"),
         ("unserved-protocol", "it was refused at", ", which needs --original"),
+        ("tls-port", "it was refused at", ", a port of TLS, which needs `tls = true`"),
         ("loopback-only", "it was refused at", ", which listens only at 127.0.0.1"),
         ("bad-protocol", "it sent", ""),
         ("tls-failed", "it could not connect to", ""),

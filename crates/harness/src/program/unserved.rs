@@ -1,6 +1,8 @@
-//! Recognises the ports on which an original broker serves a protocol that no built-in one has.
+//! Recognises the ports on which an original broker serves a protocol that no built-in one has, and those of TLS.
 
-use plan::Plan;
+use plan::{Plan, Stub};
+
+const HTTPS_PORT: u16 = 443;
 
 /// The usual ports of RabbitMQ's plugins and of ActiveMQ's connectors. A port that the run's brokers serve has a route,
 /// and is never looked up here.
@@ -24,11 +26,14 @@ pub(super) fn refusal(plan: &Plan, host: &str, port: u16) -> (&'static str, Stri
     let is_broker = name == "localhost"
         || (1..=plan.cluster.brokers as i32).any(|id| trace::broker_name(id).as_str() == name)
         || plan.cluster_aliases.iter().any(|alias| alias.host == name);
+    let has_name = |stub: &Stub| stub.name == name || stub.aliases.iter().any(|alias| alias.host == name);
+    let is_plain_stub = plan.stubs.iter().any(|stub| !stub.tls && has_name(stub));
     let is_built_in = plan.cluster.brokers > 0 && !plan.original.is_selected();
     match PORTS.iter().find(|(usual, _)| *usual == port) {
         Some((_, protocol)) if is_broker && is_built_in => {
             ("unserved-protocol", format!("{host}:{port}, the port of {protocol}"))
         }
+        _ if plan.lacks_tls_at(port) || port == HTTPS_PORT && is_plain_stub => ("tls-port", format!("{host}:{port}")),
         _ => ("address-refused", format!("{host}:{port}")),
     }
 }

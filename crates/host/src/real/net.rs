@@ -651,6 +651,8 @@ impl Receiver {
             if shared.process.is_dead() {
                 return std::future::pending().await;
             }
+            let early_close = shared.external.as_ref().and_then(|it| it.borrow().tls.as_ref()?.explain_early_close());
+            early_close.into_iter().for_each(|reason| shared.explain_refusal(reason));
             return Err(shared.report_closed(ended));
         }
     }

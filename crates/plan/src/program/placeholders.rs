@@ -23,8 +23,12 @@ impl Plan {
         let (mut expanded, mut copied) = (String::new(), 0);
         for (start, name) in find(text) {
             if let Some(value) = self.placeholder(name, node) {
+                let end = start + name.len() + "{}".len();
+                let is_in_url =
+                    name.starts_with(PASSWORD) && text[..start].contains("://") && text[end..].starts_with('@');
+                let value = if is_in_url { crate::server::percent_encode(&value) } else { value };
                 expanded.extend([&text[copied..start], &value]);
-                copied = start + name.len() + "{}".len();
+                copied = end;
             }
         }
         expanded + &text[copied..]
@@ -36,7 +40,7 @@ impl Plan {
             return Some(value(self));
         }
         if let Some(user) = name.strip_prefix(PASSWORD) {
-            return self.security.users.iter().find(|it| it.name == user).map(|it| it.password.clone());
+            return self.password_of(user).map(str::to_owned);
         }
         let addresses = self.addresses(self.system.client_port()).into_iter();
         let url = |address: String| (self.system.catalogue().url)(self, &address);

@@ -56,7 +56,9 @@ fn with_remedy(error: &str, cluster: &Cluster) -> String {
     if let Some(error) = error.strip_suffix(SEE_LOG) {
         format!("{error} Pass {{url}} to the program, or declare its user with [[user]]")
     } else if error.starts_with("530 NOT_ALLOWED - vhost ") && error.ends_with(" not found") {
-        format!("{error}. The default virtual host is `{virtual_host}`: set `default_vhost` in [cluster.config]")
+        format!(
+            "{error}. The default virtual host is `{virtual_host}`: set `default_vhost` in [cluster.config], or add to `vhosts` in [cluster]"
+        )
     } else {
         error.to_owned()
     }

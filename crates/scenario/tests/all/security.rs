@@ -14,6 +14,7 @@ const USER: &str = "[[user]]\nname = 'shop'\npassword = 'hunter/2'\n";
 fn with_tls_the_placeholders_name_its_schemes_and_ports() {
     for (cluster, placeholders, expected) in [
         ("controllers = 1", "{bootstrap} {password:shop}", "broker-1:9093,broker-2:9093 hunter/2"),
+        ("controllers = 1", "amqps://shop:{password:shop}@mq", "amqps://shop:hunter%2F2@mq"),
         (
             "system = 'rabbitmq'",
             "{url} {management}",

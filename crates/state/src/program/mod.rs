@@ -64,6 +64,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "unseeded-random" => format!("may read random numbers from the processor, in {subject}"),
         "bad-protocol" => format!("sent {subject}"),
+        "tls-port" => format!("was refused a connection to {subject}, a port of TLS"),
         "tls-failed" => format!("could not connect to {subject}"),
         "openwire" if subject.starts_with("OpenWire") => format!("sent {subject}"),
         "openwire" => format!("was refused a connection to {subject}, the port of OpenWire"),
@@ -121,7 +122,11 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
             "The selector is not evaluated, so a message that stays in the queue is not held against the program."
         }
         "bad-protocol" => {
-            "Check that the address is that of the right broker or stub. For TLS, write `tls = true` in its table. Switch off HTTP/2; for a protocol that is not built in, use --original."
+            "Check that the address is that of the right broker or stub. TLS needs `tls = true` there, HTTP/2 must be \
+             switched off, and a protocol that is not built in needs --original."
+        }
+        "tls-port" => {
+            "Write `tls = true` in [cluster] or in the [[stub]]. Its `aliases` need the host, without the port."
         }
         "tls-failed" => {
             "A program needs TLS where the scenario has `tls = true`, with the authority in {ca} or {truststore}."

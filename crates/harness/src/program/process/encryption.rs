@@ -25,6 +25,15 @@ impl Process<'_> {
         self.sessions.insert(id, Session { tls, address, written: 0, has_failed: false });
     }
 
+    /// Forgets the session of a socket that the program has closed. A process that has never used TLS for a request, and
+    /// leaves a session unused, has probably refused the certificate.
+    pub(super) fn end_tls(&mut self, id: ConnectionId) {
+        let Some(Session { tls, address, has_failed: false, .. }) = self.sessions.remove(&id) else { return };
+        if let Some(reason) = tls.explain_early_close().filter(|_| !self.has_used_tls) {
+            self.warn("tls-failed", format!("{address}: {reason}"));
+        }
+    }
+
     /// Replaces the bytes of a write by the application data that they complete, which may be none.
     pub(super) fn decrypt(&mut self, output: Output) -> Output {
         let Output::Wrote(id, bytes) = &output else { return output };
@@ -35,6 +44,7 @@ impl Process<'_> {
         }
         let mut data = Vec::new();
         let result = session.tls.decrypt(bytes, &mut data);
+        self.has_used_tls |= !data.is_empty();
         // The response takes its place among the inputs, since the records of TLS must keep their order.
         if session.tls.has_output() {
             self.connections.add_input(Input::Received(id, Vec::new()), self.connections.cause());

@@ -86,6 +86,7 @@ pub async fn execute(
         folder,
         connections,
         sessions: Map::new(),
+        has_used_tls: false,
         local,
         listeners,
         ports,
@@ -97,6 +98,10 @@ pub async fn execute(
     node.launched_at.set(run.world.now_ns());
     let result = process.drive(program).await;
     process.finish_lines();
+    if !process.has_sigterm {
+        let open: Vec<ConnectionId> = process.sessions.keys().copied().collect();
+        open.into_iter().for_each(|id| process.end_tls(id));
+    }
     let cause = process.connections.cause();
     let exit = result
         .map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.state.programs.log.borrow())))?;
@@ -116,6 +121,8 @@ struct Process<'a> {
     connections: Connections,
     /// The connections that have TLS.
     sessions: Map<ConnectionId, encryption::Session>,
+    /// Whether the program has sent application data over TLS.
+    has_used_tls: bool,
     /// `None` unless the process is an original broker's.
     local: Option<Rc<LocalSockets>>,
     listeners: Listeners,
@@ -267,7 +274,7 @@ impl<'a> Process<'a> {
             Output::HalfClosed(id) => self.connections.end(id, CloseKind::HalfClose),
             Output::Closed(id) => {
                 self.steps.on_closed(id);
-                self.sessions.remove(&id);
+                self.end_tls(id);
                 self.connections.end(id, CloseKind::Close);
             }
             Output::Unreachable(address) => _ = self.warn("unreachable", address),
