@@ -34,12 +34,7 @@ fn exchange_plain(ready: &Value, request: &[u8]) -> Vec<u8> {
 fn exchange_over_tls(ready: &Value, authority: &str, request: &[u8]) -> Vec<u8> {
     let (host, port) = ready["bootstrap"].as_str().unwrap().split_once(':').unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_tls-client"));
-    command
-        .args([host, port, authority])
-        
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null());
+    command.args([host, port, authority]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     // Kafka closes the connection only after the client's `close_notify`.
     command.envs((request == API_VERSIONS).then_some(("HALF_CLOSE", "1")));
     let mut client = command.spawn().unwrap();

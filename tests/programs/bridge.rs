@@ -50,7 +50,7 @@ fn a_program_gets_its_env_and_changes_only_copies_of_its_files() {
 
 #[test]
 fn other_addresses_and_protocols_cost_the_connection_and_are_named_once() {
-    let script = r"for i in 1 2; do ./client ping db 5432; done; ./client ping broker-1 9093
+    let script = r"for i in 1 2; do ./client ping db 5432; done; ./client ping broker-1 9094
         printf '\026\003\001\002' | ./client send broker-1 9092
         printf 'GET / HTTP/1.1\r\n\r\n' | ./client send localhost 9092
         ./client produce a";
@@ -58,12 +58,10 @@ fn other_addresses_and_protocols_cost_the_connection_and_are_named_once() {
     run.assert_ends(0, &["was refused a connection to db:5432"]);
     assert_eq!(run.lines()[..3], ["Connection refused"; 3]);
     assert_eq!(run.lines()[3..], ["Connection reset by peer"; 2]);
-    let bad = |bytes: &str| format!("bad-protocol: {bytes}:9092, which expects Kafka's protocol in plain text");
+    let bad = |bytes: &str| format!("bad-protocol: {bytes}:9092, which expects Kafka's protocol");
+    let with_tls = bad("TLS to broker-1") + " in plain text unless it has `tls = true`";
     let refused = |address: &str| format!("address-refused: {address}");
-    assert_eq!(
-        run.warnings(),
-        [refused("db:5432"), refused("broker-1:9093"), bad("TLS to broker-1"), bad("HTTP to localhost")]
-    );
+    assert_eq!(run.warnings(), [refused("db:5432"), refused("broker-1:9094"), with_tls, bad("HTTP to localhost")]);
 }
 
 #[test]

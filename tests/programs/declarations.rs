@@ -43,7 +43,7 @@ fn the_final_read_finds_the_messages_of_a_queue_that_only_the_program_declares()
     let run = declare("own-queue", true, CRASH);
     run.assert_ends(0, &["PASS"]);
     assert!(!run.text.contains("not checked"), "{}", run.text);
-    assert_eq!(run.lines(), ["amqp://shop:p%40ss@broker-1:5672/post"]);
+    assert_eq!(run.lines(), ["amqp://shop:****@broker-1:5672/post"]);
 }
 
 #[test]

@@ -48,12 +48,6 @@ fn a_login_at_a_cluster_without_users_is_refused_with_the_remedy() {
 }
 
 #[test]
-fn a_program_that_gives_up_after_api_versions_gets_a_warning_about_users() {
-    let run = run_commands("sasl-versions", "for attempt in 1 2 3; do versions | send; done", "");
-    assert!(run.text.contains("app sent no request but ApiVersions"), "{}", run.text);
-}
-
-#[test]
 fn a_mechanism_that_is_not_served_or_has_no_user_gets_a_warning() {
     let warning = |mechanisms: &str, user: &str| {
         let cluster = format!("[cluster]\nconfig = {{ sasl.enabled.mechanisms = '{mechanisms}' }}");

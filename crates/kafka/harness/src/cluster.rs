@@ -19,7 +19,7 @@ use trace::{EventId, Name, QuorumRole, ZabRole, broker_id, broker_name};
 use crate::coverage::KafkaStates;
 use crate::fold::KafkaFold;
 use crate::metrics::awaits_replica;
-use crate::observer::{self, Handshakes, Origins};
+use crate::observer::{self, Origins};
 use crate::{context, files, keys, nodes, results, scan, services};
 
 /// A Kafka cluster with ZooKeeper or KRaft.
@@ -27,7 +27,6 @@ use crate::{context, files, keys, nodes, results, scan, services};
 pub(crate) struct Kafka {
     /// The records that programs have sent.
     origins: Rc<RefCell<Origins>>,
-    handshakes: Rc<Handshakes>,
 }
 
 impl Component for Kafka {
@@ -36,13 +35,13 @@ impl Component for Kafka {
     }
 
     fn listeners(&self, plan: &Plan) -> Vec<Listener> {
-        let (origins, handshakes) = (self.origins.clone(), self.handshakes.clone());
+        let origins = self.origins.clone();
         vec![Listener {
             nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
             port: services::KAFKA_PORT,
             framing: broker::kafka_framing(),
             is_balanced: true,
-            observer: Some(Rc::new(move |_, host| observer::observer(host, origins.clone(), handshakes.clone()))),
+            observer: Some(Rc::new(move |_, host| observer::observer(host, origins.clone()))),
             steps: Some(crate::steps::readers()),
             required_address: Some("{bootstrap}"),
         }]
@@ -80,7 +79,7 @@ impl Component for Kafka {
     }
 
     fn warnings(&self, plan: &Plan, run_data: &RunData) -> Vec<Warning> {
-        keys::check(plan, run_data).into_iter().chain(self.handshakes.warnings(plan)).collect()
+        keys::check(plan, run_data)
     }
 }
 

@@ -42,12 +42,12 @@ impl Users {
     }
 
     pub(crate) fn must_log_in(&self, peer: Name) -> bool {
-        !self.is_empty() && (is_external(peer) || self.is_client_node.as_ref().is_some_and(|it| it(peer)))
+        !self.is_empty() && self.advertises_sasl_to(peer)
     }
 
-    /// Whether ApiVersions lists the SASL APIs. Kafka always lists them. Nodes that need no login get the response
-    /// without them, because its size is a part of a run's fingerprint.
+    /// Whether ApiVersions lists the SASL APIs. Kafka always lists them. Built-in nodes get the response without them,
+    /// because its size is a part of a run's fingerprint.
     pub(crate) fn advertises_sasl_to(&self, peer: Name) -> bool {
-        is_external(peer) || self.must_log_in(peer)
+        is_external(peer) || self.is_client_node.as_ref().is_some_and(|it| it(peer))
     }
 }

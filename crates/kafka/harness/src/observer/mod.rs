@@ -2,7 +2,6 @@
 //!
 //! Reads need no observer: the brokers record what they serve, and the coordinators record the commits.
 
-mod handshakes;
 mod origins;
 #[cfg(test)]
 mod tests;
@@ -17,7 +16,6 @@ use host::Host;
 use plan::Plan;
 use trace::{EventId, EventKind, Name};
 
-pub(crate) use self::handshakes::Handshakes;
 pub(crate) use self::origins::Origins;
 use self::writes::Writes;
 
@@ -32,15 +30,14 @@ pub(super) fn install_origins(plan: &Plan, origins: Rc<RefCell<Origins>>) {
 }
 
 /// Creates the observer for a process of a program.
-pub(crate) fn observer(host: &Host, origins: Rc<RefCell<Origins>>, handshakes: Rc<Handshakes>) -> Box<dyn Observer> {
+pub(crate) fn observer(host: &Host, origins: Rc<RefCell<Origins>>) -> Box<dyn Observer> {
     let writes = Writes::new(host.name(), host.wants_text());
-    Box::new(KafkaObserver { host: host.clone(), origins, handshakes, writes })
+    Box::new(KafkaObserver { host: host.clone(), origins, writes })
 }
 
 struct KafkaObserver {
     host: Host,
     origins: Rc<RefCell<Origins>>,
-    handshakes: Rc<Handshakes>,
     writes: Writes,
 }
 
@@ -56,7 +53,6 @@ impl Observer for KafkaObserver {
     }
 
     fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
-        self.handshakes.on_request(self.host.name(), frame);
         let events = self.writes.on_request(connection, frame, &mut self.origins.borrow_mut());
         self.emit(events, cause)
     }

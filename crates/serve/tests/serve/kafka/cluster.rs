@@ -74,7 +74,7 @@ fn frames_between_nodes_of_one_process_have_a_peer_name_and_a_cause() {
     assert!(exchanged_frames, "the controller and the broker exchange frames");
     // Only frames from the probe, which is not a node, have no cause.
     let unexpected = events.iter().filter(|event| match event.kind {
-        EventKind::FrameDelivered(info) => event.cause.0 == 0 && info.peer != Name::new("127.0.0.1"),
+        EventKind::FrameDelivered(info) => event.cause.0 == 0 && info.peer != Name::new("serve"),
         EventKind::ConnectionClosed { reason, .. } => reason == CloseReason::BadFrame,
         _ => false,
     });
