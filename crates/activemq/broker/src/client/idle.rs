@@ -5,7 +5,7 @@ use std::time::Duration;
 /// OpenWire's `maxInactivityDurationInitalDelay`.
 pub const OPENWIRE_INITIAL_DELAY: Duration = Duration::from_secs(10);
 
-/// The timer that gives a silent peer up. The Java client has the same one.
+/// The timer that detects an idle peer, whose connection is then closed. The Java client has the same one.
 pub struct IdleMonitor {
     /// The time at which to call [`IdleMonitor::check`].
     pub next_check: Duration,

@@ -136,7 +136,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Whether a test of the oracles wants this message confirmed and lost.
+    /// Whether to confirm this message without storing it, which tests of the oracles enable.
     pub fn drops_record(&self) -> bool {
         self.host.buggify(host::DROP_RECORDS, self.cause)
     }

@@ -1,4 +1,4 @@
-//! Sends keep-alives to a client, and gives a silent one up (`InactivityMonitor`).
+//! Sends keep-alives to a client, and disconnects an idle one (`InactivityMonitor`).
 
 use std::time::Duration;
 

@@ -6,10 +6,10 @@ use trace::Settlement;
 
 /// Reads one connection of a protocol.
 pub trait Reader {
-    /// The protocol's words for steps.
+    /// The protocol's names for steps.
     fn names(&self) -> &'static StepNames;
 
-    /// Reads a frame that the program sends. Also returns the id of the response, if the program asks for one.
+    /// Reads a frame that the program sends. Also returns the id of the response, if the frame requests one.
     fn on_sent(&mut self, frame: &Bytes) -> Option<(Request, Option<String>)>;
 
     /// Reads a frame that the program gets.
@@ -51,6 +51,8 @@ pub enum Request {
     Rollback(String),
     /// The description of a frame whose effect is unknown.
     Unreadable(&'static str),
+    /// A frame that has no effect on messages, or that the broker refuses. Its response answers no other request.
+    Other,
 }
 
 /// A command of the broker.

@@ -1,7 +1,7 @@
 //! Follows a program's connection of OpenWire or STOMP, and finds its events and its steps.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use activemq_broker::DEAD_LETTER_QUEUE;
@@ -63,6 +63,10 @@ enum Pending {
     Write(Unconfirmed, Deliveries),
     /// The transaction and the message.
     TransactedSend(String, u64),
+    /// A settlement outside a transaction. Its deliveries are unsettled again if the broker refuses it.
+    Settle(Deliveries),
+    /// A request whose response has no effect.
+    Other,
 }
 
 /// One connection. Each use needs an instance of its own, and discards the other kind of result.
@@ -73,8 +77,8 @@ pub struct Connection {
     deliveries: Deliveries,
     client: Rc<Client>,
     transactions: BTreeMap<String, Work>,
-    /// Each with the step of its response.
-    pending: BTreeMap<String, (Pending, Step)>,
+    /// Each with the step of its response, oldest first. A STOMP client may use one receipt for several requests.
+    pending: BTreeMap<String, VecDeque<(Pending, Option<Step>)>>,
 }
 
 /// The stream of the requests outside transactions.
@@ -108,7 +112,22 @@ impl Connection {
     }
 
     fn on_request(&mut self, frame: &Bytes, out: &mut Vec<Observation>) -> Option<Step> {
-        let ((request, id), names) = (self.reader.on_sent(frame)?, self.reader.names());
+        let (request, id) = self.reader.on_sent(frame)?;
+        let (step, pending) = self.apply(request, out).unwrap_or((None, Pending::Other));
+        let Some(id) = id else {
+            let is_silent = matches!(pending, Pending::Write(..));
+            self.end_without_response(pending, out);
+            return step.map(|step| if is_silent { step.with_detail(WITHOUT_CONFIRMS) } else { step });
+        };
+        let has_response_step = !matches!(pending, Pending::Settle(_) | Pending::Other);
+        let response = step.as_ref().filter(|_| has_response_step).map(Step::response);
+        self.pending.entry(id).or_default().push_back((pending, response));
+        step
+    }
+
+    /// `None` if the request has no step, and its response no effect.
+    fn apply(&mut self, request: Request, out: &mut Vec<Observation>) -> Option<(Option<Step>, Pending)> {
+        let names = self.reader.names();
         let (step, pending) = match request {
             Request::Send { message, transaction } => self.send(*message, transaction, out),
             Request::Subscribe { consumer, source } => self.subscribe(consumer.into(), source, out),
@@ -122,6 +141,7 @@ impl Connection {
                 out.push(Observation::Unreadable(frame));
                 return None;
             }
+            Request::Other => return None,
             Request::Settle { range, outcome, transaction } => return self.settle(&range, outcome, transaction, out),
             Request::Commit(transaction) => {
                 let Work { transaction, settled, stream } = self.transactions.remove(&transaction)?;
@@ -131,30 +151,17 @@ impl Connection {
             Request::Rollback(transaction) => {
                 let Work { settled, stream, .. } = self.transactions.remove(&transaction)?;
                 self.deliveries.extend(settled);
-                return Some(Step::new(names.rollback.into(), Role::Rollback).covering(stream, 0..=i64::MAX));
+                (Step::new(names.rollback.into(), Role::Rollback).covering(stream, 0..=i64::MAX), Pending::Other)
             }
         };
-        match (id, pending) {
-            (Some(id), pending) => {
-                // A STOMP client may use one receipt for all its requests.
-                if let Some((earlier, _)) = self.pending.insert(id, (pending, step.response())) {
-                    self.end_without_response(earlier, out);
-                }
-                Some(step)
-            }
-            (None, pending) => {
-                let is_silent = matches!(pending, Pending::Write(..));
-                self.end_without_response(pending, out);
-                Some(if is_silent { step.with_detail(WITHOUT_CONFIRMS) } else { step })
-            }
-        }
+        Some((Some(step), pending))
     }
 
     fn end_without_response(&mut self, pending: Pending, out: &mut Vec<Observation>) {
         match pending {
             Pending::Subscribe(consumer) => self.start(&consumer, out),
             Pending::Write(unconfirmed, _) => unconfirmed.end_without_response(out),
-            Pending::TransactedSend(..) => {}
+            Pending::TransactedSend(..) | Pending::Settle(_) | Pending::Other => {}
         }
     }
 
@@ -185,7 +192,8 @@ impl Connection {
     fn subscribe(&mut self, id: Rc<str>, source: Source, out: &mut Vec<Observation>) -> (Step, Pending) {
         self.unsubscribe(&|it| it == &*id, "closed", out);
         let step = Step::new(format!("{} {}", self.reader.names().subscribe, label(&source.address)), Role::Control);
-        let (queue, stream) = (queue(&source.address, &source.client_id, &source.name), self.next_number());
+        let address = members(&source.address).find(|it| is_topic(it)).unwrap_or_else(|| source.address.clone());
+        let (queue, stream) = (queue(&address, &source.client_id, &source.name), self.next_number());
         let consumer = Consumer { source, queue, stream: Stream::Connection(stream), is_started: false };
         self.consumers.insert(id.clone(), consumer);
         (step.with_item(self.item(REQUESTS, None)), Pending::Subscribe(id))
@@ -214,7 +222,7 @@ impl Connection {
         outcome: Settlement,
         transaction: Option<String>,
         out: &mut Vec<Observation>,
-    ) -> Option<Step> {
+    ) -> Option<(Option<Step>, Pending)> {
         let current = take(&mut self.deliveries, range, &self.consumers);
         // The items of steps belong to one connection.
         let tags = current.first_key_value().zip(current.last_key_value());
@@ -235,31 +243,49 @@ impl Connection {
             Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_detail(NO_REQUEUE),
             _ => Step::new(names.acknowledge.into(), Role::Acknowledge),
         };
-        match transaction {
-            None => out.extend(events),
+        let pending = match transaction {
+            None => {
+                out.extend(events);
+                // After a failover, the refusal may be due to an earlier attempt that has succeeded.
+                if is_current { Pending::Settle(taken) } else { Pending::Other }
+            }
             Some(transaction) => {
                 let work = self.work(&transaction);
                 events.for_each(|event| work.transaction.push(event));
                 work.settled.extend(taken.into_iter().filter(|_| is_current));
                 let stream = work.stream.clone();
                 step = step.with_detail(IN_A_TRANSACTION).with_item(self.item(stream, None));
+                Pending::Other
             }
-        }
+        };
+        let step = cover.into_iter().fold(step, |step, it| step.covering(it.0, it.1));
         // A client drops an expired message before its application sees it.
-        (outcome != Settlement::Requeue).then(|| cover.into_iter().fold(step, |step, it| step.covering(it.0, it.1)))
+        Some(((outcome != Settlement::Requeue).then_some(step), pending))
     }
 
     fn on_notice(&mut self, frame: &Bytes, out: &mut Vec<Observation>) -> Option<Step> {
         match self.reader.on_received(frame)? {
             Notice::Deliver { consumer, key, message } => self.deliver(&consumer, key, &message, out),
-            Notice::Response { request, error } => match request.and_then(|it| self.pending.remove(&it)) {
-                Some((pending, response)) => {
-                    self.on_response(pending, error.is_some(), out);
-                    Some(response.or_error(error.as_deref()))
+            Notice::Response { request, error } => {
+                let (pending, response) =
+                    request.and_then(|it| self.take_pending(&it)).unwrap_or((Pending::Other, None));
+                self.on_response(pending, error.is_some(), out);
+                match response {
+                    Some(response) => Some(response.or_error(error.as_deref())),
+                    None => Some(Step::new(self.reader.names().error.into(), Role::Control).with_detail(&error?)),
                 }
-                None => Some(Step::new(self.reader.names().error.into(), Role::Control).with_detail(&error?)),
-            },
+            }
         }
+    }
+
+    /// Removes the oldest request with this id, since the broker responds in order.
+    fn take_pending(&mut self, id: &str) -> Option<(Pending, Option<Step>)> {
+        let requests = self.pending.get_mut(id)?;
+        let oldest = requests.pop_front();
+        if requests.is_empty() {
+            self.pending.remove(id);
+        }
+        oldest
     }
 
     fn on_response(&mut self, pending: Pending, is_error: bool, out: &mut Vec<Observation>) {
@@ -275,19 +301,29 @@ impl Connection {
                 let work = self.transactions.get_mut(&transaction).filter(|_| is_error);
                 work.into_iter().for_each(|work| work.transaction.remove_publish(message));
             }
+            (Pending::Settle(deliveries), true) => {
+                let reported = deliveries.iter().filter(|(_, it)| !it.is_final);
+                out.extend(reported.map(|(tag, it)| settled(it.queue, it.message, *tag, Settlement::Requeue)));
+                self.deliveries.extend(deliveries);
+            }
+            (Pending::Settle(_), false) | (Pending::Other, _) => {}
         }
     }
 
     fn deliver(&mut self, id: &str, key: String, delivered: &Message, out: &mut Vec<Observation>) -> Option<Step> {
         self.start(id, out);
         let (consumer, Consumer { source, queue, stream, .. }) = self.consumers.get_key_value(id)?;
-        let is_list = is_queue(&source.address) && source.address.contains([',', '*', '>']);
-        let queue = if is_list { queue_name(&delivered.address) } else { *queue };
+        // In a list of topics and queues, only the message shows its origin.
+        let is_mixed = members(&source.address).any(|it| is_topic(&it) != is_topic(&source.address));
+        let is_from_topic = is_topic(if is_mixed { &delivered.address } else { &source.address });
+        let is_list =
+            source.address.contains(',') || (is_queue(&source.address) && source.address.contains(['*', '>']));
+        let queue = if is_list && !is_from_topic { queue_name(&delivered.address) } else { *queue };
         let step = Step::new(format!("{} {}", self.reader.names().deliver, label(&source.address)), Role::Input);
         let (consumer, is_automatic) = (consumer.clone(), source.ack_mode == AckMode::Automatic);
         // A subscription that is not durable never delivers again, and with `DUPS_OK_ACKNOWLEDGE` the Java client
         // acknowledges only after thousands of its messages.
-        let is_final = is_automatic || (topic_name(&source.address).is_some() && !source.is_durable);
+        let is_final = is_automatic || (is_from_topic && !source.is_durable);
         let (message, delivery_count) = (ids::of_delivered(delivered), delivered.delivery_count);
         let item = self.item(stream.clone(), Some(delivered));
         let (tag, deaths) = (item.index as u64, (queue.as_str() == DEAD_LETTER_QUEUE).into());
@@ -329,11 +365,21 @@ fn is_queue(address: &str) -> bool {
     address.starts_with("queue://")
 }
 
-/// The queues from which a consumer takes: each of a list, or else its one.
+/// The members of a list of destinations, or else the one address. A member without a scheme has that of the first.
+fn members(address: &str) -> impl Iterator<Item = String> {
+    let scheme = address.split_once("://").map_or("queue", |it| it.0);
+    let complete = move |it: &str| if it.contains("://") { it.to_owned() } else { format!("{scheme}://{it}") };
+    address.split(',').map(str::trim).map(complete)
+}
+
+fn is_topic(address: &str) -> bool {
+    topic_name(address).is_some()
+}
+
+/// The queues from which a consumer takes. All its topics share the one subscription `queue`.
 fn queues(source: &Source, queue: Name) -> impl Iterator<Item = Name> {
-    let is_list = is_queue(&source.address) && source.address.contains(',');
-    let members = source.address.split(',').map(|it| queue_name(it.trim())).filter(move |_| is_list);
-    members.chain((!is_list).then_some(queue))
+    let (topics, others): (Vec<String>, Vec<String>) = members(&source.address).partition(|it| is_topic(it));
+    others.into_iter().map(|it| queue_name(&it)).chain((!topics.is_empty()).then_some(queue))
 }
 
 /// A destination in the name of a step.
@@ -351,7 +397,7 @@ impl Decoder for Connection {
     }
 
     fn on_closed(&mut self, out: &mut Vec<Observation>) {
-        for (pending, _) in std::mem::take(&mut self.pending).into_values() {
+        for (pending, _) in std::mem::take(&mut self.pending).into_values().flatten() {
             if let Pending::Write(unconfirmed, _) = pending {
                 unconfirmed.end(Some(PublishFailure::ConnectionLost), out);
             }

@@ -1,5 +1,7 @@
 //! Reads the frames of STOMP 1.0 to 1.2, with ActiveMQ's conventions.
 
+use std::collections::BTreeSet;
+
 use activemq_stomp::{Frame, Version};
 use bytes::Bytes;
 use trace::Settlement;
@@ -35,11 +37,13 @@ const PREFIXES: [(&str, &str); 6] = [
 pub struct Stomp {
     version: Version,
     client_id: Option<String>,
+    /// The transactions that have begun and not ended.
+    transactions: BTreeSet<String>,
 }
 
 impl Stomp {
     pub fn new() -> Stomp {
-        Stomp { version: Version::V1_0, client_id: None }
+        Stomp { version: Version::V1_0, client_id: None, transactions: BTreeSet::new() }
     }
 
     fn source(&self, frame: &Frame) -> Option<Source> {
@@ -58,9 +62,51 @@ impl Stomp {
         })
     }
 
-    /// The key of a delivery, which `header` has in version 1.2.
-    fn key(&self, frame: &Frame, header: &str) -> Option<String> {
-        let own = frame.header(header).filter(|_| self.version == Version::V1_2);
+    /// `None` if the frame has no effect on messages, or if the broker refuses it.
+    fn request(&mut self, frame: &Frame) -> Option<Request> {
+        let transaction = frame.header("transaction").map(str::to_owned);
+        let is_unknown = transaction.as_ref().is_some_and(|it| !self.transactions.contains(it));
+        Some(match frame.command.as_str() {
+            "BEGIN" => {
+                self.transactions.extend(transaction);
+                return None;
+            }
+            "SEND" | "ACK" | "NACK" if is_unknown => return None,
+            "SEND" => Request::Send { message: message(frame, None)?, transaction },
+            "SUBSCRIBE" if frame.header("browser") != Some("true") => {
+                Request::Subscribe { consumer: consumer(frame, "id")?, source: self.source(frame)? }
+            }
+            // With a subscription's name, the frame deletes a durable subscription that has no consumer.
+            "UNSUBSCRIBE" if frame.header("activemq.subscriptionName").is_none() => {
+                Request::Unsubscribe(consumer(frame, "id")?)
+            }
+            "ACK" => Request::Settle { range: self.range(frame, false)?, outcome: Settlement::Ack, transaction },
+            // ActiveMQ rejects only the named message, in every mode.
+            "NACK" if self.version != Version::V1_0 => {
+                Request::Settle { range: self.range(frame, true)?, outcome: Settlement::Reject, transaction }
+            }
+            "COMMIT" => Request::Commit(self.transactions.take(&transaction?)?),
+            "ABORT" => Request::Rollback(self.transactions.take(&transaction?)?),
+            _ => return None,
+        })
+    }
+
+    /// The deliveries that an `ACK` or a `NACK` names. `None` if its headers are not those of the connection's version.
+    fn range(&self, frame: &Frame, is_single: bool) -> Option<Range> {
+        let [id, subscription, message_id] = ["id", "subscription", "message-id"].map(|name| frame.header(name));
+        let (consumer, last) = match self.version {
+            Version::V1_2 => (None, id?),
+            // ActiveMQ looks an `id` up in every version, but assigns one only in 1.2.
+            _ if id.is_some() => return None,
+            Version::V1_1 => (Some(subscription?), message_id?),
+            Version::V1_0 => (subscription, message_id?),
+        };
+        Some(Range { consumer: consumer.map(escape), first: None, last: last.to_owned(), source: None, is_single })
+    }
+
+    /// The key of a delivery.
+    fn key(&self, frame: &Frame) -> Option<String> {
+        let own = frame.header("ack").filter(|_| self.version == Version::V1_2);
         own.or(frame.header("message-id")).map(str::to_owned)
     }
 }
@@ -73,39 +119,12 @@ impl Reader for Stomp {
     /// The broker refuses a frame that cannot be decoded, so such a frame has no effect.
     fn on_sent(&mut self, frame: &Bytes) -> Option<(Request, Option<String>)> {
         let frame = Frame::decode(frame.clone(), self.version).ok()?;
-        let header = |name| frame.header(name).map(str::to_owned);
-        let transaction = header("transaction");
-        let request = match frame.command.as_str() {
-            "CONNECT" | "STOMP" => {
-                self.version = frame.header("accept-version").and_then(Version::highest_of).unwrap_or(Version::V1_0);
-                self.client_id = header("client-id");
-                return None;
-            }
-            "SEND" => Request::Send { message: message(&frame, None)?, transaction },
-            "SUBSCRIBE" if frame.header("browser") != Some("true") => {
-                Request::Subscribe { consumer: consumer(&frame, "id")?, source: self.source(&frame)? }
-            }
-            // With a subscription's name, the frame deletes a durable subscription that has no consumer.
-            "UNSUBSCRIBE" if frame.header("activemq.subscriptionName").is_none() => {
-                Request::Unsubscribe(consumer(&frame, "id")?)
-            }
-            command @ ("ACK" | "NACK") => {
-                let last = self.key(&frame, "id")?;
-                let consumer = frame.header("subscription").filter(|_| self.version != Version::V1_2).map(escape);
-                // ActiveMQ rejects only the named message, in every mode.
-                let is_single = command == "NACK";
-                let outcome = if is_single { Settlement::Reject } else { Settlement::Ack };
-                Request::Settle {
-                    range: Range { consumer, first: None, last, source: None, is_single },
-                    outcome,
-                    transaction,
-                }
-            }
-            "COMMIT" => Request::Commit(transaction?),
-            "ABORT" => Request::Rollback(transaction?),
-            _ => return None,
-        };
-        Some((request, header("receipt")))
+        if matches!(frame.command.as_str(), "CONNECT" | "STOMP") {
+            self.version = frame.header("accept-version").and_then(Version::highest_of).unwrap_or(Version::V1_0);
+            self.client_id = frame.header("client-id").map(str::to_owned);
+            return None;
+        }
+        Some((self.request(&frame).unwrap_or(Request::Other), frame.header("receipt").map(str::to_owned)))
     }
 
     fn on_received(&mut self, frame: &Bytes) -> Option<Notice> {
@@ -118,7 +137,7 @@ impl Reader for Stomp {
             }
             "MESSAGE" => Notice::Deliver {
                 consumer: consumer(&frame, "subscription")?,
-                key: self.key(&frame, "ack")?,
+                key: self.key(&frame)?,
                 message: message(&frame, frame.header("message-id"))?,
             },
             "RECEIPT" => Notice::Response { request: header("receipt-id"), error: None },
@@ -147,7 +166,9 @@ fn address(destination: &str) -> String {
         known.unwrap_or_else(|| if name.contains("://") { name.to_owned() } else { format!("queue://{name}") })
     };
     let members: Vec<String> = destination.split(',').map(|it| translate(it.trim())).collect();
-    members.join(",").replace(",queue://", ",")
+    // A member without a scheme has that of the first.
+    let (list, has_only_queues) = (members.join(","), members.iter().all(|it| it.starts_with("queue://")));
+    if has_only_queues { list.replace(",queue://", ",") } else { list }
 }
 
 fn message(frame: &Frame, id: Option<&str>) -> Option<Box<Message>> {

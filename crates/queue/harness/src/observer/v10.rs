@@ -65,8 +65,11 @@ type TransactionId = Vec<u8>;
 enum Unsettled {
     /// The queue and the message.
     Delivery(Name, u64),
-    /// A send or a commit.
+    /// A delivery that has an outcome in this transaction, and that the program has not settled. After a
+    /// rollback, the broker accepts another outcome.
+    Enlisted(TransactionId, Name, u64),
     Write(Unconfirmed),
+    Commit(TransactionId, Unconfirmed),
     TransactedSend(TransactionId, u64),
 }
 
@@ -211,7 +214,12 @@ impl Connection {
         let unsettled = match side {
             Side::Program if link.is_coordinator => {
                 let Ok(Control::Discharge { id, fail }) = Control::from_message(&sections) else { return None };
-                Unsettled::Write(self.transactions.remove(&id).filter(|_| !fail)?.commit(out))
+                let work = self.transactions.remove(&id)?;
+                if fail {
+                    self.end_transaction(&id, false);
+                    return None;
+                }
+                Unsettled::Commit(id, work.commit(out))
             }
             Side::Program => self.send(address, &sections, transaction, out),
             Side::Broker => {
@@ -224,9 +232,24 @@ impl Connection {
             _ if !is_settled => drop(self.unsettled.insert((side, session, id), (handle, unsettled))),
             Unsettled::Delivery(queue, message) => out.push(settled(queue, message, id, Settlement::Ack)),
             Unsettled::Write(unconfirmed) => unconfirmed.end_without_response(out),
-            Unsettled::TransactedSend(..) => {}
+            Unsettled::Commit(transaction, unconfirmed) => {
+                unconfirmed.end_without_response(out);
+                self.end_transaction(&transaction, true);
+            }
+            Unsettled::TransactedSend(..) | Unsettled::Enlisted(..) => {}
         }
         Some(())
+    }
+
+    /// Removes the transaction's unsettled deliveries after a commit, and takes their outcomes back after a rollback.
+    fn end_transaction(&mut self, id: &TransactionId, is_committed: bool) {
+        self.unsettled.retain(|_, (_, unsettled)| match unsettled {
+            Unsettled::Enlisted(transaction, queue, message) if transaction == id => {
+                *unsettled = Unsettled::Delivery(*queue, *message);
+                !is_committed
+            }
+            _ => true,
+        });
     }
 
     fn send(
@@ -291,7 +314,8 @@ impl Connection {
             // RabbitMQ releases a message that no queue takes.
             Settlement::Requeue => Some(PublishFailure::Returned),
         };
-        for ((.., id), (_, unsettled)) in self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span) {
+        let covered: Vec<_> = self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span).collect();
+        for (key @ (.., id), (handle, unsettled)) in covered {
             match (unsettled, &transaction) {
                 (Unsettled::Delivery(queue, message), None) => out.push(settled(queue, message, id, outcome)),
                 (Unsettled::Delivery(queue, message), Some(transaction)) => {
@@ -299,6 +323,15 @@ impl Connection {
                         .entry(transaction.clone())
                         .or_default()
                         .push(settled(queue, message, id, outcome));
+                    let enlisted = Unsettled::Enlisted(transaction.clone(), queue, message);
+                    self.unsettled.extend((!disposition.settled).then_some((key, (handle, enlisted))));
+                }
+                (enlisted @ Unsettled::Enlisted(..), _) => {
+                    self.unsettled.extend((!disposition.settled).then_some((key, (handle, enlisted))));
+                }
+                (Unsettled::Commit(transaction, unconfirmed), _) => {
+                    unconfirmed.end(failure, out);
+                    self.end_transaction(&transaction, failure.is_none());
                 }
                 (Unsettled::Write(unconfirmed), _) => unconfirmed.end(failure, out),
                 (Unsettled::TransactedSend(transaction, message), _) => {
@@ -313,7 +346,7 @@ impl Connection {
         for ((sender, session, handle), link) in self.links.extract_if(.., |key, link| has_ended(key, link)) {
             let of_session = (sender, session, 0)..=(sender, session, u32::MAX);
             for (_, (_, unsettled)) in self.unsettled.extract_if(of_session, |_, it| it.0 == handle) {
-                if let Unsettled::Write(unconfirmed) = unsettled {
+                if let Unsettled::Write(unconfirmed) | Unsettled::Commit(_, unconfirmed) = unsettled {
                     unconfirmed.end(Some(PublishFailure::ConnectionLost), out);
                 }
             }

@@ -46,11 +46,12 @@ fn frames_of(handle: u32, id: u32, settled: bool, message: &Message) -> [Bytes; 
 }
 
 fn disposition(first: u32, last: u32, state: DeliveryState) -> Bytes {
+    outcome(first, last, state, true)
+}
+
+fn outcome(first: u32, last: u32, state: DeliveryState, settled: bool) -> Bytes {
     let (role, last, state) = (Role::Receiver, Some(last), Some(state));
-    frame(
-        Performative::Disposition(Disposition { role, first, last, settled: true, state, batchable: false }),
-        Bytes::new(),
-    )
+    frame(Performative::Disposition(Disposition { role, first, last, settled, state, batchable: false }), Bytes::new())
 }
 
 impl Connection {
@@ -133,7 +134,7 @@ fn with_part(frame: &Bytes, part: &Transactional) -> Bytes {
 }
 
 /// A connection whose transaction accepts `one`, sends `two`, and is discharged by delivery 1.
-fn discharged(fail: bool) -> Connection {
+fn discharged(fail: bool, settles: bool) -> Connection {
     let (mut connection, enlisted) = (Connection::new(Role::Receiver, "orders"), Transactional::Enlisted(vec![7]));
     let attach = |handle| {
         let mut request = attach_request(&format!("{handle}"), Role::Sender, None, Some(Target::from("mail")));
@@ -143,7 +144,7 @@ fn discharged(fail: bool) -> Connection {
     connection.send(&[attach(1), with_part(&attach(2), &Transactional::Coordinator)]);
     connection.receive(&transfers(5, 0, false, "one")).take();
     let ([first, last], accepted) =
-        (transfers(1, 0, false, "two"), disposition(0, 0, DeliveryState::Accepted(Accepted {})));
+        (transfers(1, 0, false, "two"), outcome(0, 0, DeliveryState::Accepted(Accepted {}), settles));
     connection.send(&[with_part(&first, &enlisted), last, with_part(&accepted, &enlisted)]);
     assert_eq!(connection.receive(&[with_part(&accepted, &enlisted)]).take(), [""; 0]);
     connection.send(&frames_of(2, 1, false, &Control::Discharge { id: vec![7], fail }.to_message()));
@@ -152,15 +153,30 @@ fn discharged(fail: bool) -> Connection {
 
 #[test]
 fn a_transaction_takes_effect_at_its_commit_unless_the_broker_refuses_that() {
-    let responded = |fail, state| discharged(fail).receive(&[disposition(1, 1, state)]).take().join(", ");
+    let responded = |fail, state| discharged(fail, true).receive(&[disposition(1, 1, state)]).take().join(", ");
     let (accepted, rejected) =
         (DeliveryState::Accepted(Accepted {}), DeliveryState::Rejected(Rejected { error: None }));
     assert_eq!(responded(false, accepted.clone()), "published two to /mail, ack one, confirmed two");
     assert_eq!(responded(false, rejected), "published two to /mail, ack one, nacked two, requeue one");
     assert_eq!(responded(true, accepted), "");
-    let mut connection = discharged(false);
+    let mut connection = discharged(false, true);
     connection.decoder.on_closed(&mut connection.observed);
     assert_eq!(connection.take()[2..], ["connection-lost two", "orders connection-lost"]);
+}
+
+#[test]
+fn an_unsettled_delivery_takes_another_outcome_only_after_its_transaction_has_failed() {
+    let (accepted, rejected) =
+        (DeliveryState::Accepted(Accepted {}), DeliveryState::Rejected(Rejected { error: None }));
+    let rejection = |fail, settles, response: &DeliveryState| {
+        let mut connection = discharged(fail, settles);
+        connection.receive(&[disposition(1, 1, response.clone())]).take();
+        connection.send(&[disposition(0, 0, rejected.clone())]).take().join(", ")
+    };
+    assert_eq!(rejection(true, false, &accepted), "reject one");
+    assert_eq!(rejection(false, false, &rejected), "reject one");
+    assert_eq!(rejection(false, false, &accepted), "");
+    assert_eq!(rejection(true, true, &accepted), "");
 }
 
 #[test]

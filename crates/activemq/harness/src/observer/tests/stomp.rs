@@ -52,6 +52,7 @@ fn a_transaction_takes_effect_at_its_commit_and_not_after_an_abort() {
     let ended = |end| {
         let mut connection = holding("1.2", "ack:client");
         connection
+            .send(frame("BEGIN transaction:t"))
             .send(frame("SEND destination:mail transaction:t|three"))
             .send(frame("ACK id:a transaction:t"))
             .take();
@@ -95,4 +96,70 @@ fn a_delivery_from_a_topic_needs_an_acknowledgement_only_in_a_durable_subscripti
     };
     assert_eq!(observed("selector:a"), ["received one from s:0, ack one", ""]);
     assert_eq!(observed("activemq.subscriptionName:d"), ["received one from s:d", "ack one"]);
+}
+
+#[test]
+fn a_settlement_without_the_headers_of_its_version_settles_nothing() {
+    for (version, settlement) in [
+        ("1.1", r"ACK message-id:ID\cone"),
+        ("1.1", r"NACK message-id:ID\cone"),
+        ("1.1", r"ACK id:a subscription:0 message-id:ID\cone"),
+        ("1.2", "ACK message-id:a"),
+    ] {
+        assert_eq!(holding(version, "ack:client").send(frame(settlement)).take()[3..], [""; 0], "{settlement}");
+    }
+    let mut connection = holding("1.0", "ack:client-individual");
+    connection.receive(frame("MESSAGE subscription:0 destination:/queue/orders message-id:three|x")).take();
+    assert_eq!(connection.send(frame("NACK message-id:three")).take(), [""; 0]);
+    assert_eq!(connection.send(frame("ACK message-id:three")).take().len(), 1);
+}
+
+#[test]
+fn a_transaction_that_is_not_open_has_no_effect() {
+    for before in
+        [&[][..], &["BEGIN transaction:t", "COMMIT transaction:t"], &["BEGIN transaction:t", "ABORT transaction:t"]]
+    {
+        let mut connection = holding("1.2", "ack:client");
+        let work = ["SEND destination:mail transaction:t|three", "ACK id:a transaction:t", "COMMIT transaction:t"];
+        for text in before.iter().chain(&work) {
+            connection.send(frame(text));
+        }
+        assert_eq!(connection.send(frame("NACK id:a")).take()[3..], ["reject one"]);
+    }
+}
+
+#[test]
+fn an_error_in_response_to_a_settlement_withdraws_it() {
+    let mut connection = holding("1.2", "ack:client");
+    connection.send(frame("ACK id:a receipt:r")).receive(frame("ERROR receipt-id:r"));
+    assert_eq!(connection.send(frame("NACK id:a")).take()[3..], ["ack one", "requeue one", "reject one"]);
+}
+
+#[test]
+fn responses_with_one_receipt_id_belong_to_its_requests_in_order() {
+    for other in ["BEGIN transaction:u", "COMMIT transaction:t", "ABORT transaction:t", "ACK id:a", "UNSUBSCRIBE id:0"]
+    {
+        let mut connection = holding("1.2", "ack:client");
+        connection.send(frame("BEGIN transaction:t")).send(frame(&format!("{other} receipt:r")));
+        connection
+            .send(frame("SEND destination:mail receipt:r|one"))
+            .send(frame("SEND destination:mail receipt:r|two"));
+        connection.take();
+        let responses = ["RECEIPT receipt-id:r", "ERROR receipt-id:r", "RECEIPT receipt-id:r"];
+        let observed = responses.map(|response| connection.receive(frame(response)).take().join(", "));
+        assert_eq!(observed, ["", "nacked one", "confirmed two"], "{other}");
+    }
+}
+
+#[test]
+fn in_a_list_of_topics_and_queues_only_a_delivery_from_a_queue_needs_an_acknowledgement() {
+    for list in ["/topic/a,/queue/b", "/queue/b,/topic/a", "/topic/a,b,/topic/c"] {
+        let mut connection = connected("1.2");
+        connection.send(frame(&format!("SUBSCRIBE id:0 destination:{list} ack:client-individual")));
+        assert_eq!(connection.take(), ["subscribed to b", "subscribed to s:0"]);
+        connection.receive(frame("MESSAGE subscription:0 destination:/queue/b ack:a|one"));
+        connection.receive(frame("MESSAGE subscription:0 destination:/topic/a ack:b|two"));
+        assert_eq!(connection.take(), ["received one from b", "received two from s:0", "ack two"]);
+        assert_eq!(connection.send(frame("ACK id:a")).take(), ["ack one"]);
+    }
 }
