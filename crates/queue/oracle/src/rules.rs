@@ -128,19 +128,22 @@ pub(crate) fn dead_letter_route(queue: &Queue) -> Option<(Name, Option<Name>)> {
     Some((Name::new(queue.text("x-dead-letter-exchange")?), queue.text("x-dead-letter-routing-key").map(Name::new)))
 }
 
-/// Whether the message can enter `target` as a dead letter of `source`. A program may have declared any route.
+/// Whether the message can enter `target` as a dead letter of `source`, under any policy that `source` had meanwhile.
 pub(crate) fn may_dead_letter_to(ledger: &Ledger, life: &MessageLife, source: Name, target: Name) -> bool {
     let (context, router) = (&ledger.context, &ledger.state.queueing.router);
-    let Some(spec) = context.queue(source) else { return true };
-    let Some((exchange, own_key)) = dead_letter_route(spec) else {
-        let specs = ledger.managed.specs(source, context, life.steps[0].at, ledger.state.last);
-        return specs.into_iter().any(|spec| dead_letter_route(spec).is_some());
+    let leads_to_target = |(exchange, own_key): (Name, Option<Name>)| {
+        // A program may have had any binding and any routing key, but cannot bind to the default exchange.
+        if !context.programs.is_empty() {
+            return !exchange.as_str().is_empty() || own_key.is_none_or(|key| key == target);
+        }
+        let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
+        // An earlier queue of the message may have replaced its routing key.
+        let replacements = life.steps.iter().filter_map(|step| dead_letter_route(context.queue(step.queue?)?)?.1);
+        let keys: Set<Name> = replacements.chain([life.routing_key]).map(|key| own_key.unwrap_or(key)).collect();
+        keys.iter().any(|key| router.route(exchange, *key, &headers).contains(&target))
     };
-    let headers = life.publisher.map(|node| router.headers(node, life.sequence)).unwrap_or_default();
-    // An earlier queue of the message may have replaced its routing key.
-    let replacements = life.steps.iter().filter_map(|step| dead_letter_route(context.queue(step.queue?)?)?.1);
-    let keys: Set<Name> = replacements.chain([life.routing_key]).map(|key| own_key.unwrap_or(key)).collect();
-    !context.programs.is_empty() || keys.iter().any(|key| router.route(exchange, *key, &headers).contains(&target))
+    let specs = ledger.managed.specs(source, context, life.steps[0].at, ledger.state.last);
+    context.queue(source).is_none() || specs.into_iter().filter_map(dead_letter_route).any(leads_to_target)
 }
 
 /// Whether the queue dead-letters its messages after a time to live, as the waiting queue of a retry loop does.

@@ -160,3 +160,24 @@ fn the_dead_letter_of_a_rejecting_fetch_is_followed() {
     rejected(TO_DEAD, AtMostOnce).in_queue("dead").enqueue(0).assert_loss(&[("dead", 0)], "");
     rejected(TO_DEAD, AtMostOnce).in_queue("dead").enqueue(0).assert_loss(&[], "confirmed/unexplained");
 }
+
+#[test]
+fn a_dead_letter_can_enter_only_the_queues_to_which_a_policy_has_led() {
+    let leads_to = |declared, key, target| {
+        let mut run = start(declared);
+        run.change(10, &[("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", key)]).store(0);
+        let mut ledger = crate::ledger::Ledger::new(run.context.queues.as_ref().unwrap());
+        run.events.iter().for_each(|event| ledger.observe(event));
+        crate::rules::may_dead_letter_to(
+            &ledger,
+            ledger.messages.values().next().unwrap(),
+            run.queue,
+            Name::new(target),
+        )
+    };
+    assert!(leads_to("", "dead", "dead"));
+    assert!(!leads_to("", "dead", "mail"));
+    assert!(leads_to(TO_DEAD, "mail", "mail"));
+    // The queue may not have applied the change yet.
+    assert!(leads_to(TO_DEAD, "mail", "dead"));
+}
