@@ -87,7 +87,12 @@ fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Re
                 | EventKind::Violation { .. }
         )
     };
-    for event in events.iter().filter(is_notable) {
+    let mut warnings = Set::new();
+    let is_new = |event: &&Event| match event.kind {
+        EventKind::ProgramWarned { problem, subject } => warnings.insert((event.node, problem, subject)),
+        _ => true,
+    };
+    for event in events.iter().filter(is_notable).filter(is_new) {
         writeln!(out, "{}", format_event(event))?;
     }
     writeln!(out, "\nask further with --at T, --from T --to T, --node N, --kind K, --why EVENT or --why violation:1")?;

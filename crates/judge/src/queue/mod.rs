@@ -46,7 +46,7 @@ pub struct QueueContext {
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct ProgramOptions {
-    /// Whether the program has published a message that is not persistent.
+    /// Whether the message that the program is publishing is not persistent.
     pub is_transient: bool,
     /// Whether the program has subscribed with a selector.
     pub has_selector: bool,

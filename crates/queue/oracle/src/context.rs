@@ -1,13 +1,14 @@
 //! Answers questions about the queues and clients of a run.
 
+use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 
 use judge::{QueueContext, Visibility, service_of};
 use plan::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
-use trace::Name;
+use trace::{EventId, Name};
 
-use crate::MessageLife;
 use crate::broker::{Broker, Properties, Texts};
+use crate::{MessageLife, StepKind};
 
 /// The [`QueueContext`] of a run, with the rules of its broker.
 pub(crate) struct BrokerContext {
@@ -15,6 +16,8 @@ pub(crate) struct BrokerContext {
     pub broker: &'static dyn Broker,
     /// A copy of the broker's properties, which the code for each event reads without a dynamic call.
     pub properties: Properties,
+    /// The publishes of programs that are not persistent.
+    pub transient_publishes: BTreeSet<EventId>,
 }
 
 impl Deref for BrokerContext {
@@ -34,7 +37,12 @@ impl DerefMut for BrokerContext {
 impl BrokerContext {
     pub fn new(queues: &QueueContext) -> BrokerContext {
         let broker = crate::broker::of(queues);
-        BrokerContext { queues: queues.clone(), broker, properties: broker.properties() }
+        BrokerContext {
+            queues: queues.clone(),
+            broker,
+            properties: broker.properties(),
+            transient_publishes: BTreeSet::new(),
+        }
     }
 
     pub fn texts(&self) -> &'static Texts {
@@ -75,11 +83,13 @@ impl BrokerContext {
         self.router.topology.client_kind(service_of(node)) == ClientKind::Jms
     }
 
+    /// A program's message is persistent if any attempt to publish it is.
     pub fn is_persistent(&self, life: &MessageLife) -> bool {
-        match life.publisher.and_then(|node| self.programs.get(&node)) {
-            Some(program) => !program.is_transient,
-            None => life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent),
+        if life.publisher.is_some_and(|node| self.is_program(node)) {
+            let mut publishes = life.steps.iter().filter(|step| step.kind == StepKind::Published);
+            return publishes.any(|step| !self.transient_publishes.contains(&step.event));
         }
+        life.publisher.and_then(|node| self.publisher(node)).is_none_or(|publisher| publisher.persistent)
     }
 
     /// Whether the selector of the consumer's node, if it has one, matches the message. False if that is unknown, because

@@ -13,7 +13,7 @@ use super::accounting::{Account, Disposition, is_acknowledgement, is_left};
 use super::ledger::Ledger;
 use super::{BrokerContext, MessageLife, MessageStep, StepKind};
 
-/// The `problem` of the `ProgramWarned` event that reports a program's first message that is not persistent.
+/// The `problem` of the `ProgramWarned` event that precedes each publish of a program that is not persistent.
 pub const NOT_PERSISTENT: &str = "not-persistent";
 /// The `problem` of the `ProgramWarned` event that reports a program's first subscription with a selector.
 pub const SELECTOR: &str = "selector";
@@ -54,6 +54,12 @@ impl Ledger {
                 if let Some(options) = self.context.programs.get_mut(&event.node) {
                     options.is_transient |= problem.as_str() == NOT_PERSISTENT;
                     options.has_selector |= problem.as_str() == SELECTOR;
+                }
+            }
+            EventKind::MessagePublished { .. } => {
+                let options = self.context.programs.get_mut(&event.node);
+                if options.is_some_and(|it| std::mem::take(&mut it.is_transient)) {
+                    self.context.transient_publishes.insert(event.id);
                 }
             }
             // Consumer 0 is Basic.Get, which only programs use, and whose `no-ack` is in no event.

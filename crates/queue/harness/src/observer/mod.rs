@@ -163,11 +163,10 @@ impl QueueObserver {
                 let target = if content.exchange.as_str().is_empty() { content.routing_key } else { content.exchange };
                 // A built-in broker reports each message that expires.
                 let expiration = self.warning(expires && self.run.plan.original.is_selected(), EXPIRATION, target);
-                [
-                    expiration,
-                    self.warning(!is_persistent, NOT_PERSISTENT, target),
-                    Some(self.published(message, content)),
-                ]
+                // The oracles need this event for each message. Reports show it once for each node and target.
+                let transient = (!is_persistent)
+                    .then(|| EventKind::ProgramWarned { problem: Name::new(NOT_PERSISTENT), subject: target });
+                [expiration, transient, Some(self.published(message, content))]
             }
             Observation::Subscribed { queue, has_selector } => {
                 let count = self.subscriptions.entry(queue).or_default();

@@ -68,6 +68,20 @@ fn the_loss_of_a_message_that_is_not_persistent_is_explained_as_such() {
 }
 
 #[test]
+fn a_message_that_is_not_persistent_explains_no_loss_of_the_programs_other_messages() {
+    for (first_is_transient, lost) in [(true, 3), (false, 2)] {
+        let mut run = TestRun::with(r#"type = "classic""#, "", r#"command = ["mailer"]"#);
+        for (message, is_transient) in [(2, first_is_transient), (3, !first_is_transient)] {
+            if is_transient {
+                run.emit(PROGRAM, K::ProgramWarned { problem: Name::new(NOT_PERSISTENT), subject: run.queue });
+            }
+            run.forward(message, "", "mail");
+        }
+        run.crash("broker-1").drain(&[("mail", 5 - lost)]).assert_fires("lost-write/confirmed/after-restart");
+    }
+}
+
+#[test]
 fn a_program_without_a_subscription_is_reported_only_if_a_message_waits() {
     let cancelled = || {
         let mut run = TestRun::with_program();

@@ -1,6 +1,6 @@
 //! Indexes the user's own programs and their stubs: nodes, lines of output and HTTP requests.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::Plan;
 use trace::{Event, EventKind, Journey, Name};
@@ -37,6 +37,8 @@ pub struct Programs {
     pub activity: BTreeMap<Name, Vec<u32>>,
     /// The exits of programs that had got no SIGTERM, and the warnings and failures of programs, in order.
     pub problems: Vec<u32>,
+    /// The node, problem and subject of each warning in `problems`, which leaves out repeats.
+    warned: BTreeSet<(Name, Name, Name)>,
 }
 
 impl Programs {
@@ -56,9 +58,12 @@ impl Programs {
                 self.activity.entry(event.node).or_default().push(index);
             }
             EventKind::HttpRequested { .. } => self.activity.entry(event.node).or_default().push(index),
-            EventKind::ProgramExited { was_requested: false, .. }
-            | EventKind::ProgramWarned { .. }
-            | EventKind::ProgramFailed { .. } => self.problems.push(index),
+            EventKind::ProgramWarned { problem, subject } if self.warned.insert((event.node, problem, subject)) => {
+                self.problems.push(index);
+            }
+            EventKind::ProgramExited { was_requested: false, .. } | EventKind::ProgramFailed { .. } => {
+                self.problems.push(index)
+            }
             _ => {}
         }
     }
