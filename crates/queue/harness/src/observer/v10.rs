@@ -297,6 +297,8 @@ impl Connection {
         let outcome = match &disposition.state {
             _ if disposition.role == Role::Sender => return,
             Some(DeliveryState::Accepted(_)) => Settlement::Ack,
+            // ActiveMQ ignores the other outcomes in a transaction, and RabbitMQ has no transactions in AMQP 1.0.
+            _ if side == Side::Program && transaction.is_some() => return,
             Some(DeliveryState::Rejected(_)) => Settlement::Reject,
             Some(DeliveryState::Modified(it)) if it.undeliverable_here == Some(true) => Settlement::Reject,
             Some(DeliveryState::Released(_) | DeliveryState::Modified(_)) => Settlement::Requeue,

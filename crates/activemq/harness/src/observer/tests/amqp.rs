@@ -180,6 +180,15 @@ fn an_unsettled_delivery_takes_another_outcome_only_after_its_transaction_has_fa
 }
 
 #[test]
+fn a_rejection_in_a_transaction_settles_nothing() {
+    let mut connection = Connection::new(Role::Receiver, "orders");
+    connection.receive(&transfers(5, 0, false, "one")).take();
+    let rejection = disposition(0, 0, DeliveryState::Rejected(Rejected { error: None }));
+    connection.send(&[with_part(&rejection, &Transactional::Enlisted(vec![7]))]);
+    assert_eq!(connection.send(&[disposition(0, 0, DeliveryState::Accepted(Accepted {}))]).take(), ["ack one"]);
+}
+
+#[test]
 fn a_copying_link_is_a_browser_only_on_a_queue() {
     for (address, count) in [("orders", 0), ("topic://news", 3)] {
         let mut connection = Connection::new(Role::Sender, "mail");
