@@ -113,7 +113,7 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
              check` finds a difference, use a machine with `cpuid_fault` in /proc/cpuinfo."
         }
         "not-persistent" => {
-            "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, or `durable` in AMQP 1.0."
+            "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, `durable` in AMQP 1.0, or `persistent:true` in STOMP."
         }
         "expiration" => {
             "An original broker does not report expiry, so the program's missing messages count as expired."
