@@ -15,7 +15,7 @@ use crate::seeded::{self, DeterministicKey};
 
 /// The number of bytes by which a client without TLS is described.
 const GREETING_BYTES: usize = 16;
-const REMEDY: &str = "give the client Odradek's certificate authority, and connect by a name in the certificate";
+const REMEDY: &str = "give the client Odradek's certificate authority, or correct the host name";
 
 /// Returns the sessions for real sockets, whose keys come from the operating system.
 ///
