@@ -48,10 +48,7 @@ fn a_client_of_openwire_at_another_address_is_told_the_right_one() {
     for (name, address) in [("openwire-alias", "bus 61616"), ("openwire-bytes", "broker-1 5672")] {
         let script = format!(r"printf '\0\0\0\20\1ActiveMQ' | ./client send {address}; sleep 100");
         let run = run(name, &script, scenario);
-        run.assert_ends(
-            1,
-            &["it uses OpenWire at an address that does not serve it", "give it the address {openwire}"],
-        );
+        run.assert_ends(1, &["it uses OpenWire at an address that does not serve it", "pass {openwire} in `env`"]);
         assert!(!run.text.contains("TLS"), "{}", run.text);
     }
 }
