@@ -15,12 +15,12 @@ pub struct Groups {
     /// Each group's owner, and the value of `dispatched_count` at the group's latest message.
     owners: BTreeMap<String, (ConsumerId, u64)>,
     dispatched_count: u64,
-    /// The number of groups of each consumer. As in ActiveMQ, a group that begins anew still counts for its last owner.
+    /// The number of groups of each consumer. As in ActiveMQ, a group that restarts still counts for its last owner.
     counts: BTreeMap<ConsumerId, usize>,
 }
 
 impl Groups {
-    /// The only consumer that may get the message. The sequence number 1 begins a group anew.
+    /// The only consumer that may get the message. The sequence number 1 restarts a group.
     pub fn owner(&self, (name, sequence): Group) -> Option<ConsumerId> {
         self.owners.get(name).filter(|_| sequence != 1).map(|(owner, _)| *owner)
     }

@@ -151,7 +151,7 @@ impl Definitions {
         self.users.iter().flat_map(|user| SECRETS.iter().filter_map(|key| user[*key].as_str()))
     }
 
-    /// Leaves each user without a password, so that nobody can log in as that user.
+    /// Leaves each user without a password, so that no client can log in as that user.
     pub fn remove_secrets(&mut self) {
         for user in self.users.iter_mut().filter_map(Value::as_object_mut) {
             user.retain(|key, _| !SECRETS.contains(&key.as_str()));

@@ -12,7 +12,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for (owner, config) in configs.filter(|(_, config)| config.gives(SETTING)) {
         let list = config.text(SETTING).unwrap_or_default();
         let problem = match list.split(',').map(str::trim).find(|name| !SERVED.contains(name)) {
-            // Without programs nobody logs in, so a cluster's own properties file needs no change.
+            // Without programs no client logs in, so a cluster's own properties file needs no change.
             _ if plan.all_programs().next().is_none() => continue,
             _ if plan.security.users.is_empty() => Problem::with_help(
                 format!("`{SETTING}` has no effect without users"),
