@@ -38,6 +38,12 @@ pub struct Program {
     pub port: Option<u16>,
     /// The host names besides those of its service and its nodes.
     pub aliases: Vec<Alias>,
+    /// The only folders in which the program changes the host's files, absolute or relative to `dir`. With `None` it
+    /// changes all but those in `dir`, the temporary folders and the home folder.
+    pub shared_folders: Option<Vec<String>>,
+    /// The paths at which the program does not see the host's files. Each leads to its source, or is an empty folder.
+    /// Both are absolute or relative to `dir`.
+    pub volumes: IndexMap<String, Option<String>>,
 }
 
 /// The nodes of a [`Program`] that declares no topics or queues, and need not use a broker.
@@ -193,6 +199,8 @@ impl Program {
             hashes,
             port: None,
             aliases: Vec::new(),
+            shared_folders: None,
+            volumes: IndexMap::new(),
         }
     }
 }

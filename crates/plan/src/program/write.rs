@@ -10,7 +10,7 @@ impl Writer {
     pub(crate) fn program(&mut self, program: &Program) {
         self.key("command", string_array(&program.command));
         self.texts("env", &program.env);
-        self.key("dir", text(&program.dir));
+        self.folders(program);
         self.texts("facts", &program.facts);
         self.key("restart", quoted(program.restart));
         self.key("grace", quoted(program.grace));
@@ -19,6 +19,17 @@ impl Writer {
         for (path, hash) in &program.hashes {
             self.key(&format!("hashes.{}", key(path)), text(hash));
         }
+    }
+
+    /// Writes the keys that decide which files a program or a server sees and changes.
+    pub(crate) fn folders(&mut self, program: &Program) {
+        self.key("dir", text(&program.dir));
+        self.optional("shared_folders", program.shared_folders.as_deref().map(string_array));
+        let volume = |(target, source): (&String, &Option<String>)| {
+            source.as_ref().map_or_else(|| target.clone(), |source| format!("{source}:{target}"))
+        };
+        let volumes: Vec<String> = program.volumes.iter().map(volume).collect();
+        self.optional("volumes", (!volumes.is_empty()).then(|| string_array(&volumes)));
     }
 
     pub(crate) fn service(&mut self, plan: &Plan, service: &Service) {

@@ -21,7 +21,7 @@ impl Writer {
         }
         self.optional("settings", table(&server.settings, |value| text(value)));
         self.optional("env", table(&program.env, |value| text(value)));
-        self.key("dir", text(&program.dir));
+        self.folders(program);
         self.optional("init", server.init.as_ref().map(init));
         self.optional("queries", table(&server.queries, query));
         self.optional("checks", table(&server.checks, query));

@@ -189,6 +189,7 @@ impl ProgramTemplate {
         out.commented(header, "your service");
         out.add(format!("name    = {}{description}\ncommand = {}", text(&self.name), string_array(&self.command)));
         out.commented(format!("dir     = {}", text(&self.dir)), "its files, relative to this file");
+        out.commented("shared_folders = []", "outside these, it changes only copies of your files");
         let comment = format!("localhost:{} leads to the cluster too", self.system.client_port());
         out.commented(format!("env     = {{ {} }}", self.parts().variable), &comment);
         (self.parts().optional_keys)(self, out);

@@ -17,6 +17,8 @@ pub(crate) static KEYS: &[Key] = &[
     key("server", "settings", "{ synchronous_commit = \"off\" }", "Settings of a preset, with the server's own names and values. The server reports those that it does not know."),
     key("server", "env", "{ TZ = \"Europe/Berlin\" }", "Environment variables, as for a program."),
     key("server", "dir", "\"../db\"", "The folder with the files of `command`, `init` and the queries, relative to the scenario's file; default: the scenario's folder."),
+    key("server", "shared_folders", "[\"logs\"]", "The only folders in which the server, its `init` and its queries change your real files, absolute or relative to `dir`; default: none."),
+    key("server", "volumes", "[\"/var/lib/nats\"]", "Paths at which the server does not see this machine's files, as for a program."),
     key("server", "init", "[\"schema.sql\"]", "Prepares the data before the run: a list of files in the preset's language, or `{ command = [...], env = { ... } }` for a program that connects to the server. The result is cached."),
     key("server", "queries", "{ stored = \"select id from orders\" }", "Queries that run at the end. Each row is a fact with the query's name, whose fields are the columns. A query is a statement in the preset's language, `{ database = \"NAME\", query = \"...\" }` for one in another database, or a command whose lines are the rows."),
     key("server", "checks", "{ negative = \"select * from accounts where balance < 0\" }", "Queries that run at the end, and must return no row. A row is the violation `query/NAME`."),

@@ -67,10 +67,11 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Server {
     }
     let port = port.or(preset.map(ServerPreset::port)).unwrap_or_default();
     let mut server = Server::new(process(reader, table, name, "server"), preset, port);
+    server.program.shared_folders.get_or_insert_default();
     server.aliases = endpoints::aliases(reader, table, &server.name);
     server.ready = table.entry("ready").and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
     server.path = text(reader, table, "path");
-    server.settings = settings(reader, table);
+    server.settings = settings(reader, table, preset);
     account(reader, table, &mut server);
     server.init = init(reader, table);
     server.queries = queries(reader, table, "queries", preset);
@@ -164,13 +165,35 @@ pub(super) fn check_database(preset: Option<ServerPreset>, name: &str) -> Result
     }
 }
 
-fn settings(reader: &mut Reader, table: &mut Table<'_>) -> IndexMap<String, String> {
+/// Whether a setting moves a preset's data out of the folder that `init` prepares.
+fn moves_data(preset: ServerPreset, name: &str, value: &str) -> bool {
+    match (preset, name.to_ascii_lowercase().replace('-', "_").trim_start_matches("loose_")) {
+        (ServerPreset::Postgres, "data_directory")
+        | (ServerPreset::MySql, "datadir")
+        | (ServerPreset::Redis, "dir")
+        | (ServerPreset::MongoDb, "dbpath" | "storage.dbpath") => true,
+        // These paths are relative to the data folder.
+        (
+            ServerPreset::MySql,
+            "innodb_data_home_dir" | "innodb_log_group_home_dir" | "innodb_undo_directory" | "aria_log_dir_path",
+        ) => value.starts_with('/') || value.starts_with(".."),
+        _ => false,
+    }
+}
+
+fn settings(reader: &mut Reader, table: &mut Table<'_>, preset: Option<ServerPreset>) -> IndexMap<String, String> {
     let Some(settings) = table.table("settings", &mut reader.report) else { return IndexMap::new() };
     let read = |(name, span, item): (String, _, &Item)| {
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
         if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_name) {
             let help = "write the name of the server's option without its leading dashes";
             reader.report.error(span, Problem::with_help(format!("`{name}` is not the name of a setting"), help));
+        }
+        if preset.is_some_and(|preset| moves_data(preset, &name, item.text().unwrap_or_default())) {
+            let help = "remove it; each run has a data folder of its own, which `init` can fill";
+            reader
+                .report
+                .error(span, Problem::with_help(format!("`{name}` cannot be set: it names a data folder"), help));
         }
         let value = match &item.node {
             Node::Text(text) => check_line(&name, text).map(|()| text.clone()),

@@ -137,7 +137,8 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "repeated-error" => "Such a loop makes the run slow. Let the program wait between its attempts.",
         "old-temporary-file" => "Each node changes its own copy. If the file is left from an earlier start, delete it.",
         "writes-outside" => {
-            "Such a file outlives the run, so a seed may not repeat. Use a relative path, or one below $TMPDIR."
+            "The change is real and outlives the run. Give the program `shared_folders = []`, so that it changes only \
+             copies, or list there the folders that it may change."
         }
         "mail-over-tls" => {
             "Switch off STARTTLS and SSL in the mail client's settings, such as `mail.smtp.starttls.enable` or \

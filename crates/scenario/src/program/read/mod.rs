@@ -3,6 +3,7 @@
 pub(crate) mod endpoints;
 pub(crate) mod expect;
 pub(crate) mod flows;
+mod folders;
 pub(crate) mod help;
 mod matching;
 pub(crate) mod services;
@@ -19,7 +20,8 @@ use crate::write::{string_array, text};
 use crate::{Duration, Problem, Program, limits};
 
 /// The keys that only a program has, besides `command`.
-const PROGRAM_KEYS: [&str; 7] = ["env", "dir", "facts", "grace", "hashes", "port", "aliases"];
+const PROGRAM_KEYS: [&str; 9] =
+    ["env", "dir", "shared_folders", "volumes", "facts", "grace", "hashes", "port", "aliases"];
 
 /// The keys of a built-in service that a program may have too. All others configure the built-in client.
 const SHARED_KEYS: [&str; 17] = [
@@ -68,6 +70,7 @@ pub(crate) fn process(reader: &mut Reader, table: &mut Table<'_>, name: String, 
     let mut program = Program::new(name, command.unwrap_or_default());
     program.env = texts(reader, table, "env", check_variable);
     program.dir = dir(reader, table);
+    folders::read(reader, table, &mut program);
     program.facts = texts(reader, table, "facts", check_fact);
     program.restart = restart(reader, table);
     program.grace = delay(reader, table, "grace").unwrap_or(Program::GRACE);
