@@ -167,6 +167,14 @@ impl Host {
         }
     }
 
+    /// Lets this simulated process's attempts to connect last 127 s, as those of a program without a timeout of its own
+    /// do on Linux. A real host keeps its limit.
+    pub fn use_linux_connect_timeout(&self) {
+        if let Kind::Simulated(host) = &self.0 {
+            host.use_linux_connect_timeout();
+        }
+    }
+
     /// Opens a connection to `to`. Times out after about 10 s; wrap it in [`Host::timeout`] for a shorter limit.
     /// Cancel-safe.
     ///

@@ -118,6 +118,11 @@ impl Program {
     }
 
     /// Cannot be called, because no program exists.
+    pub fn take_unsignalled_child(&mut self) -> Option<String> {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         match self.0 {}
     }

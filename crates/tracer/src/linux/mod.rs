@@ -95,6 +95,7 @@ pub struct Program {
     opened: BTreeSet<(PathBuf, bool)>,
     /// Set when the first process has ended.
     exit: Option<Exit>,
+    unsignalled_child: Option<String>,
 }
 
 impl Program {
@@ -135,6 +136,9 @@ impl Program {
         let next = self.apply_inputs(clock).and_then(|()| self.run_threads(&mut watcher));
         self.watchdog.end_turn();
         if !matches!(next, Ok(Next::At(_) | Next::Input)) {
+            if self.exit == Some(Exit::Signal(libc::SIGTERM)) {
+                self.unsignalled_child = self.find_sigterm_handler();
+            }
             self.exit.get_or_insert(Exit::Signal(libc::SIGKILL));
             self.threads.clear();
             self.group.kill();
@@ -153,6 +157,11 @@ impl Program {
     /// the tracer could not replace, so that the seed does not decide them. Each file is returned once.
     pub fn take_unseeded_files(&mut self) -> Vec<PathBuf> {
         std::mem::take(&mut self.unseeded_files)
+    }
+
+    /// Returns the name of a process with a handler for SIGTERM that was still alive when that signal killed the first one.
+    pub fn take_unsignalled_child(&mut self) -> Option<String> {
+        self.unsignalled_child.take()
     }
 
     fn apply_inputs(&mut self, clock: Clock) -> io::Result<()> {

@@ -135,6 +135,7 @@ impl Program {
             reported: BTreeSet::new(),
             opened: BTreeSet::new(),
             exit: None,
+            unsignalled_child: None,
         })
     }
 

@@ -69,7 +69,7 @@ pub struct Attempt {
     pub is_retry: bool,
     /// The end of a relative timeout, on the monotonic clock.
     pub deadline: Option<i64>,
-    /// The bytes of a blocking write that have been written.
+    /// The bytes that a blocking write, or a read with `MSG_WAITALL`, has moved.
     pub written: u64,
     /// The file that `execve` runs.
     pub executable: Option<Executable>,

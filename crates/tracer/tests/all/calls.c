@@ -309,6 +309,41 @@ static void loopback(void) {
     SHOW(read(client, bytes, 4));
 }
 
+/* Sends two bytes at a time with pauses, then more than a socket holds, and ends in the middle of the last read. */
+static void receive_in_pieces(int reader, int writer) {
+    static char large[1 << 20];
+    if (!fork()) {
+        for (char *piece = "abcdefghij"; *piece; piece += 2) send(writer, piece, 2, 0), usleep(20000);
+        _exit(send(writer, large, sizeof large, 0) < 0);
+    }
+    close(writer);
+    char first[4] = "", second[3] = "", third[5] = "";
+    struct iovec buffers[] = {{second, 2}, {third, 4}};
+    struct msghdr header = {.msg_iov = buffers, .msg_iovlen = 2, .msg_flags = -1};
+    SHOW(recv(reader, first, 3, MSG_WAITALL));
+    SHOW(recvmsg(reader, &header, MSG_WAITALL));
+    printf("%s %s %s %d\n", first, second, third, header.msg_flags);
+    SHOW(recv(reader, large, sizeof large, MSG_WAITALL));
+    SHOW(recv(reader, first, 3, MSG_WAITALL));
+    SHOW(recv(reader, first, 3, MSG_WAITALL));
+    wait(0);
+}
+
+static void wait_all(void) {
+    int pair[2], listener = socket(AF_INET, SOCK_STREAM, 0), client = socket(AF_INET, SOCK_STREAM, 0);
+    socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+    receive_in_pieces(pair[0], pair[1]);
+
+    struct sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    SHOW(bind(listener, (void *)&address, sizeof address) ?: listen(listener, 1));
+    getsockname(listener, (void *)&address, &(socklen_t){sizeof address});
+    SHOW(connect(client, (void *)&address, sizeof address) ?: write(client, "ab", 2));
+    int server = accept(listener, 0, 0);
+    setsockopt(server, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0, 50000}, sizeof(struct timeval));
+    SHOW(recv(server, (char[4]){0}, 4, MSG_WAITALL));
+    receive_in_pieces(client, server);
+}
+
 static void interfaces(void) {
     struct ifaddrs *list;
     SHOW(getifaddrs(&list));
@@ -500,5 +535,6 @@ int main(int count, char **arguments) {
     CASE(signal_descriptor) CASE(shared_memory) CASE(groups) CASE(locks) CASE(unix_sockets) CASE(loopback) CASE(interfaces)
     CASE(proc_files) CASE(limits) CASE(thread_ids) CASE(spin_on_flag) CASE(calibration) CASE(shared_semaphore)
     CASE(change_times) CASE(removed_file) CASE(timed_spin) CASE(real_sockets) CASE(user) CASE(processor_random) CASE(tcp_timeouts)
+    CASE(wait_all)
     return 9;
 }

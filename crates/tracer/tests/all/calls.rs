@@ -67,6 +67,7 @@ same_as_native! {
     locks: a_process_gets_a_file_lock_when_another_releases_it,
     unix_sockets: processes_connect_over_the_unix_sockets_that_they_have_bound,
     loopback: a_program_connects_to_its_own_listener_without_the_caller,
+    wait_all: a_read_with_msg_waitall_waits_for_later_bytes_until_the_end_or_a_timeout,
     tcp_timeouts: the_options_of_keepalive_and_the_user_timeout_keep_valid_values_and_refuse_others,
     interfaces: the_network_interfaces_include_the_loopback,
     proc_files: a_process_finds_its_files_in_proc_under_its_id,

@@ -67,6 +67,7 @@ pub async fn execute(
 ) -> Result<(Exit, EventId), (EventId, Failure)> {
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
     folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
+    host.use_linux_connect_timeout();
     let local = node.original().map(OriginalNode::local_sockets);
     let connections = match node.original() {
         Some(node) => {
@@ -171,6 +172,9 @@ impl<'a> Process<'a> {
             }
             for file in program.take_unseeded_files() {
                 self.warn("unseeded-random", file.display().to_string());
+            }
+            if let Some(child) = program.take_unsignalled_child() {
+                self.warn("sigterm-not-forwarded", child);
             }
             let mut report = program.report_sockets();
             self.connections.update(&mut report);

@@ -18,10 +18,12 @@ use super::{NetAction, Timer};
 use crate::network::port_in_use_error;
 use crate::{Address, Connection, Framing};
 
-/// The times of SYN retransmissions, in nanoseconds after the first SYN. Linux doubles the interval from one second.
-const SYN_RETRANSMITS: [u64; 3] = [1_000_000_000, 3_000_000_000, 7_000_000_000];
-/// The time after which a connection attempt fails, in nanoseconds.
-const SYN_TIMEOUT: u64 = 10_000_000_000;
+/// The times of SYN retransmissions, in seconds after the first SYN. Linux doubles the interval from one second.
+const SYN_RETRANSMITS: [u64; 6] = [1, 3, 7, 15, 31, 63];
+/// The time after which a built-in node's attempt fails, in seconds.
+const SYN_TIMEOUT: u64 = 10;
+/// The time after which Linux gives up with the default of `net.ipv4.tcp_syn_retries`, in seconds.
+const LINUX_SYN_TIMEOUT: u64 = 127;
 /// The default number of connections that wait to be accepted. Further SYNs are dropped.
 const BACKLOG: usize = 1024;
 
@@ -252,8 +254,11 @@ pub(crate) async fn connect(
         state: RefCell::default(),
     });
     let now = world.heap.now();
-    let mut timers = vec![attempt.schedule(world, now + SYN_TIMEOUT, Stage::TimedOut)];
-    timers.extend(SYN_RETRANSMITS.map(|after| attempt.schedule(world, now + after, Stage::Syn)));
+    let schedule = |seconds: u64, stage| attempt.schedule(world, now + seconds * 1_000_000_000, stage);
+    let timeout = if process.has_linux_connect_timeout.get() { LINUX_SYN_TIMEOUT } else { SYN_TIMEOUT };
+    let mut timers = vec![schedule(timeout, Stage::TimedOut)];
+    timers
+        .extend(SYN_RETRANSMITS.into_iter().filter(|after| *after < timeout).map(|after| schedule(after, Stage::Syn)));
     attempt.state.borrow_mut().timers = timers;
     attempt.send_syn(world);
     let guard = AttemptGuard(attempt);

@@ -29,6 +29,7 @@ pub mod timers;
 mod transfer;
 pub mod unix_sockets;
 pub mod user;
+mod wait_all;
 
 use std::io;
 

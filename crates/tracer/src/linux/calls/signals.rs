@@ -105,6 +105,14 @@ impl Program {
         }
     }
 
+    /// The name of the first living process that has a handler for SIGTERM.
+    pub(in crate::linux) fn find_sigterm_handler(&self) -> Option<String> {
+        let living = self.processes.values().filter(|process| process.exit.is_none());
+        let mut statuses = living.filter_map(|process| process.leader.status().ok());
+        let status = statuses.find(|status| signal_set(status, "SigCgt:") & bit(libc::SIGTERM) != 0)?;
+        Some(status.lines().find_map(|line| line.strip_prefix("Name:"))?.trim().to_owned())
+    }
+
     pub(super) fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
         let thread = self.thread(id);
         thread.may_have_signal = true;

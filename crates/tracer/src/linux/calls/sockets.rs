@@ -14,6 +14,7 @@ use crate::linux::Program;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::network::{Kind, SocketState};
+use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
 /// The longest value of a socket option, in bytes.
@@ -160,7 +161,12 @@ impl Program {
         }
         let socket = self.network.socket(id);
         Ok(match socket.state {
-            SocketState::Connecting if is_blocking(&copy)? => self.wait_until_ready(call, copy, PollFlags::OUT, None),
+            SocketState::Connecting if is_blocking(&copy)? => {
+                let timeout = socket.timeout(libc::SO_SNDTIMEO);
+                let wait =
+                    Wait { descriptors: vec![(copy, PollFlags::OUT)], ..Wait::until(self.deadline(call, timeout)) };
+                self.wait_or(wait, -i64::from(libc::EINPROGRESS))
+            }
             SocketState::Connecting => failure(if was_new { libc::EINPROGRESS } else { libc::EALREADY }),
             SocketState::Open if was_new || call.is_retry || socket.kind == Kind::Udp => SUCCESS,
             SocketState::Open => failure(libc::EISCONN),

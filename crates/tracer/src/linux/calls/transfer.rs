@@ -62,20 +62,40 @@ impl Buffers {
         }
         Ok(bytes)
     }
+
+    /// Fills the buffers with `bytes`, after the first `skip`.
+    pub fn write(&self, call: Call, mut skip: u64, mut bytes: &[u8]) -> io::Result<()> {
+        for (address, length) in &self.0 {
+            let skipped = skip.min(*length);
+            let (part, rest) = bytes.split_at(bytes.len().min((length - skipped) as usize));
+            if !part.is_empty() {
+                call.tracee.write(address.wrapping_add(skipped), part)?;
+            }
+            (skip, bytes) = (skip - skipped, rest);
+        }
+        Ok(())
+    }
+}
+
+/// The `MSG_` flags of a call; 0 if it takes none.
+pub(super) fn message_flags(call: Call) -> i32 {
+    match call.name {
+        Some(Sysno::recvfrom | Sysno::sendto) => call.int(3),
+        Some(Sysno::recvmsg | Sysno::sendmsg) => call.int(2),
+        _ => 0,
+    }
 }
 
 /// Whether the call waits if the descriptor is not ready.
 pub(super) fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
-    let flags = match call.name {
-        Some(Sysno::recvfrom | Sysno::sendto) => call.int(3),
-        Some(Sysno::recvmsg | Sysno::sendmsg) => call.int(2),
-        _ => 0,
-    };
-    Ok(flags & libc::MSG_DONTWAIT == 0 && is_blocking(copy)?)
+    Ok(message_flags(call) & libc::MSG_DONTWAIT == 0 && is_blocking(copy)?)
 }
 
 impl Program {
     pub(super) fn read(&mut self, call: Call) -> io::Result<Response> {
+        if let Some(response) = self.receive_all(call)? {
+            return Ok(response);
+        }
         let (copy, timeout) = match self.descriptor(call.thread, call.int(0))? {
             Some(Descriptor::Random) => {
                 let (address, length) = Buffers::of(call)?.first();
@@ -205,7 +225,7 @@ impl Program {
         }
     }
 
-    /// Waits for a descriptor. At the timeout, the call returns the number of bytes written so far, or else `EAGAIN`.
+    /// Waits for a descriptor. At the timeout, the call returns the number of bytes moved so far, or else `EAGAIN`.
     pub(super) fn wait_until_ready(
         &mut self,
         call: Call,
