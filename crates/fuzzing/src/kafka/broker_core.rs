@@ -239,7 +239,7 @@ async fn read_responses(connection: &mut Connection, expected: &mut VecDeque<Exp
 
 fn check_response(header: &RequestHeader, response: Bytes) -> Result<(), String> {
     // The response to an ApiVersions request of an unknown version has version 0 (KIP-511).
-    let known = Api::from_key(header.api_key).is_some_and(|api| api.range().serves(header.api_version));
+    let known = header.api_key != Api::ApiVersions.key() || Api::ApiVersions.range().serves(header.api_version);
     let version = if known { header.api_version } else { 0 };
     match decode_response(header.api_key, version, response) {
         Ok((correlation, _)) if correlation == header.correlation_id => Ok(()),

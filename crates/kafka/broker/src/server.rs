@@ -25,6 +25,11 @@ pub trait Service: 'static {
         None
     }
 
+    /// The reason to refuse a version that can be decoded, as the end of a sentence.
+    fn version_refusal(&self, _api: Api, _version: i16) -> Option<&'static str> {
+        None
+    }
+
     /// Called after a Fetch response was sent to a follower.
     fn on_follower_response_sent(&self, _follower: i32, _sent: EventId) {}
 
@@ -43,6 +48,10 @@ impl Service for Services {
 
     fn credentials(&self) -> Option<&Credentials> {
         Some(&self.credentials)
+    }
+
+    fn version_refusal(&self, api: Api, version: i16) -> Option<&'static str> {
+        Services::version_refusal(self, api, version)
     }
 
     fn on_follower_response_sent(&self, follower: i32, sent: EventId) {
@@ -127,6 +136,9 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
             }
             Err(error) => return Err(describe_error(&error)),
         };
+        if let Some(reason) = service.version_refusal(request.api(), header.api_version) {
+            return Err(format!("{} version {} {reason}", request.api().name(), header.api_version));
+        }
         let follower = follower(&request);
         let client_id = header.client_id.as_deref().unwrap_or_default();
         let context = Context {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use wire::kafka::messages::ApiVersionsResponse;
 use wire::kafka::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::kafka::versions::advertised;
-use wire::kafka::{Api, ErrorCode, StrBytes, encode_response};
+use wire::kafka::{Api, ErrorCode, StrBytes, encode_response, legacy};
 
 use crate::config::Settings;
 use crate::request::Context;
@@ -72,6 +72,10 @@ pub fn handle(context: Context, has_quorum: bool, settings: &Settings) -> ApiVer
             let known = all.iter_mut().find(|version| version.api_key == api.key());
             known.into_iter().for_each(|version| version.max_version = last);
         }
+    }
+    if settings.has_legacy_versions() {
+        let has_version_0 = |key| Api::from_key(key).is_some_and(|api| legacy::is_supported(api, 0));
+        all.iter_mut().filter(|it| has_version_0(it.api_key)).for_each(|it| it.min_version = 0);
     }
     let response = ApiVersionsResponse::default().with_api_keys(all);
     if !has_quorum {

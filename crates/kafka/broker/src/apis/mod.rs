@@ -62,7 +62,7 @@ mod write_txn_markers;
 use std::rc::Rc;
 use std::time::Duration;
 
-use wire::kafka::{Request, Response};
+use wire::kafka::{Api, Request, Response, legacy};
 
 pub use self::api_versions::handle_unsupported as unsupported_api_versions;
 use self::client_quota::{ClientQuotaManager, QuotaType};
@@ -118,6 +118,14 @@ impl Services {
             fetch_sessions: FetchSessionCache::default(),
             store,
         }
+    }
+
+    /// The reason why this cluster refuses a version that older ones serve, if it does.
+    pub fn version_refusal(&self, api: Api, version: i16) -> Option<&'static str> {
+        if legacy::is_supported(api, version) && !self.partitions.local.settings.has_legacy_versions() {
+            return Some("was removed in Kafka 4.0; upgrade the client, or lower inter.broker.protocol.version");
+        }
+        (legacy::needs_zookeeper(api, version) && self.store.has_quorum()).then_some("needs a cluster with ZooKeeper")
     }
 }
 

@@ -283,6 +283,11 @@ impl Settings {
         self.is_at_least(4, 0)
     }
 
+    /// Whether brokers have the API versions that Kafka 4.0 removed (KIP-896).
+    pub(crate) fn has_legacy_versions(&self) -> bool {
+        !self.is_at_least(4, 0)
+    }
+
     /// Whether a KRaft cluster has `group.version` 1 (KIP-848), as clusters created with Kafka 4.0 or later do.
     pub fn has_group_version(&self) -> bool {
         self.is_at_least(4, 0)

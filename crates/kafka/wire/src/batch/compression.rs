@@ -57,7 +57,8 @@ impl Compression {
         }
     }
 
-    /// Compresses records. LZ4 uses independent blocks, which Kafka's clients require.
+    /// Compresses records. LZ4 frames have independent blocks and no checksums of blocks or content, as those of
+    /// Java's client and librdkafka do. Some clients read no others.
     pub(super) fn compress(self, records: &[u8]) -> Vec<u8> {
         let level = flate2::Compression::default();
         let compressed = match self {
@@ -68,6 +69,8 @@ impl Compression {
             Self::Snappy => snap::raw::Encoder::new().compress_vec(records).map_err(Into::into),
             Self::Lz4 => lz4::EncoderBuilder::new()
                 .block_mode(lz4::BlockMode::Independent)
+                .block_checksum(lz4::liblz4::BlockChecksum::NoBlockChecksum)
+                .checksum(lz4::ContentChecksum::NoChecksum)
                 .build(Vec::new())
                 .and_then(|encoder| write_all(encoder, records))
                 .and_then(|encoder| {
@@ -138,4 +141,12 @@ fn decompress_snappy_block(block: &[u8], decompressed: &mut Vec<u8>) -> Result<(
     decompressed.resize(start + length, 0);
     snap::raw::Decoder::new().decompress(block, &mut decompressed[start..]).map_err(|_| CORRUPT)?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_lz4_frame_has_the_header_that_javas_client_writes() {
+        assert_eq!(super::Compression::Lz4.compress(b"records")[..7], [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82]);
+    }
 }

@@ -7,6 +7,7 @@ use thiserror::Error;
 
 use super::apis::{Api, Request, Response};
 use super::error::ErrorCode;
+use super::legacy::{self, Schema};
 use super::versions;
 use crate::buffer;
 use crate::codec::{Malformed, Reader, Writer};
@@ -126,7 +127,8 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
     if api.request_is_flexible(version) {
         writer.tagged_fields();
     }
-    request.write(&mut writer, version)?;
+    let fields = Schema::of(api, version).map(|schema| schema.request);
+    legacy::write(fields, (api, version), &mut writer, |writer, version| request.write(writer, version))?;
     Ok(finish(writer))
 }
 
@@ -148,7 +150,8 @@ pub fn encode_response(
     if api.response_has_tags(api_version) {
         writer.tagged_fields();
     }
-    response.write(&mut writer, api_version)?;
+    let fields = Schema::of(api, api_version).map(|schema| schema.response);
+    legacy::write(fields, (api, api_version), &mut writer, |writer, version| response.write(writer, version))?;
     Ok(finish(writer))
 }
 
@@ -173,7 +176,7 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
     let Some(api) = Api::from_key(header.api_key) else {
         return Err(RequestError::UnknownApi(header));
     };
-    if !api.range().serves(header.api_version) {
+    if !is_supported(api, header.api_version) {
         header.client_id = reader.nullable_string().unwrap_or(None);
         return Err(RequestError::UnsupportedVersion(header));
     }
@@ -182,7 +185,9 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
         reader.tagged_fields().map_err(unparseable("header"))?;
     }
     let body = reader.into_rest();
-    let request = Request::read(api, body, header.api_version).map_err(unparseable(super::api_name(header.api_key)))?;
+    let fields = Schema::of(api, header.api_version).map(|schema| schema.request);
+    let request = legacy::read(fields, (api, header.api_version), body, Request::read)
+        .map_err(unparseable(super::api_name(header.api_key)))?;
     Ok((header, request))
 }
 
@@ -193,7 +198,7 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
 pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(i32, Response), ResponseError> {
     let unparseable = |reason| ResponseError { api_key, api_version, reason };
     let api = Api::from_key(api_key)
-        .filter(|api| api.range().serves(api_version))
+        .filter(|api| is_supported(*api, api_version))
         .ok_or(unparseable(Malformed("unsupported API version")))?;
     let mut reader = Reader::new(strip_prefix(frame).map_err(unparseable)?);
     let correlation_id = reader.i32().map_err(unparseable)?;
@@ -202,7 +207,8 @@ pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(
     }
     let body = reader.into_rest();
     let version = body_version(api, api_version, &body);
-    Ok((correlation_id, Response::read(api, body, version).map_err(unparseable)?))
+    let fields = Schema::of(api, version).map(|schema| schema.response);
+    Ok((correlation_id, legacy::read(fields, (api, version), body, Response::read).map_err(unparseable)?))
 }
 
 /// A broker that does not support the requested ApiVersions version responds with a version 0 body. The error code,
@@ -233,11 +239,15 @@ fn strip_prefix(mut frame: Bytes) -> Result<Bytes, Malformed> {
     Ok(frame)
 }
 
+fn is_supported(api: Api, version: i16) -> bool {
+    api.range().serves(version) || legacy::is_supported(api, version)
+}
+
 fn check_api_version(api: Api, api_key: i16, version: i16) -> Result<(), EncodeError> {
     if api_key != api.key() {
         return Err(EncodeError::WrongApi { asked: api_key, actual: api.key() });
     }
-    if !api.range().serves(version) {
+    if !is_supported(api, version) {
         return Err(EncodeError::Version { api_key, version });
     }
     Ok(())

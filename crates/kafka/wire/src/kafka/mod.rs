@@ -10,6 +10,7 @@ pub mod consumer_protocol;
 mod error;
 mod frame;
 mod guard;
+pub mod legacy;
 mod names;
 pub mod share;
 pub mod share_offsets;
