@@ -17,8 +17,10 @@ pub fn is_unprintable(character: char) -> bool {
 
 /// `text` on one line, with line breaks, unprintable characters except tabs, and commands of CI runners escaped.
 pub fn one_line(text: &str) -> Cow<'_, str> {
-    // GitHub Actions accepts `::name::` after any white space at the start of a line.
-    let command = text.trim_start().strip_prefix("::").map(|rest| text.len() - rest.len() - 2);
+    // GitHub Actions accepts `::name::` after any white space at the start of a line. The name ends at the first space, so
+    // Spring's banner `:: Spring Boot ::` has none.
+    let command = text.trim_start().strip_prefix("::").filter(|rest| !rest.starts_with(' '));
+    let command = command.map(|rest| text.len() - rest.len() - 2);
     let (mut escaped, mut copied) = (String::new(), 0);
     for (index, character) in text.char_indices() {
         let needs_escape = match character {
@@ -60,6 +62,7 @@ mod tests {
             ("Grüße\t안녕 a::b #[x] ## y", "Grüße\t안녕 a::b #[x] ## y"),
             ("x\n::error::forged\r\u{1b}[31m", "x\\n::error::forged\\u000d\\u001b[31m"),
             (" \u{a0}::error::x", " \u{a0}\\u003a:error::x"),
+            (" :: Spring Boot ::  (v4.1.0)", " :: Spring Boot ::  (v4.1.0)"),
             ("a ###[error] ##vso[task]", "a #\\u0023#[error] \\u0023#vso[task]"),
             ("\u{9b}2J\u{202e}\u{7f}", "\\u009b2J\\u202e\\u007f"),
         ] {

@@ -28,7 +28,9 @@ fn producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
     out.header("[[producer]]");
     out.key("name", text(&producer.name));
     out.key("count", producer.count);
-    out.key(if publisher.exchange.is_empty() { "queue" } else { "topic" }, text(&producer.topic));
+    if !producer.topic.is_empty() {
+        out.key(if publisher.exchange.is_empty() { "queue" } else { "topic" }, text(&producer.topic));
+    }
     if let Some(program) = program {
         return out.program(program);
     }

@@ -96,7 +96,7 @@ fn producer(out: &mut Writer, plan: &Plan, producer: &Producer, publisher: &Publ
     out.key("name", text(&producer.name));
     out.key("count", producer.count);
     if publisher.exchange.is_empty() {
-        out.key("queue", text(&publisher.routing_key));
+        out.optional("queue", (!publisher.routing_key.is_empty()).then(|| text(&publisher.routing_key)));
     } else {
         out.key("exchange", text(&publisher.exchange));
         out.key("routing_key", text(&publisher.routing_key));
