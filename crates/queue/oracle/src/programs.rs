@@ -103,10 +103,24 @@ impl Ledger {
                 .or_else(|| find(&|life| life.steps.iter().rfind(|it| is_move(it)).is_some_and(is_dead_lettering)))
                 .or_else(|| find(&|life| life.queues.is_empty() && !life.steps.iter().any(MessageStep::is_handling)))
                 .unwrap_or(latest),
-            (_, None) => find(&|life| awaits_outcome(life, step.node))
+            (_, None) => self
+                .key_of_outcome(&lives, step)
                 .or_else(|| find(&|life| life.publisher == Some(step.node)))
                 .unwrap_or(latest),
         }
+    }
+
+    /// The message to which a publisher's outcome belongs, among those that its current process has published.
+    ///
+    /// Queues respond independently, so a confirm goes first to a message that was enqueued, and a failure to one that was not.
+    fn key_of_outcome(&self, lives: &[(u64, &MessageLife)], outcome: &MessageStep) -> Option<u64> {
+        let stopped = self.stops.iter().rfind(|stop| stop.name == outcome.node).map_or(EventId::ROOT, |it| it.event);
+        let candidates = lives.iter().filter_map(|(key, life)| {
+            let published = pending_publish(life, outcome.node, stopped)?;
+            let is_enqueued = life.steps.iter().any(|step| step.kind == StepKind::Enqueued && step.event > published);
+            Some((is_enqueued != (outcome.kind == StepKind::Confirmed), published, *key))
+        });
+        candidates.min().map(|(.., key)| key)
     }
 
     /// Whether a node of a program has subscribed to the queue or got a message from it.
@@ -144,10 +158,11 @@ fn is_dead_lettering(step: &MessageStep) -> bool {
     matches!(step.kind, StepKind::Removed(_, DeadLetter::AtMostOnce | DeadLetter::AtLeastOnce))
 }
 
-/// Whether the node has published the message more often than it has learned an outcome.
-fn awaits_outcome(life: &MessageLife, node: Name) -> bool {
-    let own = || life.steps.iter().filter(move |step| step.node == node && step.queue.is_none());
-    2 * own().filter(|step| step.kind == StepKind::Published).count() > own().count()
+/// The node's oldest publish of the message after the event `since` that has no outcome yet.
+fn pending_publish(life: &MessageLife, node: Name, since: EventId) -> Option<EventId> {
+    let own = || life.steps.iter().filter(move |step| step.node == node && step.queue.is_none() && step.event > since);
+    let outcomes = own().filter(|step| step.kind != StepKind::Published).count();
+    own().filter(|step| step.kind == StepKind::Published).nth(outcomes).map(|step| step.event)
 }
 
 /// Adds a queue to the message's route when a broker puts it there, unless it can be a dead letter. Without the

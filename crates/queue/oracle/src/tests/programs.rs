@@ -21,10 +21,14 @@ impl TestRun {
         )
     }
 
+    fn send(&mut self, message: u64, exchange: &str, queue: &str) -> &mut TestRun {
+        let (exchange, routing_key, text) = (Name::new(exchange), Name::new(queue), Text(None));
+        self.emit(PROGRAM, K::MessagePublished { message, sequence: 0, exchange, routing_key, attempt: 0, text })
+    }
+
     /// The program publishes a message, which a broker enqueues in `queue` and confirms.
     fn forward(&mut self, message: u64, exchange: &str, queue: &str) -> &mut TestRun {
-        let (exchange, routing_key, text) = (Name::new(exchange), Name::new(queue), Text(None));
-        self.emit(PROGRAM, K::MessagePublished { message, sequence: 0, exchange, routing_key, attempt: 0, text });
+        self.send(message, exchange, queue);
         self.in_queue(queue).enqueue(message).in_queue("mail").emit(PROGRAM, K::MessageConfirmed { message })
     }
 
@@ -51,6 +55,19 @@ fn a_message_that_is_forwarded_with_its_id_is_accounted_for_in_both_queues() {
     };
     forwarded().drain(&[("dead", 1)]).assert_fates(&[("dead", Fate::Unread), ("mail", Fate::Acknowledged)]);
     forwarded().drain(&[]).assert_fires("lost-write/confirmed/unexplained");
+}
+
+#[test]
+fn a_killed_processs_publish_takes_no_confirm_of_the_same_body_in_another_queue() {
+    let mut run = TestRun::with_program();
+    run.send(1, "", "own-queue").crash(PROGRAM).forward(1, "", "own-queue").forward(1, "", "dead");
+    run.drain(&[]).assert_fires("lost-write/confirmed/unexplained");
+}
+
+#[test]
+fn a_confirm_that_overtakes_one_of_the_same_body_goes_to_the_enqueued_message() {
+    let mut run = TestRun::with_program();
+    run.send(1, "", "mail").forward(1, "", "dead").drain(&[("dead", 1)]).assert_passes("lost-write");
 }
 
 #[test]
