@@ -27,7 +27,7 @@ fn create(folder: &Folder, path: &str) {
 }
 
 #[test]
-fn install_calls_maven_once_and_lists_the_release() {
+fn install_calls_maven_once_with_strict_checksums_and_lists_the_release() {
     let folder = with_tiny("install");
     assert_refused(&folder, "install kafka 3.9.1", "mvn not found");
     assert_refused(&folder, "install rabbitmq 4.2.5", "none of micromamba, mamba and conda");
@@ -37,6 +37,7 @@ fn install_calls_maven_once_and_lists_the_release() {
     let maven = folder.0.join("bin/mvn");
     create(&folder, "bin/mvn");
     let script = "#!/bin/sh\nPATH=/bin:/usr/bin\ngrep -q '>3.9.1<' pom.xml || { echo '[ERROR] Failed: not found'; exit 1; }\n\
+                  echo $* | grep -q -e '--strict-checksums -Dmaven.repo.local=' || exit 1\n\
                   mkdir jars && touch jars/kafka_2.13-3.9.1.jar\n";
     fs::write(&maven, script).unwrap();
     fs::set_permissions(&maven, fs::Permissions::from_mode(0o755)).unwrap();

@@ -34,8 +34,11 @@ pub(super) fn download(
     std::fs::write(work.join("pom.xml"), pom(artifacts)).map_err(failed)?;
     let mut command = Command::new(program);
     command.current_dir(work).args(["--quiet", "--batch-mode", "-Dstyle.color=never"]);
+    // Maven 3 only warns of a wrong checksum by default, and never verifies a file that its local repository has.
+    command.args(["--strict-checksums", "-Dmaven.repo.local=repository"]);
     command.args(["dependency:copy-dependencies", "-DoutputDirectory=jars"]);
-    tool::run(name, &mut command, "check that the version exists, and that Maven reaches Maven Central or a mirror")?;
+    let help = "check that the version exists, and that Maven reaches Maven Central or a mirror with intact files and checksums";
+    tool::run(name, &mut command, help)?;
     std::fs::rename(work.join("jars"), folder).map_err(failed)
 }
 
