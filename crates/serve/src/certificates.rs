@@ -47,26 +47,52 @@ impl Certificates {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             Err(error) => return Err(ServeError::file("read", &path)(error)),
         };
-        let kept = stored.as_ref().and_then(|text| text.strip_prefix(&heading));
-        let identity = match kept {
-            Some(pem) => Identity::from_pem(pem).ok_or_else(|| invalid("a key or certificate is missing".into()))?,
+        let public = ["ca.pem", "truststore.jks"].map(|name| folder.join(name));
+        let earlier = stored
+            .as_deref()
+            .map(|text| Identity::from_pem(text).ok_or_else(|| invalid("a key or certificate is missing".into())));
+        let earlier = earlier.transpose()?;
+        for (index, path) in public.iter().enumerate() {
+            check_own(path, earlier.as_ref().map(public_contents).as_ref().map(|contents| &contents[index][..]))?;
+        }
+        let is_replaced = stored.is_some_and(|text| !text.starts_with(&heading));
+        let identity = match earlier.filter(|_| !is_replaced) {
+            Some(identity) => identity,
             None => {
                 let generated = Identity::generate(&names).map_err(io::Error::other);
                 let identity = generated.map_err(ServeError::file("generate", &path))?;
+                // Without the earlier key file, its public files could not be recognised after an interruption.
+                for path in public.iter().filter(|path| path.exists()) {
+                    fs::remove_file(path).map_err(ServeError::file("replace", path))?;
+                }
                 write(&path, (heading.clone() + &identity.to_pem()).as_bytes(), Access::Owner)?;
                 identity
             }
         };
-        let certificates = Certificates {
-            authority: folder.join("ca.pem"),
-            truststore: folder.join("truststore.jks"),
-            truststore_password: tls::TRUSTSTORE_PASSWORD,
-            is_replaced: stored.is_some() && kept.is_none(),
-        };
-        write(&certificates.authority, identity.authority_pem().as_bytes(), Access::Everyone)?;
-        write(&certificates.truststore, &identity.truststore(), Access::Everyone)?;
+        for (path, content) in public.iter().zip(public_contents(&identity)).filter(|(path, _)| !path.exists()) {
+            write(path, &content, Access::Everyone)?;
+        }
+        let [authority, truststore] = public;
+        let certificates =
+            Certificates { authority, truststore, truststore_password: tls::TRUSTSTORE_PASSWORD, is_replaced };
         Ok((certificates, tls::real_server(&identity).map_err(invalid)?))
     }
+}
+
+/// The contents of `ca.pem` and `truststore.jks`.
+fn public_contents(identity: &Identity) -> [Vec<u8>; 2] {
+    [identity.authority_pem().into_bytes(), identity.truststore()]
+}
+
+/// Refuses a file that exists without the content that an earlier start has `written`.
+fn check_own(path: &Path, written: Option<&[u8]>) -> Result<(), ServeError> {
+    let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
+    let has = |content: &[u8]| metadata.len() == content.len() as u64 && fs::read(path).is_ok_and(|it| it == content);
+    if written.is_some_and(has) {
+        return Ok(());
+    }
+    let reason = "Odradek did not write this file, or it was changed; move it out of the folder";
+    Err(ServeError::file("replace", path)(io::Error::other(reason)))
 }
 
 /// The users who may read a file.
@@ -109,6 +135,24 @@ mod tests {
         assert_eq!(authority(data.path(), "[::1]:1"), first);
         let (other, is_replaced) = authority(data.path(), "kafka:9092");
         assert!(is_replaced && other != first.0);
+    }
+
+    #[test]
+    fn a_foreign_authority_or_truststore_is_refused_and_kept() {
+        for (name, has_keys) in
+            [("ca.pem", false), ("ca.pem", true), ("truststore.jks", false), ("truststore.jks", true)]
+        {
+            let data = tempfile::tempdir().unwrap();
+            if has_keys {
+                authority(data.path(), "kafka:1");
+            }
+            let path = data.path().join(FOLDER).join(name);
+            write(&path, b"my own", Access::Everyone).unwrap();
+            let error = Certificates::open(data.path(), "localhost:1").err().unwrap().to_string();
+            assert!(error.contains(name) && error.contains("did not write"), "{error}");
+            assert_eq!(fs::read(&path).unwrap(), b"my own");
+            assert_eq!(path.with_file_name(SERVER).exists(), has_keys);
+        }
     }
 
     #[test]
