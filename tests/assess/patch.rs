@@ -36,6 +36,9 @@ fn assert_patch_gives_the_promised_table(case: &str, options: &str) -> (Value, V
     let before = assess(&folder, &format!("in --patch in/out.patch {options}"));
     if before["patch"]["command"].is_null() {
         assert_eq!(before["patch"]["table"], before["table"], "{case}");
+        let mut git = std::process::Command::new("git");
+        git.args(["apply", "--allow-empty", "in/out.patch"]).current_dir(&folder.0);
+        assert!(git.status().unwrap().success(), "the guide's command takes the empty patch of {case}");
         return (before.clone(), before);
     }
     apply(&folder, &before);

@@ -5,12 +5,13 @@
 //! [`Reader::take`] for each object that it uses, and says nothing about the others. A file is listed under each format
 //! that took one of its objects, and objects that no format took are reported once.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::unknown::{detection, misspelling};
 use super::{File, KUBERNETES_FORMATS};
 use crate::reader::Reader;
 use crate::syntax::kubernetes::quote;
+use crate::syntax::template::has_placeholder;
 use crate::syntax::yaml::Node;
 use crate::{FileSummary, Location, Message};
 
@@ -33,8 +34,27 @@ impl ObjectId {
     }
 }
 
-/// The documents, with the items of `kubectl get`'s lists in place of those lists.
+/// The objects of a file that take effect.
 pub(crate) fn objects(documents: &[Node]) -> impl Iterator<Item = &Node> {
+    with_replacements(documents).filter(|(_, replacement)| replacement.is_none()).map(|(object, _)| object)
+}
+
+/// Each object with its last definition, if that is a later one. `kubectl apply` takes the objects of a file in order.
+fn with_replacements(documents: &[Node]) -> impl Iterator<Item = (&Node, Option<&Node>)> {
+    let last: BTreeMap<_, _> = definitions(documents).filter_map(|it| Some((identity(it)?, it))).collect();
+    definitions(documents)
+        .map(move |object| (object, identity(object).map(|id| last[&id]).filter(|it| !std::ptr::eq(*it, object))))
+}
+
+/// The group, kind, namespace and name; `None` if they are not known before the file is applied.
+fn identity(object: &Node) -> Option<[&str; 4]> {
+    let metadata = |key| object.path(&["metadata", key]).and_then(Node::text);
+    let parts = [group_of(object)?, kind_of(object)?, metadata("namespace").unwrap_or_default(), metadata("name")?];
+    (!parts.into_iter().any(has_placeholder)).then_some(parts)
+}
+
+/// The documents, with the items of `kubectl get`'s lists in place of those lists.
+fn definitions(documents: &[Node]) -> impl Iterator<Item = &Node> {
     documents.iter().flat_map(|document| match document.get("items") {
         Some(items) if kind_of(document).is_some_and(|kind| kind.ends_with("List")) => items.items(),
         _ => std::slice::from_ref(document),
@@ -75,6 +95,14 @@ pub(crate) fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<BTreeS
         })?;
     }
     for file in files {
+        for (object, replacement) in with_replacements(file.yaml()?) {
+            if let Some(last) = replacement.filter(|last| taken.contains(&ObjectId::of(last))) {
+                let text = format!("this object is defined again at {}, which replaces it", last.location);
+                reader
+                    .ineffective
+                    .push(Message::new(object.location.clone(), text).help("remove or rename one of the two"));
+            }
+        }
         for object in objects(file.yaml()?).filter(|object| !taken.contains(&ObjectId::of(object))) {
             misspelling::check(object)?;
             let has_pods = object.path(&["spec", "template", "spec", "containers"]).is_some();

@@ -156,7 +156,6 @@ fn incomplete_or_repeated_resources_are_refused() {
         (cluster.clone(), "has no broker"),
         (pool.clone(), "needs its Kafka resource"),
         (format!("{cluster}{pool}"), "more than the limit"),
-        (format!("{cluster}{pool}{pool}"), "also defined at"),
     ] {
         assert!(error(&text).text.contains(expected), "{}", error(&text));
     }

@@ -95,7 +95,7 @@ impl<'a> Objects<'a> {
     /// The object of an API group that has this kind and name in a namespace.
     ///
     /// # Errors
-    /// If it is defined twice, since the order in which the files are applied is unknown.
+    /// If it is defined in two files, since the order in which they are applied is unknown.
     pub fn get(
         &self,
         group: &str,

@@ -114,8 +114,19 @@ fn a_workload_that_cannot_be_read_is_an_error_with_its_name() {
     let own_image = workload("bus", 3, "example/kafka-kraft", "ports: [{containerPort: 9092}]", "");
     assert_refused(&own_image, "the StatefulSet `bus` runs Kafka and cannot be read");
     assert_refused(&own_image, "kafka-configs --describe --all");
-    let twice = workload("bus", 1, IMAGE, &env, "");
-    assert_refused(&format!("{twice}---\n{twice}"), "is also defined at k.yaml:3");
+}
+
+#[test]
+fn the_later_of_two_definitions_applies_in_one_file_and_two_files_are_refused() {
+    let [first, second] = [1, 2].map(|count| {
+        let env = format!("env: [{ZOOKEEPER}, {{name: KAFKA_MIN_INSYNC_REPLICAS, value: '{count}'}}]");
+        workload("bus", 1, IMAGE, &env, "")
+    });
+    let both = format!("{first}---\n{second}");
+    assert_eq!((nodes(&both).len(), setting(&both, MIN_ISR)), (1, Some(("2".into(), 21))));
+    assert_mentions(&read(&both).ineffective, "is defined again at k.yaml:12");
+    let error = try_read(&[("a.yaml", &first), ("b.yaml", &second)], &[], &Options::default()).map(drop).unwrap_err();
+    assert!(error.to_string().contains("is also defined at a.yaml:3"), "{error}");
 }
 
 #[test]
