@@ -2,7 +2,7 @@
 //!
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
 //! standard output and error, where a line `...` matches any lines and `[..]` any text. A `toml` block whose first line is `# NAME.toml` is
-//! written to that file first.
+//! written to that file first. A command must succeed, unless it ends with a comment such as `# exit status 1`.
 
 use std::fs;
 use std::path::Path;
@@ -19,8 +19,8 @@ fn blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
     page.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
 }
 
-/// Runs a command of a page, and returns its output.
-fn output(folder: &Path, command: &str) -> String {
+/// Runs a command of a page, and returns its output and its exit status.
+fn output(folder: &Path, command: &str) -> (String, Option<i32>) {
     let log = folder.join("output");
     let file = fs::File::create(&log).unwrap();
     let path = format!("{}:{}", folder.join("bin").display(), std::env::var("PATH").unwrap());
@@ -36,10 +36,14 @@ fn output(folder: &Path, command: &str) -> String {
         }
         std::thread::sleep(Duration::from_millis(10));
     }
-    fs::read_to_string(log).unwrap()
+    (fs::read_to_string(log).unwrap(), shell.wait().unwrap().code())
 }
 
-/// Returns the commands of a page whose actual output differs from the sample, each with its actual output.
+fn expected_status(command: &str) -> i32 {
+    command.rsplit_once("# exit status ").map_or(0, |(_, status)| status.parse().expect("a status is a number"))
+}
+
+/// Returns the commands of a page whose output or exit status differs from the sample, each with the actual ones.
 fn stale_samples(page: &Path) -> Vec<String> {
     let (text, folder) = (fs::read_to_string(page).unwrap(), Folder::new("page"));
     ["bin", "work"].iter().for_each(|name| fs::create_dir(folder.0.join(name)).unwrap());
@@ -56,12 +60,14 @@ fn stale_samples(page: &Path) -> Vec<String> {
             ("console", _) => {
                 for sample in format!("\n{block}").split("\n$ ").skip(1) {
                     let (command, expected) = sample.split_once('\n').unwrap_or((sample, ""));
-                    let actual = output(&folder.0, command);
-                    if !matches(
-                        &expected.trim_end().lines().collect::<Vec<_>>(),
-                        &actual.trim_end().lines().collect::<Vec<_>>(),
-                    ) {
-                        stale.push(format!("{}\n$ {command}\n{actual}", page.display()));
+                    let (actual, status) = output(&folder.0, command);
+                    if status != Some(expected_status(command))
+                        || !matches(
+                            &expected.trim_end().lines().collect::<Vec<_>>(),
+                            &actual.trim_end().lines().collect::<Vec<_>>(),
+                        )
+                    {
+                        stale.push(format!("{}\n$ {command}\n{actual}exit status: {status:?}", page.display()));
                     }
                 }
             }
@@ -95,6 +101,16 @@ fn a_sample_matches_only_output_with_its_lines_in_order() {
     assert!(matches(&["a", "...", "took [..] s"], &["a", "b", "c", "took 0.5 s"]));
     for actual in [&["a", "took 0.5 ms"][..], &["b", "a", "took 1 s"], &["a", "took 1 s", "more"], &[]] {
         assert!(!matches(&["a", "...", "took [..] s"], actual), "{actual:?}");
+    }
+}
+
+#[test]
+fn a_sample_with_the_right_output_and_another_exit_status_is_stale() {
+    let folder = Folder::new("page-statuses");
+    let page = folder.0.join("page.md");
+    for (command, stale) in [("true", 0), ("false", 1), ("false  # exit status 1", 0), ("true  # exit status 1", 1)] {
+        fs::write(&page, format!("```console\n$ {command}\n```")).unwrap();
+        assert_eq!(stale_samples(&page).len(), stale, "{command}");
     }
 }
 
