@@ -187,6 +187,19 @@ impl Reading<'_> {
         self.clients.iter().any(|client| self.reads.fetched_topics(*client).next().is_some())
     }
 
+    /// Whether the topic holds the reader's state and is no input, like a changelog or a global table of Kafka Streams.
+    ///
+    /// Such a topic is not declared, and is read without a group by a program that writes it or commits other topics.
+    pub fn is_restoration(&self, context: &Context, writes_topic: impl FnOnce() -> bool) -> bool {
+        let mut specs = self.clients.iter().filter_map(|client| context.clients.get(client));
+        let fetches = || self.reads.offset_fetches.keys().filter(|(client, ..)| self.clients.contains(client));
+        let is_input = self.group.is_some()
+            || specs.any(|spec| spec.topics.contains(&self.topic))
+            || fetches().any(|(.., topic)| *topic == self.topic);
+        let commits = fetches().any(|(_, group, topic)| self.reads.largest_steps.contains_key(&(*group, *topic)));
+        !is_input && (commits || writes_topic())
+    }
+
     /// The offset at which the reader began: the first one that it was sent, or else the one that ListOffsets gave it.
     pub fn start(&self, partition: Partition) -> i64 {
         let first = self.sent(partition).filter_map(|sent| sent.ranges.keys().next().copied()).min();

@@ -23,6 +23,8 @@ pub const MAX_CONTENT_BYTES: usize = 2 << 10;
 const MAX_TEXT_LENGTH: usize = 80;
 /// The number of digits from which a name counts as generated.
 const GENERATED_DIGITS: usize = 5;
+/// The width to which Kafka Streams pads the number of an operator.
+const OPERATOR_DIGITS: usize = 10;
 
 impl Item {
     /// An item whose content has one line for each part.
@@ -84,6 +86,33 @@ pub fn printable(text: &str) -> String {
 
 /// The name of a queue, topic or table in a step. `orders-v2` stays, but a UUID or a timestamp in a name does not.
 pub fn stable_name(name: &str) -> String {
-    let is_generated = name.bytes().filter(u8::is_ascii_digit).count() >= GENERATED_DIGITS;
-    if is_generated { printable(&without_ids(name)) } else { printable(name) }
+    let digits = name.bytes().filter(u8::is_ascii_digit).count() - OPERATOR_DIGITS * count_operators(name);
+    if digits >= GENERATED_DIGITS { printable(&without_ids(name)) } else { printable(name) }
+}
+
+/// Counts the numbers such as that of `KSTREAM-MAP-0000000007`, which are positions in a topology of Kafka Streams.
+fn count_operators(name: &str) -> usize {
+    let is_operator = |(kind, number): &(&str, &str)| {
+        let is_padded = number.len() == OPERATOR_DIGITS && number.starts_with('0');
+        is_padded && number.bytes().all(|it| it.is_ascii_digit()) && kind.ends_with(|it: char| it.is_ascii_uppercase())
+    };
+    name.split('-').zip(name.split('-').skip(1)).filter(is_operator).count()
+}
+
+/// Whether a fault's `step` names this step. A fault may also write `*` for an internal topic of Kafka Streams.
+pub(super) fn is_named(step: &str, awaited: &str) -> bool {
+    step == awaited || awaited.contains('*') && count_operators(step) > 0 && without_ids(step) == awaited
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_internal_topic_of_streams_keeps_its_name_unless_the_application_id_is_generated() {
+        let topic = "app-v2-KSTREAM-MAP-0000000007-repartition";
+        assert_eq!(stable_name(topic), topic);
+        assert_eq!([&format!("1767225600-{topic}"), "job-0000000007"].map(stable_name), ["*", "*"]);
+        assert!(is_named(&format!("Produce to {topic}"), "Produce to *") && !is_named("Produce to v2", "Produce to *"));
+    }
 }

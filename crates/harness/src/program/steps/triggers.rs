@@ -56,7 +56,7 @@ impl Triggers {
     pub fn count(&self, service: &str, steps: &[Step], is_before: bool, now: u64) -> Vec<(usize, AtStep)> {
         let is_due = |Armed { step: awaited, since, .. }: &mut Armed| {
             if awaited.service == service && awaited.is_before == is_before && now >= *since {
-                let count = steps.iter().filter(|step| step.name == awaited.name).count();
+                let count = steps.iter().filter(|step| super::labels::is_named(&step.name, &awaited.name)).count();
                 awaited.nth = awaited.nth.saturating_sub(count as u32);
             }
             awaited.nth == 0

@@ -11,8 +11,15 @@ use crate::judge::FinalContext;
 use crate::programs::Reading;
 use crate::records::{Outcome, Record};
 
-/// The fates of the reading's topic; `None` if it has no acknowledged record.
+/// The fates of the reading's topic; `None` if it has no acknowledged record, or the program only restores its state from it.
 pub(super) fn row(ctx: &FinalContext, reading: &Reading, offsets: &mut Offsets) -> Option<FateRow> {
+    let writes_topic = || {
+        let mut own = ctx.records.iter().filter(|(producer, ..)| reading.clients.contains(producer));
+        own.any(|(.., record)| ctx.records.partition(record.partition).topic == reading.topic)
+    };
+    if reading.is_restoration(ctx.context, writes_topic) {
+        return None;
+    }
     let mut causes: Map<(Fate, Option<RetentionLimit>), FateCause> = Map::new();
     let is_counted = |record: &Record| record.outcome == Outcome::Acked && record.disposition != Disposition::Aborted;
     for (producer, sequence, record) in ctx.records.iter().filter(|(.., record)| is_counted(record)) {

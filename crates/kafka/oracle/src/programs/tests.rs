@@ -84,3 +84,10 @@ fn a_failed_attempt_counts_only_if_no_retry_succeeds() {
     let topic = run.read(&[(0, 0)]).summary().topics.remove(0);
     assert_eq!((topic.records.acked, topic.records.failed, topic.failures.values().sum::<u64>()), (1, 1, 1));
 }
+
+#[test]
+fn a_program_that_reads_back_its_own_undeclared_topic_without_a_group_has_no_fates_there() {
+    let mut run = TestRun::new("liveness");
+    run.use_programs().sent(0).commit(1).acked(0, 0).restore(0).settle().verify().read(&[(0, 0)]);
+    assert_eq!(run.fates().len(), 1, "only the consumer has fates");
+}

@@ -318,6 +318,15 @@ impl TestRun {
         judge.not_applicable()
     }
 
+    /// The producer, which declares no input, fetches a batch that the consumer gets too.
+    pub fn restore(&mut self, base: i64) -> &mut TestRun {
+        let mut served = self.serve(1, base).events.last().expect("a batch was served").kind.clone();
+        let EventKind::Served { client, .. } = &mut served else { panic!("{served:?}") };
+        *client = Name::new(PRODUCER);
+        self.client(PRODUCER).topics.clear();
+        self.emit_on_broker(1, served)
+    }
+
     pub fn not_idempotent(&mut self) -> &mut TestRun {
         self.client(PRODUCER).idempotent = false;
         self
