@@ -15,6 +15,7 @@ struct Usage<'a> {
     declared_group: Option<&'a str>,
     declared_inputs: Set<&'a str>,
     declared_outputs: Set<&'a str>,
+    /// Whether the program is a producer that names a destination. Another may write only to a database.
     is_producer: bool,
     groups: Set<&'a str>,
     subscribed: Set<&'a str>,
@@ -49,7 +50,7 @@ fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Cluster>, summary: &'a Summar
             declared_group: consumer.and_then(|it| it.group.as_deref()),
             declared_inputs: inputs.map(String::as_str).collect(),
             declared_outputs: outputs,
-            is_producer: producer.is_some(),
+            is_producer: producer.is_some_and(|it| !it.topic.is_empty()),
             groups: union(|row| &row.groups),
             subscribed: union(|row| &row.subscribed),
             read: union(|row| &row.read),

@@ -48,6 +48,7 @@ pub struct ProgramWarning {
     pub node: String,
     /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
     /// `unknown-call`, `unseeded-random`, `bad-protocol`, `openwire`, `repeated-error`, `writes-outside`,
+    /// `removed-request`, `unserved-request`, `sigterm-not-forwarded`,
     /// `old-temporary-file`, `output-omitted`, `killed-after-grace`, `mapped-file` or, for a stub, `unknown-route`,
     /// `bad-request`, `unknown-registry-route`, `unchecked-compatibility`,
     /// `bad-mail` or `mail-over-tls`.

@@ -19,6 +19,7 @@ mod log;
 mod node;
 pub mod original;
 mod process;
+mod refusals;
 mod repeats;
 mod routes;
 pub mod server;
@@ -46,6 +47,7 @@ use self::failure::ORACLE;
 use self::folder::Root;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
+pub use self::refusals::Refusal;
 pub use self::routes::connect;
 pub(crate) use self::routes::is_listening;
 use self::routes::{Directory, Route};
@@ -250,6 +252,8 @@ fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
     let is_exempt = |service: &str| {
         run.plan.program(service).is_none()
             || run.plan.service(service).is_some()
+            || run.plan.producers.iter().any(|it| it.name == service && it.topic.is_empty())
+                && !run.plan.flows.is_empty()
             || run.state.programs.log.borrow().indirect.contains(service)
     };
     let is_idle = |service: &str| !works(service) && !is_exempt(service);

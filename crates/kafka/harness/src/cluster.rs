@@ -41,7 +41,7 @@ impl Component for Kafka {
             port: services::KAFKA_PORT,
             framing: broker::kafka_framing(),
             is_balanced: true,
-            observer: Some(Rc::new(move |_, host| observer::observer(host, origins.clone()))),
+            observer: Some(Rc::new(move |run, host| observer::observer(run, host, origins.clone()))),
             steps: Some(crate::steps::readers()),
             required_address: Some("{bootstrap}"),
         }]

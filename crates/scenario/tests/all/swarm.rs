@@ -187,3 +187,10 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
         }
     }
 }
+
+#[test]
+fn no_codec_is_drawn_in_a_scenario_with_a_program() {
+    let has_codec = |text: &str| plans(text, &[], 60).iter().any(|it| it.producers[0].config.gives("compression.type"));
+    assert!(has_codec(OPEN));
+    assert!(!has_codec(&format!("{OPEN}service = [{{ name = 'app', command = ['./app'] }}]")));
+}

@@ -1,6 +1,7 @@
 //! Tests that every advertised version of every API gets a response. A response with a field that its version lacks
 //! cannot be encoded; the server then closes the connection, which fails these tests.
 
+use wire::kafka::legacy;
 use wire::kafka::messages::alter_configs_request as alter;
 use wire::kafka::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::kafka::messages::create_partitions_request::CreatePartitionsTopic;
@@ -91,6 +92,31 @@ fn typical_client_requests_get_a_response_at_every_version() {
             }
         }
     });
+}
+
+#[test]
+fn the_versions_that_kafka_4_removed_are_advertised_and_served_only_by_older_clusters() {
+    for (release, has_controller) in [("2.6", false), ("3.9", true), ("4.0", true)] {
+        simulate(75, async move |world| {
+            let settings = [("inter.broker.protocol.version", release), ("offsets.topic.replication.factor", "1")];
+            let mut cluster = match has_controller {
+                true => Cluster::start_with_controller(world, 1, &settings, broker::Flaws::NONE).await,
+                false => Cluster::start(world, 1, &settings).await,
+            };
+            cluster.create_topic(4, 1, &[]).await;
+            let response = cluster.assert_responds(0, samples::request(Api::ApiVersions, 0)).await;
+            let Response::ApiVersions(advertised) = response else { panic!("{response:?}") };
+            for range in advertised.api_keys {
+                let api = Api::from_key(range.api_key).unwrap();
+                for version in (0..).take_while(|version| legacy::is_supported(api, *version)) {
+                    assert_eq!(range.min_version == 0, release != "4.0", "{api:?} in {release}");
+                    let is_refused = release == "4.0" || has_controller && legacy::needs_zookeeper(api, version);
+                    let response = cluster.call(1, version, samples::request(api, api.range().served_minimum)).await;
+                    assert_eq!(response.is_none(), is_refused, "{api:?} {version} in {release}");
+                }
+            }
+        });
+    }
 }
 
 #[test]

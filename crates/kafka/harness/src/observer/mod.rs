@@ -3,6 +3,7 @@
 //! Reads need no observer: the brokers record what they serve, and the coordinators record the commits.
 
 mod origins;
+mod refusals;
 #[cfg(test)]
 mod tests;
 mod writes;
@@ -12,6 +13,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use harness::component::Observer;
+use harness::run_state::RunContext;
 use host::Host;
 use plan::Plan;
 use trace::{EventId, EventKind, Name};
@@ -30,12 +32,13 @@ pub(super) fn install_origins(plan: &Plan, origins: Rc<RefCell<Origins>>) {
 }
 
 /// Creates the observer for a process of a program.
-pub(crate) fn observer(host: &Host, origins: Rc<RefCell<Origins>>) -> Box<dyn Observer> {
+pub(crate) fn observer(run: &RunContext, host: &Host, origins: Rc<RefCell<Origins>>) -> Box<dyn Observer> {
     let writes = Writes::new(host.name(), host.wants_text());
-    Box::new(KafkaObserver { host: host.clone(), origins, writes })
+    Box::new(KafkaObserver { run: run.clone(), host: host.clone(), origins, writes })
 }
 
 struct KafkaObserver {
+    run: RunContext,
     host: Host,
     origins: Rc<RefCell<Origins>>,
     writes: Writes,
@@ -53,6 +56,9 @@ impl Observer for KafkaObserver {
     }
 
     fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
+        if let Some((refusal, request)) = refusals::find(&self.run.plan, frame) {
+            return refusal.warn(&self.run, &self.host, &request, cause);
+        }
         let events = self.writes.on_request(connection, frame, &mut self.origins.borrow_mut());
         self.emit(events, cause)
     }

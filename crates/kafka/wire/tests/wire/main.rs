@@ -9,6 +9,7 @@ mod hostile_batches;
 mod hostile_frames;
 mod jute;
 mod jute_samples;
+mod legacy;
 mod quorum_samples;
 mod round_trip;
 mod samples;

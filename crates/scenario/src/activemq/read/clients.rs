@@ -7,7 +7,7 @@ use crate::queue::read::clients::{
     MAX_HEARTBEAT, MILLISECOND, SECOND, brokers, finish_consumer, finish_producer, integer, queues, start_consumer,
     time,
 };
-use crate::queue::read::{choice, headers, require_one_of};
+use crate::queue::read::{choice, headers, require_destination, require_one_of};
 use crate::read::clients::{client, workload};
 use crate::read::{Reader, failures};
 use crate::table::{Spanned, Table};
@@ -80,7 +80,7 @@ fn client_kind(reader: &mut Reader, table: &mut Table<'_>) -> ClientKind {
 fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (String, String) {
     // RabbitMQ's key gets an error of its own, which names these two.
     if !table.has("exchange") {
-        require_one_of(reader, table, ["queue", "topic"], "[[producer]]");
+        require_destination(reader, table, ["queue", "topic"]);
     }
     let key = if table.has("topic") { "topic" } else { "queue" };
     reader.record_location(format!("producer.{producer}"), table.value_span(key));

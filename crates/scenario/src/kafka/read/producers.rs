@@ -18,9 +18,10 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     reader.record_location(format!("producer.{name}"), config::setting_span(&table, "config", "acks"));
     let direct = table.optional::<Spanned<String>>("direct", &mut reader.report);
     // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
-    let target = match &direct {
-        Some(_) => table.optional::<Spanned<String>>("topic", &mut reader.report),
-        None => table.required::<Spanned<String>>("topic", &mut reader.report),
+    let is_program = table.has("command");
+    let target = match direct.is_some() || is_program {
+        true => table.optional::<Spanned<String>>("topic", &mut reader.report),
+        false => table.required::<Spanned<String>>("topic", &mut reader.report),
     };
     if let Some(target) = &target {
         check_topic(reader, target);
@@ -60,7 +61,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     table.finish(&mut reader.report);
     let Workload { rate, keys, key, payload } = workload?;
     let direct = direct.map(|direct| direct.value);
-    let topic = direct.clone().or(target.map(|target| target.value))?;
+    let topic = direct.clone().or(target.map(|target| target.value)).or(is_program.then(String::new))?;
     Some(Producer { name, count, topic, direct, rate, keys, key, payload, transactions, resends, config })
 }
 

@@ -34,7 +34,11 @@ pub(super) fn draw_producers(plan: &Plan, draw: &mut Draw<'_>) {
             draw.duration(settings.path("linger.ms"), 1, 200);
         }
         if draw.stream.one_in(8) {
-            draw.one_of(settings.path("compression.type"), &["snappy", "lz4"]);
+            let codec = *draw.stream.pick(&["snappy", "lz4"]);
+            // A program may read any topic, and its library may be installed without these codecs.
+            if plan.all_programs().next().is_none() {
+                draw.choice().set_text(settings.path("compression.type"), codec);
+            }
         }
     }
 }

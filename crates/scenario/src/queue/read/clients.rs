@@ -1,6 +1,6 @@
 //! Reads the producers and consumers of a queue broker.
 
-use super::{check_short_string, choice, headers, require_one_of, with_largest_key};
+use super::{check_short_string, choice, headers, require_destination, with_largest_key};
 use crate::document::{Item, Node};
 use crate::read::clients::{Workload, check_placeholders, client, workload};
 use crate::read::cluster::restart;
@@ -85,7 +85,7 @@ pub(crate) fn finish_producer(publisher: &Publisher, count: u32, workload: Workl
 fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (String, String) {
     // Kafka's key gets an error of its own, which names these two.
     if !table.has("topic") {
-        require_one_of(reader, table, ["queue", "exchange"], "[[producer]]");
+        require_destination(reader, table, ["queue", "exchange"]);
     }
     let key = ["routing_key", "exchange"].into_iter().find(|key| table.has(key)).unwrap_or("queue");
     reader.record_location(format!("producer.{producer}"), table.value_span(key));

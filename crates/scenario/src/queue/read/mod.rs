@@ -108,6 +108,13 @@ fn with_largest_key(template: &str) -> String {
     template.replace("{k}", &u32::MAX.to_string())
 }
 
+/// Reports an error unless a producer has exactly one of two keys. A program may have neither.
+pub(crate) fn require_destination(reader: &mut Reader, table: &Table<'_>, keys: [&str; 2]) {
+    if !table.has("command") || table.has("routing_key") || keys.iter().any(|key| table.has(key)) {
+        require_one_of(reader, table, keys, "[[producer]]");
+    }
+}
+
 /// Reports an error unless the table has exactly one of two keys.
 pub(crate) fn require_one_of(reader: &mut Reader, table: &Table<'_>, [first, second]: [&str; 2], header: &str) {
     match (table.has(first), table.has(second)) {

@@ -26,6 +26,9 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn unroutable(plan: &Plan, producer: &Producer, publisher: &Publisher) -> Option<Problem> {
+    if producer.topic.is_empty() {
+        return None;
+    }
     let exchange = &publisher.exchange;
     let has_no_route =
         |k: &u32| plan.queueing.route(exchange, &publisher.routing_key_for(*k), &publisher.headers_for(*k)).is_empty();
