@@ -77,6 +77,9 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "mapped-file" => format!("lost power, but kept all unsynced data of the mapped file {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
+        "sigterm-not-forwarded" => format!("ended at SIGTERM without passing it on to its child {subject}"),
+        "removed-request" => format!("was refused {subject}, which Kafka 4.0 removed"),
+        "unserved-request" => format!("was refused {subject}, which these brokers do not serve"),
         "not-persistent" => format!("sends messages that are not persistent to {subject}"),
         "expiration" => format!("sends messages with a time to live to {subject}"),
         "selector" => format!("subscribes to {subject} with a selector"),
@@ -150,6 +153,14 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         }
         "output-omitted" => "Lower the program's log level.",
         "killed-after-grace" => "Let the program exit on SIGTERM, or raise `grace`.",
+        "sigterm-not-forwarded" => {
+            "The child was killed before its handler could run. In a shell, start it with `exec`."
+        }
+        "removed-request" => {
+            "Upgrade the client library or raise its protocol version. If your cluster is older, set \
+             inter.broker.protocol.version in `config` of [cluster]."
+        }
+        "unserved-request" => "Check the client library's protocol version. If Kafka serves it, run with --original.",
         "unchecked-compatibility" => "A real registry may refuse it. Use the same schema in every writer of the topic.",
         "unknown-registry-route" => "The stub has only the routes that serializers call; see docs/guides/input.md.",
         "unknown-route" => "Add the request to the stub's `routes`.",
