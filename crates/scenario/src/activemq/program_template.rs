@@ -12,7 +12,7 @@ pub(super) static PARTS: TemplateParts = TemplateParts {
     reading_service: ProgramTemplate::as_consumer,
     variable: VARIABLE,
     optional_keys,
-    settle_and_faults,
+    phases_and_faults,
     flow_comment: FLOW_COMMENT,
     flow_key: "id",
 };
@@ -38,7 +38,8 @@ fn destinations(template: &ProgramTemplate, out: &mut Lines) {
     }
 }
 
-fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
+fn phases_and_faults(template: &ProgramTemplate, out: &mut Lines) {
+    out.chaos(35);
     out.add("settle = \"70s\"");
     if template.output().is_some() {
         let link = format!("from = {}\nto   = \"brokers\"", text(&template.name));

@@ -11,7 +11,7 @@ pub(super) static PARTS: TemplateParts = TemplateParts {
     reading_service,
     variable: "KAFKA_BOOTSTRAP = \"{bootstrap}\"",
     optional_keys,
-    settle_and_faults,
+    phases_and_faults,
     flow_comment: "# Each input needs an output with the same key. If your service changes or drops keys, write\n\
                    # by = \"id\" to compare that JSON field instead, or by = \"value\" if it copies the values.",
     flow_key: "key",
@@ -49,33 +49,42 @@ fn optional_keys(template: &ProgramTemplate, out: &mut Lines) {
     }
 }
 
-/// The kill comes last, because the service then waits for its old session to expire.
-fn settle_and_faults(template: &ProgramTemplate, out: &mut Lines) {
-    match template.reads.is_empty() {
-        true => out.add("settle = \"70s\""),
-        // The second kill hits a member that is joining, whose session begins only when the first has expired.
-        false if template.output().is_none() => {
-            out.commented("settle = \"95s\"", "each kill blocks the group for session.timeout.ms: 45s");
-        }
-        false => out.commented("settle = \"70s\"", "a killed member blocks its group for session.timeout.ms: 45s"),
-    }
+/// The kills come first, because a new process would repair a client that a broker's failure has left stuck.
+fn phases_and_faults(template: &ProgramTemplate, out: &mut Lines) {
     let leader = |topic: &String| format!("leader({topic}/0)");
-    if let Some(input) = template.reads.first() {
-        out.stop(INPUT_RESTARTS, 1, "shutdown", &leader(input), 3);
+    let (input, output) = (template.reads.first().map(leader), template.output().map(leader));
+    // The second of two kills hits a member that is joining, whose session begins only when the first has expired.
+    let resumed = match (&input, &output) {
+        (None, _) => 15,
+        (Some(_), Some(_)) => 62,
+        (Some(_), None) => 105,
+    };
+    out.chaos(resumed + if output.is_some() { 18 } else { 5 });
+    match input {
+        Some(_) => out.commented("settle = \"60s\"", "a killed member blocks its group for session.timeout.ms: 45s"),
+        None => out.add("settle = \"70s\""),
     }
-    if let Some(output) = template.output().map(leader) {
-        out.stop("the leader of the output fails", 6, "crash", &output, 12);
-        let link = format!("from = {}\nto   = {}\nfor  = \"10s\"", text(&template.name), text(&output));
-        out.fault(OUTPUT_WAITS, 22, "partition", &link);
-    }
-    if template.output().is_none() && !template.reads.is_empty() {
-        out.kill_after(20, &template.name, "OffsetCommit");
+    let link = output.as_ref().map(|output| format!("from = {}\nto   = {}", text(&template.name), text(output)));
+    if let Some(link) = &link {
+        out.fault(OUTPUT_WAITS, 2, "partition", &format!("{link}\nfor  = \"10s\""));
+    } else if input.is_some() {
+        out.kill_after(0, &template.name, "OffsetCommit");
     }
     // Clients commit every 5 s by default.
-    out.stop(SERVICE_DIES, 29, "kill-client", &template.name, 3);
-    if let Some(output) = template.output().map(leader) {
+    out.stop(SERVICE_DIES, 9, "kill-client", &template.name, 3);
+    if let Some(link) = link {
         // The kernel would deliver the dead process's last requests after the partition.
-        let link = format!("from = {}\nto   = {}\noptional = true", text(&template.name), text(&output));
-        out.fault("so are the requests that were still on their way", 30, "reset-connections", &link);
+        out.fault(
+            "so are the requests that were still on their way",
+            10,
+            "reset-connections",
+            &(link + "\noptional = true"),
+        );
+    }
+    if let Some(input) = input {
+        out.stop(INPUT_RESTARTS, resumed, "shutdown", &input, 3);
+    }
+    if let Some(output) = output {
+        out.stop("the leader of the output fails", resumed + 5, "crash", &output, 12);
     }
 }

@@ -38,8 +38,8 @@ pub(crate) struct TemplateParts {
     pub(crate) variable: &'static str,
     /// Writes the further keys that the service may have, as comments.
     pub(crate) optional_keys: fn(&ProgramTemplate, &mut Lines),
-    /// Writes `settle` of `[phases]`, and then the faults.
-    pub(crate) settle_and_faults: fn(&ProgramTemplate, &mut Lines),
+    /// Writes `chaos` and `settle` of `[phases]`, and then the faults.
+    pub(crate) phases_and_faults: fn(&ProgramTemplate, &mut Lines),
     /// The comment on the flow from the input to the output.
     pub(crate) flow_comment: &'static str,
     /// The value of `by` in that flow.
@@ -64,6 +64,10 @@ impl Lines {
 
     pub(crate) fn commented(&mut self, line: impl AsRef<str>, comment: &str) {
         writeln!(self.0, "{:1$} # {comment}", line.as_ref(), COMMENT_COLUMN - 1).expect("a String accepts any text");
+    }
+
+    pub(crate) fn chaos(&mut self, seconds: u32) {
+        self.commented(format!("chaos  = \"{seconds}s\""), "fault times count from its start");
     }
 
     pub(crate) fn fault(&mut self, comment: &str, at_seconds: u32, kind: &str, parameters: &str) {
@@ -205,8 +209,7 @@ impl ProgramTemplate {
     /// then loses it.
     fn faults(&self, out: &mut Lines) {
         out.add("\n[phases]\nwarmup = \"15s\"");
-        out.commented("chaos  = \"35s\"", "fault times count from its start");
-        (self.parts().settle_and_faults)(self, out);
+        (self.parts().phases_and_faults)(self, out);
         out.add("");
         out.commented("# [chaos]", "with this line, each seed also draws faults of its own");
     }

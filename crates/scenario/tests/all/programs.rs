@@ -235,6 +235,9 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_a_wa
         let warnings: Vec<String> = generated.warnings().into_iter().map(|warning| warning.message).collect();
         assert!(warnings.iter().all(|it| it.starts_with("nothing checks")), "{warnings:?}\n{text}");
         assert_eq!(warnings.is_empty(), has_flow, "{text}");
+        // A kill would repair a client that the restart of a broker has left stuck.
+        let kinds = generated.faults.iter().map(|fault| fault.kind.name());
+        assert!(kinds.skip_while(|kind| *kind != "shutdown").all(|kind| kind != "kill-client"), "{text}");
         assert_round_trip(&generated);
         if !template.reads.is_empty() || !template.writes.is_empty() {
             let text = ["facts", "flows", "group"]

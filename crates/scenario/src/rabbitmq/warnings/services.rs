@@ -30,6 +30,10 @@ fn unroutable(plan: &Plan, producer: &Producer, publisher: &Publisher) -> Option
         return None;
     }
     let exchange = &publisher.exchange;
+    // The producer waits until a program has declared its queue.
+    if exchange.is_empty() && plan.undeclared.contains(&producer.topic) {
+        return None;
+    }
     let has_no_route =
         |k: &u32| plan.queueing.route(exchange, &publisher.routing_key_for(*k), &publisher.headers_for(*k)).is_empty();
     let key = publisher.routing_key_for(publisher.examined_keys(producer.keys).find(has_no_route)?);
