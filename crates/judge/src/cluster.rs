@@ -42,6 +42,9 @@ pub trait ClusterJudge {
     /// Adds the deadlines that follow from the slowest rates which the plan's settings allow.
     fn add_timing_of(&mut self, _plan: &Plan) {}
 
+    /// Sets [`Context::input_time_ns`].
+    fn set_input_time(&mut self, _ns: u64) {}
+
     /// Runs the end-of-run checks, and appends their violations to `findings`.
     fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>);
 

@@ -38,6 +38,9 @@ pub struct Context {
     pub named: Set<String>,
     /// The length of settle and the deadline for recovery.
     pub bounds: Bounds,
+    /// Replaces half of settle in [`Context::input_time_ns`].
+    #[doc(hidden)]
+    pub changed_input_time_ns: Option<u64>,
     /// The live core: the nodes that settle heals. `None` if it heals all.
     pub core: Option<Set<Name>>,
     /// Whether services may delete topics. Otherwise only a `delete-topic` fault may.
@@ -53,6 +56,12 @@ pub struct Context {
 }
 
 impl Context {
+    /// The time for which producers send during settle, in nanoseconds.
+    #[doc(hidden)]
+    pub fn input_time_ns(&self) -> u64 {
+        self.changed_input_time_ns.unwrap_or(self.bounds.settle_ns / 2)
+    }
+
     /// Every client that is in a consumer group or a share group, with that group.
     #[doc(hidden)]
     pub fn memberships(&self) -> impl Iterator<Item = (Name, Name)> {

@@ -72,6 +72,12 @@ impl Judge {
         self
     }
 
+    /// Notes that the producers have stopped after this many nanoseconds of settle, and not halfway through it.
+    #[doc(hidden)]
+    pub fn set_input_time(&mut self, ns: u64) {
+        self.0.get_mut().set_input_time(ns);
+    }
+
     /// Checks the next event of the run, and appends its violations to `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
         self.observe_range(EventRange::of(event), findings);

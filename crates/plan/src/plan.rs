@@ -86,6 +86,8 @@ pub struct Plan {
     pub phases: Phases,
     /// Whether settle ends as soon as the services are idle.
     pub ends_early: bool,
+    /// The value of `phases.extension`; see [`Plan::max_extension`].
+    pub extension: Option<crate::Duration>,
     /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
     pub core: Core,
     /// The faults, in file order.
@@ -120,6 +122,23 @@ impl PartialEq for Origin {
 }
 
 impl Plan {
+    /// Whether the plan has programs or callers, which must show that they work again after the faults.
+    #[doc(hidden)]
+    pub fn has_application(&self) -> bool {
+        !self.programs.is_empty() || !self.callers.is_empty()
+    }
+
+    /// The time by which each half of settle may get longer, if an application has not recovered yet.
+    pub fn max_extension(&self) -> crate::Duration {
+        const DEFAULT: crate::Duration = crate::Duration::from_secs(120);
+        if self.has_application() { self.extension.unwrap_or(DEFAULT) } else { crate::Duration::ZERO }
+    }
+
+    /// The total duration of the run if both halves of settle are extended.
+    pub fn latest_end(&self) -> crate::Duration {
+        self.phases.end().plus(self.max_extension()).plus(self.max_extension())
+    }
+
     /// Parses a plan.
     ///
     /// # Errors

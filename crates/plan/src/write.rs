@@ -53,6 +53,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         }
     }
     out.optional("ends_early", plan.ends_early.then_some(true));
+    out.optional("extension", plan.extension.filter(|_| plan.has_application()).map(quoted));
     plan.faults.iter().for_each(|fault| out.fault(plan, fault));
     for reseed in &plan.reseeds {
         out.header("[[reseed]]");

@@ -23,7 +23,7 @@ impl ProducerActivity {
         let (node, (at, evidence)) = (self.node, self.last);
         let interval = context.clients.get(&node).map(|spec| spec.interval_ns).filter(|interval| *interval > 0)?;
         let deadline = at.max(healed).saturating_add(interval).saturating_add(MAX_PAUSE_NS);
-        (deadline < healed + context.bounds.settle_ns / 2).then(|| {
+        (deadline < healed + context.input_time_ns()).then(|| {
             let summary = format!("{node} sent nothing after {:.1} s, although it kept running", at as f64 / 1e9);
             ViolationDraft::at(event, None, "stands-still", summary).with_evidence([evidence])
         })

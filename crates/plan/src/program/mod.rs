@@ -143,6 +143,8 @@ pub struct Flow {
     /// The entries of `where`.
     #[doc(hidden)]
     pub filters: Vec<matching::Filter>,
+    /// The longest permitted time from an input to its first output.
+    pub within: Option<Duration>,
 }
 
 /// One end of a [`Flow`].
@@ -179,6 +181,10 @@ pub enum Times {
 impl Program {
     /// The beginning of the signature of a program that does not keep running, or never connects.
     pub const SLUG: &'static str = "program";
+    /// The beginning of the signature of a service that does not accept its callers as it did before the faults.
+    pub const UNAVAILABLE: &'static str = "program/unavailable";
+    /// The beginning of the signature of a program that does no work while its peers could serve it.
+    pub const STALLED: &'static str = "program/stalled";
     /// The default of [`Program::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
     /// The default of [`Program::grace`], as in Docker.
@@ -208,7 +214,7 @@ impl Program {
 impl Flow {
     #[doc(hidden)]
     pub fn new(from: FlowEnd, to: FlowEnd, by: FlowKey, times: Times) -> Flow {
-        Flow { from, to, by, times, alternatives: Vec::new(), parts: Vec::new(), filters: Vec::new() }
+        Flow { from, to, by, times, alternatives: Vec::new(), parts: Vec::new(), filters: Vec::new(), within: None }
     }
 
     /// The name of a flow's violations in signatures, in `expect.violation` and in `expect.allow`.
@@ -225,6 +231,9 @@ impl Flow {
         Allowance { slug: "flow/dropped", meaning: "An input has no output, because its queue dropped it." },
         Allowance { slug: "flow/lost", meaning: "An input has no output, because the broker lost it." },
         Allowance { slug: "flow/unfinished", meaning: "An input has no output yet when the run ends: the service is slow or stuck." },
+        Allowance { slug: "flow/stalled", meaning: "None of the inputs that arrived after the last fault has an output, although `times` or `allow` permits single losses." },
+        Allowance { slug: "flow/idle", meaning: "No input is known to have arrived after the last fault, so the run is incomplete. Allow this for a finite input." },
+        Allowance { slug: "flow/late", meaning: "The first output of an input came later than `within` permits." },
     ];
 }
 

@@ -90,7 +90,8 @@ fn flow(flow: &Flow) -> String {
         false => string_array(&flow.destinations().map(ToString::to_string).collect::<Vec<_>>()),
     };
     let filters = flow.where_to_toml().map(|filters| format!(", where = {filters}")).unwrap_or_default();
-    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{filters} }}")
+    let within = flow.within.map(|within| format!(", within = {}", quoted(within))).unwrap_or_default();
+    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{within}{filters} }}")
 }
 
 /// An array with one element on each line.

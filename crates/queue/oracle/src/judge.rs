@@ -180,6 +180,10 @@ impl ClusterJudge for QueueJudge {
         &self.context
     }
 
+    fn set_input_time(&mut self, ns: u64) {
+        self.context.changed_input_time_ns = Some(ns);
+    }
+
     fn withdraw_allowance(&mut self, slug: &'static str) {
         self.context.allow.remove(slug);
     }

@@ -130,6 +130,16 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
                 Problem::with_help("`ends_early` needs a service with a `command`", "shorten `settle` instead");
             reader.report.error(table.key_span("ends_early"), problem);
         }
+        reader.extension = table.optional("extension", &mut reader.report);
+        if let Some(extension) = reader.extension {
+            check_phase_length(reader, table.value_span("extension"), "extension", extension);
+            if reader.programs.is_empty() && reader.names.callers.is_empty() {
+                let message = "`extension` needs a caller, or a service with a `command`";
+                reader
+                    .report
+                    .error(table.key_span("extension"), Problem::with_help(message, "change `settle` instead"));
+            }
+        }
         table.finish(&mut reader.report);
     }
     (phases, core)

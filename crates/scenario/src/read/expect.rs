@@ -9,10 +9,10 @@ use crate::diagnostic::unknown;
 use crate::foreign::Section;
 use crate::names::check_mark;
 use crate::overrides::flatten;
-use crate::program::read::expect::{check_allowance, not_an_oracle};
+use crate::program::read::expect::{check_allowance, check_program_allowance, not_an_oracle};
 use crate::server::queries::{check_signature, names_checks};
 use crate::table::{Spanned, Table};
-use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, System, Variant};
+use crate::{Condition, Duration, Eventually, Expect, Flow, Phases, Problem, Program, System, Variant};
 
 pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
     let mut expect = Expect {
@@ -39,6 +39,9 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         false => Err(Problem::with_help("the scenario has no valid flow", "add one to `flows`, or remove this entry")),
     };
     let checks: Vec<String> = reader.names.checks.iter().cloned().collect();
+    let names = &reader.names;
+    let services: Vec<String> =
+        names.programs.iter().chain(names.stubs.iter()).chain(names.servers.iter()).cloned().collect();
     let system = reader.names.system;
     let catalogue = system.catalogue();
     let check_oracle = |slug: &str| check_oracle(system, slug);
@@ -66,6 +69,10 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         let stem = slug.split('/').next().unwrap_or(slug);
         if stem == Flow::SLUG {
             return check_has_flows().and_then(|()| check_allowance(slug, &flows));
+        }
+        if stem == Program::SLUG {
+            // Shrinking may remove the service from a stored plan.
+            return check_program_allowance(slug, (!is_plan).then_some(&services[..]));
         }
         if names_checks(slug) {
             return check_signature(slug, &checks);

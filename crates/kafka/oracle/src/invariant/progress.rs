@@ -40,7 +40,7 @@ impl Progress {
         let Some(settle) = world.settle_at else { return };
         for (name, spec) in &context.clients {
             // Services publish in the first half of settle.
-            let has_work = spec.interval_ns > 0 && spec.interval_ns.saturating_mul(2) <= context.bounds.settle_ns / 2;
+            let has_work = spec.interval_ns > 0 && spec.interval_ns.saturating_mul(2) <= context.input_time_ns();
             let is_running = world.node(*name).is_some_and(|node| node.alive);
             let Some(sender) = records.senders.get(name).filter(|_| has_work && is_running) else { continue };
             let used_partitions = sender.records.iter().filter(|(_, record)| record.sent != EventId::ROOT);
@@ -48,7 +48,7 @@ impl Progress {
             let Some(partition) = used_partitions.find(|partition| !world.is_deleted(*partition)) else { continue };
             findings.count_check();
             let last = self.acked.get(name).copied().unwrap_or((0, EventId::ROOT));
-            let stop = settle.saturating_add(context.bounds.settle_ns / 2);
+            let stop = settle.saturating_add(context.input_time_ns());
             // One partition of its topic can fill the producer's buffer.
             let is_needed = |it: trace::Partition| {
                 it.topic == partition.topic || (spec.transactional && it.topic.as_str() == TRANSACTIONS_TOPIC)

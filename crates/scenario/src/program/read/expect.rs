@@ -12,10 +12,29 @@ pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
             "each entry of `flows` is checked, whatever `always` says; violation = [\"flow\"] expects one to fail"
         }
         crate::Query::SLUG => "each of a server's `checks` is judged, whatever `always` says",
-        Program::SLUG => "a program that does not keep running ends the run, which cannot be expected or allowed",
+        Program::SLUG => {
+            "a program that does not keep running ends the run, which cannot be expected or allowed; \
+             `allow` takes \"program/unavailable\" and \"program/stalled\""
+        }
         _ => return None,
     };
     Some(Problem::with_help(format!("`{slug}` is not an oracle"), help))
+}
+
+/// Checks an entry of `allow` that begins with `program`: a failure to recover, optionally followed by a service. Without
+/// `services`, any name is valid.
+pub(crate) fn check_program_allowance(slug: &str, services: Option<&[String]>) -> Result<(), Problem> {
+    let mut stems = [Program::UNAVAILABLE, Program::STALLED].into_iter();
+    if stems.clone().any(|stem| stem == slug) {
+        return Ok(());
+    }
+    match (stems.find_map(|stem| slug.strip_prefix(stem)?.strip_prefix('/')), services) {
+        (None, _) => not_an_oracle(slug).map_or(Ok(()), Err),
+        (Some(service), Some(known)) if !known.iter().any(|it| it == service) => {
+            Err(unknown("service", service, known.iter().map(String::as_str)))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Checks an entry of `allow` that begins with `flow`: an anomaly, optionally followed by the ends of a flow.

@@ -40,6 +40,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
         Some(entry) => one_of(&entry.item, "value for `times`", &Times::NAMES, &mut reader.report),
         None => Some(Times::AtLeastOnce),
     };
+    let within = table.optional("within", &mut reader.report);
     if to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span("to"), problem);
@@ -50,6 +51,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let is_by_enough = parts.iter().all(|part| *part == Part::from(by.clone()));
     let mut flow = Flow::new(from?, to.remove(0), by, times?);
     (flow.alternatives, flow.parts, flow.filters) = (to, if is_by_enough { Vec::new() } else { parts }, filters);
+    flow.within = within;
     Some(flow)
 }
 
