@@ -1,10 +1,7 @@
 //! Models the users and the encryption with which programs connect to the brokers.
 
-use std::cmp::Reverse;
 use std::fmt;
 
-use crate::program::placeholders;
-use crate::secrets::{hide_url_passwords, secret_start};
 use crate::write::{Writer, text};
 use crate::{Plan, Value};
 
@@ -13,9 +10,7 @@ pub const CA_PATH: &str = "/odradek-work/.tmp/odradek-ca.pem";
 /// The value of `{truststore}`: the same certificate in a Java key store.
 pub const TRUSTSTORE_PATH: &str = "/odradek-work/.tmp/odradek-truststore.jks";
 /// RabbitMQ's setting for the password of `default_user`.
-const DEFAULT_PASS: &str = "default_pass";
-/// A shorter password is too likely to be a part of other text.
-const MIN_SEARCHED_LENGTH: usize = 6;
+pub(crate) const DEFAULT_PASS: &str = "default_pass";
 
 /// The key `tls` of `[cluster]`, and the tables `[[user]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -86,14 +81,14 @@ impl Plan {
     }
 
     /// RabbitMQ's `default_pass`, unless that is the well-known default.
-    fn default_password(&self) -> Option<&String> {
+    pub(crate) fn default_password(&self) -> Option<&String> {
         self.cluster.config.given().find_map(|(name, value)| match value {
             Value::Text(password) if name == DEFAULT_PASS && password != "guest" => Some(password),
             _ => None,
         })
     }
 
-    fn passwords(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn broker_passwords(&self) -> impl Iterator<Item = &str> {
         let own = self.security.users.iter().map(|user| &user.password).chain(self.default_password());
         own.map(String::as_str).chain(self.definitions.content.secrets())
     }
@@ -103,76 +98,6 @@ impl Plan {
         let imported = || self.definitions.content.users.iter().find(|user| user["name"] == name)?["password"].as_str();
         self.security.users.iter().find(|user| user.name == name).map(|user| user.password.as_str()).or_else(imported)
     }
-
-    fn is_user_name(&self, text: &str) -> bool {
-        self.security.users.iter().any(|user| user.name == text)
-            || self.definitions.content.users.iter().any(|user| user["name"] == text)
-    }
-
-    /// Replaces each password in a text by as many asterisks. A password that is short, or is a user's name, is only
-    /// recognised in a URL or in quotes after `password=`.
-    pub fn hide_passwords(&self, mut text: String) -> String {
-        let mut passwords: Vec<&str> = self.passwords().filter(|it| (1..=text.len()).contains(&it.len())).collect();
-        // One password may contain another.
-        passwords.sort_by_key(|password| Reverse(password.len()));
-        for password in passwords {
-            let (encoded, mask) = (crate::server::percent_encode(password), mask(password));
-            text = text.replace(&format!(":{encoded}@"), &format!(":{mask}@"));
-            text = text.replace(&format!("password=\"{password}\""), &format!("password=\"{mask}\""));
-            if password.len() >= MIN_SEARCHED_LENGTH && !self.is_user_name(password) {
-                let escaped = password.replace('\\', "\\\\").replace('"', "\\\"");
-                text = text.replace(password, &mask).replace(&encoded, &mask).replace(&escaped, &mask);
-            }
-        }
-        hide_url_passwords(text)
-    }
-
-    /// Hides the passwords in a text that has placeholders, whose names may contain one.
-    fn hide_around_placeholders(&self, text: &mut String) {
-        let (mut hidden, mut copied) = (String::new(), 0);
-        for (start, name) in placeholders::find(text).filter(|(_, name)| self.placeholder(name, "-").is_some()) {
-            hidden += &self.hide_passwords(text[copied..start].to_owned());
-            copied = start + name.len() + "{}".len();
-            hidden += &text[start..copied];
-        }
-        *text = hidden + &self.hide_passwords(text[copied..].to_owned());
-    }
-
-    /// The plan with asterisks for its passwords. The lengths stay, since those of frames depend on them.
-    #[must_use]
-    pub fn without_passwords(&self) -> Plan {
-        let mut plan = self.clone();
-        for program in plan.programs.iter_mut().chain(plan.servers.iter_mut().map(|server| &mut server.program)) {
-            program.command.iter_mut().for_each(|word| self.hide_around_placeholders(word));
-            for (name, value) in &mut program.env {
-                let is_secret =
-                    name.to_ascii_lowercase().contains("pass") || secret_start(&format!("{name}=")).is_some();
-                if is_secret && self.passwords().any(|password| password == value) {
-                    *value = mask(value);
-                }
-                self.hide_around_placeholders(value);
-            }
-        }
-        for caller in &mut plan.callers {
-            let texts = caller.headers.values_mut().chain(&mut caller.body).chain([&mut caller.url]);
-            texts.for_each(|text| self.hide_around_placeholders(text));
-        }
-        plan.security.users.iter_mut().for_each(|user| user.password = mask(&user.password));
-        std::sync::Arc::make_mut(&mut plan.definitions.content).remove_secrets();
-        if let Some(password) = self.default_password() {
-            plan.cluster.config.set(DEFAULT_PASS, Value::Text(mask(password)));
-        }
-        plan
-    }
-
-    /// The plan as TOML for a trace or a report; see [`Plan::without_passwords`].
-    pub fn to_toml_without_passwords(&self) -> String {
-        self.without_passwords().to_toml()
-    }
-}
-
-fn mask(password: &str) -> String {
-    "*".repeat(password.len())
 }
 
 impl Writer {

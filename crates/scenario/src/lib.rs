@@ -44,6 +44,8 @@ pub use input::ReadFile;
 pub use plan::Keepers;
 #[doc(hidden)]
 pub use plan::hide_url_passwords;
+#[doc(hidden)]
+pub use plan::secrets::is_secret_name;
 pub use plan::settings::all as settings;
 pub use plan::{
     ALLOWANCES, APIS, Ack, Alias, Allowance, AllowanceRule, Argument, BUGGIFY, Bandwidth, Binding, Bound, Bounds,

@@ -1,6 +1,13 @@
-//! Keeps passwords, keys and JAAS values out of messages.
+//! Keeps passwords, keys and JAAS values out of messages, traces and reports.
+
+mod find;
+mod mask;
+mod of_plan;
 
 use std::borrow::Cow;
+
+pub use self::find::is_secret_name;
+pub use self::mask::Secrets;
 
 /// Parts of the names of settings whose values are secret.
 const SECRET_NAMES: [&str; 15] = [
@@ -31,17 +38,9 @@ pub fn hide_secrets(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Replaces the password of each AMQP URL by as many asterisks, unless it is a placeholder or RabbitMQ's default.
+/// Replaces the password of each URL by as many asterisks, unless it is a placeholder or RabbitMQ's default.
 pub fn hide_url_passwords(mut text: String) -> String {
-    let starts = ["amqp://", "amqps://"].map(|scheme| text.match_indices(scheme).map(move |(at, _)| at + scheme.len()));
-    let password = |start: usize| {
-        let authority = text[start..].split(|it: char| it.is_whitespace() || "/\"'".contains(it)).next()?;
-        let (user, password) = authority.rsplit_once('@')?.0.split_once(':')?;
-        let start = start + user.len() + ":".len();
-        (password != "guest" && !password.contains('{')).then_some(start..start + password.len())
-    };
-    let passwords: Vec<_> = starts.into_iter().flatten().filter_map(password).collect();
-    passwords.into_iter().for_each(|range| text.replace_range(range.clone(), &"*".repeat(range.len())));
+    find::in_urls(&text).into_iter().for_each(|range| mask::overwrite(&mut text, range));
     text
 }
 
@@ -107,10 +106,10 @@ mod tests {
     }
 
     #[test]
-    fn the_password_of_an_amqp_url_is_hidden_unless_it_is_public() {
-        let public = "amqp://guest:guest@a amqp://u:{password:u}@b amqp://c:5672/x@y http://u:p@d";
-        let text = format!("{public} amqps://u:pä@ss@e/v 'amqp://u:p@f'");
-        assert_eq!(hide_url_passwords(text), format!("{public} amqps://u:******@e/v 'amqp://u:*@f'"));
+    fn the_password_of_a_url_is_hidden_unless_it_is_public() {
+        let public = "amqp://guest:guest@a amqp://u:{password:u}@b amqp://c:5672/x@y http://u@d?a=b:c@d";
+        let text = format!("{public} amqps://u:pä@ss@e/v 'redis://:p@f'");
+        assert_eq!(hide_url_passwords(text), format!("{public} amqps://u:******@e/v 'redis://:*@f'"));
     }
 
     #[test]
