@@ -32,9 +32,11 @@ fn a_placeholder_that_is_not_one_whole_segment_is_an_error() {
 }
 
 #[test]
-fn a_flow_that_counts_refused_requests_gets_a_warning() {
-    let run = charge("refused", "path = '/charge/{id}/card', status = 503");
-    run.assert_ends(0, &["warning: pay responded with status 503 to 1 of the requests"]);
+fn a_refused_request_is_no_output_unless_its_route_says_so() {
+    let route = "path = '/charge/{id}/card', status = 503";
+    let warning = "warning: pay responded with status 503 to 1 of the requests";
+    charge("refused", route).assert_ends(1, &[warning, "pay refused its request with status 503"]);
+    charge("refused-accepted", &format!("{route}, accepted = true")).assert_ends(0, &["1 input, 1 output"]);
 }
 
 #[test]

@@ -119,7 +119,7 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
     let is_shown =
         |node: Name| is_cluster_node(node) || Some(node) == store || own_nodes.iter().any(|own| own == node.as_str());
     let mut servers = sorted::Set::new();
-    for event in events {
+    for (index, event) in events.iter().enumerate() {
         let at = event.at;
         let key = (!is_metadata_node(event.node), event.node);
         match &event.kind {
@@ -149,9 +149,13 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
                 servers.insert(event.node);
                 nodes.entry(key).or_default().transition(at, None);
             }
-            EventKind::CallEnded { status, .. } => {
-                let bar = || ("paused".into(), "requests fail".into(), format!("{} gets no 2xx response", event.node));
-                nodes.entry(key).or_default().transition(at, (!matches!(status, 200..300)).then(bar));
+            EventKind::CallEnded { .. } => {
+                // A caller reports the fact of an accepted request at once.
+                let mut next = events[index + 1..].iter().take_while(|next| next.at == at);
+                let is_accepted = next.any(|next| next.cause == event.id && matches!(next.kind, EventKind::Did { .. }));
+                let bar =
+                    || ("paused".into(), "requests fail".into(), format!("no request of {} is accepted", event.node));
+                nodes.entry(key).or_default().transition(at, (!is_accepted).then(bar));
             }
             EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_shown(event.node) => {
                 nodes.entry(key).or_default().transition(at, None);

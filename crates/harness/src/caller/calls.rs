@@ -31,7 +31,7 @@ pub struct Calls {
     next_number: u64,
     open: Map<u64, OpenCall>,
     record: CallerRecord,
-    /// The beginning of the first request since the last 2xx response.
+    /// The beginning of the first request since the last accepted one.
     waiting_since: Option<u64>,
     longest_wait_ns: u64,
     /// The beginning of the latest request that got a response with a status below 500.
@@ -92,7 +92,7 @@ impl Calls {
     }
 
     /// Counts an open request by its last attempt. Returns its id if it was not accepted and may have had its effect.
-    pub fn finish(&mut self, call: u64, last: &Attempt, now: u64) -> Option<String> {
+    pub fn finish(&mut self, call: u64, last: &Attempt, is_accepted: bool, now: u64) -> Option<String> {
         let open = self.open.remove(&call)?;
         let since = self.waiting_since.map_or(open.began_at, |since| since.min(open.began_at));
         self.longest_wait_ns = self.longest_wait_ns.max(now - since);
@@ -104,7 +104,7 @@ impl Calls {
             Err(error) => self.last_failure = Some((open.began_at, format!("no response: {error}"))),
         }
         match last {
-            Ok(response) if response.is_accepted() => {
+            Ok(_) if is_accepted => {
                 self.record.accepted += 1;
                 self.waiting_since = None;
                 return None;
@@ -137,7 +137,10 @@ impl Calls {
                 return NEVER_BEGAN.into();
             }
         };
-        format!("no request got a 2xx response; {commonest}")
+        let success = status.filter(|(status, _)| **status < 400);
+        let advice =
+            success.map(|(status, _)| format!(". If that means success, give the caller accepted = [{status}]"));
+        format!("no request was accepted; {commonest}{}", advice.unwrap_or_default())
     }
 }
 
@@ -169,7 +172,7 @@ mod tests {
             last = if status == TIMED_OUT { Err("timed out") } else { Ok(Response { status, body: b" a\n b".into() }) };
             last.iter().for_each(|response| calls.on_status(number, response.status));
         }
-        calls.finish(number, &last, now).is_some()
+        calls.finish(number, &last, matches!(statuses, [.., 200..300]), now).is_some()
     }
 
     #[test]
@@ -198,6 +201,6 @@ mod tests {
     fn without_an_accepted_request_the_commonest_status_is_quoted() {
         let mut calls = Calls::default();
         [404, 500, 404, UNSENT].into_iter().for_each(|status| _ = call(&mut calls, &[status], 0));
-        assert_eq!(calls.result().vacuity.unwrap(), "no request got a 2xx response; 2 got status 404 with `a b`");
+        assert_eq!(calls.result().vacuity.unwrap(), "no request was accepted; 2 got status 404 with `a b`");
     }
 }

@@ -18,6 +18,7 @@ use sorted::Map;
 use trace::{EventId, EventKind, Name};
 
 use self::calls::Calls;
+pub(crate) use self::request::identity;
 pub use self::results::CallerRecord;
 pub(crate) use self::results::CallerResult;
 use crate::component::{Component, StartOrder, start_service};
@@ -91,7 +92,7 @@ impl CallerClient {
         let open = self.calls.borrow().open_calls(host.name());
         for call in open {
             let ended = host.emit(host.started(), EventKind::CallEnded { call, status: 0, error: Name::new(reason) });
-            if let Some(id) = self.calls.borrow_mut().finish(call, &Err(reason), run.world.now_ns()) {
+            if let Some(id) = self.calls.borrow_mut().finish(call, &Err(reason), false, run.world.now_ns()) {
                 host.emit(ended, EventKind::MayHaveDone { what: Name::new(&self.caller.fact), id: id.into() });
             }
         }

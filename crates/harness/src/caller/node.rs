@@ -93,19 +93,21 @@ impl Process {
             // Retries stop with the producers, because the services need the rest of settle to finish their work.
             let is_late = run.state.stop_producing.get()
                 || run.world.now_ns() + caller.backoff.nanos() >= run.plan.phases.producers_stop().nanos();
-            if attempt > caller.retries || is_late || !matches!(status, 0 | 408 | 429 | 500..) {
+            if attempt > caller.retries || is_late || caller.accepts(status) || !matches!(status, 0 | 408 | 429 | 500..)
+            {
                 break result;
             }
             host.sleep(Duration::from_nanos(caller.backoff.nanos())).await;
             client.calls.borrow_mut().on_retried();
             attempt += 1;
         };
+        let is_accepted = last.as_ref().is_ok_and(|response| caller.accepts(response.status));
         // Flows assign a fact to the request whose attempt ended last, so no await may precede it.
         let (what, uncertain) =
-            (Name::new(&caller.fact), client.calls.borrow_mut().finish(call, &last, run.world.now_ns()));
+            (Name::new(&caller.fact), client.calls.borrow_mut().finish(call, &last, is_accepted, run.world.now_ns()));
         if let Some(id) = uncertain {
             host.emit(cause, EventKind::MayHaveDone { what, id: id.into() });
-        } else if let Some(response) = last.ok().filter(|response| response.is_accepted()) {
+        } else if let Some(response) = last.ok().filter(|_| is_accepted) {
             host.emit(cause, EventKind::Did { what, id: request.id_with_response(&response.body).into() });
         }
     }
@@ -120,6 +122,7 @@ impl Process {
                 ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
             })?;
         client.calls.borrow_mut().on_sent(call);
+        run.state.contents.connected_attempts.borrow_mut().insert(*cause);
         *cause = connection.sender.send(*cause, request.bytes.clone()).await.map_err(describe_close)?;
         let mut parser = Parser::new(&client.caller.method);
         let response = loop {

@@ -2,8 +2,11 @@
 
 use bytes::Bytes;
 use plan::input::Placeholders;
-use plan::{Caller, HttpUrl};
+use plan::{Caller, HttpUrl, Plan};
 use serde_json::Value;
+use trace::Name;
+
+use crate::service_rows::service_of;
 
 /// The size of a response above which it is not part of a fact, in bytes.
 const MAX_FACT_RESPONSE_BYTES: usize = 64 << 10;
@@ -65,10 +68,18 @@ impl Request {
     }
 }
 
+/// The bytes that a request shares with the same request of another caller, which may go to another instance at another time.
+/// `None` if all requests of the node are equal, so that their content identifies none.
+pub(crate) fn identity(plan: &Plan, node: Name, call: u64) -> Option<Bytes> {
+    let caller = plan.caller(service_of(node))?;
+    let mut url = caller.parse_url(plan).ok()?;
+    url.host = caller.target(plan)?.name;
+    let bytes = |call| Request::new(caller, &url, &Placeholders::new(plan.seed, node.as_str(), call, 0)).bytes;
+    Some(bytes(call)).filter(|own| *own != bytes(call + 1))
+}
+
 #[cfg(test)]
 mod tests {
-    use plan::Plan;
-
     use super::*;
 
     fn request(keys: &str) -> Request {

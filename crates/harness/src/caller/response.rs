@@ -14,12 +14,6 @@ pub struct Response {
     pub body: Vec<u8>,
 }
 
-impl Response {
-    pub fn is_accepted(&self) -> bool {
-        matches!(self.status, 200..300)
-    }
-}
-
 /// The reason why an attempt got no response. It recurs, since events intern it.
 pub type Error = &'static str;
 const INVALID: Error = "the response is not HTTP/1.1";

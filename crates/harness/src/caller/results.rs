@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CallerRecord {
-    /// The requests with a 2xx response.
+    /// The requests with a 2xx response, or with a status of the caller's `accepted`.
     pub accepted: u64,
     /// The requests with any other response, by status.
     #[serde(with = "by_status")]
@@ -19,7 +19,7 @@ pub struct CallerRecord {
     pub retries: u64,
     /// The requests that were left out, because their node had too many open ones.
     pub skipped: u64,
-    /// The longest time from the beginning of a request to its end; after a failed one, to the next 2xx response.
+    /// The longest time from the beginning of a request to its end; after a failed one, to the next accepted one.
     pub longest_wait_seconds: f64,
 }
 
@@ -64,6 +64,6 @@ impl CallerRecord {
 /// The result of one caller.
 pub(crate) struct CallerResult {
     pub record: CallerRecord,
-    /// The reason why the caller proved nothing, if it never got a 2xx response.
+    /// The reason why the caller proved nothing, if no request was accepted.
     pub vacuity: Option<String>,
 }

@@ -1,12 +1,13 @@
 //! Folds the requests of callers, and turns those that report a fact into items.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use plan::Plan;
 use sorted::{Map, Set};
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventId, EventKind, Name};
 
-use super::item::{Envelope, Item, Location, Progress, Stamp};
+use super::item::{Envelope, Item, Location, Progress, Request, Stamp};
 use super::journey::has_word;
 
 /// The requests of all callers.
@@ -84,6 +85,27 @@ impl Calls {
             })
         };
         self.calls.iter().filter_map(item).collect()
+    }
+
+    /// The further properties of [`Calls::items`]. `connected` has the attempts that got a connection.
+    pub(super) fn requests(
+        &self,
+        plan: &Plan,
+        fact: &str,
+        connected: &BTreeSet<EventId>,
+    ) -> BTreeMap<EventId, Request> {
+        let is_shared = plan.callers.iter().filter(|caller| caller.fact == fact).count() > 1;
+        let is_uncertain = |attempt: &&Attempt| {
+            connected.contains(&attempt.sent.event)
+                && attempt.end.is_none_or(|(_, status, _)| matches!(status, 0 | 500..))
+        };
+        let request = |(&(node, number), call): (&(Name, u64), &Call)| {
+            call.fact.as_ref().filter(|(what, _)| what.as_str() == fact)?;
+            let identity = is_shared.then(|| crate::caller::identity(plan, node, number)).flatten();
+            let uncertain_attempts = call.attempts.iter().filter(is_uncertain).count();
+            Some((call.sent.event, Request { uncertain_attempts, identity }))
+        };
+        self.calls.iter().filter_map(request).collect()
     }
 
     /// The number of requests of these callers that ended without reporting their fields.

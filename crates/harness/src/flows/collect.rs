@@ -9,8 +9,9 @@ use trace::Name;
 
 use super::contents::Contents;
 use super::history::History;
-use super::item::{End, Item, Location, Progress, Stamp};
-use super::part::IdReader;
+use super::initial;
+use super::item::{End, Envelope, Item, Location, Progress, Stamp};
+use super::part::{IdReader, Selection};
 use crate::component::Fold;
 use crate::failing::FailingRecords;
 use crate::user_services::Fact;
@@ -83,6 +84,18 @@ impl Sources<'_> {
         let mut end = self.end(flow, &flow.from, Side::Input);
         if self.is_query(&flow.from) {
             self.add_origins(&flow.from, &mut end.items);
+            // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
+            if self.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
+                initial::make_optional(&mut end, &IdReader::new(flow.part(0)));
+            }
+        }
+        // The lost response to an earlier attempt may have passed `where`.
+        let selection = Selection::new(&flow.filters);
+        for input in &mut end.items {
+            let is_uncertain = end.requests.get(&input.stored.event).is_some_and(|it| it.uncertain_attempts > 0);
+            if is_uncertain && selection.selects(input) == Ok(false) {
+                input.progress = Progress::Optional;
+            }
         }
         end
     }
@@ -126,7 +139,7 @@ impl Sources<'_> {
         let mut unreported = Some(calls.count_open(&callers.collect()));
         items.retain(|item| side == Side::Input || item.progress != Progress::Optional);
         let server = self.history.queries.iter().find(|(query, _)| query.as_str() == name).map(|(_, server)| *server);
-        let mut seen = BTreeSet::new();
+        let (mut seen, mut refused) = (BTreeSet::new(), Vec::new());
         for fact in self.facts.iter().filter(|fact| fact.what.as_str() == name && !calls.is_caller(fact.node)) {
             let server = server.filter(|_| self.history.verify.is_some_and(|verify| fact.event > verify.event));
             // A write may be stored although its service failed or died before it could report the fact.
@@ -145,9 +158,51 @@ impl Sources<'_> {
             if server.is_none() && !seen.insert((&fact.id, input_id.envelope_ids(&item))) {
                 item.progress = Progress::Optional;
             }
-            items.push(item);
+            match self.contents.refused.borrow().get(&fact.event) {
+                Some(&status) if side == Side::Output => refused.push((item, status)),
+                _ => items.push(item),
+            }
         }
-        End { items, gap: None, unreported }
+        End {
+            gap: self.mixed_sources(name, side, &items),
+            items,
+            unreported,
+            requests: calls.requests(self.plan, name, &self.contents.connected_attempts.borrow()),
+            refused,
+            initial: server.map(|server| self.initial_rows(name, server)).unwrap_or_default(),
+        }
+    }
+
+    /// Explains that a fact has sources of which one could hide a loss at the other, if it has.
+    fn mixed_sources(&self, name: &str, side: Side, items: &[Item]) -> Option<String> {
+        let mut reporters = items.iter().filter_map(|item| match item.location {
+            Location::Fact(node) | Location::Request(node) => Some(node),
+            _ => None,
+        });
+        let (source, other) = match self.history.queries.iter().find(|(query, _)| query.as_str() == name) {
+            Some((_, server)) => (format!("a query of {server}"), reporters.next()?),
+            None => {
+                let stubs = &self.plan.stubs;
+                let stub = stubs.iter().find(|stub| side == Side::Output && stub.facts().any(|it| it == name))?;
+                let other = reporters.find(|node| stubs.iter().all(|stub| stub.name != node.as_str()))?;
+                (format!("the requests to {}", stub.name), other)
+            }
+        };
+        Some(format!(
+            "`{name}` names both {source} and a fact of {other}, so one could hide a loss of the other. Give each its own name"
+        ))
+    }
+
+    fn initial_rows(&self, query: &str, server: Name) -> Vec<Item> {
+        let item = |row: &String| Item {
+            key: Some(row.clone().into()),
+            value: Some(row.clone().into()),
+            envelope: Envelope::default(),
+            location: Location::Row { server, has_origin: false },
+            stored: Stamp::default(),
+            progress: Progress::Optional,
+        };
+        self.contents.initial_rows.borrow().get(query).into_iter().flatten().map(item).collect()
     }
 
     /// Gives each row the stamp of its input in a flow that leads to the query, since a row has no time of its own.

@@ -91,6 +91,13 @@ impl<'a> Comparison<'a> {
         it
     }
 
+    /// The further outputs with each id that no input has.
+    pub fn duplicates_without_input(&self) -> impl Iterator<Item = Case<'a>> {
+        self.groups.iter().filter(|(_, group)| group.inputs.is_empty()).flat_map(|(id, group)| {
+            group.outputs.iter().skip(1).map(|item| Case { anomaly: Anomaly::Duplicate, id: id.clone(), item })
+        })
+    }
+
     /// The number of ids that both ends have.
     pub fn matched_ids(&self) -> usize {
         self.groups.values().filter(|group| !group.inputs.is_empty() && !group.outputs.is_empty()).count()

@@ -1,7 +1,7 @@
 //! Keeps the keys and values that flows compare, since events do not carry them.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use plan::Plan;
@@ -61,6 +61,12 @@ pub struct Contents {
     pub partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
     /// The headers and paths of the requests to stubs, by the event of their fact.
     pub(crate) requests: RefCell<BTreeMap<EventId, Envelope>>,
+    /// The statuses of the requests that stubs refused, by the event of their fact.
+    pub(crate) refused: RefCell<BTreeMap<EventId, u16>>,
+    /// The events `CallSent` of the attempts that got a connection.
+    pub(crate) connected_attempts: RefCell<BTreeSet<EventId>>,
+    /// The rows that each query returns after its server's `init`.
+    pub(crate) initial_rows: RefCell<BTreeMap<String, Vec<String>>>,
     /// The schemas of the built-in producers and those that programs have registered, also in a run without flows.
     pub(crate) schemas: RefCell<formats::Registry>,
 }

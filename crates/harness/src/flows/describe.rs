@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plan::matching::{Field, Part};
+use plan::matching::{Field, Part, Per};
 use plan::{Flow, FlowEnd, FlowKey, Times};
 use trace::{DeadLetter, RemovalReason, StopReason};
 
@@ -10,6 +10,7 @@ use super::compare::{Anomaly, Case, Comparison, Entry, Group, best_by};
 use super::history::{FaultSpan, Stop};
 use super::item::{Item, Location, Progress, Stamp};
 use super::part::NoId;
+use super::unmatched::Unmatched;
 
 /// The maximum number of characters of a key or value in a sentence.
 const MAX_QUOTED: usize = 60;
@@ -17,6 +18,20 @@ const MAX_QUOTED: usize = 60;
 const MAX_STOP_DISTANCE: u64 = 30_000_000_000;
 /// Facts that are printed together are taken to be buffered if their commits are this far apart, in nanoseconds.
 const BUFFERING_DELAY: u64 = 1_000_000_000;
+
+/// The items that a flow does not compare one by one.
+pub struct Uncounted<'a> {
+    /// The inputs that count as one with an earlier input.
+    pub repeats: usize,
+    /// The rows of a server's `init` among the outputs.
+    pub initial_rows: usize,
+    /// The requests that stubs refused, with their statuses.
+    pub refused: Vec<(Entry<'a>, u16)>,
+    /// The number of ids that only outputs have.
+    pub unknown_ids: usize,
+    /// The explanation of those ids.
+    pub unmatched: Unmatched,
+}
 
 /// A flow with its items.
 pub struct Description<'a> {
@@ -27,6 +42,7 @@ pub struct Description<'a> {
     pub excluded: &'a [Entry<'a>],
     pub outputs: &'a [Entry<'a>],
     pub comparison: &'a Comparison<'a>,
+    pub uncounted: Uncounted<'a>,
     /// The names of the services that read the inputs and write the outputs.
     pub service: String,
     /// The stops of those services, and of servers.
@@ -48,8 +64,8 @@ impl Description<'_> {
     }
 
     fn output_count(&self) -> usize {
-        self.outputs.iter().flat_map(|(output, reader)| reader.ids(output)).map(|ids| ids.len()).sum::<usize>()
-            + self.comparison.outputs_without_id.len()
+        let ids = self.outputs.iter().flat_map(|(output, reader)| reader.ids(output)).map(|ids| ids.len());
+        ids.sum::<usize>() + self.comparison.outputs_without_id.len() - self.uncounted.initial_rows
     }
 
     /// States a flow that holds, with its counts. `allowed` has the anomalies that the scenario permits.
@@ -59,10 +75,20 @@ impl Description<'_> {
         let optional = self.inputs.iter().filter(|(input, _)| input.progress == Progress::Optional);
         let (requests, others): (Vec<&Entry>, _) =
             optional.partition(|it| matches!(it.0.location, Location::Request(_)));
+        let rows = others.iter().filter(|(input, _)| input.location.is_row()).count();
+        let Uncounted { repeats, initial_rows, ref refused, unknown_ids, unmatched } = self.uncounted;
+        let is_by_count = unmatched == Unmatched::Permitted && self.inputs.iter().any(|it| it.1.reads_response());
         for (items, noun, state) in [
-            (others.len(), "more input", "repeated or unconfirmed"),
+            (others.len() - rows + repeats, "more input", "repeated or unconfirmed"),
             (requests.len(), "more request", "with an unknown outcome"),
             (self.excluded.len(), "more input", "excluded by `where`"),
+            (rows + initial_rows, "more row", "from `init`"),
+            (refused.len(), "more request", "refused by a stub"),
+            (
+                if is_by_count { unknown_ids } else { 0 },
+                "id",
+                "matched only by count with attempts that got no response",
+            ),
         ] {
             parts.extend((items > 0).then(|| format!("{} {state}", count(items, noun))));
         }
@@ -90,7 +116,7 @@ impl Description<'_> {
             anomaly => {
                 let inputs = count(self.input_count(), "input");
                 let yet = if anomaly == Anomaly::Unfinished { " yet at the end of the run" } else { "" };
-                let (reason, evidence) = self.reason(first);
+                let (reason, evidence) = self.refused_output(&first.id).unwrap_or_else(|| self.reason(first));
                 let reason = match self.refusal.filter(|_| self.outputs.is_empty()) {
                     Some(refusal) if anomaly == Anomaly::Unfinished => refusal.to_owned(),
                     _ => reason + &self.empty_end_advice(),
@@ -111,8 +137,32 @@ impl Description<'_> {
             Some((input, _)) => {
                 (format!("{text}; `where` excludes its input, which {}", stored(input)), vec![input.stored])
             }
+            None if self.uncounted.unmatched == Unmatched::Retried => {
+                (format!("{text}. The service probably gave a retried request a second id"), Vec::new())
+            }
             None => (text, Vec::new()),
         }
+    }
+
+    /// Names the last request with this id that a stub refused, if there is one.
+    fn refused_output(&self, id: &bytes::Bytes) -> Option<(String, Vec<Stamp>)> {
+        let has_id = |((request, reader), _): &&(Entry, u16)| reader.ids(request).is_ok_and(|ids| ids.contains(id));
+        let ((Item { location, stored, .. }, _), status) = self.uncounted.refused.iter().rfind(has_id)?;
+        let Location::Fact(stub) = location else { return None };
+        Some((format!("{stub} refused its request with status {status} at {stored}"), vec![*stored]))
+    }
+
+    /// Explains that the outputs without a known input may be duplicates, if they may.
+    pub fn ambiguity(&self) -> Option<String> {
+        let ids = self.uncounted.unknown_ids;
+        (self.uncounted.unmatched == Unmatched::Ambiguous).then(|| {
+            format!(
+                "{} {} an id that no response had. Such an output may belong to a request with an unknown outcome, or be a \
+                 duplicate that a retry caused. Set `by` to an id that the request has",
+                count(ids, "output"),
+                verb(ids, "has", "have")
+            )
+        })
     }
 
     fn input(&self, case: &Case<'_>, group: &Group<'_>) -> String {
@@ -235,7 +285,7 @@ impl Description<'_> {
 
     fn empty_end_advice(&self) -> String {
         match &self.flow.to {
-            _ if !self.outputs.is_empty() => String::new(),
+            _ if !self.outputs.is_empty() || !self.uncounted.refused.is_empty() => String::new(),
             _ if self.inputs.iter().all(|(input, _)| input.progress == Progress::Unread) => {
                 ". It read no input at all: check its output, and that its TLS and login match the scenario".to_owned()
             }
@@ -258,10 +308,14 @@ impl Description<'_> {
         let (id, stored) = (self.id(&case.id), stored(case.item));
         let mut text = match earlier.filter(|_| group.inputs.len() == 1) {
             Some(earlier) => format!("The input with {id} has {outputs}: one at {earlier}, and another {stored}"),
+            None if group.inputs.is_empty() => format!("A request without a response has {outputs} with {id}"),
             None if is_row => format!("There are {inputs} and {outputs} with {id}. The extra one {stored}"),
             None => format!("There are {inputs} and {outputs} with {id}. The first extra one probably {stored}"),
         };
         text.extend(stop.map(|stop| format!(", after {}", stopped(stop))));
+        if self.uncounted.repeats > 0 && self.flow.per == Per::Input {
+            text.push_str(". The same request of several callers is one input, unless the flow has per = \"request\"");
+        }
         (text, [input, earlier, stop.map(|stop| stop.stamp)].into_iter().flatten().collect())
     }
 
@@ -279,7 +333,10 @@ impl Description<'_> {
                 format!("the arrays at `{}` are empty in all inputs of {from}", self.flow.part(0).field)
             }
             from if self.inputs.iter().any(|(input, _)| matches!(input.location, Location::Request(_))) => {
-                format!("no request of {from} got a response with a status of 2xx")
+                format!("no request of {from} was accepted")
+            }
+            from if self.queries.contains(&from) && !self.inputs.is_empty() => {
+                format!("the query of {from} returned only the rows of `init`")
             }
             from if self.queries.contains(&from) => format!("the query of {from} returned no row"),
             FlowEnd::Facts(name) => format!("no fact `{name}` was reported; check its pattern or its route"),
@@ -321,7 +378,7 @@ impl Description<'_> {
             NoId::NoValue => "has no value".to_owned(),
             NoId::NotJson => format!("is not JSON: {value}"),
             NoId::NoField => format!("has no field `{field}`: {value}"),
-            NoId::NoHeader | NoId::NoSegment => format!("has no {field}"),
+            NoId::NoResponse | NoId::NoHeader | NoId::NoSegment => format!("has no {field}"),
             NoId::NoMatch => format!("has no `{}` in `{field}`: {value}", pattern.as_deref().unwrap_or_default()),
         };
         let (affected, total, stored) = (items.len(), count(total, noun), stored(item));

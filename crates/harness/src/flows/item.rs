@@ -1,5 +1,6 @@
 //! Defines the items at the ends of a flow.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
@@ -114,6 +115,21 @@ pub struct Item {
     pub progress: Progress,
 }
 
+impl Item {
+    /// Whether the item is a caller's request that may have been carried out, and has no response that says so.
+    pub(super) fn is_unanswered(&self) -> bool {
+        matches!((self.location, self.progress), (Location::Request(_), Progress::Optional))
+    }
+}
+
+/// The properties of a caller's request that its item lacks.
+pub(super) struct Request {
+    /// The attempts that may have had an effect which no response reported.
+    pub uncertain_attempts: usize,
+    /// See [`crate::caller::identity`]. `None` also if no other caller reports the same fact.
+    pub identity: Option<Bytes>,
+}
+
 /// The items at one end of a flow, oldest first.
 pub struct End {
     /// The items that are known.
@@ -123,10 +139,29 @@ pub struct End {
     /// The number of inputs that may exist without being known, such as requests of a caller that was killed. `None` if
     /// there is no bound, since a program may have died before it printed a fact.
     pub unreported: Option<usize>,
+    /// The requests of callers, by the event at which their items are stored.
+    pub(super) requests: BTreeMap<EventId, Request>,
+    /// The requests that are no outputs because a stub refused them, with their statuses.
+    pub(super) refused: Vec<(Item, u16)>,
+    /// The rows that the query returned before the run.
+    pub(super) initial: Vec<Item>,
+}
+
+impl End {
+    /// See [`Request::identity`].
+    pub(super) fn identity(&self, item: &Item) -> Option<&Bytes> {
+        self.requests.get(&item.stored.event)?.identity.as_ref()
+    }
+
+    /// See [`Request::uncertain_attempts`]. 0 for any other item.
+    pub(super) fn uncertain_attempts(&self, item: &Item) -> usize {
+        self.requests.get(&item.stored.event).map_or(0, |request| request.uncertain_attempts)
+    }
 }
 
 impl Default for End {
     fn default() -> End {
-        End { items: Vec::new(), gap: None, unreported: Some(0) }
+        let (items, requests, refused, initial) = Default::default();
+        End { items, gap: None, unreported: Some(0), requests, refused, initial }
     }
 }

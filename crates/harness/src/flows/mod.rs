@@ -10,12 +10,15 @@ mod compare;
 mod contents;
 mod describe;
 mod history;
+mod initial;
 mod item;
 mod journey;
 mod part;
 mod record;
+mod repeats;
 #[cfg(test)]
 mod tests;
+mod unmatched;
 
 use std::collections::BTreeSet;
 
@@ -28,14 +31,15 @@ use trace::{EventId, Journey, Name};
 pub use self::collect::{Side, Sources, workers};
 use self::compare::{Anomaly, Comparison, Entry};
 pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
-use self::describe::Description;
+use self::describe::{Description, Uncounted};
 pub use self::history::History;
 use self::history::{FaultSpan, Stop};
 pub use self::item::{End, Envelope, Headers, Item, Location, Progress, Stamp};
 use self::journey::Evidence;
 pub use self::part::IdReader;
-use self::part::{NoId, Selection};
+use self::part::{NoId, Selection, without_trailing_zeros};
 pub use self::record::FlowRecord;
+use self::unmatched::Unmatched;
 use crate::program::steps::Log;
 use crate::service_rows::service_of;
 
@@ -142,7 +146,7 @@ fn other_inputs(sources: &Sources<'_>, flow: &Flow) -> BTreeSet<Bytes> {
 /// Decides one flow. An anomaly that unknown items could explain is not reported; the flow is vacuous instead.
 /// `outputs` has the items of each destination.
 fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) -> FlowResult {
-    let readers: Vec<IdReader> = (0..=outputs.len()).map(|end| IdReader::new(flow.part(end))).collect();
+    let readers = IdReader::of_ends(flow, inputs, outputs);
     let (selection, mut selected, mut excluded) = (Selection::new(&flow.filters), Vec::new(), Vec::new());
     let mut unreadable = Vec::new();
     for input in inputs.items.iter().map(|input| (input, &readers[0])) {
@@ -152,21 +156,31 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
             Err(reason) => unreadable.push((input, reason)),
         }
     }
-    let entries = outputs.iter().zip(&readers[1..]).flat_map(|(end, id)| end.items.iter().map(move |it| (it, id)));
-    let mut entries: Vec<Entry> = entries.collect();
+    let ends = || outputs.iter().zip(&readers[1..]);
+    let mut entries: Vec<Entry> = ends().flat_map(|(end, id)| end.items.iter().map(move |it| (it, id))).collect();
+    let initial: Vec<Entry> = ends().flat_map(|(end, id)| end.initial.iter().map(move |it| (it, id))).collect();
     sorted::sort_by_key(&mut entries, |(output, _)| output.stored);
     let mut comparison = Comparison::new(&selected, &entries);
-    comparison.groups.retain(|id, group| !group.inputs.is_empty() || !run.other_inputs.contains(id));
-    // A request without a 2xx response lacks an id that only the response has, so it may explain any one output.
-    let is_unanswered =
-        |input: &Item| matches!((input.location, input.progress), (Location::Request(_), Progress::Optional));
-    let unanswered = comparison.inputs_without_id.extract_if(.., |((input, _), _)| is_unanswered(input)).count();
+    let is_of_other_flow = |id: &Bytes| run.other_inputs.contains(&without_trailing_zeros(id.clone()));
+    comparison.groups.retain(|id, group| !group.inputs.is_empty() || !is_of_other_flow(id));
+    let repeats = repeats::merge(&mut comparison, inputs, flow.per);
+    let initial_rows = initial::remove_outputs(&mut comparison, &initial);
+    let is_initial = |input: &Item| input.location.is_row() && input.progress == Progress::Optional;
+    comparison.inputs_without_id.retain(|((input, _), reason)| *reason != NoId::NoResponse && !is_initial(input));
     comparison.inputs_without_id.append(&mut unreadable);
     // An output without the pattern is of another kind, such as a mail on another subject, unless all are.
     if comparison.outputs_without_id.len() < entries.len() {
         comparison.outputs_without_id.retain(|(_, reason)| *reason != NoId::NoMatch);
     }
+    let excluded_ids = Comparison::new(&excluded, &[]).groups;
+    let unknown_ids =
+        comparison.groups.iter().filter(|(id, it)| it.inputs.is_empty() && !excluded_ids.contains_key(*id));
+    let unknown_ids = unknown_ids.count();
+    let unmatched = unmatched::explain(unknown_ids, flow, inputs, &selected, &comparison);
+    let refused =
+        ends().flat_map(|(end, id)| end.refused.iter().map(move |(it, status)| ((it, id), *status))).collect();
     let description = Description {
+        uncounted: Uncounted { repeats, initial_rows, refused, unknown_ids, unmatched },
         flow,
         inputs: &selected,
         excluded: &excluded,
@@ -194,13 +208,18 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
     if obstacle.is_some() {
         return FlowResult { vacuity: result.vacuity.or(obstacle), ..result };
     }
-    let all_cases = comparison.cases(Times::ExactlyOnce, run.end, run.last_work);
-    result.record = Some(FlowRecord::new(flow.name(), description.input_count(), &all_cases));
-    let mut cases = comparison.cases(flow.times, run.end, run.last_work);
-    let unknown_ids = comparison.groups.iter().filter(|(_, group)| group.inputs.is_empty()).map(|(id, _)| id);
-    let excluded_ids = Comparison::new(&excluded, &[]).groups;
-    let unknown_ids = unknown_ids.filter(|id| !excluded_ids.contains_key(*id)).count();
-    let may_be_unreported = inputs.unreported.is_none_or(|unreported| unknown_ids <= unreported + unanswered);
+    result.vacuity = result.vacuity.or_else(|| description.ambiguity());
+    let may_be_unreported = matches!(unmatched, Unmatched::Permitted | Unmatched::Ambiguous);
+    let cases_for = |times| {
+        let mut cases = comparison.cases(times, run.end, run.last_work);
+        if may_be_unreported && readers[0].reads_response() && times != Times::AtLeastOnce {
+            cases.extend(comparison.duplicates_without_input().filter(|case| !excluded_ids.contains_key(&case.id)));
+            sorted::sort_by_key(&mut cases, |case| case.anomaly);
+        }
+        cases
+    };
+    result.record = Some(FlowRecord::new(flow.name(), description.input_count(), &cases_for(Times::ExactlyOnce)));
+    let mut cases = cases_for(flow.times);
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
         Anomaly::Unexpected if may_be_unreported && !excluded_ids.contains_key(&case.id) => false,

@@ -1,12 +1,15 @@
 //! Extracts ids from items, and selects the inputs that pass a flow's `where`.
 
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
 use bytes::Bytes;
-use plan::FlowKey;
-use plan::matching::{Field, Filter, Part};
+use plan::matching::{Field, Filter, Literal, Part};
+use plan::{Flow, FlowKey};
 use regex_lite::Regex;
 use serde_json::Value;
 
-use super::item::Item;
+use super::item::{End, Item};
 use crate::program::stub::percent_decode;
 
 /// An integer with more digits may not fit into 64 bits, and the JSON parser would round it.
@@ -22,18 +25,56 @@ pub enum NoId {
     NoHeader,
     NoSegment,
     NoMatch,
+    NoResponse,
+}
+
+/// The content of a field.
+#[derive(Clone)]
+struct Text {
+    bytes: Bytes,
+    /// Whether JSON has the content as a number.
+    is_number: bool,
+}
+
+impl Text {
+    fn new(bytes: impl Into<Bytes>) -> Text {
+        Text { bytes: bytes.into(), is_number: false }
+    }
+
+    fn equals(&self, Literal { text, is_number }: &Literal) -> bool {
+        match self.is_number || *is_number {
+            true => without_trailing_zeros(self.bytes.clone()) == without_trailing_zeros(text.clone().into()),
+            false => self.bytes == *text,
+        }
+    }
 }
 
 /// A [`Part`] with its compiled pattern.
 pub struct IdReader {
     pub(super) part: Part,
     pattern: Option<Regex>,
+    /// The ids that an item of the flow has as a number. If they are unknown, each text that may be one is read as one.
+    numbers: Option<Rc<BTreeSet<Bytes>>>,
 }
 
 impl IdReader {
     /// The reader of a part of a validated plan.
     pub fn new(part: Part) -> IdReader {
-        IdReader { pattern: part.pattern.as_deref().map(compile), part }
+        IdReader { pattern: part.pattern.as_deref().map(compile), part, numbers: None }
+    }
+
+    /// The reader of each end of a flow. The text `1.10` is the number 1.1 if an item has that, and otherwise differs from `1.1`.
+    pub(super) fn of_ends(flow: &Flow, inputs: &End, outputs: &[End]) -> Vec<IdReader> {
+        let readers: Vec<IdReader> = (0..=outputs.len()).map(|end| IdReader::new(flow.part(end))).collect();
+        let ends = std::iter::once(inputs).chain(outputs).zip(&readers);
+        let ids = ends.flat_map(|(end, reader)| end.items.iter().flat_map(|item| reader.written_ids(item)).flatten());
+        let numbers = Rc::new(ids.filter(|id| id.is_number).map(|id| without_trailing_zeros(id.bytes)).collect());
+        readers.into_iter().map(|reader| IdReader { numbers: Some(Rc::clone(&numbers)), ..reader }).collect()
+    }
+
+    /// Whether the id of a caller's request is in its response.
+    pub(super) fn reads_response(&self) -> bool {
+        is_of_response(&self.part.field)
     }
 
     /// The item's ids: one, or with `*` one for each element of the array.
@@ -41,19 +82,30 @@ impl IdReader {
     /// # Errors
     /// If the item has no such part.
     pub fn ids(&self, item: &Item) -> Result<Vec<Bytes>, NoId> {
-        let texts: Vec<Bytes> =
+        let id = |Text { bytes, .. }| {
+            let number = without_trailing_zeros(bytes.clone());
+            if self.numbers.as_ref().is_none_or(|numbers| numbers.contains(&number)) { number } else { bytes }
+        };
+        Ok(self.written_ids(item)?.into_iter().map(id).collect())
+    }
+
+    fn written_ids(&self, item: &Item) -> Result<Vec<Text>, NoId> {
+        let texts: Vec<Text> =
             texts(item, &self.part.field)?.into_iter().collect::<Option<_>>().ok_or(NoId::NoField)?;
-        let Some(pattern) = &self.pattern else { return Ok(texts.into_iter().map(without_trailing_zeros).collect()) };
-        let find = |text: &Bytes| {
-            let text = String::from_utf8_lossy(text);
-            Some(without_trailing_zeros(pattern.captures(&text)?.get(1)?.as_str().to_owned().into()))
+        let Some(pattern) = &self.pattern else { return Ok(texts) };
+        let find = |text: &Text| {
+            let text = String::from_utf8_lossy(&text.bytes);
+            Some(Text::new(pattern.captures(&text)?.get(1)?.as_str().to_owned()))
         };
         Some(texts.iter().filter_map(find).collect::<Vec<_>>()).filter(|ids| !ids.is_empty()).ok_or(NoId::NoMatch)
     }
 
     /// The ids if they are outside the key and the value, where they distinguish items that are otherwise repeats.
     pub fn envelope_ids(&self, item: &Item) -> Option<Vec<Bytes>> {
-        if matches!(self.part.field, Field::Content(_)) { None } else { self.ids(item).ok() }
+        match self.part.field {
+            Field::Content(_) => None,
+            _ => Some(self.written_ids(item).ok()?.into_iter().map(|id| id.bytes).collect()),
+        }
     }
 }
 
@@ -65,7 +117,7 @@ impl<'a> Selection<'a> {
         Selection(filters.iter().map(|filter| (filter, filter.pattern.as_deref().map(compile))).collect())
     }
 
-    /// Whether the input passes all filters. An absent field passes only `not`.
+    /// Whether the input passes all filters. An absent field passes only `not`, and a response that was lost passes any test.
     ///
     /// # Errors
     /// If a filter needs JSON that the input lacks, and no other filter excludes the input.
@@ -74,6 +126,7 @@ impl<'a> Selection<'a> {
         for (filter, pattern) in &self.0 {
             match texts(input, &filter.field) {
                 Err(NoId::NotJson) => result = Err(NoId::NotJson),
+                Err(NoId::NoResponse) => {}
                 texts if passes(filter, pattern.as_ref(), texts.iter().flatten().flatten()) => {}
                 _ => return Ok(false),
             }
@@ -83,15 +136,13 @@ impl<'a> Selection<'a> {
 }
 
 /// One of the texts must pass the tests, and none may be excluded.
-fn passes<'a>(filter: &Filter, pattern: Option<&Regex>, mut texts: impl Iterator<Item = &'a Bytes> + Clone) -> bool {
+fn passes<'a>(filter: &Filter, pattern: Option<&Regex>, mut texts: impl Iterator<Item = &'a Text> + Clone) -> bool {
     let Filter { one_of, not, min, max, .. } = filter;
-    let is_in = |values: &[String], text: &Bytes| {
-        values.iter().any(|it| without_trailing_zeros(it.clone().into()) == without_trailing_zeros(text.clone()))
-    };
-    let is_permitted = |bytes: &Bytes| {
-        let text = String::from_utf8_lossy(bytes);
+    let is_in = |values: &[Literal], text: &Text| values.iter().any(|value| text.equals(value));
+    let is_permitted = |content: &Text| {
+        let text = String::from_utf8_lossy(&content.bytes);
         let number = text.parse::<f64>().ok();
-        (one_of.is_empty() || is_in(one_of, bytes))
+        (one_of.is_empty() || is_in(one_of, content))
             && pattern.is_none_or(|pattern| pattern.is_match(&text))
             && min.is_none_or(|min| number.is_some_and(|number| number >= min))
             && max.is_none_or(|max| number.is_some_and(|number| number <= max))
@@ -104,28 +155,33 @@ fn compile(pattern: &str) -> Regex {
     Regex::new(pattern).expect("a validated scenario has valid patterns")
 }
 
+fn is_of_response(field: &Field) -> bool {
+    matches!(field, Field::Content(FlowKey::Field(path)) if path.first().is_some_and(|name| name == "response"))
+}
+
 /// The texts in the field. An absent JSON field is `None`.
-fn texts(item: &Item, field: &Field) -> Result<Vec<Option<Bytes>>, NoId> {
+fn texts(item: &Item, field: &Field) -> Result<Vec<Option<Text>>, NoId> {
     let text = match field {
+        _ if item.is_unanswered() && is_of_response(field) => Err(NoId::NoResponse),
         Field::Content(FlowKey::Key) => item.key.clone().ok_or(NoId::NoKey),
         Field::Content(FlowKey::Value) => item.value.clone().ok_or(NoId::NoValue),
         Field::Content(FlowKey::Field(path)) => return json_texts(item, path),
         Field::Header(name) => header(item, name).ok_or(NoId::NoHeader),
         Field::Segment(position) => segment(item, *position).ok_or(NoId::NoSegment),
     };
-    Ok(vec![Some(text?)])
+    Ok(vec![Some(Text::new(text?))])
 }
 
-fn json_texts(item: &Item, path: &[String]) -> Result<Vec<Option<Bytes>>, NoId> {
+fn json_texts(item: &Item, path: &[String]) -> Result<Vec<Option<Text>>, NoId> {
     let value = item.value.as_ref().ok_or(NoId::NoValue)?;
     let json = parse(value);
     if let Some((_, text)) = parameters(item, json.as_ref()).into_iter().find(|(name, _)| *name == path.join(".")) {
-        return Ok(vec![Some(text.into())]);
+        return Ok(vec![Some(Text::new(text))]);
     }
     let is_index = |name: &String| name == Field::EACH || name.parse::<usize>().is_ok();
     let has_fields = |json: &Value| json.is_object() || json.is_array() && path.first().is_some_and(is_index);
     if item.location.is_fact() && !json.as_ref().is_some_and(has_fields) {
-        return Ok(vec![Some(value.clone())]);
+        return Ok(vec![Some(Text::new(value.clone()))]);
     }
     let mut found = Vec::new();
     add_texts(&json.ok_or(NoId::NotJson)?, path, &mut found);
@@ -150,11 +206,11 @@ fn parameters(item: &Item, json: Option<&Value>) -> Vec<(String, String)> {
 }
 
 /// Adds the values at the path, each without its quotes, so that `"17"` matches `17`. Adds `None` for an absent one.
-fn add_texts(json: &Value, path: &[String], found: &mut Vec<Option<Bytes>>) {
+fn add_texts(json: &Value, path: &[String], found: &mut Vec<Option<Text>>) {
     match (path.split_first(), json) {
         (_, Value::Null) => found.push(None),
-        (None, Value::String(text)) => found.push(Some(text.clone().into())),
-        (None, other) => found.push(Some(other.to_string().into())),
+        (None, Value::String(text)) => found.push(Some(Text::new(text.clone()))),
+        (None, other) => found.push(Some(Text { bytes: other.to_string().into(), is_number: other.is_number() })),
         // A column or an envelope often holds JSON as a text.
         (Some(_), Value::String(text)) => {
             add_texts(&parse(text.as_bytes()).filter(|it| !it.is_string()).unwrap_or_default(), path, found);
@@ -188,7 +244,7 @@ fn parse(json: &[u8]) -> Option<Value> {
 }
 
 /// Makes a column's `12.50` equal to JSON's `12.5`, and `12.0` to `12`. Returns any other text as it is.
-fn without_trailing_zeros(text: Bytes) -> Bytes {
+pub fn without_trailing_zeros(text: Bytes) -> Bytes {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_decimal = |text: &&str| {
         let parts = text.strip_prefix('-').unwrap_or(text).split_once('.');

@@ -1,4 +1,4 @@
-//! Warns of a flow whose outputs include requests that a stub refused.
+//! Warns of requests that a flow does not count as outputs, because a stub refused them.
 
 use plan::{Flow, FlowEnd};
 
@@ -11,8 +11,8 @@ pub(super) fn check(RunContext { plan, state, .. }: &RunContext, _: &RunData) ->
     for ((stub, fact, status), count) in state.refused_requests.borrow().iter() {
         if plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == FlowEnd::Facts(fact.to_string())) {
             let message = format!(
-                "{stub} responded with status {status} to {count} of the requests that a flow counts as fact({fact}). \
-                 If a refused request is no output, give its route another `fact`."
+                "{stub} responded with status {status} to {count} of the requests of fact({fact}), so they are no outputs. \
+                 If they should count, give their route accepted = true."
             );
             warnings.push(Warning::new("refused-requests", fact.as_str(), message));
         }

@@ -38,8 +38,10 @@ pub struct Caller {
     pub retries: u32,
     /// The time between two attempts.
     pub backoff: Duration,
-    /// The name of the fact that each request with a 2xx response reports.
+    /// The name of the fact that each accepted request reports.
     pub fact: String,
+    /// The statuses with which the target accepts a request. Empty for 200 to 299.
+    pub accepted: Vec<u16>,
 }
 
 impl Caller {
@@ -60,7 +62,13 @@ impl Caller {
             timeout: Duration::from_secs(5),
             retries: 0,
             backoff: Duration::from_secs(1),
+            accepted: Vec::new(),
         }
+    }
+
+    /// Whether a response with this status means that the target has accepted the request.
+    pub fn accepts(&self, status: u16) -> bool {
+        if self.accepted.is_empty() { matches!(status, 200..300) } else { self.accepted.contains(&status) }
     }
 
     /// The parts of the URL. Its path keeps the placeholders that differ between requests.

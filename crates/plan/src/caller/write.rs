@@ -22,5 +22,6 @@ impl Writer {
         self.key("retries", caller.retries);
         self.key("backoff", quoted(caller.backoff));
         self.key("fact", text(&caller.fact));
+        self.optional("accepted", (!caller.accepted.is_empty()).then(|| format!("{:?}", caller.accepted)));
     }
 }

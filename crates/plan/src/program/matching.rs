@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::write::{inline_table, key, quoted, string_array, text};
+use crate::write::{inline_table, key, quoted, text};
 use crate::{Flow, FlowEnd, FlowKey};
 
 /// The place of a text in an item.
@@ -31,15 +31,57 @@ pub struct Filter {
     /// The field that is tested.
     pub field: Field,
     /// The permitted values. Empty if any is permitted.
-    pub one_of: Vec<String>,
+    pub one_of: Vec<Literal>,
     /// The excluded values.
-    pub not: Vec<String>,
+    pub not: Vec<Literal>,
     /// A regular expression that occurs in the value.
     pub pattern: Option<String>,
     /// The lowest permitted number.
     pub min: Option<f64>,
     /// The highest permitted number.
     pub max: Option<f64>,
+}
+
+/// A value in `where`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Literal {
+    /// The value without quotes.
+    pub text: String,
+    /// Whether TOML has the value as a number, so that zeros at the end of a fraction make no difference.
+    pub is_number: bool,
+}
+
+/// The unit of input to which a flow's `times` applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Per {
+    /// Each input. The same request of several callers is one input.
+    Input,
+    /// Each id, however many inputs have it.
+    Id,
+    /// Each request, also if another caller sends the same.
+    Request,
+}
+
+impl Per {
+    /// Every unit with its name.
+    pub const NAMES: [(&'static str, Per); 3] = [("input", Per::Input), ("id", Per::Id), ("request", Per::Request)];
+}
+
+impl fmt::Display for Per {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(Per::NAMES[*self as usize].0)
+    }
+}
+
+impl Literal {
+    fn to_toml(&self) -> String {
+        match self.is_number {
+            false => text(&self.text),
+            true if self.text.contains('.') || self.text.parse::<i64>().is_ok() => self.text.clone(),
+            // An integer of TOML has 64 bits.
+            true => format!("{}.0", self.text),
+        }
+    }
 }
 
 impl Field {
@@ -117,7 +159,10 @@ impl Part {
 
 impl Filter {
     fn to_toml(&self) -> String {
-        let list = |values: &[String]| (!values.is_empty()).then(|| string_array(values));
+        let list = |values: &[Literal]| {
+            let values: Vec<String> = values.iter().map(Literal::to_toml).collect();
+            (!values.is_empty()).then(|| format!("[{}]", values.join(", ")))
+        };
         let tests = [
             ("not", list(&self.not)),
             ("pattern", self.pattern.as_deref().map(text)),

@@ -104,6 +104,8 @@ pub struct StubRoute {
     pub latency: Duration,
     /// The name of the fact that each request reports.
     pub fact: String,
+    /// Whether a request counts as an output of a flow. `None` if the status decides.
+    pub accepted: Option<bool>,
 }
 
 impl StubRoute {
@@ -116,7 +118,12 @@ impl StubRoute {
         latency: Duration,
         fact: String,
     ) -> StubRoute {
-        StubRoute { method, path, status, body, latency, fact }
+        StubRoute { method, path, status, body, latency, fact, accepted: None }
+    }
+
+    /// Whether a request counts as an output of a flow.
+    pub fn accepts(&self) -> bool {
+        self.accepted.unwrap_or(self.status < 400)
     }
 
     /// The segment of `path` whose text in a request is the id of the fact.
@@ -135,6 +142,9 @@ pub struct Flow {
     pub by: FlowKey,
     /// The number of outputs that each input must have.
     pub times: Times,
+    /// The unit of input to which `times` applies.
+    #[doc(hidden)]
+    pub per: matching::Per,
     /// The further places at which an output counts, if `to` is a list.
     pub alternatives: Vec<FlowEnd>,
     /// The id at each of [`Flow::ends`]. Empty if `by` serves all.
@@ -214,7 +224,17 @@ impl Program {
 impl Flow {
     #[doc(hidden)]
     pub fn new(from: FlowEnd, to: FlowEnd, by: FlowKey, times: Times) -> Flow {
-        Flow { from, to, by, times, alternatives: Vec::new(), parts: Vec::new(), filters: Vec::new(), within: None }
+        Flow {
+            from,
+            to,
+            by,
+            times,
+            per: matching::Per::Input,
+            alternatives: Vec::new(),
+            parts: Vec::new(),
+            filters: Vec::new(),
+            within: None,
+        }
     }
 
     /// The name of a flow's violations in signatures, in `expect.violation` and in `expect.allow`.

@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 
+use super::matching::Per;
 use crate::write::{Writer, inline_table, key, quoted, string_array, text};
 use crate::{Alias, Flow, Plan, Program, Service, Stub, StubPreset, StubRoute};
 
@@ -80,7 +81,8 @@ fn route(route: &StubRoute) -> String {
         format!("latency = {}", quoted(route.latency)),
         format!("fact = {}", text(&route.fact)),
     ];
-    inline_table(&method.chain(parts).collect::<Vec<_>>())
+    let accepted = route.accepted.map(|accepted| format!("accepted = {accepted}"));
+    inline_table(&method.chain(parts).chain(accepted).collect::<Vec<_>>())
 }
 
 fn flow(flow: &Flow) -> String {
@@ -91,7 +93,8 @@ fn flow(flow: &Flow) -> String {
     };
     let filters = flow.where_to_toml().map(|filters| format!(", where = {filters}")).unwrap_or_default();
     let within = flow.within.map(|within| format!(", within = {}", quoted(within))).unwrap_or_default();
-    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{within}{filters} }}")
+    let per = if flow.per == Per::Input { String::new() } else { format!(", per = {}", quoted(flow.per)) };
+    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{per}{within}{filters} }}")
 }
 
 /// An array with one element on each line.

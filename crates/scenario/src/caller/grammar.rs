@@ -17,5 +17,6 @@ pub(crate) static KEYS: &[Key] = &[
     key("caller", "timeout", "\"2s\"", "The limit for one attempt, from its connect to the end of its response; default: 5s."),
     key("caller", "retries", "3", "The number of times that the same request is sent again after no response, or after status 408, 429 or 5xx; default: 0."),
     key("caller", "backoff", "\"200ms\"", "The time between two attempts; default: 1s."),
-    key("caller", "fact", "\"accepted\"", "The name of the fact that each request with a 2xx response reports; default: the caller's name."),
+    key("caller", "fact", "\"accepted\"", "The name of the fact that each accepted request reports; default: the caller's name."),
+    key("caller", "accepted", "[200, 303]", "The statuses with which the service accepts a request, from 200 to 499; default: 200 to 299."),
 ];

@@ -46,6 +46,7 @@ fn caller(reader: &mut Reader, mut table: Table<'_>) -> Option<Caller> {
     let retries = integer(reader, &mut table, "retries", (0, limits::RETRIES.into()));
     let backoff = delay(reader, &mut table, "backoff");
     let fact = stubs::text(reader, &mut table, "fact", check_name).unwrap_or_else(|| name.clone());
+    let accepted = accepted(reader, &mut table);
     reader.names.facts.insert(fact.clone());
     reader.names.callers.insert(name.clone());
     table.finish(&mut reader.report);
@@ -57,7 +58,18 @@ fn caller(reader: &mut Reader, mut table: Table<'_>) -> Option<Caller> {
     caller.timeout = timeout.unwrap_or(caller.timeout);
     caller.retries = retries.map_or(caller.retries, |retries| retries as u32);
     caller.backoff = backoff.unwrap_or(caller.backoff);
+    caller.accepted = accepted;
     Some(caller)
+}
+
+fn accepted(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u16> {
+    let Some(statuses) = table.optional::<Vec<u32>>("accepted", &mut reader.report) else { return Vec::new() };
+    if statuses.is_empty() || statuses.iter().any(|status| !(200..500).contains(status)) {
+        let help = "write for example accepted = [200, 303], or leave it out for 200 to 299";
+        let problem = Problem::with_help("`accepted` must list statuses from 200 to 499", help);
+        reader.report.error(table.value_span("accepted"), problem);
+    }
+    statuses.into_iter().map(|status| status as u16).collect()
 }
 
 fn template(reader: &mut Reader, Spanned { value, span }: Spanned<String>) -> String {

@@ -86,7 +86,7 @@ impl ChapterChanges {
                 let first = || FatalExits { nodes: Vec::new(), message: message.clone() };
                 self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
             }
-            trace::program_events!() => self.programs.observe(event, implied_by_heading),
+            trace::program_events!() | EventKind::Did { .. } => self.programs.observe(event, implied_by_heading),
             EventKind::ClientDropped { .. } | EventKind::RequestRefused { .. } => self.reasons.observe(event),
             trace::queue_events!() => self.on_queue_event(event, state),
             _ => self.kafka.observe(event, state),

@@ -5,11 +5,12 @@ use trace::{Event, EventKind, Name};
 
 use crate::digest::timeline::collapse;
 
-/// The failed attempts of a caller's node since its last 2xx response.
+/// The attempts of a caller's node since its last accepted one.
 struct Outage {
     /// The time of the first, in nanoseconds.
     since: u64,
     attempts: u64,
+    last_status: u16,
 }
 
 /// The lines of the current chapter, and the state that outlasts it.
@@ -17,6 +18,7 @@ struct Outage {
 pub(super) struct Outages {
     lines: Map<Name, Vec<(u64, String)>>,
     open: Map<Name, Outage>,
+    callers: Set<Name>,
     /// The servers that have been ready.
     ready: Set<Name>,
     /// The nodes and ports that have listened.
@@ -44,18 +46,24 @@ impl Outages {
                 let is_back = !self.listened.insert((node, port)) && !self.ready.contains(&node);
                 is_back.then(|| format!("listens on port {port} again"))
             }
-            EventKind::CallEnded { status: 200..300, .. } => {
-                let Outage { since, attempts } = self.open.remove(&node)?;
+            // A caller's `accepted` may list any status, so only the fact that follows an attempt shows that it succeeded.
+            EventKind::Did { .. } => {
+                let Outage { since, attempts, last_status } = self.open.remove(&node)?;
                 // The time counts from the end of the first failed attempt, so it says nothing about a single one.
-                let failures = match attempts {
+                let failures = match attempts - 1 {
+                    0 => {
+                        self.lines.get_mut(&node)?.pop();
+                        return None;
+                    }
                     1 => "1 failed attempt".to_owned(),
-                    _ => format!("{attempts} failed attempts in {:.1} s", (at - since) as f64 / 1e9),
+                    failed => format!("{failed} failed attempts in {:.1} s", (at - since) as f64 / 1e9),
                 };
-                Some(format!("gets 2xx responses again, after {failures}"))
+                Some(format!("gets {}xx responses again, after {failures}", last_status / 100))
             }
             EventKind::CallEnded { status, error, .. } => {
-                let outage = self.open.entry(node).or_insert(Outage { since: at, attempts: 0 });
-                outage.attempts += 1;
+                let outage = self.open.entry(node).or_insert(Outage { since: at, attempts: 0, last_status: 0 });
+                (outage.attempts, outage.last_status) = (outage.attempts + 1, status);
+                self.callers.insert(node);
                 (outage.attempts == 1).then(|| match status {
                     0 => format!("gets no response: {error}"),
                     _ => format!("gets status {status}"),
@@ -71,8 +79,8 @@ impl Outages {
 
     /// The chapter's lines with their times. The digest has none, since they depend on the schedule.
     pub fn render(&self) -> impl Iterator<Item = (u64, String)> {
-        self.lines.iter().flat_map(|(node, lines)| {
-            let is_caller = lines.iter().any(|(_, text)| text.contains(" gets "));
+        self.lines.iter().filter(|(_, lines)| !lines.is_empty()).flat_map(|(node, lines)| {
+            let is_caller = self.callers.contains(node);
             let changes =
                 if is_caller { "changes between failed and accepted requests" } else { "comes back repeatedly" };
             collapse(lines.clone(), || Some(format!("{node} {changes}")))
@@ -90,7 +98,11 @@ mod tests {
         let mut outages = Outages::default();
         for ((node, kind), second) in events.into_iter().zip(0..) {
             let (id, cause) = (EventId(second + 1), EventId::ROOT);
-            outages.observe(&Event { id, at: second * 1_000_000_000, node: Name::new(node), cause, kind });
+            let is_accepted = matches!(kind, EventKind::CallEnded { status: 200..400, .. });
+            let fact = is_accepted.then(|| EventKind::Did { what: Name::new("accepted"), id: "1".into() });
+            for kind in std::iter::once(kind).chain(fact) {
+                outages.observe(&Event { id, at: second * 1_000_000_000, node: Name::new(node), cause, kind });
+            }
         }
         outages.render().map(|(_, text)| text).collect()
     }
@@ -100,7 +112,7 @@ mod tests {
         let ended = |status| ("c-0", EventKind::CallEnded { call: 0, status, error: Name::new("timed out") });
         let expected =
             ["c-0 gets no response: timed out", "c-0 gets 2xx responses again, after 2 failed attempts in 2.0 s"];
-        assert_eq!(story([200, 0, 503, 201, 200].map(ended)), expected);
+        assert_eq!(story([200, 0, 503, 201, 303].map(ended)), expected);
         assert_eq!(story([0, 200].map(ended))[1], "c-0 gets 2xx responses again, after 1 failed attempt");
     }
 

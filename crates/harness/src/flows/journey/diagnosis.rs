@@ -9,6 +9,7 @@ use trace::Mistake;
 
 use super::activity::{Change, ProcessChange};
 use super::catalogue::Kind;
+use super::lock::takes_lock;
 use super::target::Target;
 use super::trail::{Hop, Trail};
 use super::words::Statement;
@@ -154,21 +155,25 @@ impl<'a> Diagnosis<'a> {
 
     /// Names an output: `its invoice`, or the step that writes it.
     fn output(&self, step_name: Option<&str>) -> String {
-        let is_publish = |name| self.known_hops().any(|hop| hop.name() == name && self.is_publish(hop));
-        match (step_name, self.run.targets.as_slice()) {
-            (Some(name), [target @ Target::Messages(_)]) if is_publish(name) => format!("its {}", target.noun()),
-            (Some(name), _) => format!("`{name}`"),
-            (None, [target @ Target::Messages(_)]) => format!("its {}", target.noun()),
-            (None, _) => "its output".to_owned(),
+        match (self.output_message(step_name), step_name) {
+            (Some(target), _) => format!("its {}", target.noun()),
+            (None, Some(name)) => format!("`{name}`"),
+            (None, None) => "its output".to_owned(),
         }
+    }
+
+    /// The flow's only destination, if that is a topic or a queue and the step, if known, is a publish.
+    fn output_message(&self, step_name: Option<&str>) -> Option<&Target> {
+        let [target @ Target::Messages(_)] = self.run.targets.as_slice() else { return None };
+        let is_publish = |name| self.known_hops().any(|hop| hop.name() == name && self.is_publish(hop));
+        step_name.is_none_or(is_publish).then_some(target)
     }
 
     /// For example `before its invoice was acknowledged`.
     fn before_output(&self, work: &Work<'_>) -> String {
         let output = self.output(work.output_name);
-        let is_message = output.starts_with("its ") && matches!(self.run.targets[..], [Target::Messages(_)]);
         let result = match self.input.location {
-            _ if !is_message => "had succeeded",
+            _ if self.output_message(work.output_name).is_none() => "had succeeded",
             Location::Message(_) => "was confirmed",
             _ => "was acknowledged",
         };
@@ -429,7 +434,10 @@ impl<'a> Diagnosis<'a> {
                         next.node == it.node && next.stamp > it.stamp && next.stamp.event <= first.logged.event
                     })
             };
-        if first.logged.node != second.logged.node && self.run.activity.changes.iter().any(is_pause) {
+        // The lock of a leader lacks the message's id, so it is not in the trail.
+        let mut earlier = self.run.steps[..first.index].iter().filter(|it| it.process == second.logged.process);
+        let has_lock = earlier.any(|it| it.step.name != second.name() && takes_lock(&it.step));
+        if has_lock && first.logged.node != second.logged.node && self.run.activity.changes.iter().any(is_pause) {
             let (paused, other) = (second.logged.node, first.logged.node);
             let text = format!("{paused} went on after a pause, and repeated {output} after {other} had taken over");
             return Some(Kind::PausedInstance.with_text(text));

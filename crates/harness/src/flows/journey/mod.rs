@@ -6,6 +6,7 @@
 mod activity;
 mod catalogue;
 mod diagnosis;
+mod lock;
 mod outbox;
 mod rows;
 mod target;

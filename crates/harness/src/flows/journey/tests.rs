@@ -438,6 +438,7 @@ fn a_repeated_output_is_due_to_a_redelivery_only_if_the_message_came_twice() {
 fn a_repeated_output_is_due_to_a_pause_only_if_the_other_instance_worked_during_it() {
     assert_only_mistake_is_named("a-lock-that-expires", Anomaly::Duplicate, |is_wrong| {
         let mut run = Run::new();
+        run.add("db", "SET lock:* to db", Role::Write, "lock:o-1");
         run.change(Change::Paused);
         if !is_wrong {
             run.change(Change::Resumed);
@@ -449,4 +450,26 @@ fn a_repeated_output_is_due_to_a_pause_only_if_the_other_instance_worked_during_
         run.publish("o-1");
         run
     });
+}
+
+#[test]
+fn a_repeated_output_after_a_pause_is_due_to_a_lock_only_if_a_step_takes_one() {
+    for (name, content, slug) in [
+        ("SET order:* to db", "SET\norder:o-1\n1\nNX\nPX\n500", "a-lock-that-expires"),
+        ("UPDATE job_leases to db", "", "a-lock-that-expires"),
+        ("LPOS orders to db", "LPOS\norders\no-1", "work-that-is-not-idempotent"),
+        ("INSERT blocks to db", "o-1 bicycle lock", "work-that-is-not-idempotent"),
+    ] {
+        let mut run = on_requests();
+        run.request();
+        run.add("db", name, Role::Write, content);
+        run.change(Change::Paused);
+        (run.node, run.process) = (Name::new("billing-1"), EventId(2));
+        run.request();
+        run.publish("o-1");
+        (run.node, run.process) = (Name::new("billing-0"), EventId(1));
+        run.change(Change::Resumed);
+        run.publish("o-1");
+        assert_eq!(run.slug(Anomaly::Duplicate), slug, "{name}");
+    }
 }

@@ -8,10 +8,11 @@ use crate::user_services::{Fact, fact_of};
 
 /// A run of 100 s with the flows from `accepted` to `stored`, and from `stored` to `mailed`.
 #[derive(Default)]
-struct Run {
+pub(super) struct Run {
+    pub contents: Contents,
     history: History,
     facts: Vec<Fact>,
-    events: u64,
+    pub events: u64,
 }
 
 fn fact(what: &str, order: u64) -> EventKind {
@@ -19,7 +20,7 @@ fn fact(what: &str, order: u64) -> EventKind {
 }
 
 impl Run {
-    fn emit(&mut self, second: u64, node: &str, kind: EventKind) -> &mut Run {
+    pub fn emit(&mut self, second: u64, node: &str, kind: EventKind) -> &mut Run {
         self.events += 1;
         let event =
             Event { id: EventId(self.events), at: second * SECOND, node: Name::new(node), cause: EventId::ROOT, kind };
@@ -51,19 +52,26 @@ impl Run {
     }
 
     fn finish(&mut self, rows: &[u64]) -> Vec<FlowResult> {
-        self.emit(100, "harness", EventKind::PhaseBegan { phase: Phase::Verify });
-        self.emit(101, "db", EventKind::QueryRan { query: Name::new("stored"), rows: rows.len() as u64 });
-        rows.iter().for_each(|row| _ = self.emit(101, "db", fact("stored", *row)));
         let text = "schema = 1\nname = 'it'\nintent = 'Two flows.'
             consumer = [{ name = 'api', command = ['true'], facts = { accepted = '(a)', stored = '(s)', mailed = '(m)' } }]
             [expect]
             flows = [{ from = 'fact(accepted)', to = 'fact(stored)', by = 'id', times = 'exactly-once' },
                      { from = 'fact(stored)', to = 'fact(mailed)', by = 'id' }]";
+        let rows: Vec<String> = rows.iter().map(|row| format!(r#"{{"id":{row}}}"#)).collect();
+        self.judge(&Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap(), &rows)
+    }
+
+    /// Ends the run with these rows of the query `stored`.
+    pub fn judge(&mut self, plan: &Plan, rows: &[String]) -> Vec<FlowResult> {
+        let what = Name::new("stored");
+        self.emit(100, "harness", EventKind::PhaseBegan { phase: Phase::Verify });
+        self.emit(101, "db", EventKind::QueryRan { query: what, rows: rows.len() as u64 });
+        rows.iter().for_each(|row| _ = self.emit(101, "db", EventKind::Did { what, id: row.as_str().into() }));
         check(&Sources {
-            plan: &Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap(),
+            plan,
             history: &self.history,
             folds: &[],
-            contents: &Contents::default(),
+            contents: &self.contents,
             failing: &Default::default(),
             facts: &self.facts,
             router: &Router::default(),
@@ -135,4 +143,39 @@ fn a_row_without_output_is_unfinished_only_while_outputs_still_arrive() {
 #[test]
 fn an_output_without_a_row_is_unexpected() {
     assert_eq!(anomalies(&Run::default().mail(5, 1).mail(6, 2).finish(&[1])[1]), ["unexpected"]);
+}
+
+#[test]
+fn a_row_of_init_needs_no_input_and_no_output_and_hides_no_other_row() {
+    let results = |rows: &[u64]| {
+        let mut run = Run::default();
+        run.contents.initial_rows.borrow_mut().insert("stored".into(), vec![r#"{"id":9,"note":"old"}"#.into()]);
+        run.call(1, 200).mail(1, 1).finish(rows)
+    };
+    for result in results(&[9, 1]) {
+        assert!(result.success.unwrap().contains("1 input, 1 output, 1 more row from `init`"));
+    }
+    assert_eq!(anomalies(&results(&[9, 9, 1])[0]), ["unexpected"]);
+    assert_eq!(anomalies(&results(&[9])[0]), ["missing"]);
+}
+
+#[test]
+fn a_printed_fact_with_the_name_of_a_query_makes_the_flow_vacuous() {
+    let result = Run::default().call(1, 200).emit(1, "api-0", fact("stored", 1)).finish(&[]).remove(0);
+    assert!(result.vacuity.unwrap().contains("names both a query of db and a fact of api-0"));
+}
+
+#[test]
+fn a_refused_request_is_neither_an_output_nor_a_duplicate() {
+    let mailed = |is_retried: bool| {
+        let mut run = Run::default();
+        run.mail(5, 1);
+        run.contents.refused.borrow_mut().insert(EventId(run.events), 503);
+        if is_retried {
+            run.mail(6, 1);
+        }
+        run.finish(&[1]).remove(1)
+    };
+    assert!(mailed(false).findings[0].summary.ends_with("mail refused its request with status 503 at 5.000 s"));
+    assert!(mailed(true).success.unwrap().contains("1 input, 1 output, 1 more request refused by a stub"));
 }

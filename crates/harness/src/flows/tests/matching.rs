@@ -184,3 +184,26 @@ fn if_the_sides_name_the_id_differently_the_advice_has_both_names() {
     let result = judged("to = 'invoices', by = 'id'", &[r#"{"id":7}"#], &[&[r#"[[7]]"#]]);
     assert!(result.vacuity.unwrap().ends_with(r#"Try by = { from = "id", to = "0.0" }"#));
 }
+
+#[test]
+fn zeros_at_the_end_of_a_fraction_distinguish_texts_but_not_numbers() {
+    let keys = "to = 'invoices', by = '0'";
+    let (short, long, number) = (r#"["1.1"]"#, r#"["1.10"]"#, "[1.1]");
+    let anomalies = ["flow/missing/orders/invoices", "flow/duplicate/orders/invoices"];
+    assert_eq!(signatures(&judged(keys, &[short, long], &[&[short, short]])), anomalies);
+    assert!(judged(keys, &[long], &[&[number]]).success.is_some());
+    assert!(judged(keys, &[number], &[&[long]]).success.is_some());
+    let selects = |(value, input)| {
+        let flow = flow(&format!("{keys}, where = {{ 0 = {value} }}"));
+        Selection::new(&flow.filters).selects(&with_value(done("", 1), input)).unwrap()
+    };
+    let selected = [("'1.1'", long), ("1.1", long), ("'1.10'", number), ("1e30", long)].map(selects);
+    assert_eq!(selected, [false, true, true, false]);
+}
+
+#[test]
+fn per_id_requires_one_output_for_all_inputs_with_an_id() {
+    let (keys, inputs) = ("to = 'invoices', by = 'value', per = 'id'", ["1", "2", "1"]);
+    assert!(judged(keys, &inputs, &[&inputs[..2]]).success.is_some());
+    assert_eq!(signatures(&judged(keys, &inputs, &[&inputs])), ["flow/duplicate/orders/invoices"]);
+}

@@ -2,6 +2,7 @@
 
 mod applications;
 mod matching;
+mod model;
 
 use plan::{FlowEnd, FlowKey, Times};
 use scenario::Scenario;

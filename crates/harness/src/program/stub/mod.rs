@@ -21,9 +21,6 @@ use super::lines::{recorded, truncate};
 use crate::flows::{Envelope, Headers};
 use crate::run_state::SharedState;
 
-/// The lowest status with which a server refuses a request.
-const FIRST_ERROR_STATUS: u16 = 400;
-
 /// The main function of a stub's node.
 pub async fn serve(host: Host, stub: Rc<Stub>, state: SharedState) {
     let listener = host.listen(stub.port, framing()).await.expect("a new process has no listener");
@@ -91,13 +88,14 @@ impl Server {
             None if request.body.is_empty() => request.target.as_str().into(),
             None => String::from_utf8_lossy(&request.body),
         };
-        if status >= FIRST_ERROR_STATUS {
-            let key = (self.host.name(), Name::new(&route.fact), status);
-            *self.state.refused_requests.borrow_mut().entry(key).or_default() += 1;
-        }
         // The request has its effect at once, so that a client that is killed during the latency never learns of it.
         let did = self.host.emit(requested, EventKind::Did { what: Name::new(&route.fact), id: id.into() });
         self.state.contents.requests.borrow_mut().insert(did, Envelope { headers, url: Some(request.target.clone()) });
+        if !route.accepts() {
+            self.state.contents.refused.borrow_mut().insert(did, status);
+            let key = (self.host.name(), Name::new(&route.fact), status);
+            *self.state.refused_requests.borrow_mut().entry(key).or_default() += 1;
+        }
         self.host.sleep(Duration::from_nanos(route.latency.nanos())).await;
         self.connection.sender.send(did, http::response(Some(request), status, &route.body)).await
     }

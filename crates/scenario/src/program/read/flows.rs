@@ -1,6 +1,6 @@
 //! Reads `expect.flows`.
 
-use plan::matching::{Field, Part};
+use plan::matching::{Field, Part, Per};
 
 use super::limit;
 use super::matching::{self, BY_HELP};
@@ -41,6 +41,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
         None => Some(Times::AtLeastOnce),
     };
     let within = table.optional("within", &mut reader.report);
+    let per = table.entry("per").and_then(|it| one_of(&it.item, "value for `per`", &Per::NAMES, &mut reader.report));
     if to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span("to"), problem);
@@ -50,6 +51,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let by = if let Field::Content(key) = &parts[0].field { key.clone() } else { FlowKey::Value };
     let is_by_enough = parts.iter().all(|part| *part == Part::from(by.clone()));
     let mut flow = Flow::new(from?, to.remove(0), by, times?);
+    flow.per = per.unwrap_or(flow.per);
     (flow.alternatives, flow.parts, flow.filters) = (to, if is_by_enough { Vec::new() } else { parts }, filters);
     flow.within = within;
     Some(flow)

@@ -1,6 +1,6 @@
 //! Reads a flow's `by` and `where`.
 
-use plan::matching::{Field, Filter, Part};
+use plan::matching::{Field, Filter, Literal, Part};
 
 use crate::document::{Entry, Item, Node};
 use crate::report::Report;
@@ -138,23 +138,23 @@ fn filter(field: Field, item: &Item, report: &mut Report) -> Option<Filter> {
     Some(filter)
 }
 
-/// Reads a value or a list of values, each as its text.
-fn values(item: &Item, report: &mut Report) -> Option<Vec<String>> {
+/// Reads a value or a list of values.
+fn values(item: &Item, report: &mut Report) -> Option<Vec<Literal>> {
     let items = if let Node::Array(items) = &item.node { items.as_slice() } else { std::slice::from_ref(item) };
     if items.is_empty() {
         report.error(item.span, Problem::new("this list has no value"));
     }
-    let text = |item: &Item| match &item.node {
-        Node::Text(text) => Some(text.clone()),
-        Node::Integer(number) => Some(number.to_string()),
-        Node::Decimal(number) => Some(number.to_string()),
-        Node::Boolean(truth) => Some(truth.to_string()),
+    let literal = |item: &Item| match &item.node {
+        Node::Text(text) => Some(Literal { text: text.clone(), is_number: false }),
+        Node::Integer(number) => Some(Literal { text: number.to_string(), is_number: true }),
+        Node::Decimal(number) => Some(Literal { text: number.to_string(), is_number: number.is_finite() }),
+        Node::Boolean(truth) => Some(Literal { text: truth.to_string(), is_number: false }),
         _ => {
             report_wrong_type(item, "expected a text, a number, true or false", report);
             None
         }
     };
-    items.iter().map(text).collect()
+    items.iter().map(literal).collect()
 }
 
 fn number(item: &Item, report: &mut Report) -> Option<f64> {

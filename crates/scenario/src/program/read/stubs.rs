@@ -119,7 +119,7 @@ fn default_route(stub: &str) -> StubRoute {
 
 fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
     let default = default_route(stub);
-    let route = StubRoute::new(
+    let mut route = StubRoute::new(
         text(reader, &mut table, "method", check_method).map(|method| method.to_ascii_uppercase()),
         text(reader, &mut table, "path", check_path).unwrap_or(default.path),
         number(reader, &mut table, "status", (200, 599), DEFAULT_STATUS),
@@ -127,6 +127,7 @@ fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
         delay(reader, &mut table, "latency").unwrap_or(default.latency),
         text(reader, &mut table, "fact", check_name).unwrap_or(default.fact),
     );
+    route.accepted = table.optional("accepted", &mut reader.report);
     table.finish(&mut reader.report);
     route
 }

@@ -1,0 +1,68 @@
+//! Decides whether inputs whose ids are unknown explain the outputs that match no input.
+//!
+//! If the service generates the ids and reports them in its responses, each attempt whose response was lost may have left such
+//! an output. Only the numbers can be compared.
+
+use std::collections::BTreeMap;
+
+use plan::matching::Per;
+use plan::{Flow, Times};
+
+use super::compare::{Comparison, Entry};
+use super::item::End;
+
+/// The explanation of the outputs that match no input.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unmatched {
+    /// Each may belong to an input whose id is unknown, and that would not violate the flow.
+    Permitted,
+    /// Each may belong to such an input, but may as well be a duplicate that a retry has caused.
+    Ambiguous,
+    /// Only retries can explain their number, so one is a duplicate.
+    Retried,
+    /// Nothing explains their number.
+    Unexpected,
+}
+
+/// The attempts of the requests that are one input.
+#[derive(Default)]
+struct Attempts {
+    /// The attempts whose responses were lost.
+    uncertain: usize,
+    /// Whether an output has the id of a response.
+    has_known_output: bool,
+}
+
+/// `count` is the number of ids that only outputs have. `selected` has the inputs that pass `where`.
+pub fn explain(
+    count: usize,
+    flow: &Flow,
+    inputs: &End,
+    selected: &[Entry<'_>],
+    comparison: &Comparison<'_>,
+) -> Unmatched {
+    let Some(unreported) = inputs.unreported.filter(|_| count > 0) else { return Unmatched::Permitted };
+    let mut requests: BTreeMap<_, Attempts> = BTreeMap::new();
+    for (input, reader) in selected.iter().filter(|(_, reader)| reader.reads_response()) {
+        let identity = inputs.identity(input).filter(|_| flow.per == Per::Input).ok_or(input.stored);
+        let attempts = requests.entry(identity).or_default();
+        attempts.uncertain += inputs.uncertain_attempts(input);
+        attempts.has_known_output |=
+            reader.ids(input).iter().flatten().any(|id| !comparison.groups[id].outputs.is_empty());
+    }
+    requests.retain(|_, it| it.uncertain > 0);
+    let attempts = unreported + requests.values().map(|it| it.uncertain).sum::<usize>();
+    let without_output = unreported + requests.values().filter(|it| !it.has_known_output).count();
+    let ids_per_input = selected.iter().flat_map(|(input, reader)| reader.ids(input)).map(|ids| ids.len()).max();
+    let needed = count.div_ceil(ids_per_input.unwrap_or(1).max(1));
+    let may_repeat = requests.values().any(|it| it.has_known_output || it.uncertain.min(needed) > 1);
+    if needed > attempts {
+        Unmatched::Unexpected
+    } else if !may_repeat || flow.times == Times::AtLeastOnce || flow.per == Per::Id {
+        Unmatched::Permitted
+    } else if needed > without_output {
+        Unmatched::Retried
+    } else {
+        Unmatched::Ambiguous
+    }
+}
