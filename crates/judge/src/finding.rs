@@ -128,6 +128,8 @@ pub struct OracleStats {
     pub allowed: u64,
     /// The liveness exemptions, in the order in which they were granted.
     pub exemptions: Vec<LivenessExemption>,
+    /// The reported findings that have a [`ViolationDraft::subject`], each with it.
+    subjects: Vec<(Finding, Name)>,
     reports_by_signature: IndexMap<(String, Option<Partition>), u64>,
 }
 
@@ -135,6 +137,11 @@ impl OracleStats {
     /// The counts of an oracle that has checked nothing yet.
     pub fn new(slug: &'static str) -> OracleStats {
         OracleStats { slug, ..OracleStats::default() }
+    }
+
+    /// The [`ViolationDraft::subject`] of a finding as this oracle reported it.
+    pub fn subject_of(&self, finding: &Finding) -> Option<Name> {
+        self.subjects.iter().rfind(|(reported, _)| reported == finding).map(|(_, subject)| *subject)
     }
 
     /// The oracle's result so far.
@@ -186,7 +193,7 @@ pub struct ViolationDraft {
     pub partition: Option<Partition>,
     /// The node of the event at which the violation was found.
     pub reporter: Name,
-    /// The client, group or broker that the violation is about. A cause that concerns one of them needs it.
+    /// The client, group, broker or retry topic that the violation is about. A cause that concerns one of them needs it.
     pub subject: Option<Name>,
     /// The number of violations that this one represents.
     pub count: u64,
@@ -223,7 +230,7 @@ impl ViolationDraft {
         ViolationDraft::at(&end.event(), partition, kind, summary)
     }
 
-    /// Names the client, group or broker that the violation is about.
+    /// Names the client, group, broker or retry topic that the violation is about.
     pub fn about(self, subject: impl Into<Option<Name>>) -> ViolationDraft {
         ViolationDraft { subject: subject.into(), ..self }
     }
@@ -290,8 +297,10 @@ impl Findings<'_> {
         if *report_count > MAX_REPORTS_PER_SIGNATURE {
             return;
         }
-        let ViolationDraft { summary, event, at, evidence, partition, .. } = draft;
-        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, partition });
+        let ViolationDraft { summary, event, at, evidence, partition, subject, .. } = draft;
+        let finding = Finding { oracle: slug, signature, summary, event, at, evidence, partition };
+        self.stats.subjects.extend(subject.map(|subject| (finding.clone(), subject)));
+        self.out.push(finding);
     }
 }
 

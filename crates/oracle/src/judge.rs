@@ -125,4 +125,10 @@ impl Judge {
     pub fn exemptions(&self) -> impl Iterator<Item = &LivenessExemption> {
         self.0.get().exemptions().into_iter()
     }
+
+    /// The client, group, broker or retry topic that a finding of these oracles is about, if it is unchanged and has one.
+    #[doc(hidden)]
+    pub fn subject_of(&self, finding: &Finding) -> Option<trace::Name> {
+        self.0.get().stats().into_iter().find_map(|stats| stats.subject_of(finding))
+    }
 }

@@ -15,6 +15,8 @@ struct Heading {
     detail: String,
     /// Whether the heading already implies the process changes at its instant, so that they need no lines.
     implies_process_changes: bool,
+    /// The number of the fault that begins or ends.
+    fault: Option<usize>,
 }
 
 /// Builds the digest incrementally from a run's events.
@@ -93,7 +95,7 @@ impl DigestBuilder {
                 let implies_process_changes = FaultType::parse(kind.as_str()) != Some(FaultType::RollingRestart);
                 self.start_chapter(
                     event.at,
-                    Some(Heading { at: event.at, text, detail, implies_process_changes }),
+                    Some(Heading { at: event.at, text, detail, implies_process_changes, fault: Some(number) }),
                     state,
                 );
             }
@@ -103,11 +105,11 @@ impl DigestBuilder {
             EventKind::FaultEnded { fault } => {
                 let number = self.fault_numbers.get(fault).copied().unwrap_or(0);
                 // A fault that ends at the instant it began gets no second heading.
-                let prefix = format!("#{number} ");
-                if self.heading.as_ref().is_some_and(|it| it.at == event.at && it.text.starts_with(&prefix)) {
+                if self.heading.as_ref().is_some_and(|it| it.at == event.at && it.fault == Some(number)) {
                     return;
                 }
-                self.start_chapter(event.at, Some(Heading::new(event.at, format!("#{number} healed"))), state);
+                let heading = Heading { fault: Some(number), ..Heading::new(event.at, format!("#{number} healed")) };
+                self.start_chapter(event.at, Some(heading), state);
             }
             EventKind::NoteShown { note } => self.shown_notes.push((event.at, *note)),
             _ => {
@@ -205,6 +207,6 @@ impl DigestBuilder {
 
 impl Heading {
     fn new(at: u64, text: String) -> Heading {
-        Heading { at, text, detail: String::new(), implies_process_changes: true }
+        Heading { at, text, detail: String::new(), implies_process_changes: true, fault: None }
     }
 }

@@ -11,11 +11,13 @@ pub struct Refusal {
     /// The Java class in OpenWire and STOMP.
     pub exception: &'static str,
     pub text: String,
+    /// The argument of the Java exception's constructor, if that is not `text`.
+    argument: Option<Box<str>>,
 }
 
 impl Refusal {
     pub fn new(condition: &'static str, text: impl Into<String>) -> Refusal {
-        Refusal { condition, exception: "jakarta.jms.JMSException", text: text.into() }
+        Refusal { condition, exception: "jakarta.jms.JMSException", text: text.into(), argument: None }
     }
 
     /// An error for which ActiveMQ has no particular condition or class.
@@ -38,17 +40,17 @@ impl Refusal {
     }
 
     pub fn missing_destination(name: &str) -> Refusal {
-        Refusal::new("amqp:not-found", format!("The destination {name} does not exist.")).thrown_as(MISSING_DESTINATION)
+        let refusal = Refusal::new("amqp:not-found", format!("The destination {name} does not exist."));
+        Refusal { exception: MISSING_DESTINATION, argument: Some(name.into()), ..refusal }
     }
 
     /// The argument of the Java exception's constructor. That of a missing destination takes only the name.
     pub fn exception_message(&self) -> &str {
-        let name = || self.text.strip_prefix("The destination ")?.strip_suffix(" does not exist.");
-        name().filter(|_| self.exception == MISSING_DESTINATION).unwrap_or(&self.text)
+        self.argument.as_deref().unwrap_or(&self.text)
     }
 
     pub fn thrown_as(self, exception: &'static str) -> Refusal {
-        Refusal { exception, ..self }
+        Refusal { exception, argument: None, ..self }
     }
 
     pub fn invalid_destination(self) -> Refusal {

@@ -35,7 +35,7 @@ pub(super) fn check(ctx: &FinalContext, findings: &mut Findings) {
             let more = if count > 1 { format!(" ({count} records in all)") } else { String::new() };
             let record = format!("{partition}: {producer}'s record {sequence}");
             let unfinished = Unfinished { hindrance: Hindrance::AwaitsRetry(topic), evidence };
-            let mut draft = unfinished.draft(ctx.end, Some(partition), &record).with_count(count);
+            let mut draft = unfinished.draft(ctx.end, Some(partition), &record).about(topic).with_count(count);
             draft.summary += &more;
             findings.raise(draft);
         }
