@@ -22,7 +22,7 @@ pub use file_server::{FileRequest, FileResponse, FileServer};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use linux::{Overlay, Program};
 pub use types::{
-    Action, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output, SocketReport,
+    Access, Action, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output, SocketReport,
     SocketTimeouts, Step, Stream, Watcher,
 };
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
@@ -30,6 +30,10 @@ pub use unsupported::{Overlay, Program};
 
 /// The path at which a program sees [`Options::dir`].
 pub const WORKING_DIRECTORY: &str = "/odradek-work";
+
+/// The path at which a program sees [`Options::dir`] after [`Overlay::show_parents`]. Each of its parents leads to the
+/// real folder's parent at the same distance.
+pub const NESTED_WORKING_DIRECTORY: &str = "/odradek-parents/_5/_4/_3/_2/_1/odradek-work";
 
 /// Whether this build can run programs, which needs Linux on x86-64.
 pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));

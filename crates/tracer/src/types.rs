@@ -152,6 +152,20 @@ pub enum Output {
     },
 }
 
+/// The way in which a run depends on a path of the host.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Access {
+    /// The path was looked up, and may not exist.
+    Status,
+    /// The file was opened, executed or copied.
+    Content,
+    /// The folder was listed.
+    Listing,
+    /// The path is an entry of one of the working directory's parents, and was reached from that directory.
+    Neighbour,
+}
+
 /// An action that [`Program::run_watched`](crate::Program::run_watched) reports as it happens.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]

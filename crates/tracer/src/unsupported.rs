@@ -20,6 +20,22 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn isolate(&self, _: &[PathBuf]) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn add_volume(&self, _: &Path, _: Option<&Path>) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn show_parents(&self) {
+        match self.0 {}
+    }
+
+    pub fn take_accesses(&self) -> Vec<(PathBuf, crate::Access)> {
+        match self.0 {}
+    }
+
     pub fn omit_from_listings(&self, _: &Path) {
         match self.0 {}
     }

@@ -1,6 +1,6 @@
-//! Hashes the files that programs have read, and finds those that have changed since.
+//! Records the files that programs have read, listed or looked for, and finds those that have changed since.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -12,6 +12,7 @@ use siphasher::sip::SipHasher13;
 use crate::input;
 
 /// The hash of each file, by its path: relative to the current folder if it is below it, and otherwise absolute.
+/// A path that was only listed or looked up has its name and its state as in [`ProgramLog::paths`].
 pub type Hashes = BTreeMap<String, String>;
 
 /// Stands for the hash of a file that changed during its run, so that it equals no later hash.
@@ -31,19 +32,30 @@ pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
     for program in plan.all_programs_mut() {
         let entry = |name: &String| {
             let path = Path::new(&program.dir).join(name);
-            let (hash, modified) = (hash(&path)?, path.metadata().and_then(|it| it.modified()).ok()?);
-            let has_changed = (started..=SystemTime::now()).contains(&modified);
-            Some((name.clone(), if has_changed { UNKNOWN.to_owned() } else { hash }))
+            let (hash, modified) = (hash(&path), path.metadata().and_then(|it| it.modified()));
+            let is_unchanged = modified.is_ok_and(|time| !(started..=SystemTime::now()).contains(&time));
+            (name.clone(), hash.filter(|_| is_unchanged).unwrap_or_else(|| UNKNOWN.to_owned()))
         };
-        program.hashes = log.files.get(&program.service).into_iter().flatten().filter_map(entry).collect();
+        let files = log.files.get(&program.service).into_iter().flatten().map(entry);
+        program.hashes = files.chain(log.paths.get(&program.service).cloned().unwrap_or_default()).collect();
     }
+}
+
+/// Whether an entry of [`Hashes`] is the listing of a folder. Shards of one version can differ in those, since each
+/// machine may have its own logs there.
+pub fn is_listing(path: &str) -> bool {
+    path.ends_with('/')
 }
 
 /// Returns the hashes that a plan has recorded.
 pub fn recorded(plan: &Plan) -> Hashes {
     let mut hashes = Hashes::new();
     for program in plan.all_programs() {
-        let path = |name| shorten(&Path::new(&program.dir).join(name));
+        let path = |name: &str| match shorten(&Path::new(&program.dir).join(name)) {
+            path if path.is_empty() => "./".to_owned(),
+            path if is_listing(name) && !is_listing(&path) => path + "/",
+            path => path,
+        };
         hashes.extend(program.hashes.iter().map(|(name, hash)| (path(name), hash.clone())));
     }
     hashes
@@ -68,15 +80,14 @@ pub struct CurrentHashes(BTreeMap<String, Option<String>>);
 impl CurrentHashes {
     /// Lists the files that no longer have these hashes.
     pub fn changed(&mut self, hashes: &Hashes) -> Vec<String> {
-        let change = |(path, recorded): (&String, &String)| match self
-            .0
-            .entry(path.clone())
-            .or_insert_with(|| hash(Path::new(path)))
-        {
-            Some(current) => (current != recorded).then(|| path.clone()),
-            None => Some(format!("{path} (missing)")),
+        let change = |(path, recorded): (&String, &String)| {
+            let read = || hash(Path::new(path)).or_else(|| sim::path_state(Path::new(""), path));
+            match self.0.entry(path.clone()).or_insert_with(read) {
+                Some(current) => (current != recorded).then(|| path.trim_end_matches('?').to_owned()),
+                None => Some(format!("{path} (missing)")),
+            }
         };
-        hashes.iter().filter_map(change).collect()
+        hashes.iter().filter_map(change).collect::<BTreeSet<_>>().into_iter().collect()
     }
 }
 

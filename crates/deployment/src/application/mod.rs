@@ -94,6 +94,8 @@ pub(crate) struct Process {
     pub original: Vec<String>,
     pub dir: PathBuf,
     pub env: Vec<(String, String)>,
+    /// The entries of the key `volumes`.
+    pub volumes: Vec<String>,
     pub count: u32,
 }
 
@@ -249,6 +251,6 @@ fn quote(word: &str) -> String {
 
 impl Process {
     pub(crate) fn of(command: Vec<String>, dir: PathBuf, env: Vec<(String, String)>) -> Process {
-        Process { command: Ok(command), original: Vec::new(), dir, env, count: 1 }
+        Process { command: Ok(command), original: Vec::new(), dir, env, volumes: Vec::new(), count: 1 }
     }
 }

@@ -14,6 +14,7 @@ const USAGE: &str = "\
 # Many seeds:  odradek sweep THIS-FILE --seeds 50
 # Any word:    odradek explain WORD       (service, server, caller, flows, faults, ...)
 ";
+const NOTHING_SHARED: &str = "[]    # outside these, it changes only copies of your files";
 
 pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> String {
     let writer = Writer { application, base };
@@ -109,8 +110,8 @@ impl Writer<'_> {
         let is_job = |job: &&Component| matches!(&job.role, Role::Init(name) if *name == component.service);
         let job = self.application.components.iter().find(is_job).map(|job| &job.process);
         let table = match job.or(server.init_script.as_ref()) {
-            Some(Process { command, dir, env, .. }) => {
-                let table = table.text("dir", &self.path(dir));
+            Some(Process { command, dir, env, volumes, .. }) => {
+                let table = table.text("dir", &self.path(dir)).list("volumes", volumes);
                 table.list("init.command", command.as_deref().unwrap_or_default()).map("init.env", &texts(env))
             }
             None => table.list("init", &server.init_files.iter().map(|file| self.path(file)).collect::<Vec<_>>()),
@@ -130,6 +131,7 @@ impl Writer<'_> {
         let table = table.optional("count", (process.count > 1).then_some(process.count));
         let table = table.list("command", process.command.as_deref().unwrap_or_default());
         let table = table.text("dir", &self.path(&process.dir)).optional("port", *port);
+        let table = table.value("shared_folders", NOTHING_SHARED).list("volumes", &process.volumes);
         table.list("aliases", aliases).map("env", &texts(&process.env))
     }
 
@@ -139,6 +141,7 @@ impl Writer<'_> {
             .text("name", "api")
             .value("command", r#"["python", "api.py"]"#)
             .text("dir", &self.path(Path::new("")))
+            .value("shared_folders", NOTHING_SHARED)
             .value("port", 8080);
         let called = self.services().min_by_key(|it| it.port.is_none());
         let help = match called {

@@ -313,3 +313,27 @@ fn the_name_of_activemq_is_an_alias_without_a_port_so_that_openwire_is_reached()
     let aliases = plan(application).cluster_aliases;
     assert_eq!(aliases.iter().map(|it| (it.host.as_str(), it.port)).collect::<Vec<_>>(), [("activemq", None)]);
 }
+
+#[test]
+fn each_mount_of_a_service_becomes_a_volume_or_a_warning_and_no_folder_is_shared() {
+    let service = "
+  api:
+    image: node
+    working_dir: /app
+    command: node a.js
+    deploy: { replicas: 2 }
+    tmpfs: /run/api
+    volumes: [./api:/app, /app/node_modules, spool:/spool, /app/data, ./a.ini:/etc/a.ini:ro, ./absent:/in, /sys/a]";
+    let text = text(&read(&[service], &[("api/a.js", ""), ("api/data/old", ""), ("a.ini", "")]));
+    assert_eq!(parse(&text).programs[0].shared_folders, Some(Vec::new()));
+    for part in [
+        r#"[".:/app", "/app/data", "../a.ini:/etc/a.ini", "/in", "/run/api", "/spool"]"#,
+        "in place of the volume at /app/node_modules",
+        "its own copy of the volume `spool`",
+        "begins empty, without the files of data",
+        "the source of /in is not found",
+        "the mount at /sys/a of `api` is not applied",
+    ] {
+        assert!(text.contains(part), "no `{part}` in {text}");
+    }
+}

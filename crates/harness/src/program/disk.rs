@@ -146,7 +146,8 @@ pub fn lose_power(run: &RunContext, name: Name, cause: EventId, keep: Keep) {
         let keep = seeded_keep();
         let folder = node.created_folder()?;
         if keep != tracer::Keep::All {
-            for path in folder.overlay.mapped_files().into_iter().filter(|path| !is_jvm_counters(path)) {
+            let has_data = |path: &PathBuf| !is_jvm_counters(path) && !folder.is_sqlite_index(path);
+            for path in folder.overlay.mapped_files().into_iter().filter(has_data) {
                 node.warn(run, cause, "mapped-file", &folder.relative(&path).display().to_string());
             }
         }

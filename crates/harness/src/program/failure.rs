@@ -58,6 +58,9 @@ impl Failure {
 
     pub(super) fn of_folder(program: &plan::Program, error: &io::Error) -> Failure {
         let plan::Program { service, dir, .. } = program;
+        if error.get_ref().is_some_and(|inner| inner.is::<super::folder::InvalidFolder>()) {
+            return Failure::Start(format!("service `{service}`: {error}"));
+        }
         let help = match Path::new(dir).is_dir() {
             true => {
                 "set TMPDIR to a folder with free space, and `dir` to a readable folder with only the program's files"

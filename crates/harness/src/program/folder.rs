@@ -1,15 +1,20 @@
-//! Gives each node private versions of its program's `dir`, of the temporary folders and of the home folder.
+//! Gives each node private versions of all folders that it does not share, or else of its program's `dir`, the temporary
+//! folders and the home folder.
 
 // Programs use real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use plan::Program;
 use tracer::Overlay;
+
+use super::inputs::Project;
 
 /// The start of the name of a run's root folder.
 const ROOT_PREFIX: &str = "odradek-work-";
@@ -23,6 +28,24 @@ pub const TEMPORARY: &str = ".tmp";
 pub const SHARED_TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 /// The number of entries above which a folder of `dir` counts as installed software, of which nothing is left out.
 const MAX_SOURCE_ENTRIES: usize = 500;
+/// The number of attempts to remove a root folder in which a program may still create files.
+const REMOVAL_ATTEMPTS: usize = 100;
+
+/// The paths of this process's root folders.
+fn own_roots() -> MutexGuard<'static, Vec<PathBuf>> {
+    static ROOTS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+    ROOTS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Removes the temporary folders of this process's runs, and exits. No run creates another in between.
+#[doc(hidden)]
+pub fn remove_folders_and_exit(status: i32) -> ! {
+    let roots = own_roots();
+    for root in roots.iter() {
+        _ = (0..REMOVAL_ATTEMPTS).find(|_| remove_root(root).is_ok());
+    }
+    std::process::exit(status)
+}
 
 /// The folder that holds the working folders of one run. Dropping it removes them.
 pub struct Root {
@@ -41,11 +64,14 @@ impl Root {
         loop {
             let number = u64::from(std::process::id()) << 16 | u64::from(COUNT.fetch_add(1, Ordering::Relaxed));
             let path = parent.join(format!("{ROOT_PREFIX}{number:0width$x}"));
+            let mut roots = own_roots();
             match system::create_private_folder(&path) {
                 // Processes in different containers can have the same id.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => continue,
                 result => result?,
             }
+            roots.push(path.clone());
+            drop(roots);
             let lock = File::open(&path)?;
             lock.lock()?;
             let root = Root { path, _lock: lock };
@@ -83,14 +109,57 @@ impl Root {
         homes.iter().flatten().try_for_each(|home| overlay.make_private(home))?;
         let path = overlay.working_directory()?;
         fs::create_dir(path.join(TEMPORARY))?;
-        Ok(Folder { overlay, path, storage, source })
+        if let Some(shared) = &program.shared_folders {
+            // The roots of other runs come and go in this folder.
+            self.path
+                .parent()
+                .filter(|parent| !source.starts_with(parent) && !SHARED_TEMPORARY.map(Path::new).contains(parent))
+                .inspect(|it| overlay.omit_from_listings(it));
+            overlay
+                .isolate(&shared.iter().map(|name| shared_folder(&source, name)).collect::<io::Result<Vec<_>>>()?)?;
+        }
+        for (target, from) in &program.volumes {
+            overlay.add_volume(target.as_ref(), from.as_deref().map(Path::new)).map_err(|error| {
+                let from = from.as_deref().unwrap_or("an empty folder");
+                invalid(format!("cannot show {from} at {target}: {error}\nhelp: correct or remove it in `volumes`"))
+            })?;
+        }
+        Ok(Folder { overlay, path, storage, project: Project::new(&source).into(), source })
     }
+}
+
+/// The canonical path of an entry of `shared_folders`.
+fn shared_folder(dir: &Path, name: &str) -> io::Result<PathBuf> {
+    let problem = match dir.join(name).canonicalize() {
+        Ok(path) if path == dir => "it is the program's `dir`\nhelp: name a folder inside or beside it".to_owned(),
+        Ok(path) if path.is_dir() => return Ok(path),
+        Ok(_) => "it is a file\nhelp: name its folder".to_owned(),
+        Err(error) => format!("{error}\nhelp: create the folder; a relative path starts at {}", dir.display()),
+    };
+    Err(invalid(format!("cannot share `{name}` of `shared_folders`: {problem}")))
+}
+
+/// A mistake in `shared_folders` or `volumes`, with a line of help.
+#[derive(Debug)]
+pub struct InvalidFolder(String);
+
+impl std::fmt::Display for InvalidFolder {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for InvalidFolder {}
+
+fn invalid(message: String) -> io::Error {
+    io::Error::other(InvalidFolder(message))
 }
 
 impl Drop for Root {
     fn drop(&mut self) {
         // A later run tries again.
         let _ = remove_root(&self.path);
+        own_roots().retain(|path| *path != self.path);
     }
 }
 
@@ -119,6 +188,7 @@ pub struct Folder {
     storage: PathBuf,
     /// The program's `dir`, as a canonical path.
     pub source: PathBuf,
+    pub project: RefCell<Project>,
 }
 
 impl Folder {
@@ -142,13 +212,18 @@ impl Folder {
     }
 
     /// Replaces the folder's path by `.`, both the one that the program sees and the real one, which differs between runs.
+    /// Its parents become `..`, `../..` and so on.
     pub fn hide_path(&self, text: String) -> String {
-        if !text.contains(tracer::WORKING_DIRECTORY) {
+        if !text.contains("/odradek-") {
             return text;
         }
-        text.replace(&*self.path.to_string_lossy(), ".")
-            .replace(&*self.storage.to_string_lossy(), "")
-            .replace(tracer::WORKING_DIRECTORY, ".")
+        let mut text = text.replace(&*self.path.to_string_lossy(), ".").replace(&*self.storage.to_string_lossy(), "");
+        let shown = Path::new(tracer::NESTED_WORKING_DIRECTORY).ancestors().filter(|it| it.parent().is_some());
+        for (distance, path) in shown.enumerate() {
+            let relative = if distance == 0 { ".".to_owned() } else { vec![".."; distance].join("/") };
+            text = text.replace(&*path.to_string_lossy(), &relative);
+        }
+        text.replace(tracer::WORKING_DIRECTORY, ".")
     }
 
     /// A canonical path relative to `dir`, or unchanged if it is elsewhere.
@@ -156,13 +231,10 @@ impl Folder {
         path.strip_prefix(&self.source).unwrap_or(path)
     }
 
-    /// If the program has opened one of its own files, returns its path relative to `dir`.
-    pub fn own_file(&self, opened: &Path) -> Option<String> {
-        let opened = normalize(opened);
-        let relative = opened.strip_prefix(&self.source).ok()?;
-        let is_in_dependencies = relative.ancestors().any(|it| it != "" && has_dependencies(&self.source.join(it)));
-        let is_own = !is_in_dependencies && !relative.components().any(|it| it.as_os_str() == "__pycache__");
-        Some(relative.to_str().filter(|_| is_own && self.source.join(relative).is_file())?.to_owned())
+    /// Whether a canonical path is the index of a write-ahead log of SQLite, which rebuilds it from that log.
+    pub fn is_sqlite_index(&self, path: &Path) -> bool {
+        let database = path.to_str().and_then(|path| path.strip_prefix('/')?.strip_suffix("-shm"));
+        database.is_some_and(|database| self.storage.join(format!("{database}-wal")).exists())
     }
 
     /// The warning that a change to this canonical path deserves, if any.
@@ -173,18 +245,6 @@ impl Folder {
         let is_temporary = SHARED_TEMPORARY.iter().any(|it| path.starts_with(it)) && !path.starts_with(&self.source);
         (is_temporary && self.overlay.has_copied(path)).then_some("old-temporary-file")
     }
-}
-
-/// Resolves `..` without following links.
-fn normalize(path: &Path) -> PathBuf {
-    let mut result = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::ParentDir => _ = result.pop(),
-            other => result.push(other),
-        }
-    }
-    result
 }
 
 /// Whether the folder holds installed packages.
@@ -201,7 +261,7 @@ pub fn is_volatile(path: &Path, is_folder: bool) -> bool {
 }
 
 /// Whether a program does not see an entry. Installed packages keep their caches, and their folders named `runs`.
-fn is_left_out(source: &Path, path: &Path, is_folder: bool) -> bool {
+pub fn is_left_out(source: &Path, path: &Path, is_folder: bool) -> bool {
     let parents = || path.ancestors().skip(1).take_while(|parent| *parent != source);
     path.parent().is_some_and(|parent| parent.starts_with(source))
         && is_volatile(path, is_folder)

@@ -16,7 +16,7 @@ pub const SPIN_VARIABLE: &str = "ODRADEK_SPIN_SECONDS";
 /// The CPU time for which a program may compute without waiting or reading the clock.
 const SPIN_LIMIT: Duration = Duration::from_secs(5);
 /// The variables that a program inherits, because they locate runtimes and libraries. Any other could change a run unnoticed.
-const INHERITED: [&str; 14] = [
+pub const INHERITED: [&str; 14] = [
     "PATH",
     "HOME",
     "LD_LIBRARY_PATH",
@@ -40,7 +40,8 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     let of_original = node.original().map(|original| original.program());
     let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
     let argument = |text: &String| {
-        locate(folder, if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) })
+        let text = if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) };
+        if program.shared_folders.is_some() { text.into() } else { locate(folder, text) }
     };
     let mut env: IndexMap<&str, OsString> = inherited().collect();
     env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
@@ -60,10 +61,14 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         seed: host.entropy("program").below(u64::MAX),
         spin_limit: spin_limit()?,
     };
+    if node.original().is_none() {
+        folder.project.borrow_mut().add_named(program);
+        folder.overlay.show_parents();
+    }
     // The files in the working folder are listed when the program opens them.
     for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
         if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
-            run.state.programs.log.borrow_mut().add_file(&program.service, word.clone());
+            run.state.programs.log.borrow_mut().add_input(&program.service, word.clone(), None);
         }
     }
     let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
@@ -75,7 +80,7 @@ pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
     INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
 }
 
-/// Makes a path that leaves `dir` absolute, because the working folder has another parent.
+/// Makes a path that leaves `dir` absolute, so that a program without `shared_folders` changes the real files there.
 fn locate(folder: &Folder, text: String) -> OsString {
     let path = folder.source.join(&text);
     if text.starts_with("../") && path.exists() { path.into() } else { text.into() }

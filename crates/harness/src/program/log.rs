@@ -4,14 +4,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
+use super::inputs::{STATUS, path_of};
+
 /// The number of lines that [`NodeOutput::last_lines`] keeps.
 const LAST_LINES: usize = 20;
 /// The number of a node's lines after which further ones are omitted.
 const MAX_LINES: u64 = 50_000;
 /// The size of a node's lines after which further ones are omitted, in bytes.
 const MAX_BYTES: usize = 8 << 20;
-/// The number of files that are listed for one service.
-const MAX_FILES: usize = 1000;
+/// The number of files and other paths that are listed for one service.
+const MAX_FILES: usize = 10_000;
+/// The entry of [`ProgramLog::paths`] that stands for the omitted ones. No path has this state, so no result is reused.
+const OMITTED: (&str, &str) = ("(too many files to compare)?", "unknown");
 
 /// One line that a program wrote.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -70,6 +74,13 @@ pub struct ProgramLog {
     /// For each service, its own files that it executed or read, as paths relative to its `dir` or as in its command.
     /// Virtual environments and `node_modules` are left out.
     pub files: BTreeMap<String, BTreeSet<String>>,
+    /// For each service, the state of its own folders that it listed, as `PATH/`, and of the paths that it only looked
+    /// up, as `PATH?`.
+    #[serde(default)]
+    pub paths: BTreeMap<String, BTreeMap<String, String>>,
+    /// The real files that programs have changed, which are no inputs.
+    #[serde(skip)]
+    outputs: BTreeSet<String>,
     /// The kinds of step from the start of chaos on, in the order of their first steps.
     #[serde(skip)]
     #[doc(hidden)]
@@ -102,11 +113,26 @@ impl ProgramLog {
         is_kept
     }
 
-    pub(super) fn add_file(&mut self, service: &str, path: String) {
+    /// Adds the name and the state of an [`Input`](super::inputs::Input). A file's content stands for its status too.
+    pub(super) fn add_input(&mut self, service: &str, name: String, state: Option<String>) {
         let files = self.files.entry(service.to_owned()).or_default();
-        if files.len() < MAX_FILES {
-            files.insert(path);
+        let paths = self.paths.entry(service.to_owned()).or_default();
+        match state {
+            _ if self.outputs.contains(path_of(&name)) || files.contains(path_of(&name)) => {}
+            _ if files.len() + paths.len() >= MAX_FILES => _ = paths.insert(OMITTED.0.into(), OMITTED.1.into()),
+            Some(state) => _ = paths.entry(name).or_insert(state),
+            None => {
+                paths.remove(&format!("{name}{STATUS}"));
+                files.insert(name);
+            }
         }
+    }
+
+    /// Notes that a program has changed the real file with this name.
+    pub(super) fn add_output(&mut self, name: String) {
+        self.files.values_mut().for_each(|files| _ = files.remove(&name));
+        self.paths.values_mut().for_each(|paths| _ = paths.remove(&format!("{name}{STATUS}")));
+        self.outputs.insert(name);
     }
 }
 

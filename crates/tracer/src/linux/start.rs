@@ -24,7 +24,7 @@ use super::executable::Executable;
 use super::inject::{STUB_CODE, unexpected};
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
-use super::overlay::{Entry, Kind, LastLink, Overlay};
+use super::overlay::{Entry, Kind, Overlay};
 use super::sys::core::{Core, can_cpuid_fault};
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
@@ -63,7 +63,7 @@ impl Program {
     fn start_with(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<Program, Error> {
         overlay.tree().disk.on_program_started();
         let dir = overlay.tree().dir.clone();
-        let resolve = |path: &Path| overlay.tree().resolve(None, &dir, path, LastLink::Follow);
+        let resolve = |path: &Path| overlay.tree().resolve_executable(None, &dir, path);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);
         let path = find_program(name, options, resolve).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
         let executable = Executable::find(&path, resolve)

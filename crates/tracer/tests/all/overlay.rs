@@ -30,6 +30,32 @@ fn describe(path: &Path) -> String {
 
 /// Runs a command in `user/dir`, with that path as its last argument, and asserts that nothing in `user` changes.
 fn run(command: &[&str], prepare: impl FnOnce(&Path)) -> Run {
+    run_with(command, prepare, |dir, storage| Overlay::new(dir, storage, |_, _| false).unwrap())
+}
+
+/// Like [`run`], but the overlay is isolated and has another working directory, from which the command enters `user/dir`.
+fn run_isolated(command: &[&str]) -> Run {
+    let command = [&["sh", "-ec", r#"for last; do :; done; cd "$last"; exec "$@""#, "sh"], command].concat();
+    run_with(
+        &command,
+        |_| {},
+        |dir, storage| {
+            let overlay = Overlay::new(&dir.with_file_name("beside"), storage, |_, _| false).unwrap();
+            overlay.isolate(&[]).unwrap();
+            overlay
+        },
+    )
+}
+
+/// Compiles a C file of this folder, and returns the program's path.
+fn compile(name: &str) -> String {
+    let (_guard, program) = (exclusive(), format!("{}/{name}", env!("CARGO_TARGET_TMPDIR")));
+    let source = format!("{}/tests/all/{name}.c", env!("CARGO_MANIFEST_DIR"));
+    assert!(Command::new("cc").args([&source, "-o", &program]).status().unwrap().success());
+    program
+}
+
+fn run_with(command: &[&str], prepare: impl FnOnce(&Path), create: fn(&Path, &Path) -> Overlay) -> Run {
     let (guard, scratch) = (exclusive(), tempfile::tempdir().unwrap());
     let user = scratch.path().canonicalize().unwrap().join("user");
     let dir = user.join("dir");
@@ -37,7 +63,7 @@ fn run(command: &[&str], prepare: impl FnOnce(&Path)) -> Run {
     [&dir, &user.join("beside")].iter().for_each(|folder| fill(folder, folder, 3));
     prepare(&dir);
     let before = describe(&user);
-    let overlay = Overlay::new(&dir, &scratch.path().join("storage"), |_, _| false).unwrap();
+    let overlay = create(&dir, &scratch.path().join("storage"));
     let program = Program::start_in(&options(&[command, &[dir.to_str().unwrap()]].concat(), &dir), &overlay);
     let mut run = Run::of(program.unwrap(), scratch, guard);
     run.finish();
@@ -48,14 +74,10 @@ fn run(command: &[&str], prepare: impl FnOnce(&Path)) -> Run {
 
 #[test]
 fn random_calls_have_the_same_results_as_without_an_overlay() {
-    let program = concat!(env!("CARGO_TARGET_TMPDIR"), "/file-calls");
-    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/file_calls.c");
-    let guard = exclusive();
-    assert!(Command::new("cc").args([source, "-o", program]).status().unwrap().success());
-    drop(guard);
+    let program = &compile("file_calls");
     let seeds = if std::env::var_os("ODRADEK_ALL_SEEDS").is_some() { 400 } else { 30 };
-    for seed in (1..=seeds).map(|seed| seed.to_string()) {
-        let run = run(&[program, &seed], |_| {});
+    for (seed, is_isolated) in (1..=seeds).map(|seed| (seed.to_string(), seed % 2 == 0)) {
+        let run = if is_isolated { run_isolated(&[program, &seed]) } else { run(&[program, &seed], |_| {}) };
         // A child would inherit the processor settings that this thread has while a program exists.
         drop(run.program);
         let dir = run.dir.path().canonicalize().unwrap().join("user/dir");
@@ -111,4 +133,22 @@ fn changes_outside_are_real_and_reported_but_cannot_move_or_link_an_original() {
     let run = run(&["sh", "-ec", script], |_| {});
     assert_eq!(run.printed, "refused\n");
     assert_eq!(run.written, ["made", "made/file"].map(|name| run.dir.path().join(name).canonicalize().unwrap()));
+}
+
+#[test]
+fn no_kind_of_change_reaches_the_host_from_an_isolated_overlay() {
+    assert_eq!(run_isolated(&[&compile("host_changes")]).printed, "done\n");
+}
+
+#[test]
+fn paths_that_are_derived_from_the_working_directory_lead_to_copies_of_its_neighbours() {
+    for change in ["echo new > $up/beside/f", "rm -r $up/beside/a; cd $up/beside; echo new > f"] {
+        let script = format!("up=$(dirname $(pwd -P)); cat $up/beside/f; {change}; cat $up/beside/f $up/dir/g");
+        let run = run_with(
+            &["sh", "-ec", &script],
+            |_| {},
+            |dir, storage| Overlay::new(dir, storage, |_, _| false).inspect(Overlay::show_parents).unwrap(),
+        );
+        assert_eq!(run.printed, "f2\nnew\ng2\n");
+    }
 }

@@ -163,6 +163,7 @@ impl<'a> Process<'a> {
                 Some(_) => program.run(clock),
                 None => program.run_watched(clock, &mut |action| self.on_action(action)),
             };
+            self.record_inputs();
             let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
             self.interrupt().await;
             self.apply_all(step.outputs);
@@ -283,7 +284,8 @@ impl<'a> Process<'a> {
             }
             Output::Unreachable(address) => _ = self.warn("unreachable", address),
             Output::UnknownCall(name) => _ = self.warn("unknown-call", name),
-            Output::Opened { path, for_writing } => self.on_opened(&path, for_writing),
+            Output::Opened { path, for_writing: true } => self.on_changed(&path),
+            Output::Opened { .. } => {}
         }
     }
 
@@ -310,12 +312,30 @@ impl<'a> Process<'a> {
         }
     }
 
-    fn on_opened(&self, path: &Path, for_writing: bool) {
-        self.programs().servers.note_opened(path);
-        if let Some(file) = self.folder.own_file(path) {
-            self.programs().log.borrow_mut().add_file(&self.node.program.service, file);
+    /// Records the host's paths that the latest step has used. An original is identified by its release instead.
+    fn record_inputs(&self) {
+        let (mut project, mut of_image) =
+            (self.folder.project.borrow_mut(), self.programs().servers.inputs.borrow_mut());
+        for (path, access) in self.folder.overlay.take_accesses().into_iter().filter(|_| self.node.original().is_none())
+        {
+            let Some(input) = project.input(&path, access, of_image.is_some()) else { continue };
+            match &mut *of_image {
+                Some(inputs) => inputs.push(input),
+                None => self.programs().log.borrow_mut().add_input(&self.node.program.service, input.name, input.state),
+            }
         }
-        if for_writing && let Some(problem) = self.folder.problem_of_change(path) {
+    }
+
+    fn on_changed(&self, path: &Path) {
+        if !self.folder.overlay.is_private(path) {
+            if let Some((name, _)) = self.folder.project.borrow().find(path) {
+                self.programs().log.borrow_mut().add_output(name.display().to_string());
+            }
+            if self.node.program.shared_folders.is_some() {
+                return;
+            }
+        }
+        if let Some(problem) = self.folder.problem_of_change(path) {
             self.warn(problem, path.display().to_string());
         }
     }

@@ -25,8 +25,8 @@ const MIN_IDLE: Duration = Duration::from_secs(3600);
 #[derive(Clone)]
 pub struct Image {
     pub data: PathBuf,
-    /// The user's files that `init` read, relative to the server's `dir`.
-    pub files: Vec<String>,
+    /// The user's paths that `init` used, as [`Inputs::own`] returns them.
+    pub inputs: Vec<(String, Option<String>)>,
     /// The temporary folder with the data, if the cache could not take it.
     _root: Option<Arc<Root>>,
 }
@@ -55,11 +55,8 @@ impl Cache {
         build: impl FnOnce(&Path) -> Result<Inputs, String>,
     ) -> Result<Image, String> {
         let key = hash(key.as_bytes());
-        let image = |entry: &Path, inputs: &Inputs, root| Image {
-            data: entry.join(DATA),
-            files: inputs.own_files(dir).collect(),
-            _root: root,
-        };
+        let image =
+            |entry: &Path, inputs: &Inputs, root| Image { data: entry.join(DATA), inputs: inputs.own(), _root: root };
         if let Some((entry, inputs)) = self.find(&key, dir) {
             // The cache may be read-only.
             let _ = File::open(entry.join(INPUTS)).and_then(|file| file.set_modified(SystemTime::now()));
@@ -122,6 +119,7 @@ mod tests {
     use std::cell::Cell;
 
     use super::*;
+    use crate::program::inputs::{Input, path_state};
 
     #[test]
     fn an_image_is_built_again_only_if_its_key_or_a_file_that_it_read_changes() {
@@ -133,7 +131,9 @@ mod tests {
             let build = |data: &Path| {
                 builds.set(builds.get() + 1);
                 fs::create_dir(data).unwrap();
-                Ok(Inputs::record(&dir, &[dir.join("schema"), dir.join("migrations")].into(), SystemTime::now()))
+                let names = [if dir.join("schema").exists() { "schema" } else { "schema?" }, "migrations/"];
+                let used = names.map(|name| Input { name: name.into(), state: path_state(&dir, name), is_own: true });
+                Ok(Inputs::record(&dir, used.into(), SystemTime::now()))
             };
             assert!(cache.get_or_build(key, &dir, build).unwrap().data.is_dir());
             builds.get()

@@ -86,6 +86,7 @@ impl Client {
         let own = &self.server.node.program;
         let mut program = Program::new(own.service.clone(), command);
         (program.dir, program.env) = (own.dir.clone(), own.env.clone());
+        (program.shared_folders, program.volumes) = (own.shared_folders.clone(), own.volumes.clone());
         program.env.extend(env.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         // Under the server's own name, the client's connections to that name would not leave its process.
         let name = format!("{}-client", own.service);

@@ -1,6 +1,5 @@
 //! Creates a server's image: runs the server and its `init` in a simulation of their own, with a fixed seed.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -16,6 +15,7 @@ use super::inputs::{self, Inputs};
 use super::installation::Installation;
 use super::{Prepared, install, nodes};
 use crate::outcome::Verdict;
+use crate::program::inputs::Input;
 use crate::program::{Failure, launch};
 use crate::run_state::RunContext;
 use crate::user_services::UserServices;
@@ -33,7 +33,7 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
     })?;
     let mut server = only_inputs(plan, server);
     // Another build of Odradek may simulate differently. The server's own executable is among the files that are read.
-    let own_build = std::env::current_exe().map(|path| inputs::state(&dir, &path)).ok();
+    let own_build = std::env::current_exe().map(|path| inputs::file_state(&path, false)).ok();
     let executable = installation.as_ref().map(Installation::executable);
     let key = format!("{server:?} {executable:?} {own_build:?} {:?}", launch::inherited().collect::<Vec<_>>());
     server.program.dir = dir.display().to_string();
@@ -41,12 +41,12 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
         let (started, plan, data) = (SystemTime::now(), alone(plan, server), data.to_owned());
         let defaults = WorldOptions::default();
         let options = WorldOptions { trace: Mode::None, start_wall_ms: defaults.start_wall_ms - AGE_MS, ..defaults };
-        let opened = host::sim::run_on_scheduler(options, move |world| {
+        let used = host::sim::run_on_scheduler(options, move |world| {
             let run = RunContext::new(world.into(), plan, std::iter::empty().collect(), UserServices::default());
             install(&run, vec![Prepared { installation, image: None }]);
             Box::pin(create(run, data))
         });
-        Ok(Inputs::record(&dir, &opened.map_err(|panic| panic.to_string())??, started))
+        Ok(Inputs::record(&dir, used.map_err(|panic| panic.to_string())??, started))
     })
 }
 
@@ -55,6 +55,7 @@ fn only_inputs(plan: &Plan, server: &Server) -> Server {
     let mut server = server.clone();
     let mut program = plan::Program::new(server.name.clone(), server.program.command);
     (program.env, program.grace) = (server.program.env, plan::Duration::from_secs(TIMEOUT.as_secs()));
+    (program.shared_folders, program.volumes) = (server.program.shared_folders, server.program.volumes);
     let expand = |command: &mut Vec<String>, env: &mut IndexMap<String, String>| {
         command.iter_mut().chain(env.values_mut()).for_each(|text| *text = plan.expand(text, &server.name));
     };
@@ -76,17 +77,17 @@ fn alone(plan: &Plan, server: Server) -> Plan {
     plan
 }
 
-/// Writes the image to `data`, and returns the paths that were read.
-async fn create(run: RunContext, data: PathBuf) -> Result<BTreeSet<PathBuf>, String> {
+/// Writes the image to `data`, and returns the paths that were used.
+async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
     let programs = &run.state.programs;
-    programs.servers.opened.replace(Some(Default::default()));
+    programs.servers.inputs.replace(Some(Default::default()));
     tokio::select! {
         biased;
         () = programs.wait_for_failure() => {}
         () = run_server(&run, &data) => {}
     }
     let result = match programs.failure.get() {
-        None => Ok(programs.servers.opened.take().unwrap_or_default()),
+        None => Ok(programs.servers.inputs.take().unwrap_or_default()),
         Some((.., Failure::Run { message, .. })) if message.contains("\nhelp: ") => Err(message.clone()),
         Some((.., Failure::Run { message, .. })) => Err(format!("{message}\n{HELP}")),
         Some((.., Failure::Start(message))) => Err(message.replacen("service", "server", 1)),
@@ -143,11 +144,12 @@ async fn run_file(client: &Client, file: &str) -> Result<(), String> {
     let bytes = fs::read(&path).map_err(|error| {
         format!("{error}\nhelp: write the path of each file, relative to {}", client.server.server.program.dir)
     })?;
-    client.run.state.programs.servers.note_opened(&path);
+    if let Some(inputs) = &mut *client.run.state.programs.servers.inputs.borrow_mut() {
+        inputs.push(Input { name: file.to_owned(), state: None, is_own: true });
+    }
     let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark")?;
     // The original keeps its place, so that it can include the files beside it.
     let shown = match text.as_bytes() == bytes {
-        true if file.starts_with("../") => path.display().to_string(),
         true => file.to_owned(),
         false => client.write_temporary(&path.file_name().unwrap_or_default().to_string_lossy(), &text)?,
     };

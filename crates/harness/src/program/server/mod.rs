@@ -18,8 +18,6 @@ mod queries;
 pub(super) mod transcript;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -34,6 +32,7 @@ use self::installation::Installation;
 use self::node::ServerNode;
 use crate::component::{Component, StartOrder};
 use crate::judge::Judge;
+use crate::program::inputs::Input;
 use crate::run_state::RunContext;
 
 /// The simulated time for which a server may start or recover, and for which a query may run.
@@ -54,14 +53,8 @@ pub(crate) struct Servers {
     nodes: RefCell<Vec<Rc<ServerNode>>>,
     /// The checks that have run.
     checks: RefCell<Vec<Check>>,
-    /// The paths that programs have opened. `None` unless an image is being created.
-    opened: RefCell<Option<BTreeSet<PathBuf>>>,
-}
-
-impl Servers {
-    pub fn note_opened(&self, path: &Path) {
-        self.opened.borrow_mut().iter_mut().for_each(|opened| _ = opened.insert(path.to_owned()));
-    }
+    /// The paths that programs have used. `None` unless an image is being created.
+    pub(super) inputs: RefCell<Option<Vec<Input>>>,
 }
 
 /// Finds the installation of each server of the plan, and creates its image unless the cache has it. Each image is created

@@ -117,8 +117,8 @@ impl ServerNode {
     pub fn add_to(self: &Rc<Self>, run: &RunContext) {
         let programs = &run.state.programs;
         programs.nodes.borrow_mut().insert(self.node.name, self.node.clone());
-        for file in self.image.iter().flat_map(|image| &image.files) {
-            programs.log.borrow_mut().add_file(&self.server.name, file.clone());
+        for (name, state) in self.image.iter().flat_map(|image| &image.inputs) {
+            programs.log.borrow_mut().add_input(&self.server.name, name.clone(), state.clone());
         }
         let (this, task_run) = (self.clone(), run.clone());
         run.world.add_node(self.node.name, move |host| {

@@ -87,9 +87,11 @@ impl Program {
             }
             _ => {}
         }
-        let opens = matches!(call.name, Some(Sysno::open | Sysno::openat | Sysno::creat));
         for (_, entry) in entries.iter().filter(|(passed, _)| passed.operand.effect != Effect::Watch) {
-            if opens || !entry.path.starts_with(&self.overlay.tree().dir) {
+            if call.is_open()
+                || !self.overlay.is_private(&entry.path)
+                || !entry.path.starts_with(&self.overlay.tree().dir)
+            {
                 self.report_opened(entry.path.clone(), true);
             }
         }
@@ -107,6 +109,9 @@ fn check(tree: &mut Tree, call: Call, entries: &[(&Passed, Entry)]) -> io::Resul
         let effect = passed.operand.effect;
         if effect == Effect::Create && entry.kind != Kind::Missing {
             return errno(libc::EEXIST);
+        }
+        if effect != Effect::Watch && tree.is_protected(&entry.path, call.is_open()) {
+            return errno(libc::EACCES);
         }
         if entry.kind != Kind::Directory || !(effect == Effect::Move || effect == Effect::Remove && removes_directory) {
             continue;

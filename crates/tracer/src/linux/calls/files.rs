@@ -14,8 +14,9 @@ use crate::linux::machine::{self, Replacement};
 
 /// The requests of `ioctl` that concern network interfaces.
 const INTERFACE_REQUESTS: std::ops::RangeInclusive<u32> = 0x8910..=0x89ff;
-/// `FS_IOC_SETFLAGS` and `FS_IOC_FSSETXATTR`, the requests of `ioctl` with which `chattr` changes a file.
-const ATTRIBUTE_REQUESTS: [u32; 2] = [0x4008_6602, 0x401c_5820];
+/// The requests of `ioctl` that change a file through a descriptor for reading: `FS_IOC_SETFLAGS`, `FS_IOC_FSSETXATTR`,
+/// `FS_IOC_SETVERSION`, `EXT4_IOC_SETVERSION` and `FS_IOC_ENABLE_VERITY`.
+const ATTRIBUTE_REQUESTS: [u32; 5] = [0x4008_6602, 0x401c_5820, 0x4008_7602, 0x4008_6604, 0x4080_6685];
 /// `FICLONE` and `FICLONERANGE`, which only some file systems support.
 const CLONE_REQUESTS: [u32; 2] = [0x4004_9409, 0x4020_940d];
 const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETLK, libc::F_OFD_SETLKW];

@@ -3,7 +3,7 @@
 use std::fs::Metadata;
 use std::io;
 
-use syscalls::Sysno::{creat, link, linkat, open, openat, truncate, utime, utimensat, utimes};
+use syscalls::Sysno::{creat, link, linkat, truncate, utime, utimensat, utimes};
 
 use super::Call;
 use super::operands::Effect;
@@ -23,10 +23,6 @@ pub struct Before {
     retained: Option<Retained>,
 }
 
-fn is_open(call: Call) -> bool {
-    matches!(call.name, Some(open | openat | creat))
-}
-
 impl Program {
     fn is_on_disk(&self, entry: &Entry) -> bool {
         let tree = self.overlay.tree();
@@ -42,14 +38,14 @@ impl Program {
     /// Returns the error with which the device refuses a call. Opening an existing file changes nothing yet.
     pub(super) fn check_device_for(&self, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
         let Some((passed, entry)) = entries.last().filter(|(_, entry)| self.is_on_disk(entry)) else { return Ok(()) };
-        let may_create = call.is(creat) || is_open(call) && call.int(passed.operand.index + 1) & libc::O_CREAT != 0;
+        let may_create = call.is(creat) || call.is_open() && call.int(passed.operand.index + 1) & libc::O_CREAT != 0;
         let check = |needs_space| self.check_device(needs_space, || Some(entry.path.clone()));
         match (passed.operand.effect, entry.kind) {
             (Effect::Watch, _) => Ok(()),
             _ if entries.len() == 2 => check(false),
             (effect, Kind::Missing) if may_create || effect == Effect::Create => check(true),
             (_, Kind::Missing) => Ok(()),
-            (Effect::Change, _) if is_open(call) => Ok(()),
+            (Effect::Change, _) if call.is_open() => Ok(()),
             _ => check(false),
         }
     }
@@ -94,7 +90,7 @@ impl Program {
             _ => match last.number {
                 None => self.after_creation(call, entry)?,
                 // O_TMPFILE creates a file without a name in a folder.
-                Some(_) if is_open(call) && entry.kind == Kind::Directory => {
+                Some(_) if call.is_open() && entry.kind == Kind::Directory => {
                     let status = super::durability::descriptor_path(call, result as i32).metadata()?;
                     let mut disk = self.disk();
                     let time = disk.wall_time();
@@ -106,7 +102,7 @@ impl Program {
                         false => self.disk().on_modified(number),
                     }
                 }
-                Some(_) if is_open(call) => {}
+                Some(_) if call.is_open() => {}
                 Some(number) => self.after_attribute_change(call, number)?,
             },
         }

@@ -6,6 +6,7 @@ use std::os::unix::ffi::OsStrExt;
 use syscalls::Sysno;
 
 use super::{Call, Response};
+use crate::Access;
 use crate::linux::Program;
 use crate::linux::inject::checked;
 use crate::linux::memory::words;
@@ -18,7 +19,10 @@ impl Program {
         let fd = call.int(0);
         let real = call.tracee.path_of(fd)?;
         let path = self.overlay.tree().canonical(&real);
-        if !self.overlay.is_private(&path) || !real.is_dir() {
+        if !real.is_dir() {
+            return Ok(Response::Execute);
+        } else if !self.overlay.is_private(&path) {
+            self.overlay.tree().accesses.add(&path, Access::Listing);
             return Ok(Response::Execute);
         }
         let mut offset =

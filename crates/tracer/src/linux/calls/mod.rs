@@ -74,6 +74,10 @@ impl Call {
         self.arguments[index] as i32
     }
 
+    fn is_open(self) -> bool {
+        matches!(self.name, Some(open | openat | creat))
+    }
+
     fn is(self, name: Sysno) -> bool {
         self.name == Some(name)
     }

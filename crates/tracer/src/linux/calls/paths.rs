@@ -12,11 +12,10 @@ use syscalls::Sysno::*;
 use super::operands::{Effect, Operand, operands};
 use super::status::reads_status;
 use super::{Call, Response, SUCCESS, failure};
-use crate::WORKING_DIRECTORY;
 use crate::linux::Program;
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
-use crate::linux::overlay::{Entry, Kind, errno};
+use crate::linux::overlay::{Entry, Kind, errno, starts_at_parent};
 use crate::linux::sys::tracee::Tracee;
 
 /// The room for each of a call's two paths in the scratch page.
@@ -77,12 +76,28 @@ impl Program {
     }
 
     pub(super) fn resolve(&self, call: Call, passed: &Passed) -> io::Result<Entry> {
-        self.overlay.tree().resolve(Some(call.tracee), &passed.base, &passed.path, passed.operand.last_link)
+        let (mut tree, Passed { operand, path, base }) = (self.overlay.tree(), passed);
+        let entry = tree.resolve(Some(call.tracee), base, path, operand.last_link)?;
+        if !starts_at_parent(path) || tree.is_private(&entry.path) {
+            return Ok(entry);
+        }
+        // As with `..`, no path that a program derives from its working directory may lead to a change of a user's file.
+        // `realpath` inspects all parents, so that alone makes none private.
+        match operand.effect {
+            Effect::Read if entry.kind == Kind::Directory && (call.is_open() || call.is(chdir)) => {
+                tree.make_private(&entry.path)?;
+            }
+            Effect::Read | Effect::Watch => return Ok(entry),
+            _ => tree.make_private(entry.path.parent().unwrap_or(&entry.path))?,
+        }
+        tree.resolve(Some(call.tracee), base, path, operand.last_link)
     }
 
     /// Reports a path with its links unresolved, so that a linked file counts as one of the working directory.
     pub(in crate::linux) fn report_read(&mut self, path: PathBuf) {
-        let in_dir = path.strip_prefix(WORKING_DIRECTORY).map(|rest| self.overlay.tree().dir.join(rest));
+        let tree = self.overlay.tree();
+        let in_dir = tree.aliases.in_dir(&path, &tree.dir);
+        drop(tree);
         self.report_opened(in_dir.unwrap_or(path), false);
     }
 
@@ -104,8 +119,9 @@ impl Program {
             return Ok(Response::Execute);
         }
         let entry = self.resolve(call, passed)?;
-        // The call must not fail for a folder that the program has made unreadable. Other errors recur at a lookup.
-        let _ = self.overlay.tree().mirror_subfolders(&entry);
+        if call.is_open() {
+            self.overlay.tree().on_read(&entry);
+        }
         let is_private = self.overlay.is_private(&entry.path);
         match entry {
             Entry { kind: Kind::Missing, .. } => errno(libc::ENOENT),

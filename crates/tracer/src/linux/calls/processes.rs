@@ -11,7 +11,6 @@ use crate::Exit;
 use crate::linux::Program;
 use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
-use crate::linux::overlay::LastLink;
 use crate::linux::sys::wait::Stop;
 use crate::linux::thread::{FIRST_ID, INIT_ID, Id, Process, State, Thread, Wait};
 
@@ -95,7 +94,7 @@ impl Program {
         let (absolute, mut tree) = (passed.base.join(&passed.path), self.overlay.tree());
         let path = if passed.operand.directory == libc::AT_FDCWD { &passed.path } else { &absolute };
         let current = tree.canonical(&call.tracee.path_of(libc::AT_FDCWD)?);
-        let executable = Executable::find(path, |it| tree.resolve(Some(call.tracee), &current, it, LastLink::Follow))?;
+        let executable = Executable::find(path, |it| tree.resolve_executable(Some(call.tracee), &current, it))?;
         drop(tree);
         self.report_read(absolute);
         // A successful call does not return, so it cannot be injected.

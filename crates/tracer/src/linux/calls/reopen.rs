@@ -41,9 +41,13 @@ impl Program {
         }
     }
 
-    /// Ensures that a descriptor is not of an original. Returns false if it stays so, because its file was removed.
+    /// Ensures that a descriptor is not of an original. Returns false if it stays so, as a removed file or a device does.
     pub(super) fn detach_from_original(&mut self, call: Call, fd: i32) -> io::Result<bool> {
         let (real, mut tree) = (call.tracee.path_of(fd)?, self.overlay.tree());
+        // A file of `memfd_create` has no path, and is the program's own.
+        if tree.is_protected(&real, false) && real.exists() {
+            return Ok(false);
+        }
         if tree.strip_storage(&real).is_some() || !tree.is_private(&real) {
             return Ok(true);
         }

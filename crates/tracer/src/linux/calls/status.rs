@@ -66,7 +66,8 @@ impl Program {
         let number = disk.number(&file);
         let inode = disk.inode(number);
         let (links, times) = (file.nlink().saturating_sub(inode.retained_links), inode.times);
-        let size = if file.is_dir() { PAGE_SIZE } else { file.len() };
+        // A mirror lacks the subfolders that no path has led through. As on overlayfs, one link tells `find` not to count.
+        let (size, links) = if file.is_dir() { (PAGE_SIZE, links.min(1)) } else { (file.len(), links) };
         let sectors = size.next_multiple_of(PAGE_SIZE) / 512;
         let minor = u64::from(is_in_memory);
         let split = |time: i64| [time.div_euclid(SECOND) as u64, time.rem_euclid(SECOND) as u64];

@@ -2,10 +2,13 @@
 //!
 //! A file has up to three paths. The *canonical* path has no links, and is the one that the file has without an
 //! overlay. The *real* path is passed to the kernel: the original's, or one in the storage folder. The *shown* path is
-//! the canonical one with [`WORKING_DIRECTORY`](crate::WORKING_DIRECTORY) in place of the working directory.
+//! the canonical one with a fixed alias in place of the working directory.
 
+mod accesses;
+mod aliases;
 mod copy;
 mod image;
+mod isolation;
 mod mount;
 mod power;
 mod resolve;
@@ -16,6 +19,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+pub use self::aliases::starts_at_parent;
 pub use self::copy::Content;
 pub use self::mount::Mount;
 pub use self::resolve::{LastLink, reversed_names};

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 use std::rc::Rc;
 
 use super::{Overlay, rebase};
-use crate::{FileServer, WORKING_DIRECTORY};
+use crate::{FileServer, NESTED_WORKING_DIRECTORY, WORKING_DIRECTORY};
 
 #[derive(Clone)]
 pub struct Mount {
@@ -49,6 +49,7 @@ impl Mount {
             }
         }
         let dir = self.folder.parent().expect("the folder is in the working directory");
-        rebase(&normal, WORKING_DIRECTORY, dir).unwrap_or(normal).starts_with(&self.folder)
+        let in_dir = [WORKING_DIRECTORY, NESTED_WORKING_DIRECTORY].iter().find_map(|it| rebase(&normal, it, dir));
+        in_dir.unwrap_or(normal).starts_with(&self.folder)
     }
 }

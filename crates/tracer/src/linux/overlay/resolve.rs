@@ -8,8 +8,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use super::tree::{Entry, Kind, Tree};
-use super::{errno, rebase};
-use crate::WORKING_DIRECTORY;
+use super::{errno, rebase, starts_at_parent};
+use crate::Access;
 use crate::linux::sys::tracee::Tracee;
 
 /// Linux's limit on the symbolic links in one path.
@@ -50,7 +50,10 @@ impl Tree {
         let ends_with_slash = |path: &Path| path.as_os_str().as_bytes().ends_with(b"/");
         let mut has_slash = ends_with_slash(path);
         let follows_last = last == LastLink::Follow || last == LastLink::Inspect && has_slash;
-        let starts_in_dir = path.starts_with(WORKING_DIRECTORY) || path.is_relative() && base.starts_with(&self.dir);
+        let starts_in_dir =
+            self.aliases.in_dir(path, &self.dir).is_some() || path.is_relative() && base.starts_with(&self.dir);
+        let may_reach_neighbour = starts_in_dir || starts_at_parent(path) || path.is_relative() && base != "/";
+        let own_names = if may_reach_neighbour { reversed_names(path).count() } else { 0 };
         // A program can read real paths in /proc/self/maps.
         let whole = self.strip_storage(path).unwrap_or_else(|| base.join(path));
         let mut names: Vec<OsString> = reversed_names(&whole).collect();
@@ -61,7 +64,7 @@ impl Tree {
                 b".." => {
                     current.pop();
                     // No relative path may lead from the working directory to a user's file.
-                    if starts_in_dir && links == 0 && !self.is_private(&current) {
+                    if starts_in_dir && links == 0 && self.shared.is_none() && !self.is_private(&current) {
                         self.make_private(&current)?;
                         names.extend(reversed_names(&std::mem::replace(&mut current, "/".into())));
                     }
@@ -69,10 +72,10 @@ impl Tree {
                 }
                 _ => current.push(name),
             }
-            if current.as_os_str() == WORKING_DIRECTORY && self.dir != current {
-                current.pop();
-                names.extend(reversed_names(&self.dir));
-                continue;
+            if let Some(target) = self.aliases.target(&current) {
+                current.clone_from(target);
+            } else if links == 0 && names.len() < own_names && self.is_neighbour(&current) {
+                self.accesses.add(&current, Access::Neighbour);
             }
             if self.directories.contains(current.as_os_str()) {
                 continue;
@@ -103,6 +106,17 @@ impl Tree {
         self.look_up_for(caller, &current)
     }
 
+    /// Resolves the path of a file that is about to be executed.
+    pub fn resolve_executable(&mut self, caller: Option<Tracee>, base: &Path, path: &Path) -> io::Result<Entry> {
+        self.resolve(caller, base, path, LastLink::Follow).inspect(|entry| self.on_read(entry))
+    }
+
+    /// Whether a path is an entry of one of the working directory's parents that does not lead to that directory.
+    fn is_neighbour(&self, path: &Path) -> bool {
+        path.parent().is_some_and(|parent| parent != self.dir && self.dir.starts_with(parent))
+            && !self.dir.starts_with(path)
+    }
+
     fn look_up_for(&mut self, caller: Option<Tracee>, path: &Path) -> io::Result<Entry> {
         let Some(own) = in_process_of(caller, path) else { return self.look_up(path.to_owned()) };
         let kind = Kind::of(fs::symlink_metadata(own)?.file_type());
@@ -120,7 +134,7 @@ impl Tree {
     }
 
     /// The target that `readlink` returns. One that leaves the working directory becomes absolute, because the shown
-    /// path has other parents.
+    /// path may have other parents.
     pub fn shown_target(&self, link: &Path, target: &Path) -> PathBuf {
         if link.starts_with("/proc") {
             return self.shown(target);

@@ -10,9 +10,12 @@ use std::io;
 use std::os::unix::fs::{DirEntryExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
+use super::accesses::Accesses;
+use super::aliases::Aliases;
 use super::copy::{Content, copy, preserving_parent};
+use super::isolation::Volume;
 use super::{Mount, rebase};
-use crate::WORKING_DIRECTORY;
+use crate::Access;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::Disk;
 
@@ -57,8 +60,6 @@ pub(super) struct Mirror {
     original: PathBuf,
     /// The original's entries that have been removed or renamed.
     removed: BTreeSet<OsString>,
-    /// Whether [`Tree::mirror_subfolders`] has run.
-    has_subfolders: bool,
 }
 
 type Filter = Box<dyn Fn(&Path, bool) -> bool>;
@@ -69,10 +70,15 @@ pub struct Tree {
     /// The folder that has each copy at its canonical path. Without one, no folder is private.
     storage: Option<PathBuf>,
     is_left_out: Filter,
-    /// The outermost private folders.
-    roots: Vec<PathBuf>,
+    pub aliases: Aliases,
+    pub accesses: Accesses,
+    /// The private folders.
+    pub(super) roots: Vec<PathBuf>,
+    /// The folders that are not private although `/` is a root. `None` unless the overlay is isolated.
+    pub(super) shared: Option<Vec<PathBuf>>,
+    pub(super) volumes: Vec<Volume>,
     /// The mirrors by canonical path, including those of the folders above the roots.
-    mirrors: BTreeMap<PathBuf, Mirror>,
+    pub(super) mirrors: BTreeMap<PathBuf, Mirror>,
     /// The original folders whose entries are not listed.
     pub(super) unlisted: Vec<PathBuf>,
     /// The originals whose content has been copied.
@@ -89,9 +95,17 @@ pub struct Tree {
     pub mount: Option<Mount>,
 }
 
-/// Whether the path names a device or the kernel's state, which cannot be copied.
-fn is_virtual(path: &Path) -> bool {
-    ["/proc", "/sys", "/dev"].iter().any(|folder| path.starts_with(folder)) && !path.starts_with("/dev/shm")
+/// Whether the path names a device, the kernel's state or a file of `memfd_create`, which cannot be copied.
+pub(super) fn is_virtual(path: &Path) -> bool {
+    ["/proc", "/sys", "/dev"].iter().any(|folder| is_below(path, folder.as_ref())) && !path.starts_with("/dev/shm")
+        || path.as_os_str().as_encoded_bytes().starts_with(b"/memfd:")
+}
+
+/// [`Path::starts_with`] for canonical paths, without parsing them. Each name of each path takes several such tests.
+fn is_below(path: &Path, folder: &Path) -> bool {
+    let folder = folder.as_os_str().as_encoded_bytes();
+    let rest = path.as_os_str().as_encoded_bytes().strip_prefix(folder);
+    rest.is_some_and(|rest| folder == b"/" || matches!(rest, [] | [b'/', ..]))
 }
 
 impl Tree {
@@ -99,6 +113,10 @@ impl Tree {
         let (roots, unlisted, copied, directories, disk, images, hidden_files, mount) = Default::default();
         let mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
         Tree {
+            aliases: Aliases::new(&dir),
+            accesses: Accesses::default(),
+            shared: None,
+            volumes: Vec::new(),
             dir,
             storage,
             is_left_out,
@@ -114,17 +132,24 @@ impl Tree {
         }
     }
 
+    /// The innermost root or shared folder decides, and the latter if they are the same.
     pub fn is_private(&self, path: &Path) -> bool {
-        self.roots.iter().any(|root| path.starts_with(root)) && !is_virtual(path)
+        let innermost = |folders: &[PathBuf]| {
+            folders.iter().filter(|folder| is_below(path, folder)).map(|folder| folder.as_os_str().len()).max()
+        };
+        innermost(&self.roots) > self.shared.as_deref().and_then(innermost) && !is_virtual(path)
     }
 
-    /// Whether a folder is or holds the working directory or a root, which stay in place as mount points do.
+    /// Whether a folder is or holds the working directory, a root or a shared folder, which stay as mount points do.
     pub fn is_fixed(&self, path: &Path) -> bool {
-        self.roots.iter().chain([&self.dir]).any(|root| root.starts_with(path))
+        self.roots.iter().chain(self.shared.iter().flatten()).chain([&self.dir]).any(|root| root.starts_with(path))
     }
 
     /// Makes a folder private. For a file it is the parent, because a database keeps its journal beside the file.
-    pub(super) fn make_private(&mut self, path: &Path) -> io::Result<()> {
+    pub fn make_private(&mut self, path: &Path) -> io::Result<()> {
+        if self.shared.is_some() {
+            return Ok(());
+        }
         let existing = path.ancestors().find_map(|it| Some((it.canonicalize().ok()?, path.strip_prefix(it).ok()?)));
         let Some((mut root, missing)) = existing.filter(|_| !is_virtual(path)) else { return Ok(()) };
         match root.is_dir() {
@@ -140,7 +165,7 @@ impl Tree {
         Ok(())
     }
 
-    fn mirror_parents(&mut self, root: &Path) -> io::Result<()> {
+    pub(super) fn mirror_parents(&mut self, root: &Path) -> io::Result<()> {
         let parents: Vec<&Path> = root.ancestors().skip(1).filter(|it| !self.mirrors.contains_key(*it)).collect();
         parents.into_iter().rev().try_for_each(|parent| self.add_mirror(parent, parent.to_owned()))
     }
@@ -149,25 +174,15 @@ impl Tree {
     pub(super) fn forget_changes(&mut self) -> io::Result<()> {
         self.mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
         self.directories.clear();
-        self.roots.clone().iter().try_for_each(|root| self.mirror_parents(root))
+        let folders = [self.roots.clone(), self.shared.clone().unwrap_or_default()].concat();
+        folders.iter().try_for_each(|folder| self.mirror_parents(folder))?;
+        self.volumes.clone().iter().try_for_each(|volume| self.create_volume(volume))
     }
 
     fn add_mirror(&mut self, path: &Path, original: PathBuf) -> io::Result<()> {
         copy(&original, &self.stored(path), Content::Empty)?;
         self.mirrors.insert(path.to_owned(), Mirror { original, ..Mirror::default() });
         Ok(())
-    }
-
-    /// Mirrors the folders in a folder before a program reads its status. Mirroring them later would change its `ctime`
-    /// and its number of links, which `tar` and `find` rely on.
-    pub fn mirror_subfolders(&mut self, folder: &Entry) -> io::Result<()> {
-        let is_private = folder.kind == Kind::Directory && self.is_private(&folder.path);
-        match self.mirrors.get_mut(&folder.path) {
-            Some(mirror) if is_private && !mirror.has_subfolders => mirror.has_subfolders = true,
-            _ => return Ok(()),
-        }
-        let mut subfolders = self.list(folder)?.into_iter().filter(|entry| entry.kind == Kind::Directory);
-        subfolders.try_for_each(|entry| self.look_up(folder.path.join(entry.name)).map(drop))
     }
 
     pub(super) fn stored(&self, path: &Path) -> PathBuf {
@@ -194,7 +209,7 @@ impl Tree {
     /// The shown path for a real one.
     pub fn shown(&self, real: &Path) -> PathBuf {
         let path = self.canonical(real);
-        rebase(&path, &self.dir, WORKING_DIRECTORY).unwrap_or(path)
+        rebase(&path, &self.dir, self.aliases.shown_dir).unwrap_or(path)
     }
 
     /// Looks up a canonical path whose parent has been looked up.
@@ -206,13 +221,16 @@ impl Tree {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Kind::Missing,
             Err(error) => return Err(error),
         };
+        if !is_private {
+            self.accesses.add(&path, Access::Status);
+        }
         let entry = Entry { path, real, kind, is_original: false };
         let original = (is_private && kind == Kind::Missing).then(|| self.original(&entry.path)).flatten();
         let Some((original, kind)) = original else { return Ok(entry) };
         if kind == Kind::Directory {
             return self.add_mirror(&entry.path, original).map(|()| Entry { kind, ..entry });
         }
-        if kind == Kind::Link {
+        if kind == Kind::Link && self.shared.is_none() {
             // The target of a user's link counts as a part of the private folder.
             self.make_private(&original.with_file_name(fs::read_link(&original)?))?;
         }
@@ -220,9 +238,10 @@ impl Tree {
     }
 
     /// The original that a path names unless it has a copy.
-    fn original(&self, path: &Path) -> Option<(PathBuf, Kind)> {
+    fn original(&mut self, path: &Path) -> Option<(PathBuf, Kind)> {
         let (mirror, name) = (self.mirrors.get(path.parent()?)?, path.file_name()?);
         let original = mirror.original.join(name);
+        self.accesses.add(&original, Access::Status);
         let file_type = fs::symlink_metadata(&original).ok()?.file_type();
         self.is_visible(mirror, name, file_type).then(|| (original, Kind::of(file_type)))
     }
@@ -238,6 +257,7 @@ impl Tree {
     pub fn list(&mut self, folder: &Entry) -> io::Result<Vec<Listed>> {
         let mut entries = BTreeMap::new();
         if let Some(mirror) = self.mirrors.get(&folder.path).filter(|it| !self.unlisted.contains(&it.original)) {
+            self.accesses.add(&mirror.original, Access::Listing);
             for entry in fs::read_dir(&mirror.original).into_iter().flatten() {
                 let entry = entry?;
                 if self.is_visible(mirror, &entry.file_name(), entry.file_type()?) {
@@ -264,6 +284,7 @@ impl Tree {
         let modified = original.mtime().saturating_mul(SECOND).saturating_add(original.mtime_nsec());
         self.disk.add(&stored.symlink_metadata()?, modified);
         if content == Content::Original {
+            self.on_read(entry);
             self.copied.insert(entry.real.clone());
         }
         entry.is_original = false;

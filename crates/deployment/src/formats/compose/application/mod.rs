@@ -8,6 +8,7 @@ mod hosts;
 mod process;
 mod roles;
 mod servers;
+mod volumes;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -146,7 +147,8 @@ fn login(service: &Service, warnings: &mut Vec<Message>) -> Vec<(&'static str, S
 fn component(inspected: &Inspected<'_>, all: &[Inspected<'_>], hosts: &mut Hosts) -> Component {
     let Inspected { service, files, kind } = inspected;
     let (mut warnings, mut of_process) = (Vec::new(), Vec::new());
-    let process = process::read(service, files, &mut of_process);
+    let mut process = process::read(service, files, &mut of_process);
+    process.volumes = volumes::read(inspected, all, &mut of_process);
     let left_out =
         |reason: &str, matters| (Role::LeftOut { reason: reason.to_owned(), matters }, hosts::port(inspected, all));
     let (role, port) = match kind {

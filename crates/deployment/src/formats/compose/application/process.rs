@@ -9,9 +9,7 @@ use super::command;
 use super::file_system::FileSystem;
 use crate::Message;
 use crate::application::Process;
-use crate::formats::compose::mounts::Source;
 use crate::formats::compose::service::Service;
-use crate::formats::compose::source::join;
 use crate::formats::compose::variables::UNKNOWN;
 
 /// The variables that locate the image's runtimes. A program gets those of this machine.
@@ -29,25 +27,10 @@ pub(super) fn read(service: &Service, files: &FileSystem<'_>, warnings: &mut Vec
         warn(format!("`{key}` of `{}` is not applied", service.name));
     }
     let dir = files.dir();
-    warnings.extend(unmounted(service, files, &dir));
     let original = command::of_container(service, &files.image);
     let command = command::on_this_machine(&original, files);
     let env = environment(service, files, warnings);
-    Process { command, original, dir, env, count: count.min(PROGRAM_NODES) }
-}
-
-/// Warns of the bind mounts that put a file elsewhere than the program finds it.
-fn unmounted(service: &Service, files: &FileSystem<'_>, dir: &std::path::Path) -> Vec<Message> {
-    let warnings = service.mounts.by_target.iter().filter_map(|(target, mount)| {
-        let Source::Bind(source) = &mount.source else { return None };
-        let is_in_place = target.strip_prefix(&files.workdir).is_ok_and(|rest| join(dir, rest) == *source);
-        // The folders of this machine, and the sources that a developer mounts for reloading, need no mount.
-        let matters = source.is_relative() && !dir.starts_with(source) && files.machine.entry(source).is_some();
-        let text = format!("`{}` does not find {} at {}", service.name, source.display(), target.display());
-        let help = "paths in `command` and `env` are adapted, but not those in its code";
-        (matters && !is_in_place).then(|| Message::new(mount.location.clone(), text).help(help))
-    });
-    warnings.collect()
+    Process { command, original, dir, env, volumes: Vec::new(), count: count.min(PROGRAM_NODES) }
 }
 
 fn environment(service: &Service, files: &FileSystem<'_>, warnings: &mut Vec<Message>) -> Vec<(String, String)> {

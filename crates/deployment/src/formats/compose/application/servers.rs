@@ -30,7 +30,7 @@ const HARMLESS_VARIABLES: [&str; 8] = [
 /// The settings for addresses, folders and logins, which a preset chooses itself.
 const OWN_SETTINGS: &str =
     "listen_addresses bind bind-address bind_address bind_ip bind_ip_all protected-mode dir datadir
-    dbpath auth noauth default-authentication-plugin default_authentication_plugin mysql-native-password";
+    data_directory dbpath auth noauth default-authentication-plugin default_authentication_plugin mysql-native-password";
 
 /// The names by which an image is configured. Of several variables, the first that is set counts.
 struct Product {

@@ -1,0 +1,40 @@
+//! Records the host's paths on which a run depends, so that the caller can tell when its result is outdated.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use super::Overlay;
+use super::tree::{Entry, Kind, Tree, is_virtual};
+use crate::Access;
+
+#[derive(Default)]
+pub struct Accesses {
+    known: BTreeSet<(OsString, Access)>,
+    new: Vec<(PathBuf, Access)>,
+}
+
+impl Accesses {
+    pub fn add(&mut self, path: &Path, access: Access) {
+        if self.known.insert((path.into(), access)) && !is_virtual(path) {
+            self.new.push((path.to_owned(), access));
+        }
+    }
+}
+
+impl Tree {
+    /// Records that a program reads a file, unless that is a copy.
+    pub fn on_read(&mut self, entry: &Entry) {
+        if entry.kind == Kind::File && (entry.is_original || !self.is_private(&entry.path)) {
+            self.accesses.add(&entry.real, Access::Content);
+        }
+    }
+}
+
+impl Overlay {
+    /// Returns the canonical paths of the host that programs have used since the last call, in order. Each is returned
+    /// once for each kind of access.
+    pub fn take_accesses(&self) -> Vec<(PathBuf, Access)> {
+        std::mem::take(&mut self.tree().accesses.new)
+    }
+}
