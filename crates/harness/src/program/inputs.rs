@@ -50,7 +50,8 @@ impl Project {
         let values = program.env.iter().filter(|(name, value)| !is_runtime(name, value)).map(|(_, value)| value);
         let words = program.command.iter().skip(1).chain(values).chain(program.volumes.values().flatten());
         for word in words.map(|word| word.split_once('=').map_or(word.as_str(), |(_, value)| value)) {
-            if word.starts_with("..") || word.starts_with('/') {
+            // An executable with an absolute path is an installed tool.
+            if word.starts_with("..") || word.starts_with('/') && !is_executable(word.as_ref()) {
                 self.add_part(word.into());
             }
         }
@@ -142,14 +143,21 @@ fn status(path: &Path) -> String {
     let kind = match path.metadata() {
         Err(_) => "absent".to_owned(),
         Ok(metadata) if metadata.is_dir() => "folder".to_owned(),
-        #[cfg(unix)]
-        Ok(metadata) if std::os::unix::fs::MetadataExt::mode(&metadata) & 0o100 != 0 => {
-            format!("{} bytes, executable", metadata.len())
-        }
+        Ok(metadata) if is_executable(path) => format!("{} bytes, executable", metadata.len()),
         Ok(metadata) => format!("{} bytes", metadata.len()),
     };
     match path.read_link() {
         Ok(target) if target.is_relative() => format!("link to {}, {kind}", target.display()),
         _ => kind,
     }
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && std::os::unix::fs::MetadataExt::mode(&file) & 0o100 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    false
 }
