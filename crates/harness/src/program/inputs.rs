@@ -50,8 +50,7 @@ impl Project {
         let values = program.env.iter().filter(|(name, value)| !is_runtime(name, value)).map(|(_, value)| value);
         let words = program.command.iter().skip(1).chain(values).chain(program.volumes.values().flatten());
         for word in words.map(|word| word.split_once('=').map_or(word.as_str(), |(_, value)| value)) {
-            // An executable with an absolute path is an installed tool.
-            if word.starts_with("..") || word.starts_with('/') && !is_executable(word.as_ref()) {
+            if word.starts_with("..") || word.starts_with('/') && !is_installed(word.as_ref()) {
                 self.add_part(word.into());
             }
         }
@@ -150,6 +149,11 @@ fn status(path: &Path) -> String {
         Ok(target) if target.is_relative() => format!("link to {}, {kind}", target.display()),
         _ => kind,
     }
+}
+
+/// Whether an absolute path is a tool, or the prefix of an installation as in `--basedir=/usr`.
+fn is_installed(path: &Path) -> bool {
+    is_executable(path) || ["bin", "lib", "share"].iter().all(|folder| path.join(folder).is_dir())
 }
 
 #[cfg(unix)]
