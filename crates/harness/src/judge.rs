@@ -334,7 +334,7 @@ impl Judge {
             oracles.observe(event, findings);
         }
         if findings.len() > first_new {
-            reason::explain(findings, first_new, &View { plan: &self.0.plan, state, history, now: event.at });
+            reason::explain(findings, first_new, oracles, &View { plan: &self.0.plan, state, history, now: event.at });
         }
         digest.observe(event, state);
         if impact != Impact::Nothing {
@@ -413,7 +413,7 @@ impl Judge {
         findings.extend(run_state.callers.judge_recovery(&self.0.plan, (state.last, state.at)));
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
-        reason::explain(findings, first_new, &view);
+        reason::explain(findings, first_new, oracles, &view);
         let exemptions: Vec<_> = oracles.exemptions().collect();
         let is_excused =
             |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, &self.0.plan, cluster));

@@ -81,16 +81,16 @@ pub fn describe_state(condition: &Condition, view: &View<'_>) -> String {
 }
 
 /// Adds the reasons that the oracles do not know to the findings from index `first_new` on.
-pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
+pub fn explain(findings: &mut Vec<Finding>, first_new: usize, oracles: &oracle::Judge, view: &View<'_>) {
     for finding in findings[first_new..].iter_mut().filter(|finding| finding.signature == "unseen/retry-delay") {
-        finding.summary += &describe_retry_delay(&finding.summary, view).unwrap_or_default();
+        let advice = oracles.subject_of(finding).and_then(|topic| describe_retry_delay(topic.as_str(), view));
+        finding.summary.extend(advice);
     }
-    view.folds().for_each(|fold| fold.explain(view, findings, first_new));
+    view.folds().for_each(|fold| fold.explain(view, oracles, findings, first_new));
 }
 
-/// Names the `delay` of the retry topic or queue in a finding, as a suffix. Several services may each have a delay for it.
-fn describe_retry_delay(summary: &str, view: &View<'_>) -> Option<String> {
-    let name = summary.split_once("next attempt in ")?.1.split(' ').next()?;
+/// Names the `delay` of a retry topic or queue, as a suffix. Several services may each have a delay for it.
+fn describe_retry_delay(name: &str, view: &View<'_>) -> Option<String> {
     let stages = view
         .plan
         .failure_policies

@@ -38,7 +38,7 @@ pub trait Fold {
     fn obstacle(&self, view: &View<'_>, comparison: &Comparison, target: &Target) -> Option<Obstacle>;
 
     /// Adds the reasons that the oracles do not know to the findings from index `first_new` on. May merge those findings.
-    fn explain(&self, _view: &View<'_>, _findings: &mut Vec<Finding>, _first_new: usize) {}
+    fn explain(&self, _view: &View<'_>, _oracles: &oracle::Judge, _findings: &mut Vec<Finding>, _first_new: usize) {}
 
     /// The items of the topic or queue `name`, which is at one end of the flow.
     fn flow_end(&self, sources: &Sources<'_>, name: Name, flow: &Flow, side: Side) -> Option<End>;

@@ -118,8 +118,8 @@ impl Fold for KafkaFold {
         obstacle::find(comparison, target, view)
     }
 
-    fn explain(&self, view: &View<'_>, findings: &mut Vec<Finding>, first_new: usize) {
-        obstacle::explain(findings, first_new, view);
+    fn explain(&self, view: &View<'_>, oracles: &oracle::Judge, findings: &mut Vec<Finding>, first_new: usize) {
+        obstacle::explain(findings, first_new, oracles, view);
     }
 
     fn flow_end(&self, sources: &Sources<'_>, topic: Name, flow: &Flow, _: Side) -> Option<End> {

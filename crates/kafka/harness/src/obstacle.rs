@@ -30,7 +30,7 @@ pub fn find(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option
 
 /// Adds the obstacle and its event to the liveness findings from index `first_new` on, since that oracle reports only
 /// an expired deadline. Findings of one internal topic with the same signature are merged into the first.
-pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
+pub fn explain(findings: &mut Vec<Finding>, first_new: usize, oracles: &oracle::Judge, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
@@ -47,9 +47,10 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
             }
         }
         let found = match finding.signature.as_str() {
-            "liveness/lag" => {
-                reader_named_in(&finding.summary, view).and_then(|reader| reader_obstacle(reader, partition, view))
-            }
+            "liveness/lag" => oracles
+                .subject_of(finding)
+                .and_then(|node| reader_of(node, view))
+                .and_then(|reader| reader_obstacle(reader, partition, view)),
             _ => partition_obstacle(partition, view),
         };
         if let Some(obstacle) = found {
@@ -68,14 +69,14 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     }
 }
 
-/// Appends the replication factor setting if the obstacle is an internal topic that needs more brokers than there are.
-fn with_setting(obstacle: Obstacle, view: &View<'_>) -> Obstacle {
-    let Some((topic, setting)) = INTERNAL_TOPICS.iter().find(|(topic, _)| obstacle.words.contains(topic)) else {
+/// Appends the replication factor setting if `needed` is an internal topic that is missing for lack of brokers.
+fn with_setting(obstacle: Obstacle, needed: &str, view: &View<'_>) -> Obstacle {
+    let Some((topic, setting)) = INTERNAL_TOPICS.iter().find(|(topic, _)| *topic == needed) else {
         return obstacle;
     };
     let (replicas, brokers) = (view.plan.cluster.broker_config(1).integer(setting), view.plan.cluster.brokers);
     let exists = view.state.partitions.keys().any(|partition| partition.topic.as_str() == *topic);
-    if exists || obstacle.words.contains(setting) || replicas <= i64::from(brokers) {
+    if exists || replicas <= i64::from(brokers) {
         return obstacle;
     }
     Obstacle { words: format!("{} ({setting}={replicas}, brokers: {brokers})", obstacle.words), ..obstacle }
@@ -87,18 +88,17 @@ fn partition_obstacle(partition: Partition, view: &View<'_>) -> Option<Obstacle>
     let config = topic.map(|topic| topic.effective_config(&view.plan.cluster));
     let min_insync = config.map_or(1, |config| config.integer("min.insync.replicas"));
     let found = view.state.obstacle_of_partition(partition, min_insync.max(1) as usize);
-    found.map(|obstacle| with_setting(obstacle, view))
+    found.map(|obstacle| with_setting(obstacle, partition.topic.as_str(), view))
 }
 
 /// Finds the obstacle that keeps a group or a consumer from reading a partition.
 fn reader_obstacle(reader: &str, partition: Partition, view: &View<'_>) -> Option<Obstacle> {
     let is_group = view.plan.consumers.iter().any(|consumer| consumer.group.as_deref() == Some(reader));
-    let found = if is_group {
-        view.state.obstacle_of_reader(Name::new(reader), partition)
-    } else {
-        service_obstacle(reader, view)
-    };
-    found.map(|obstacle| with_setting(obstacle, view))
+    if !is_group {
+        return service_obstacle(reader, view);
+    }
+    let found = view.state.obstacle_of_reader(Name::new(reader), partition);
+    found.map(|obstacle| with_setting(obstacle, plan::OFFSETS_TOPIC, view))
 }
 
 /// Finds the obstacle of the topic's first blocked partition. For a condition on a duration, partitions are tried
@@ -121,7 +121,7 @@ fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let consumers: Vec<_> = consumers.collect();
     let group = consumers.iter().find_map(|consumer| consumer.group.as_deref());
     let group = || group.and_then(|group| view.state.obstacle_of_group(Name::new(group)));
-    let group = || group().map(|obstacle| with_setting(obstacle, view));
+    let group = || group().map(|obstacle| with_setting(obstacle, plan::OFFSETS_TOPIC, view));
     let produced = plan.producers.iter().filter(|producer| producer.name == name).map(|producer| &producer.topic);
     let mut topics = consumers.iter().flat_map(|consumer| &consumer.topics).chain(produced);
     let partitions = |topic: &String| {
@@ -131,9 +131,9 @@ fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
     down.or_else(group).or_else(|| topics.find_map(partitions))
 }
 
-/// The group of the consumer node that a finding names, or the consumer if it has no group.
-fn reader_named_in<'a>(summary: &str, view: &View<'a>) -> Option<&'a str> {
-    let is_named = |node: &String| summary.split([' ', ':']).any(|word| word == node);
+/// The group of a consumer's node, or the consumer if it has no group.
+fn reader_of<'a>(node: Name, view: &View<'a>) -> Option<&'a str> {
+    let is_named = |name: &String| name == node.as_str();
     let plan = view.plan;
     let consumer = plan.consumers.iter().find(|it| plan.group(&it.name).unwrap_or_default().iter().any(is_named))?;
     Some(consumer.group.as_deref().unwrap_or(&consumer.name))

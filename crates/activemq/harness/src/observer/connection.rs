@@ -7,7 +7,7 @@ use std::rc::Rc;
 use activemq_broker::DEAD_LETTER_QUEUE;
 use bytes::Bytes;
 use harness::flows::Publish;
-use harness::program::steps::labels::{AUTOMATICALLY_ACKNOWLEDGED, IN_A_TRANSACTION, NO_REQUEUE, WITHOUT_CONFIRMS};
+use harness::program::steps::labels::Mode;
 use harness::program::steps::{Item, Role, Step, StepReader, Stream};
 use queue_harness::message::MessageInfo;
 use queue_harness::observer::{Decoder, Observation, Transaction, Unconfirmed};
@@ -117,7 +117,7 @@ impl Connection {
         let Some(id) = id else {
             let is_silent = matches!(pending, Pending::Write(..));
             self.end_without_response(pending, out);
-            return step.map(|step| if is_silent { step.with_detail(WITHOUT_CONFIRMS) } else { step });
+            return step.map(|step| if is_silent { step.with_mode(Mode::WithoutConfirms) } else { step });
         };
         let has_response_step = !matches!(pending, Pending::Settle(_) | Pending::Other);
         let response = step.as_ref().filter(|_| has_response_step).map(Step::response);
@@ -186,7 +186,7 @@ impl Connection {
             return (step, Pending::Write(Unconfirmed::send(message), Deliveries::new()));
         };
         self.work(&transaction).transaction.push(published);
-        (step.with_detail(IN_A_TRANSACTION), Pending::TransactedSend(transaction, message))
+        (step.with_mode(Mode::InTransaction), Pending::TransactedSend(transaction, message))
     }
 
     fn subscribe(&mut self, id: Rc<str>, source: Source, out: &mut Vec<Observation>) -> (Step, Pending) {
@@ -240,7 +240,7 @@ impl Connection {
             taken.iter().filter(|(_, it)| !it.is_final).map(|(tag, it)| settled(it.queue, it.message, *tag, outcome));
         let names = self.reader.names();
         let mut step = match outcome {
-            Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_detail(NO_REQUEUE),
+            Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_mode(Mode::NoRequeue),
             _ => Step::new(names.acknowledge.into(), Role::Acknowledge),
         };
         let pending = match transaction {
@@ -254,7 +254,7 @@ impl Connection {
                 events.for_each(|event| work.transaction.push(event));
                 work.settled.extend(taken.into_iter().filter(|_| is_current));
                 let stream = work.stream.clone();
-                step = step.with_detail(IN_A_TRANSACTION).with_item(self.item(stream, None));
+                step = step.with_mode(Mode::InTransaction).with_item(self.item(stream, None));
                 Pending::Other
             }
         };
@@ -331,7 +331,7 @@ impl Connection {
         out.push(Observation::received(queue, info, tag, delivery_count > 0));
         out.extend(is_final.then(|| settled(queue, message, tag, Settlement::Ack)));
         if is_automatic {
-            return Some(step.with_item(item).with_detail(AUTOMATICALLY_ACKNOWLEDGED));
+            return Some(step.with_item(item).with_mode(Mode::AutomaticallyAcknowledged));
         }
         self.deliveries.insert(tag, Delivery { consumer, key, queue, message, is_final });
         Some(step.with_item(item))

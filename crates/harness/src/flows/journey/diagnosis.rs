@@ -16,7 +16,7 @@ use super::words::Statement;
 use super::{AFTERMATH, Evidence, has_word};
 use crate::flows::compare::{Anomaly, Comparison};
 use crate::flows::item::{Item, Location, Progress};
-use crate::program::steps::labels::{AUTOMATICALLY_ACKNOWLEDGED, IN_A_TRANSACTION, NO_REQUEUE, WITHOUT_CONFIRMS};
+use crate::program::steps::labels::Mode;
 use crate::program::steps::{Role, Stream};
 
 /// The time for which an automatically acknowledged message may wait in a client's buffer, in nanoseconds.
@@ -195,7 +195,7 @@ impl<'a> Diagnosis<'a> {
 
     fn publish_without_confirms(&self) -> Option<Mistake> {
         let publish = self.trail.hops().rfind(|hop| self.is_publish(hop))?;
-        let is_proven = publish.has_detail(WITHOUT_CONFIRMS)
+        let is_proven = publish.has_mode(Mode::WithoutConfirms)
             && self.lacks_publish(publish.service())
             && self.is_disturbed(publish, publish.logged.at + AFTERMATH);
         let (service, output) = (publish.service(), self.output(Some(publish.name())));
@@ -268,7 +268,7 @@ impl<'a> Diagnosis<'a> {
 
     fn reject_without_requeue(&self) -> Option<Mistake> {
         let delivery = self.trail.hops().rfind(|hop| self.is_delivery(hop))?;
-        let rejection = self.trail.cover(delivery, Role::Reject).filter(|hop| hop.has_detail(NO_REQUEUE))?;
+        let rejection = self.trail.cover(delivery, Role::Reject).filter(|hop| hop.has_mode(Mode::NoRequeue))?;
         // A rejection is right for a message that can never succeed.
         let has_error = self.trail.hops().any(|hop| hop.role() == Role::Error && hop.index > delivery.index);
         let text = format!("{} rejected the message without requeue after a failure", delivery.service());
@@ -300,7 +300,7 @@ impl<'a> Diagnosis<'a> {
     fn lost_in_work(&self, work: &Work<'a>) -> Option<Mistake> {
         let (input, service, before) = (work.input, work.input.service(), self.before_output(work));
         let error = work.attempt.and_then(|attempt| self.trail.error(attempt));
-        if input.has_detail(AUTOMATICALLY_ACKNOWLEDGED) {
+        if input.has_mode(Mode::AutomaticallyAcknowledged) {
             let text = format!("{service} let the broker acknowledge the message automatically, {before}");
             let is_proven = error.is_some() || self.is_disturbed(input, input.logged.at + MAX_BUFFERING);
             return is_proven.then(|| Kind::AutomaticAcknowledgement.with_text(text));
@@ -311,7 +311,7 @@ impl<'a> Diagnosis<'a> {
             return None;
         }
         let ack = if input.role() == Role::Fact { input } else { self.trail.cover(input, Role::Acknowledge)? };
-        if ack.has_detail(IN_A_TRANSACTION) && !self.trail.may_be_permanent(ack) {
+        if ack.has_mode(Mode::InTransaction) && !self.trail.may_be_permanent(ack) {
             return None;
         }
         if let Some(mistake) = self.key_before_work(work).or_else(|| self.acknowledged_after_failure(work, ack)) {

@@ -13,7 +13,7 @@ use crate::flows::compare::{Anomaly, Comparison};
 use crate::flows::describe::removal_reason;
 use crate::flows::item::{Item, Location, Progress, Stamp};
 use crate::program::steps::Role;
-use crate::program::steps::labels::{AUTOMATICALLY_ACKNOWLEDGED, WITHOUT_CONFIRMS};
+use crate::program::steps::labels::Mode;
 
 /// The participant that stands for all brokers.
 const BROKER: &str = "broker";
@@ -110,7 +110,7 @@ impl<'a> Rows<'a> {
         let is_request = matches!(hop.role(), Role::Read | Role::Write | Role::Commit);
         let is_unanswered = is_request
             && !hop.items.is_empty()
-            && !hop.has_detail(WITHOUT_CONFIRMS)
+            && !hop.has_mode(Mode::WithoutConfirms)
             && [Role::Response, Role::Error, Role::Commit].iter().all(|role| trail.cover(hop, *role).is_none());
         let kind = match hop.role() {
             Role::Error | Role::Reject => Kind::Error,
@@ -192,7 +192,7 @@ impl<'a> Rows<'a> {
             .message
             .trail
             .hops()
-            .any(|hop| hop.role() == Role::Acknowledge || hop.has_detail(AUTOMATICALLY_ACKNOWLEDGED));
+            .any(|hop| hop.role() == Role::Acknowledge || hop.has_mode(Mode::AutomaticallyAcknowledged));
         let (stamp, kind, text) = match self.message.item.progress {
             Progress::Done(stamp) if !is_shown => (stamp, Kind::Note, "input committed or acknowledged".to_owned()),
             Progress::Skipped(stamp) => (stamp, Kind::Error, "a later offset is committed".to_owned()),

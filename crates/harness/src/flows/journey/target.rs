@@ -6,7 +6,7 @@ use trace::Name;
 
 use super::trail::Hop;
 use super::words::has_word;
-use crate::program::steps::Role;
+use crate::program::steps::{Role, Step};
 
 /// A destination of a flow.
 #[derive(Clone)]
@@ -54,7 +54,7 @@ impl Target {
                 let is_queried = |table: &str| text.is_empty() || has_word(text.as_bytes(), table.as_bytes());
                 peer == Some(*server) && hop.statement().is_none_or(|it| is_queried(&it.table))
             }
-            Target::Printed(fact) => hop.role() == Role::Fact && hop.name().strip_prefix("fact ") == Some(fact),
+            Target::Printed(fact) => hop.role() == Role::Fact && hop.name() == Step::fact_name(fact),
             Target::Requests(_, stubs) => peer.is_some_and(|peer| stubs.contains(&peer)),
         }
     }

@@ -8,6 +8,7 @@ use super::activity::{Change, Line, ProcessChange};
 use super::*;
 use crate::flows::compare::Entry;
 use crate::flows::{Envelope, IdReader, Location, Progress};
+use crate::program::steps::labels::Mode;
 use crate::program::steps::{self, Cover, Role, Step, Stream};
 
 const MILLISECOND: u64 = 1_000_000;
@@ -61,7 +62,9 @@ impl Run {
         let (name, detail) = name.split_once("; ").unwrap_or((name, ""));
         let item =
             steps::Item { content: content.to_owned().into(), stream: Stream::Connection(0), index: index as i64 };
-        let step = Step { items: vec![item], detail: detail.into(), ..Step::new(name.into(), role) };
+        let modes = [Mode::InTransaction, Mode::AutomaticallyAcknowledged, Mode::WithoutConfirms, Mode::NoRequeue];
+        let mode = modes.into_iter().find(|mode| mode.label() == detail).unwrap_or(Mode::Plain);
+        let step = Step { items: vec![item], mode, detail: detail.into(), ..Step::new(name.into(), role) };
         let (connection, is_received) =
             (Some((ConnectionId(0), Name::new(peer))), role == Role::Input || role.is_response());
         self.steps.push(LoggedStep {

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::outbox::relay_steps;
 use super::words::{Statement, has_word};
-use crate::program::steps::labels::IN_A_TRANSACTION;
+use crate::program::steps::labels::Mode;
 use crate::program::steps::{Item, LoggedStep, Role, Stream};
 use crate::service_rows::service_of;
 
@@ -39,8 +39,8 @@ impl Hop<'_> {
         self.logged.connection.map(|(_, peer)| peer)
     }
 
-    pub fn has_detail(&self, detail: &str) -> bool {
-        self.logged.step.detail.contains(detail)
+    pub fn has_mode(&self, mode: Mode) -> bool {
+        self.logged.step.mode == mode
     }
 
     pub fn statement(&self) -> Option<Statement> {
@@ -125,7 +125,7 @@ impl<'a> Trail<'a> {
 
     /// The request that makes a write permanent: the commit of its transaction, or else the write itself.
     pub fn commit<'t>(&'t self, write: &'t Hop<'a>) -> Option<&'t Hop<'a>> {
-        let is_in_transaction = write.has_detail(IN_A_TRANSACTION) || self.cover(write, Role::Rollback).is_some();
+        let is_in_transaction = write.has_mode(Mode::InTransaction) || self.cover(write, Role::Rollback).is_some();
         self.cover(write, Role::Commit).or((!is_in_transaction).then_some(write))
     }
 

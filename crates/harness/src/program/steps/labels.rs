@@ -4,16 +4,36 @@ use std::ops::RangeInclusive;
 
 use super::{Cover, Item, Role, Step, Stream, without_ids};
 
-/// The detail of a write or an acknowledgement that is final only with a later commit.
-pub const IN_A_TRANSACTION: &str = "in a transaction";
-/// The detail of a delivery that the broker regards as finished when it sends it.
-pub const AUTOMATICALLY_ACKNOWLEDGED: &str = "automatically acknowledged";
-/// The detail of a write to which the broker sends no response.
-pub const WITHOUT_CONFIRMS: &str = "without confirms";
-/// The detail of a rejection after which the message is delivered again.
-pub const REQUEUE: &str = "requeue";
-/// The detail of a rejection after which the message is dropped or dead-lettered.
-pub const NO_REQUEUE: &str = "no requeue";
+/// The option of a step that decides when its effect is final.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Mode {
+    /// None of the others.
+    Plain,
+    /// A write or an acknowledgement that is final only with a later commit.
+    InTransaction,
+    /// A delivery that the broker regards as finished when it sends it.
+    AutomaticallyAcknowledged,
+    /// A write to which the broker sends no response.
+    WithoutConfirms,
+    /// A rejection after which the message is delivered again.
+    Requeue,
+    /// A rejection after which the message is dropped or dead-lettered.
+    NoRequeue,
+}
+
+impl Mode {
+    /// The mode as the detail of a step.
+    pub(crate) fn label(self) -> &'static str {
+        match self {
+            Mode::Plain => "",
+            Mode::InTransaction => "in a transaction",
+            Mode::AutomaticallyAcknowledged => "automatically acknowledged",
+            Mode::WithoutConfirms => "without confirms",
+            Mode::Requeue => "requeue",
+            Mode::NoRequeue => "no requeue",
+        }
+    }
+}
 
 /// The number of entries in any table of a reader, such as its requests without a response.
 pub const MAX_ENTRIES: usize = 1 << 16;
@@ -47,6 +67,11 @@ impl Step {
     /// Sets the detail.
     pub fn with_detail(self, detail: &str) -> Step {
         Step { detail: printable(detail), ..self }
+    }
+
+    /// Sets the mode, and shows it as the detail.
+    pub fn with_mode(self, mode: Mode) -> Step {
+        Step { mode, detail: mode.label().into(), ..self }
     }
 
     /// Adds an item.

@@ -82,7 +82,7 @@ impl<'a> ProcessSteps<'a> {
     pub fn in_lines(&self, lines: &[String]) -> Found {
         let step = |(fact, id): (Name, &str)| Step {
             items: vec![Item { content: id.to_owned().into(), stream: Stream::Connection(0), index: 0 }],
-            ..Step::new(format!("fact {fact}"), Role::Fact)
+            ..Step::new(Step::fact_name(fact), Role::Fact)
         };
         Found {
             steps: lines.iter().flat_map(|line| self.node.facts.find(line)).map(step).collect(),

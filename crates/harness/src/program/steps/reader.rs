@@ -7,6 +7,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use trace::Name;
 
+use super::labels::Mode;
+
 /// The part that a step has in the work on a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -83,6 +85,8 @@ pub struct Step {
     pub name: String,
     /// The step's part in the work.
     pub role: Role,
+    /// The option that decides when the effect is final.
+    pub mode: Mode,
     /// A short addition for the journey of a message, such as `status 503` or the name of an error. May be empty.
     pub detail: String,
     /// The records, messages or requests that the step carries.
@@ -94,7 +98,12 @@ pub struct Step {
 impl Step {
     /// A step without a detail, items or covers.
     pub fn new(name: String, role: Role) -> Step {
-        Step { name, role, detail: String::new(), items: Vec::new(), covers: Vec::new() }
+        Step { name, role, mode: Mode::Plain, detail: String::new(), items: Vec::new(), covers: Vec::new() }
+    }
+
+    /// The name of the step that prints this fact.
+    pub(crate) fn fact_name(fact: impl std::fmt::Display) -> String {
+        format!("fact {fact}")
     }
 
     /// The name of the response to the step with this name, whether it is a success or an error.

@@ -9,9 +9,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::program::steps::labels::{
-    IN_A_TRANSACTION, MAX_ENTRIES, NO_REQUEUE, REQUEUE, WITHOUT_CONFIRMS, stable_name,
-};
+use harness::program::steps::labels::{MAX_ENTRIES, Mode, stable_name};
 use harness::program::steps::{Cover, Item, NewStepReader, Role, Step, StepReader, Stream};
 use trace::Name;
 use wire::kafka::messages::{FetchResponse, ProduceRequest, ShareFetchResponse};
@@ -127,24 +125,24 @@ macro_rules! acknowledgements {
 
 fn share_steps(acknowledgements: &[(i8, Cover)]) -> Vec<Step> {
     let kinds = [
-        (AcknowledgeType::Accept, "ShareAcknowledge", Role::Acknowledge, ""),
-        (AcknowledgeType::Release, "ShareAcknowledge release", Role::Reject, REQUEUE),
-        (AcknowledgeType::Reject, "ShareAcknowledge reject", Role::Reject, NO_REQUEUE),
+        (AcknowledgeType::Accept, "ShareAcknowledge", Role::Acknowledge, Mode::Plain),
+        (AcknowledgeType::Release, "ShareAcknowledge release", Role::Reject, Mode::Requeue),
+        (AcknowledgeType::Reject, "ShareAcknowledge reject", Role::Reject, Mode::NoRequeue),
     ];
-    let steps = kinds.into_iter().map(|(kind, name, role, detail)| {
+    let steps = kinds.into_iter().map(|(kind, name, role, mode)| {
         let covers = acknowledgements.iter().filter(|it| it.0 == kind as i8).map(|it| it.1.clone()).collect();
-        Step { covers, ..Step::new(name.into(), role) }.with_detail(detail)
+        Step { covers, ..Step::new(name.into(), role) }.with_mode(mode)
     });
     steps.filter(|step| !step.covers.is_empty()).collect()
 }
 
 fn produce_steps(shared: &mut Shared, request: &ProduceRequest) -> Vec<Step> {
-    let (stream, detail) = match request.transactional_id.as_ref().filter(|id| !id.is_empty()) {
-        Some(id) => (shared.join_transaction(id), IN_A_TRANSACTION),
-        None => (REQUESTS, if request.acks == 0 { WITHOUT_CONFIRMS } else { "" }),
+    let (stream, mode) = match request.transactional_id.as_ref().filter(|id| !id.is_empty()) {
+        Some(id) => (shared.join_transaction(id), Mode::InTransaction),
+        None => (REQUESTS, if request.acks == 0 { Mode::WithoutConfirms } else { Mode::Plain }),
     };
     let steps = request.topic_data.iter().map(|topic| {
-        let mut step = Step::new(format!("Produce to {}", stable_name(&topic.name)), Role::Write).with_detail(detail);
+        let mut step = Step::new(format!("Produce to {}", stable_name(&topic.name)), Role::Write).with_mode(mode);
         for data in &topic.partition_data {
             records::for_each(&data.records, &mut |_, parts| step.items.push(shared.item(stream.clone(), parts)));
         }
@@ -190,7 +188,7 @@ impl KafkaSteps {
                 });
                 let stream = shared.join_transaction(&request.transactional_id);
                 let step = Step { covers: covers.collect(), ..step("", Role::Acknowledge) };
-                return vec![step.with_detail(IN_A_TRANSACTION).with_item(shared.item(stream, &[]))];
+                return vec![step.with_mode(Mode::InTransaction).with_item(shared.item(stream, &[]))];
             }
             Request::EndTxn(request) => {
                 let step =

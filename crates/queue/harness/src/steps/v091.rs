@@ -5,9 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use amqp::v091::{Assembler, Command, Content, Frame, MAX_FRAME_LENGTH, Method, Payload};
 use bytes::{Bytes, BytesMut};
-use harness::program::steps::labels::{
-    AUTOMATICALLY_ACKNOWLEDGED, IN_A_TRANSACTION, MAX_ENTRIES, NO_REQUEUE, REQUEUE, WITHOUT_CONFIRMS,
-};
+use harness::program::steps::labels::{MAX_ENTRIES, Mode};
 use harness::program::steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
@@ -107,17 +105,18 @@ impl Channel {
 
     fn on_sent(&mut self, Command { method, content }: Command) -> Option<Step> {
         let name = method.name().to_owned();
-        let requeue_detail = |requeue| if requeue { REQUEUE } else { NO_REQUEUE };
-        let (tag, multiple, role, detail) = match method {
-            Method::BasicAck { delivery_tag, multiple } => {
-                (delivery_tag, multiple, Role::Acknowledge, self.transaction.map_or("", |_| IN_A_TRANSACTION))
-            }
+        let requeue_mode = |requeue| if requeue { Mode::Requeue } else { Mode::NoRequeue };
+        let (tag, multiple, role, mode) = match method {
+            Method::BasicAck { delivery_tag, multiple } => (
+                delivery_tag,
+                multiple,
+                Role::Acknowledge,
+                self.transaction.map_or(Mode::Plain, |_| Mode::InTransaction),
+            ),
             Method::BasicNack { delivery_tag, multiple, requeue } => {
-                (delivery_tag, multiple, Role::Reject, requeue_detail(requeue))
+                (delivery_tag, multiple, Role::Reject, requeue_mode(requeue))
             }
-            Method::BasicReject { delivery_tag, requeue } => {
-                (delivery_tag, false, Role::Reject, requeue_detail(requeue))
-            }
+            Method::BasicReject { delivery_tag, requeue } => (delivery_tag, false, Role::Reject, requeue_mode(requeue)),
             Method::BasicPublish { exchange, routing_key, mandatory, .. } => {
                 return Some(self.publish(exchange.as_str(), routing_key.as_str(), mandatory, &content?));
             }
@@ -125,7 +124,7 @@ impl Channel {
         };
         let tag = i64::try_from(tag).ok()?;
         let tags = if multiple { 1..=if tag == 0 { i64::MAX } else { tag } } else { tag..=tag };
-        let step = Step::new(name, role).with_detail(detail).covering(self.deliveries(), tags);
+        let step = Step::new(name, role).with_mode(mode).covering(self.deliveries(), tags);
         Some(if self.transaction.is_some() { step.with_item(self.item(&[])) } else { step })
     }
 
@@ -168,13 +167,13 @@ impl Channel {
 
     fn publish(&mut self, exchange: &str, routing_key: &str, is_mandatory: bool, content: &Content) -> Step {
         let name = format!("basic.publish to {}", label(if exchange.is_empty() { routing_key } else { exchange }));
-        let detail = match self.transaction {
-            Some(_) => IN_A_TRANSACTION,
-            None if self.has_confirms => "",
-            None => WITHOUT_CONFIRMS,
+        let mode = match self.transaction {
+            Some(_) => Mode::InTransaction,
+            None if self.has_confirms => Mode::Plain,
+            None => Mode::WithoutConfirms,
         };
         let item = self.item(&[routing_key.as_bytes(), &content.properties, &content.body]);
-        let step = Step::new(name, Role::Write).with_detail(detail).with_item(item);
+        let step = Step::new(name, Role::Write).with_mode(mode).with_item(item);
         self.sequence += 1;
         if self.has_confirms || is_mandatory {
             self.publishes.insert(self.sequence, (step.response(), hash(exchange, routing_key, content)));
@@ -189,7 +188,7 @@ impl Channel {
         let parts = [routing_key.as_bytes(), &content.properties, &content.body];
         let step = Step::new(format!("basic.deliver from {queue}"), Role::Input);
         let step = step.with_item(Item::new(self.deliveries(), tag.try_into().ok()?, &parts));
-        Some(step.with_detail(if *no_ack { AUTOMATICALLY_ACKNOWLEDGED } else { "" }))
+        Some(step.with_mode(if *no_ack { Mode::AutomaticallyAcknowledged } else { Mode::Plain }))
     }
 
     fn confirm(&mut self, tag: u64, multiple: bool, error: Option<&str>) -> Vec<Step> {

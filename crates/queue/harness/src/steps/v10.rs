@@ -7,9 +7,7 @@ use amqp::v10::{
     Performative, Transactional, Transfer, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
-use harness::program::steps::labels::{
-    AUTOMATICALLY_ACKNOWLEDGED, IN_A_TRANSACTION, MAX_ENTRIES, NO_REQUEUE, REQUEUE, WITHOUT_CONFIRMS,
-};
+use harness::program::steps::labels::{MAX_ENTRIES, Mode};
 use harness::program::steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
@@ -105,14 +103,14 @@ impl StepReader for Connection {
     }
 }
 
-/// The name of an outcome, and the role and detail of the step with which a program sends it.
-fn outcome(disposition: &Disposition) -> Option<(&'static str, Role, &'static str)> {
+/// The name of an outcome, and the role and mode of the step with which a program sends it.
+fn outcome(disposition: &Disposition) -> Option<(&'static str, Role, Mode)> {
     Some(match disposition.state.as_ref()? {
-        DeliveryState::Accepted(_) => ("accept", Role::Acknowledge, ""),
-        DeliveryState::Released(_) => ("release", Role::Reject, REQUEUE),
-        DeliveryState::Rejected(_) => ("reject", Role::Reject, NO_REQUEUE),
-        DeliveryState::Modified(it) if it.undeliverable_here == Some(true) => ("modify", Role::Reject, NO_REQUEUE),
-        DeliveryState::Modified(_) => ("modify", Role::Reject, REQUEUE),
+        DeliveryState::Accepted(_) => ("accept", Role::Acknowledge, Mode::Plain),
+        DeliveryState::Released(_) => ("release", Role::Reject, Mode::Requeue),
+        DeliveryState::Rejected(_) => ("reject", Role::Reject, Mode::NoRequeue),
+        DeliveryState::Modified(it) if it.undeliverable_here == Some(true) => ("modify", Role::Reject, Mode::NoRequeue),
+        DeliveryState::Modified(_) => ("modify", Role::Reject, Mode::Requeue),
         _ => return None,
     })
 }
@@ -191,10 +189,10 @@ impl Session {
             link.partial = (!transfer.aborted).then_some((id, is_settled, transaction, bytes));
             return None;
         }
-        let (direction, role, detail) = match (is_sent, is_settled) {
-            (true, _) if transaction.is_some() => ("to", Role::Write, IN_A_TRANSACTION),
-            (true, _) => ("to", Role::Write, if is_settled { WITHOUT_CONFIRMS } else { "" }),
-            (false, _) => ("from", Role::Input, if is_settled { AUTOMATICALLY_ACKNOWLEDGED } else { "" }),
+        let (direction, role, mode) = match (is_sent, is_settled) {
+            (true, _) if transaction.is_some() => ("to", Role::Write, Mode::InTransaction),
+            (true, _) => ("to", Role::Write, if is_settled { Mode::WithoutConfirms } else { Mode::Plain }),
+            (false, _) => ("from", Role::Input, if is_settled { Mode::AutomaticallyAcknowledged } else { Mode::Plain }),
         };
         let step = if link.is_coordinator {
             discharge(bytes, transactions)?.with_item(Item::new(stream, id.into(), &[]))
@@ -207,16 +205,16 @@ impl Session {
         if is_sent && !is_settled && self.unsettled.len() < MAX_ENTRIES {
             self.unsettled.insert(id, step.response());
         }
-        Some(step.with_detail(detail))
+        Some(step.with_mode(mode))
     }
 
     fn settlement(&self, disposition: &Disposition, transaction: Option<Stream>) -> Option<Step> {
-        let (name, role, detail) = outcome(disposition)?;
+        let (name, role, mode) = outcome(disposition)?;
         let step = match transaction {
             Some(stream) => {
-                Step::new(name.into(), role).with_detail(IN_A_TRANSACTION).with_item(Item::new(stream, -1, &[]))
+                Step::new(name.into(), role).with_mode(Mode::InTransaction).with_item(Item::new(stream, -1, &[]))
             }
-            None => Step::new(name.into(), role).with_detail(detail),
+            None => Step::new(name.into(), role).with_mode(mode),
         };
         let cover =
             |step: Step, (first, last): (u32, u32)| step.covering(self.transfers(false), first.into()..=last.into());

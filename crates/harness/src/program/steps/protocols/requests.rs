@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::program::steps::labels::{IN_A_TRANSACTION, MAX_ENTRIES};
+use crate::program::steps::labels::{MAX_ENTRIES, Mode};
 use crate::program::steps::{Item, Role, Step, Stream};
 
 const STREAM: Stream = Stream::Connection(0);
@@ -30,7 +30,7 @@ impl Requests {
             return step;
         }
         self.writes = Some((self.writes.as_ref().map_or(self.last_index, |it| it.0), label.to_owned()));
-        step.with_detail(IN_A_TRANSACTION)
+        step.with_mode(Mode::InTransaction)
     }
 
     /// Ends the transaction, which is a step only after a write. A commit names the last write, to tell a service's commits apart.
