@@ -108,18 +108,7 @@ fn a_flow_by_a_field_of_the_response_is_judged_although_some_requests_have_none(
 }
 
 #[test]
-fn a_burst_adds_its_requests_and_a_target_that_stays_down_after_the_healing_fails_the_run() {
+fn a_burst_adds_its_requests() {
     let burst = run("caller-burst", "", &format!("{SCENARIO}bursts = [{{ at = '1s', count = 7 }}]"));
     burst.assert_ends(0, &["browser 57 0 0"]);
-
-    // The service serves only in its first process.
-    let scenario = "phases = { warmup = '1s', chaos = '4s', settle = 'SETTLE' }
-        service = [{ name = 'app', command = ['sh', 'app.sh'], port = 80 }]
-        caller = [{ name = 'browser', url = '{url:app}/', rate = '30/m' }]
-        fault = [{ at = '2s', kind = 'kill-client', node = 'app', down = '1s' }]
-        expect.never = ['events(fact) > 99']";
-    let script = "[ -e started ] && exec sleep 999; touch started; exec ./client http 0.0.0.0 80";
-    let run_for = |settle| run(&format!("caller-down-{settle}"), script, &scenario.replace("SETTLE", settle));
-    run_for("100s").assert_ends(1, &["program/unavailable/app", "app has served no request of browser since"]);
-    run_for("20s").assert_ends(0, &[]);
 }

@@ -45,7 +45,7 @@ pub fn prepare(plan: &Plan) -> Result<Option<OriginalRecord>, CliError> {
 
 /// The wall time after which a run of these plans counts as hung: `--timeout`, or else `default` or more.
 pub fn timeout<'a>(given: Option<Duration>, default: Duration, plans: impl IntoIterator<Item = &'a Plan>) -> Duration {
-    let needed = |plan: &Plan| BASE_TIMEOUT + Duration::from_nanos(plan.phases.end().nanos()) * TIMEOUT_FACTOR;
+    let needed = |plan: &Plan| BASE_TIMEOUT + Duration::from_nanos(plan.latest_end().nanos()) * TIMEOUT_FACTOR;
     let on_originals = plans.into_iter().filter(|plan| plan.original.is_selected());
     given.unwrap_or_else(|| on_originals.map(needed).fold(default, Duration::max))
 }

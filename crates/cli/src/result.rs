@@ -2,7 +2,7 @@
 
 use anstyle::{AnsiColor, Style};
 use scenario::System;
-use sim::{Activity, CallerRecord, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
+use sim::{Activity, CallerRecord, FlowRecord, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 
@@ -28,6 +28,12 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     if let Some(system) = report.system().filter(|_| !report.services.is_empty()) {
         screen.table(&services(&report.services, system));
         note_missing_confirms(&mut screen, [report]);
+        screen.blank();
+    }
+    if !report.record.flows.is_empty() {
+        let mut table = Columns::new(&FlowRecord::HEADERS, 1);
+        report.record.flows.iter().for_each(|flow| table.add(flow.cells()));
+        screen.table(&table.render_to_fit());
         screen.blank();
     }
     let details = if verbose { details(report) } else { remarks(&report.record, report.system()) };

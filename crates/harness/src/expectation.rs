@@ -90,11 +90,15 @@ impl Expectations {
         }
     }
 
+    /// Whether an `eventually` condition has neither become true nor passed its deadline.
+    pub fn await_condition(&self) -> bool {
+        self.eventually.iter().any(|it| !it.reached && it.missed.is_none())
+    }
+
     /// Whether traffic alone can currently decide an expectation or trigger a note.
     pub fn depend_on_traffic(&self) -> bool {
-        let is_open = |it: &EventuallyCondition| !it.reached && it.missed.is_none();
         self.never.iter().any(|it| !it.missed && it.depends_on_traffic)
-            || (self.settle.is_some() && self.eventually.iter().any(is_open))
+            || (self.settle.is_some() && self.await_condition())
             || self.notes.iter().flatten().any(|it| it.depends_on_traffic)
     }
 

@@ -21,6 +21,7 @@ use crate::history::ConditionHistory;
 use crate::measures::Meter;
 use crate::progress::Progress;
 use crate::reason;
+use crate::recovery::{self, ServedReaders};
 use crate::relevance::is_routine;
 use crate::run_state::{RunContext, RunState};
 use crate::triggers::{Firing, Triggers};
@@ -77,6 +78,7 @@ struct Folds {
     facts: Vec<Fact>,
     /// `None` unless the plan has flows.
     flow_history: Option<flows::History>,
+    served_readers: ServedReaders,
     flows: Vec<FlowResult>,
     /// `None` unless the checks of servers have run.
     checks: Option<oracle::OracleReport>,
@@ -140,6 +142,7 @@ impl Judge {
             findings: Vec::new(),
             facts: Vec::new(),
             flow_history: (!plan.flows.is_empty()).then(flows::History::default),
+            served_readers: ServedReaders::default(),
             flows: Vec::new(),
             checks: None,
             emitted: 0,
@@ -176,6 +179,16 @@ impl Judge {
         }
         let folds = self.0.folds.borrow();
         query(&View { plan: &self.0.plan, state: &folds.state, history: &folds.history, now: self.0.world.now_ns() })
+    }
+
+    /// Whether an `eventually` condition is still undecided.
+    pub(crate) fn awaits_condition(&self) -> bool {
+        self.0.folds.borrow().expectations.await_condition()
+    }
+
+    /// Notes that the producers have sent for this many nanoseconds of settle, and not for half of it.
+    pub(crate) fn set_input_time(&self, ns: u64) {
+        self.0.folds.borrow_mut().oracles.set_input_time(ns);
     }
 
     /// Starts judging: on new events, and periodically if a condition needs it.
@@ -304,7 +317,9 @@ impl Judge {
     }
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
-        let Folds { state, oracles, digest, expectations, history, findings, facts, flow_history, .. } = folds;
+        let Folds {
+            state, oracles, digest, expectations, history, findings, facts, flow_history, served_readers, ..
+        } = folds;
         let impact = if history.count(event) { Impact::Anything } else { event.kind.impact() };
         facts.extend(fact_of(event));
         self.0.user_services.observe(event);
@@ -327,6 +342,7 @@ impl Judge {
         history.observe(event, state);
         if let Some(flow_history) = flow_history {
             flow_history.observe(event);
+            served_readers.sample(&View { plan: &self.0.plan, state, history, now: event.at });
         }
         state.apply(event);
         let first_new = findings.len();
@@ -389,8 +405,19 @@ impl Judge {
     pub(crate) fn finish(&self, end: &EndOfRun, run_state: &RunState) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, history, oracles, expectations, findings, facts, flow_history, flows, checks, .. } =
-            &mut *folds;
+        let Folds {
+            state,
+            history,
+            oracles,
+            expectations,
+            findings,
+            facts,
+            flow_history,
+            flows,
+            checks,
+            served_readers,
+            ..
+        } = &mut *folds;
         let first_new = findings.len();
         // User checks and flows come first, because they describe a failure in the service's own terms.
         findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
@@ -410,11 +437,15 @@ impl Judge {
             flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         }
         *checks = crate::program::server::checks::judge(&self.0.plan, run_state, findings);
-        findings.extend(run_state.callers.judge_recovery(&self.0.plan, (state.last, state.at)));
+        let first_of_oracles = findings.len();
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, oracles, &view);
         let exemptions: Vec<_> = oracles.exemptions().collect();
+        let context = recovery::FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
+        findings
+            .splice(first_of_oracles..first_of_oracles, recovery::judge(&context, flows, served_readers, run_state));
+        flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         let is_excused =
             |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, &self.0.plan, cluster));
         findings.extend(expectations.finish(state.last, state.at, is_excused));

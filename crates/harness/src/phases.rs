@@ -10,10 +10,11 @@ use crate::judge::{Judge, JudgeMode, JudgeResults};
 use crate::measures::Measures;
 use crate::program::{self, Failure, ProgramLog};
 use crate::progress::Progress;
+use crate::recovery::{Extension, settle};
 use crate::run_state::RunContext;
 use crate::service_rows::service_of;
+use crate::supervisor;
 use crate::warnings::{self, Warning};
-use crate::{early_end, supervisor};
 
 /// The data collected from a run, before its verdict is decided.
 pub struct RunData {
@@ -37,6 +38,8 @@ pub struct RunData {
     pub(crate) callers: std::collections::BTreeMap<String, crate::caller::CallerResult>,
     /// The provisional queue that a program declared differently. The run must be repeated without it.
     pub conflicting_queue: Option<String>,
+    /// The extension with which the run must be repeated, because its flows may only have lacked time.
+    pub needed_extension: Option<Extension>,
     pub(crate) events: Vec<Event>,
     pub(crate) event_count: u64,
     /// `None` on real sockets.
@@ -65,7 +68,6 @@ impl RunData {
 pub async fn run_phases(run: RunContext, progress: Progress, mode: JudgeMode) -> Option<RunData> {
     let mut context = Context::default();
     run.components.iter().for_each(|component| component.extend_context(&run, &mut context));
-    early_end::adjust(&run.plan, &mut context);
     let judge = Judge::new(&run, context, progress, mode);
     judge.start();
     let run_data = tokio::select! {
@@ -115,10 +117,10 @@ async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) ->
     injector.settle();
     begin(world, Phase::Settle);
 
-    early_end::wait_for_end_of_inputs(run).await;
+    settle::wait_for_end_of_inputs(run, judge).await;
     stop_producers(run);
 
-    early_end::wait_for_end_of_settle(run, judge).await;
+    settle::wait_for_end_of_settle(run, judge).await;
     run.state.callers.stop(run);
     let verify = begin(world, Phase::Verify);
     program::stop_all(run, verify).await;
@@ -215,6 +217,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         program_failure,
         callers: run.state.callers.results(),
         conflicting_queue: run.state.programs.conflicting_queue.take(),
+        needed_extension: run.state.settle.needed.get(),
         events: finished.events,
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),

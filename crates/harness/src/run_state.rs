@@ -126,6 +126,8 @@ pub struct RunState {
     pub stop_producing: Cell<bool>,
     /// The time at which `stop_producing` was set, in nanoseconds.
     pub(crate) producers_stopped_at: Cell<Option<u64>>,
+    /// The changes to the planned length of settle.
+    pub settle: crate::recovery::settle::SettleState,
     /// Whether the services have been stopped for the final read, and must not be restarted.
     pub services_stopped: Cell<bool>,
     /// The next record number of each producing node.

@@ -173,7 +173,7 @@ pub(crate) fn simulate(
 ) -> Result<RunData, RunError> {
     let mut run_data = simulate_once(plan, original, options, user_services, extras, sink.clone())?;
     let Some(queue) = run_data.conflicting_queue.take() else {
-        // A run with provisional queues keeps its events until the end of warmup, which it may not have reached.
+        // A run keeps its events for as long as it may be repeated.
         if let Some((sink, events)) = sink.map(|sink| (sink, run_data.take_events())).filter(|it| !it.1.is_empty()) {
             _ = sink.send(events);
         }
@@ -202,7 +202,9 @@ fn simulate_once(
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
     let has_functions = !(user_services.services.is_empty() && user_services.checks.is_empty());
     let has_user_code = has_functions && !plan.has_processes();
-    let attempt = |mode| -> Result<Option<RunData>, RunError> {
+    // A run that may be repeated keeps its events until its end, so that the sink receives those of one run.
+    let sink = sink.filter(|_| plan.flows.is_empty() || plan.max_extension().nanos() == 0);
+    let attempt = |mode, extension| -> Result<Option<RunData>, RunError> {
         let world_options = world_options(plan, options);
         // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
         let world_options =
@@ -226,17 +228,25 @@ fn simulate_once(
             let run = RunContext::new(world.into(), owned_plan, components, user_services);
             let original = original.map(|new| new(&run.plan));
             let run = RunContext { meter, original, has_coverage: extras.coverage, ..run };
+            run.state.settle.granted.set(extension);
             program::server::install(&run, servers);
             Box::pin(run_phases(run, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
         run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
-    let run_data = if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched)? } else { None };
-    let run_data = match run_data {
-        Some(run_data) => run_data,
-        None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
+    let run_data =
+        if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched, None)? } else { None };
+    let immediately = |extension| {
+        attempt(JudgeMode::Immediate, extension).map(|it| it.expect("an immediate judge never needs a rerun"))
     };
+    let mut run_data = run_data.map_or_else(|| immediately(None), Ok)?;
+    let mut granted = None;
+    while run_data.needed_extension > granted {
+        granted = run_data.needed_extension;
+        drop(run_data);
+        run_data = immediately(granted)?;
+    }
     match run_data.start_failure() {
         Some(message) => Err(RunError::Program(message.to_owned())),
         None => Ok(run_data),

@@ -104,6 +104,13 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     let latest = if plan.ends_early { " at the latest" } else { "" };
     writeln!(out, "{:>10}  producers stop{latest}", phases.producers_stop().to_string())?;
     writeln!(out, "{:>10}  end{latest}", phases.end().to_string())?;
+    if plan.latest_end() > phases.end() {
+        writeln!(
+            out,
+            "{:>10}  end at the latest, if a caller or a flow has not recovered",
+            plan.latest_end().to_string()
+        )?;
+    }
     Ok(())
 }
 

@@ -30,7 +30,9 @@ pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> St
     out.extend(application.components.iter().filter_map(stub).map(|table| table.render()));
     out.extend(writer.services().map(|component| writer.service(component).render()));
     out += &writer.examples();
-    out += "\n[phases]\nwarmup = \"15s\"\nchaos  = \"35s\"                      # fault times count from its start\n";
+    out += "\n[phases]\nwarmup = \"15s\"\n";
+    let chaos = writer.resumed_at() + 15;
+    out += &format!("chaos  = \"{chaos}s\"                      # fault times count from its start\n");
     out += "settle = \"70s\"\n";
     out.extend(writer.faults().iter().map(Table::render));
     out + &writer.flows()
@@ -158,29 +160,40 @@ impl Writer<'_> {
         called.map_or(commented_out(&service), |_| String::new()) + &commented_out(&caller)
     }
 
-    /// The services are killed last, because a consumer of Kafka then waits for its old session to expire.
+    /// The second of chaos at which the killed services work again. A consumer of Kafka waits 45 s for its old session to expire.
+    fn resumed_at(&self) -> u32 {
+        if self.application.cluster.as_ref().is_some_and(|it| it.system == scenario::System::Kafka) { 65 } else { 20 }
+    }
+
+    /// A new process would repair a service that an earlier fault has left stuck. So the kill comes first, and then the restart of
+    /// the broker, at which many services exit. A consumer that has lost its broker does not use its database, so that fails last.
     fn faults(&self) -> Vec<Table> {
-        let fault = |comment, at, kind| Table::new("[[fault]]", comment).text("at", at).text("kind", kind);
+        let fault =
+            |comment, at: u32, kind| Table::new("[[fault]]", comment).text("at", &format!("{at}s")).text("kind", kind);
         let names: Vec<String> = self.services().map(|it| it.name.clone()).collect();
         let services = if let [only] = &names[..] { text(only) } else { string_array(&names) };
         let link = |table: Table| table.value("from", &services).text("to", "brokers");
         let (has_services, has_cluster) = (!names.is_empty(), self.application.cluster.is_some());
         let faults = [
-            self.servers().next().map(|_| {
-                let table = fault("\"power-loss\" would also drop what they have not synced", "2s", "crash");
-                table.text("node", "servers").text("down", "4s")
-            }),
-            has_cluster
-                .then(|| fault("a broker restarts", "12s", "shutdown").text("node", "broker-1").text("down", "3s")),
             (has_services && has_cluster)
-                .then(|| link(fault("messages have to wait", "22s", "partition")).text("for", "10s")),
+                .then(|| link(fault("messages have to wait", 2, "partition")).text("for", "10s")),
             has_services.then(|| {
-                let table = fault("work that is only in memory is lost", "29s", "kill-client");
+                let table = fault("work that is only in memory is lost", 9, "kill-client");
                 table.value("node", &services).text("down", "3s")
             }),
             // The kernel would deliver the dead process's last requests after the partition.
             (has_services && has_cluster).then(|| {
-                link(fault("so are the requests on their way", "30s", "reset-connections")).value("optional", true)
+                link(fault("so are the requests on their way", 10, "reset-connections")).value("optional", true)
+            }),
+            has_cluster.then(|| {
+                fault("the services must connect again", self.resumed_at(), "shutdown")
+                    .text("node", "broker-1")
+                    .text("down", "3s")
+            }),
+            self.servers().next().map(|_| {
+                let table =
+                    fault("\"power-loss\" would also drop what they have not synced", self.resumed_at() + 10, "crash");
+                table.text("node", "servers").text("down", "4s")
             }),
         ];
         faults.into_iter().flatten().collect()

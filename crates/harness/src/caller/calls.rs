@@ -5,6 +5,7 @@ use trace::Name;
 
 use super::response::{Error, Response};
 use super::results::{CallerRecord, CallerResult};
+use crate::recovery::acceptance::{Outcome, Request};
 
 /// The length at which a quoted body is cut, in characters.
 const MAX_QUOTED_CHARACTERS: usize = 200;
@@ -34,9 +35,13 @@ pub struct Calls {
     /// The beginning of the first request since the last accepted one.
     waiting_since: Option<u64>,
     longest_wait_ns: u64,
-    /// The beginning of the latest request that got a response with a status below 500.
-    pub last_served: Option<u64>,
-    /// The beginning and the result of the latest other request that has finished.
+    /// All requests, by their number.
+    pub requests: Vec<Request>,
+    /// Whether the target had recovered when the inputs stopped.
+    pub has_recovered: bool,
+    /// The reason why the target's recovery could not be judged.
+    pub recovery_vacuity: Option<String>,
+    /// The beginning and the result of the latest request that has finished and was not accepted.
     pub last_failure: Option<(u64, String)>,
     /// The number of unanswered requests by their last error.
     errors: Map<Error, u64>,
@@ -53,6 +58,7 @@ impl Calls {
     pub fn begin(&mut self, node: Name, id: String, now: u64) {
         self.open.insert(self.next_number, OpenCall { node, id, began_at: now, uncertain_attempts: 0 });
         self.next_number += 1;
+        self.requests.push(Request { began: now, end: None });
         self.waiting_since.get_or_insert(now);
     }
 
@@ -96,8 +102,14 @@ impl Calls {
         let open = self.open.remove(&call)?;
         let since = self.waiting_since.map_or(open.began_at, |since| since.min(open.began_at));
         self.longest_wait_ns = self.longest_wait_ns.max(now - since);
+        let outcome = match last {
+            Ok(_) if is_accepted => Outcome::Accepted,
+            Ok(Response { status: ..500, .. }) => Outcome::Refused,
+            _ => Outcome::Failed,
+        };
+        self.requests[call as usize].end = Some((now, outcome));
         match last {
-            Ok(Response { status: ..500, .. }) => self.last_served = self.last_served.max(Some(open.began_at)),
+            Ok(_) if is_accepted => {}
             Ok(Response { status, body }) => {
                 self.last_failure = Some((open.began_at, format!("status {status}{}", quote(body))))
             }
@@ -124,7 +136,10 @@ impl Calls {
     pub fn result(&self) -> CallerResult {
         let longest_wait_seconds = (self.longest_wait_ns / 1_000_000) as f64 / 1e3;
         let record = CallerRecord { longest_wait_seconds, ..self.record.clone() };
-        CallerResult { vacuity: (record.accepted == 0).then(|| self.describe_failures()), record }
+        CallerResult {
+            vacuity: (record.accepted == 0).then(|| self.describe_failures()).or_else(|| self.recovery_vacuity.clone()),
+            record,
+        }
     }
 
     /// Names the commonest status, or without any response the commonest error.

@@ -1,41 +1,101 @@
-//! Checks that the target of each caller responds again after all faults are healed.
+//! Checks that the target of each caller accepts its requests again after all faults are healed.
 
 use oracle::Finding;
-use plan::{Core, Duration, Plan};
-use trace::EventId;
+use plan::{Plan, Program};
 
-use super::Callers;
-use crate::vacuity::is_permanent;
-
-/// The time after the healing within which a service must respond again.
-const RECOVERY_TIME: Duration = Duration::from_secs(45);
+use super::{CallerClient, Callers};
+use crate::recovery::acceptance::{Acceptance, Outcome};
+use crate::recovery::{FaultPeriod, FinalContext, Problem, is_allowed, seconds};
 
 impl Callers {
-    /// Whether each caller has had a response to a request that began in settle, other than a server's error.
-    pub fn have_recovered(&self, plan: &Plan) -> bool {
-        let healed = Some(plan.phases.settle_starts().nanos());
-        self.0.borrow().iter().all(|client| client.calls.borrow().last_served >= healed)
+    /// Whether each caller has recovered, or need not.
+    pub fn have_recovered(&self, plan: &Plan, period: FaultPeriod) -> bool {
+        self.0.borrow().iter().all(|client| is_allowed(plan, &client.signature()) || client.has_recovered(period))
     }
 
-    /// The violations of the callers whose target responded at first, and never in settle. A run whose callers stop too early for
-    /// that is not judged, nor one in which faults stay.
-    pub fn judge_recovery(&self, plan: &Plan, (event, at): (EventId, u64)) -> Vec<Finding> {
-        let healed = plan.phases.settle_starts();
-        let is_healed = plan.core == Core::All && !plan.faults.iter().any(|fault| is_permanent(&fault.kind));
-        let judge = |client: &std::rc::Rc<super::CallerClient>| {
-            let calls = client.calls.borrow();
-            let served = calls.last_served.filter(|served| *served < healed.nanos() && is_healed)?;
-            let (began, result) =
-                calls.last_failure.as_ref().filter(|it| it.0 >= healed.plus(RECOVERY_TIME).nanos())?;
-            let (caller, target, seconds) = (&client.caller.name, &client.target.name, |ns: u64| ns as f64 / 1e9);
-            let summary = format!(
-                "{target} has served no request of {caller} since {:.3} s. The last one, {:.0} s after all faults were healed, got {result}",
-                seconds(served),
-                seconds(began - healed.nanos())
+    /// Whether a caller whose recovery will be judged has not recovered yet.
+    pub fn need_more_time(&self, plan: &Plan, period: FaultPeriod) -> bool {
+        self.0.borrow().iter().any(|client| client.is_judged(plan) && !client.has_recovered(period))
+    }
+
+    /// Notes the callers that have recovered when the inputs stop. Their open requests get no more retries, and so prove nothing.
+    pub fn note_recoveries(&self, period: FaultPeriod) {
+        for client in self.0.borrow().iter().filter(|client| client.has_recovered(period)) {
+            client.calls.borrow_mut().has_recovered = true;
+        }
+    }
+
+    /// Returns the violations of the callers that have not recovered. A caller that cannot be judged gets a vacuity.
+    pub fn judge_recovery(&self, context: &FinalContext<'_>) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for client in self.0.borrow().iter().filter(|client| client.is_judged(context.plan)) {
+            match client.find_problem(context) {
+                Some(Problem::Violation(finding)) => findings.push(finding),
+                Some(Problem::Vacuity(reason)) => client.calls.borrow_mut().recovery_vacuity = Some(reason),
+                None => {}
+            }
+        }
+        findings
+    }
+}
+
+impl CallerClient {
+    fn signature(&self) -> String {
+        format!("{}/{}", Program::UNAVAILABLE, self.target.name)
+    }
+
+    /// A caller that was never accepted has a vacuity that says so.
+    fn is_judged(&self, plan: &Plan) -> bool {
+        self.last_accepted().is_some() && !is_allowed(plan, &self.signature())
+    }
+
+    /// The beginning of the latest accepted request, in nanoseconds.
+    fn last_accepted(&self) -> Option<u64> {
+        self.calls
+            .borrow()
+            .requests
+            .iter()
+            .rfind(|it| matches!(it.end, Some((_, Outcome::Accepted))))
+            .map(|it| it.began)
+    }
+
+    /// The load balancer takes the instances in turn, so fewer requests than instances prove too little.
+    fn has_recovered(&self, period: FaultPeriod) -> bool {
+        let acceptance = Acceptance::new(&self.calls.borrow().requests, period);
+        acceptance.after.total >= self.target.nodes.len() && acceptance.has_recovered()
+    }
+
+    fn find_problem(&self, context: &FinalContext<'_>) -> Option<Problem> {
+        let (calls, period) = (self.calls.borrow(), context.period);
+        let acceptance = Acceptance::new(&calls.requests, period);
+        let Acceptance { before, after, unaccepted_streak, .. } = acceptance;
+        if calls.has_recovered || acceptance.has_recovered() {
+            return None;
+        }
+        let (caller, target, signature) = (&self.caller.name, &self.target.name, self.signature());
+        let Some((began, result)) = calls.last_failure.as_ref().filter(|_| after.total > 0) else {
+            let reason = format!(
+                "it sent no request after the last fault, so nothing shows that {target} has recovered. Raise its `rate` or \
+                 `phases.extension`, or add \"{signature}\" to `allow`"
             );
-            let signature = format!("program/unavailable/{target}");
-            Some(Finding { oracle: "program", signature, summary, event, at, evidence: Vec::new(), partition: None })
+            return period.has_faults.then_some(Problem::Vacuity(reason));
         };
-        self.0.borrow().iter().filter_map(judge).collect()
+        let (earlier, time) = match period.has_faults {
+            true => (
+                "before the first fault",
+                format!("{} after the healing", seconds(began.saturating_sub(period.healed))),
+            ),
+            false => ("in warm-up", format!("at {} of a run without faults", seconds(*began))),
+        };
+        let summary = if unaccepted_streak >= after.total - after.accepted {
+            let since = seconds(self.last_accepted()?);
+            format!("{target} has accepted no request of {caller} since {since}. The last one, {time}, got {result}")
+        } else {
+            format!(
+                "{target} accepted only {} of the last {} requests of {caller}, and {} of {} {earlier}. One, {time}, got {result}",
+                after.accepted, after.total, before.accepted, before.total
+            )
+        };
+        Some(context.not_recovered(Program::SLUG, signature, summary, context.end))
     }
 }

@@ -34,6 +34,11 @@ pub trait Fold {
     /// Whether a topic or queue that a service reads has messages that are not committed or acknowledged.
     fn has_backlog(&self, view: &View<'_>) -> bool;
 
+    /// Each topic or queue with each node that is subscribed to it. Empty unless the cluster can serve all reads and writes.
+    fn served_readers(&self, _view: &View<'_>) -> Vec<(Name, Name)> {
+        Vec::new()
+    }
+
     /// The obstacle that blocks `target`, which is the subject of `comparison`.
     fn obstacle(&self, view: &View<'_>, comparison: &Comparison, target: &Target) -> Option<Obstacle>;
 

@@ -18,6 +18,7 @@ mod record;
 mod repeats;
 #[cfg(test)]
 mod tests;
+mod timeline;
 mod unmatched;
 
 use std::collections::BTreeSet;
@@ -39,6 +40,7 @@ use self::journey::Evidence;
 pub use self::part::IdReader;
 use self::part::{NoId, Selection, without_trailing_zeros};
 pub use self::record::FlowRecord;
+pub(crate) use self::timeline::{Passage, Timeline};
 use self::unmatched::Unmatched;
 use crate::program::steps::Log;
 use crate::service_rows::service_of;
@@ -60,6 +62,7 @@ pub struct FlowResult {
     pub(crate) success: Option<String>,
     /// `None` if nothing could be compared.
     pub(crate) record: Option<FlowRecord>,
+    pub(crate) timeline: Timeline,
     checks: u64,
     violations: u64,
     allowed: u64,
@@ -226,6 +229,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
         anomaly if anomaly.is_surplus() => !has_input_gap,
         _ => !has_output_gap,
     });
+    result.timeline = Timeline::new(&comparison);
     let mut allowed = Vec::new();
     for cases in cases.chunk_by(|one, next| one.anomaly == next.anomaly) {
         let signature = format!("{SLUG}/{}/{}", cases[0].anomaly.slug(), flow.signature_suffix());
@@ -234,6 +238,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
             result.allowed += cases.len() as u64;
             continue;
         }
+        result.timeline.add_violation(cases);
         let (summary, stamps) = description.violation(cases);
         if let Some(evidence) = &run.evidence {
             let journey =

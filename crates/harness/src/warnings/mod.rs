@@ -36,6 +36,8 @@ impl Warning {
 type Check = fn(&RunContext, &RunData) -> Vec<Warning>;
 
 const CHECKS: &[Check] = &[
+    // Settle was longer than planned.
+    crate::recovery::settle::warn_of_extension,
     // A burst was not sent completely.
     bursts::check,
     // The components' own, such as records without a key.

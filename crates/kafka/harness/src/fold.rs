@@ -114,6 +114,10 @@ impl Fold for KafkaFold {
         metrics::partition_count(view.plan, view.state, topic)
     }
 
+    fn served_readers(&self, view: &View<'_>) -> Vec<(Name, Name)> {
+        obstacle::served_readers(view)
+    }
+
     fn obstacle(&self, view: &View<'_>, comparison: &Comparison, target: &Target) -> Option<Obstacle> {
         obstacle::find(comparison, target, view)
     }

@@ -28,6 +28,26 @@ pub fn find(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option
     }
 }
 
+/// The topics of the members of stable groups, if every partition can take writes with `acks=all`.
+pub fn served_readers(View { plan, state, .. }: &View<'_>) -> Vec<(Name, Name)> {
+    let is_up = |id: i32| state.obstacle_of_node(trace::broker_name(id)).is_none();
+    let of_brokers = plan.cluster.broker_config(1);
+    let min_insync = |topic: &str| match plan.topics.iter().find(|it| it.name == topic) {
+        Some(topic) => topic.effective_config(&plan.cluster).integer("min.insync.replicas"),
+        None if topic == plan::TRANSACTIONS_TOPIC => of_brokers.integer("transaction.state.log.min.isr"),
+        // A program may have created the topic with the usual 2.
+        None => of_brokers.integer("min.insync.replicas").max(2),
+    };
+    let is_serving = state.partitions.iter().filter(|(_, it)| !it.deleted).all(|(partition, it)| {
+        let has_enough =
+            it.isr.len() == it.assignment.len() || it.isr.len() as i64 >= min_insync(partition.topic.as_str());
+        it.leader.is_some() && it.isr.iter().all(is_up) && has_enough
+    });
+    let groups = state.groups.iter().filter(|(name, _)| is_serving && state.obstacle_of_group(**name).is_none());
+    let members = groups.flat_map(|(_, group)| group.members.values());
+    members.flat_map(|member| member.assigned.iter().map(|partition| (partition.topic, member.client))).collect()
+}
+
 /// Adds the obstacle and its event to the liveness findings from index `first_new` on, since that oracle reports only
 /// an expired deadline. Findings of one internal topic with the same signature are merged into the first.
 pub fn explain(findings: &mut Vec<Finding>, first_new: usize, oracles: &oracle::Judge, view: &View<'_>) {

@@ -48,7 +48,7 @@ fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> 
 /// Whether retention on any broker may delete records of the topic before the run ends. Allows a minute for the final
 /// read.
 pub fn expires(plan: &Plan, topic: &Topic) -> bool {
-    let run_ms = plan.phases.end().millis() + 60_000;
+    let run_ms = plan.latest_end().millis() + 60_000;
     limits(plan, topic).any(|it| it.bytes.is_some() || it.age_ms.is_some_and(|age| age < run_ms))
 }
 
@@ -81,7 +81,7 @@ fn max_bytes(plan: &Plan, topic: &Topic) -> Option<u64> {
         // A schema's defaults add to the value.
         let value = value + schema.map_or(0, |schema| text(&schema.text));
         let value = value + headers.map(|(name, template)| text(name) + text(template)).sum::<u64>();
-        let records = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + 1;
+        let records = plan.latest_end().nanos() / producer.rate.interval().nanos().max(1) + 1;
         let records = records + plan.burst_records(&producer.name);
         // Doubled to allow for duplicates from retries.
         let size = (value + text(&producer.key) + RECORD_OVERHEAD).saturating_mul(2);

@@ -67,6 +67,10 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
         view.state.queueing.queues.values().any(|queue| !queue.deleted && queue.delivered > 0 && queue.depth() > 0)
     }
 
+    fn served_readers(&self, view: &View<'_>) -> Vec<(Name, Name)> {
+        obstacle::served_readers(view)
+    }
+
     fn obstacle(&self, view: &View<'_>, _: &Comparison, target: &Target) -> Option<Obstacle> {
         obstacle::find(target, view)
     }

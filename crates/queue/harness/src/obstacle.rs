@@ -15,6 +15,22 @@ pub fn find(target: &Target, view: &View<'_>) -> Option<Obstacle> {
     }
 }
 
+/// The consumers of each queue, if every queue has a leader and a majority, and no alarm blocks a publisher.
+pub fn served_readers(View { state, .. }: &View<'_>) -> Vec<(Name, Name)> {
+    let is_up = |node: Name| state.obstacle_of_node(node).is_none();
+    let queues = || state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted);
+    let is_serving = queues().all(|(_, queue)| {
+        let running = queue.members.iter().filter(|id| is_up(trace::broker_name(*id))).count();
+        let has_majority = queue.queue_type != Some(trace::QueueType::Quorum) || 2 * running > queue.members.len();
+        queue.leader.is_some_and(is_up) && has_majority
+    });
+    if !is_serving || state.queueing.publishers.values().any(|it| it.is_blocked_by_alarm) {
+        return Vec::new();
+    }
+    let consumers = queues().flat_map(|(name, queue)| queue.consumers.values().map(|consumer| (*name, consumer)));
+    consumers.filter(|(_, consumer)| is_up(consumer.broker)).map(|(name, consumer)| (name, consumer.client)).collect()
+}
+
 /// The obstacle of the queue or the service with this name.
 fn of_name(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let (plan, state) = (view.plan, view.state);

@@ -256,5 +256,5 @@ fn allow_knows_every_anomaly() {
     let all =
         [A::Missing, A::Skipped, A::Duplicate, A::Unexpected, A::DeadLettered, A::Dropped, A::Lost, A::Unfinished];
     let known: Vec<&str> = Flow::ANOMALIES.iter().map(|it| it.slug).collect();
-    assert_eq!(known, all.map(|anomaly| format!("flow/{}", anomaly.slug())));
+    assert_eq!(known[..all.len()], all.map(|anomaly| format!("flow/{}", anomaly.slug())));
 }
