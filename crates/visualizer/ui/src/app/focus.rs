@@ -73,7 +73,7 @@ impl Focus {
         self.node.or(self.queue.map(|queue| Name::new(&format!("leader({queue})"))))
     }
 
-    /// Selects the evidence in a violation's summary: its queue, the offset at which the logs diverge, or the lost record.
+    /// Selects the subject of a violation: its queue, the offset at which the logs diverge, or the lost record.
     fn on_evidence(self, model: &Model, violation: usize) -> Focus {
         let item = &model.outline().violations[violation];
         (model.support().navigation.on_evidence)(Focus { violation: Some(violation), ..self }, model, item)
@@ -124,7 +124,7 @@ impl History {
 }
 
 /// The partition and offset that an event is about.
-fn partition_and_offset(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
+pub(super) fn partition_and_offset(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
     use EventKind as K;
     let offset = match kind {
         K::LogLoaded { log_end, .. } | K::BecameLeader { log_end, .. } | K::BecameFollower { log_end, .. } => {

@@ -1,10 +1,10 @@
 //! Moves the focus in a trace of Kafka.
 
-use trace::Partition;
+use trace::{EventKind, Partition};
 
 use super::Navigation;
 use super::command::Command;
-use super::focus::Focus;
+use super::focus::{Focus, partition_and_offset};
 use crate::layout::{diverged, first_lost};
 use crate::model::{Model, ViolationItem};
 
@@ -13,36 +13,36 @@ pub(crate) const NAVIGATION: Navigation =
 
 /// Selects the offset at which the logs diverge, or the lost record.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
-    let summary = &item.summary;
-    let Some(partition) = partition_in(summary).or(focus.partition) else { return focus };
-    let summary_offset = offset_in(summary);
-    if item.oracle.as_str() == "lost-write" && summary_offset.is_some() {
-        // The summary names the lost record's offset.
-        return Focus { partition: Some(partition), offset: summary_offset, ..focus };
-    }
+    let Some(partition) = partition_in(&item.summary).or(focus.partition) else { return focus };
+    let events = proof(model, item).filter(|kind| kind.partition() == Some(partition));
+    let offset_of = |kind| partition_and_offset(kind).1;
+    let acknowledged = events.clone().find(|kind| matches!(kind, EventKind::RecordAcked { .. })).and_then(offset_of);
+    let offsets: Vec<i64> = events.filter_map(offset_of).collect();
     let state = model.state_at(focus.event);
-    let ranges = diverged(model, &state, partition);
-    // A summary may name the last offset of a range or the first one after it.
-    let range = match summary_offset {
-        Some(summary_offset) => ranges.iter().find(|(from, to)| (*from..=*to).contains(&summary_offset)),
-        None => ranges.first(),
-    };
-    let lost = || first_lost(model, &state, focus.event, partition);
-    let offset = range.map(|(from, _)| *from).or(summary_offset).or_else(lost).or(focus.offset);
+    // An event may name the last offset of a range or the first one after it.
+    let is_named = |(from, to): &(i64, i64)| offsets.is_empty() || offsets.iter().any(|it| (from..=to).contains(&it));
+    let offset = (acknowledged.filter(|_| item.oracle.as_str() == "lost-write"))
+        .or_else(|| diverged(model, &state, partition).into_iter().find(is_named).map(|(from, _)| from))
+        .or(offsets.first().copied())
+        .or_else(|| first_lost(model, &state, focus.event, partition))
+        .or(focus.offset);
     Focus { partition: Some(partition), offset, ..focus }
 }
 
-/// Parses the partition at the start of a violation's summary: `orders/0: ...`.
+/// Parses the partition at the start of a violation's summary: `orders/0: ...`. The event has no field for it.
 fn partition_in(summary: &str) -> Option<Partition> {
     let (topic, index) = summary.split_once(": ")?.0.rsplit_once('/')?;
     Some(Partition::new(topic, index.parse().ok()?))
 }
 
-/// Parses the first offset in a violation's summary: `... at offset 141 of ...`.
-fn offset_in(summary: &str) -> Option<i64> {
-    let after = summary.split_once("offset ")?.1;
-    let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
+/// The event that committed a violation, and then its evidence.
+fn proof<'a>(model: &'a Model, item: &ViolationItem) -> impl Iterator<Item = &'a EventKind> + Clone {
+    let evidence = match &model.events()[item.index].kind {
+        EventKind::Violation { evidence, .. } => &evidence[..],
+        _ => &[],
+    };
+    let indexes = item.commits.into_iter().chain(evidence.iter().filter_map(|id| model.index_of(*id)));
+    indexes.map(|index| &model.events()[index].kind)
 }
 
 #[cfg(test)]
@@ -50,10 +50,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn partition_and_offset_are_parsed_from_a_violation_summary() {
+    fn the_partition_is_parsed_from_a_violation_summary() {
         let summary = "orders/0: broker-3 leads epoch 2 without 1 committed record, the first at offset 141 of epoch 0";
         assert_eq!(partition_in(summary), Some(Partition::new("orders", 0)));
-        assert_eq!(offset_in(summary), Some(141));
         assert_eq!(partition_in("nothing here"), None);
     }
 }
