@@ -5,6 +5,7 @@ mod callers;
 mod cli;
 mod closed;
 mod connecting;
+mod counting;
 mod crash_points;
 mod declarations;
 mod disk;

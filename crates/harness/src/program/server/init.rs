@@ -13,7 +13,7 @@ use super::cache::{Cache, Image};
 use super::client::Client;
 use super::inputs::{self, Inputs};
 use super::installation::Installation;
-use super::{Prepared, install, nodes};
+use super::{Prepared, initial_rows, install, nodes};
 use crate::outcome::Verdict;
 use crate::program::inputs::Input;
 use crate::program::{Failure, launch};
@@ -43,7 +43,7 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
         let options = WorldOptions { trace: Mode::None, start_wall_ms: defaults.start_wall_ms - AGE_MS, ..defaults };
         let used = host::sim::run_on_scheduler(options, move |world| {
             let run = RunContext::new(world.into(), plan, std::iter::empty().collect(), UserServices::default());
-            install(&run, vec![Prepared { installation, image: None }]);
+            install(&run, vec![Prepared { installation, image: None, rows: Default::default() }]);
             Box::pin(create(run, data))
         });
         Ok(Inputs::record(&dir, used.map_err(|panic| panic.to_string())??, started))
@@ -52,7 +52,7 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
 
 /// The server without the keys that have no effect on its image, and with its placeholders replaced.
 fn only_inputs(plan: &Plan, server: &Server) -> Server {
-    let mut server = server.clone();
+    let (queries, mut server) = (initial_rows::needed_queries(plan, server), server.clone());
     let mut program = plan::Program::new(server.name.clone(), server.program.command);
     (program.env, program.grace) = (server.program.env, plan::Duration::from_secs(TIMEOUT.as_secs()));
     (program.shared_folders, program.volumes) = (server.program.shared_folders, server.program.volumes);
@@ -63,7 +63,7 @@ fn only_inputs(plan: &Plan, server: &Server) -> Server {
     if let Some(ServerInit::Command { command, env }) = &mut server.init {
         expand(command, env);
     }
-    (server.program, server.queries, server.checks) = (program, IndexMap::new(), IndexMap::new());
+    (server.program, server.queries, server.checks) = (program, queries, IndexMap::new());
     server
 }
 
@@ -112,6 +112,9 @@ async fn run_server(run: &RunContext, data: &Path) {
     if let Err(error) = folder.overlay.export_image(name, data) {
         let help = format!("help: let the server keep its data in the folder `{name}` of its working folder");
         fail(format!("left no data after `init`: {error}\n{help}")).await;
+    }
+    if let Err(error) = initial_rows::store(run, &node, data).await {
+        fail(format!("could not store the rows of `init`: {error}")).await;
     }
 }
 

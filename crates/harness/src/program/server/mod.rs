@@ -10,6 +10,7 @@ pub(super) mod cache;
 pub(crate) mod checks;
 mod client;
 mod init;
+mod initial_rows;
 pub(super) mod inputs;
 mod installation;
 mod node;
@@ -45,6 +46,7 @@ pub struct Prepared {
     installation: Option<Installation>,
     /// `None` for a server that begins without data.
     image: Option<Image>,
+    rows: initial_rows::Rows,
 }
 
 /// The state of a run's servers.
@@ -67,7 +69,8 @@ pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
         let installation = server.preset.map(|it| Installation::find(presets::product(it), server)).transpose()?;
         let has_image = server.preset.is_some() || server.init.is_some();
         let image = has_image.then(|| init::image(plan, server, installation.clone())).transpose()?;
-        Ok(Prepared { installation, image })
+        let rows = image.as_ref().map(|image| initial_rows::load(&image.data)).transpose()?.unwrap_or_default();
+        Ok(Prepared { installation, image, rows })
     };
     let named = |server: &Server| {
         let subject = format!("server `{}`", server.name);
@@ -79,6 +82,9 @@ pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
 
 /// Gives a run the result of [`prepare`] for its plan.
 pub fn install(run: &RunContext, prepared: Vec<Prepared>) {
+    for (query, rows) in prepared.iter().flat_map(|server| &server.rows) {
+        run.state.contents.initial_rows.borrow_mut().entry(query.clone()).or_default().extend_from_slice(rows);
+    }
     let node = |(server, prepared)| Rc::new(ServerNode::new(&run.plan, server, prepared));
     run.state.programs.servers.nodes.replace(run.plan.servers.iter().zip(prepared).map(node).collect());
 }

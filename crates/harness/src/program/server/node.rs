@@ -90,7 +90,7 @@ impl Owner for Status {
 }
 
 impl ServerNode {
-    pub fn new(plan: &Plan, server: &Server, Prepared { installation, image }: Prepared) -> ServerNode {
+    pub fn new(plan: &Plan, server: &Server, Prepared { installation, image, .. }: Prepared) -> ServerNode {
         let preset = server.preset.zip(installation).map(|(preset, it)| presets::new(preset, server.clone(), it));
         let line = |pattern: &str| Sign::Line(Regex::new(pattern).expect("a validated scenario has valid patterns"));
         let sign = match (&server.ready, &preset) {

@@ -36,7 +36,7 @@ fn database_advice(server: &Server, query: &Query) -> String {
     format!(". It ran in the database `{}`; for another, write {form}", server.database)
 }
 
-async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, String> {
+pub async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, String> {
     let preset = || client.server.preset.as_ref().expect("only a preset has a query language");
     match query {
         Query::Text(text) => preset().query(client, &client.server.server.database, text).await,
