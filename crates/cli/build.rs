@@ -1,31 +1,19 @@
-//! Embeds the commit hash and the repository's scenarios in the program.
+//! Embeds the repository's scenarios in the program.
 
-// The build script runs outside the simulation, so it may use files and processes.
+// The build script runs outside the simulation, so it may use files.
 #![allow(clippy::disallowed_methods)]
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, fs};
 
 fn main() {
-    // Cargo would run this script in every build if it named a file that does not exist, as in a linked work tree.
-    let branch = git(&["symbolic-ref", "HEAD"]).unwrap_or_else(|| "HEAD".into());
-    let files = ["HEAD", "logs/HEAD", &branch].into_iter().filter_map(|name| git(&["rev-parse", "--git-path", name]));
-    files.filter(|file| Path::new(file).exists()).for_each(|file| println!("cargo::rerun-if-changed={file}"));
-    let commit = git(&["rev-parse", "--short=12", "HEAD"]).unwrap_or_else(|| "unknown".into());
-    println!("cargo::rustc-env=ODRADEK_COMMIT={commit}");
     generate_scenario_table();
     // Full RELRO, which .cargo/config.toml does not request from rustc: all symbols are bound at startup, and their
     // table then becomes read-only.
     if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|os| os == "linux") {
         println!("cargo::rustc-link-arg-bins=-Wl,-z,now");
     }
-}
-
-fn git(arguments: &[&str]) -> Option<String> {
-    let output = Command::new("git").args(arguments).output().ok().filter(|output| output.status.success())?;
-    Some(String::from_utf8(output.stdout).ok()?.trim().to_owned())
 }
 
 /// Generates the table that `builtin.rs` includes: each scenario's name and text.

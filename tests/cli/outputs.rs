@@ -328,20 +328,20 @@ fn slices_on_one_track_of_a_perfetto_export_nest() {
 #[test]
 fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_them() {
     let raw = ["fs::write(", "fs::read(", "fs::read_to_string(", "fs::rename(", "fs::remove_", "File::", "OpenOptions"];
-    let guards = ["input/file.rs", "output/", "directory/draft.rs", "lines.rs"];
+    let guards = ["files/", "output/", "directory/draft.rs"];
     // These create only new files and folders, and remove only their own temporary ones.
-    let exempt = ["commands/new", "commands/serve", "commands/confirm"];
-    let root = file("crates/cli/src");
+    let exempt = ["commands/new", "commands/serve", "commands/confirm", "trace_spool.rs"];
+    let roots = ["crates/cli/src", "crates/runner/src"].map(file);
     let mut found = Vec::new();
-    for (path, text) in contents(&root) {
-        let name = path.strip_prefix(&root).unwrap().display().to_string();
+    for (path, text) in roots.iter().flat_map(|root| contents(root)) {
+        let name = roots.iter().find_map(|root| path.strip_prefix(root).ok()).unwrap().display().to_string();
         if guards.iter().chain(&exempt).any(|allowed| name.starts_with(allowed)) {
             continue;
         }
         let text = String::from_utf8(text).unwrap().replace("OutputFile::", "").replace("SettingsFile::", "");
         let code = text.split("#[cfg(test)]").next().unwrap();
         found.extend(raw.iter().filter(|call| code.contains(**call)).map(|call| format!("{name}: {call}")));
-        let prints_no_user_text = ["worker.rs", "commands/completions.rs"].contains(&name.as_str());
+        let prints_no_user_text = ["worker/process.rs", "commands/completions.rs"].contains(&name.as_str());
         if code.contains("io::stdout()") && !code.contains("Printable::new") && !prints_no_user_text {
             found.push(format!("{name}: io::stdout()"));
         }

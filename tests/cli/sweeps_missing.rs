@@ -20,7 +20,7 @@ fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) 
     let xml = fs::read_to_string(folder.0.join("it.xml")).unwrap();
     assert!(xml.lines().any(|line| line.contains("<failure") && line.contains(missing)), "{xml}");
     let markdown = fs::read_to_string(folder.0.join("it.md")).unwrap();
-    assert!(markdown.starts_with("## odradek sweep: FAIL") && markdown.contains(missing), "{markdown}");
+    assert!(markdown.starts_with("## odradek sweep: INCOMPLETE") && markdown.contains(missing), "{markdown}");
     fs::remove_file(folder.0.join("it.md")).unwrap();
 }
 

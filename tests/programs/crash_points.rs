@@ -116,12 +116,12 @@ fn the_table_shows_the_gap_in_which_a_message_is_lost_and_the_trial_replays() {
 #[test]
 fn a_correct_service_passes_in_shards_and_a_missing_shard_fails_the_merge() {
     let script = Script::new("points-shards", &service(POSTS_FIRST), SCENARIO);
-    sweep(&script, &["--shard", "0/2", "--out", "a"]).assert_ends(0, &["PASS so far"]);
-    sweep(&script, &["--shard", "1/2", "--out", "b"]).assert_ends(0, &["PASS so far"]);
-    odradek(&script, &["merge", "a"]).assert_ends(1, &["the shards have tried only 6 of 12"]);
+    sweep(&script, &["--shard", "0/2", "--out", "a"]).assert_ends(0, &["PASS: the flows hold at this shard's 6 of 12"]);
+    sweep(&script, &["--shard", "1/2", "--out", "b"]).assert_ends(0, &["PASS: the flows hold at this shard's 6 of 12"]);
+    odradek(&script, &["merge", "a"]).assert_ends(1, &["INCOMPLETE: only 6 of 12"]);
     odradek(&script, &["merge", "a", "c"]).assert_ends(2, &["c has no results of --crash-points"]);
-    sweep(&script, &["--seeds", "1..3", "--budget", "1ms", "--out", "d"]).assert_ends(1, &["seed 2 and all later"]);
-    odradek(&script, &["merge", "a", "b", "d"]).assert_ends(1, &["a sweep ended before this table"]);
+    sweep(&script, &["--seeds", "2..3", "--budget", "1ns", "--out", "d"]).assert_ends(1, &["INCOMPLETE"]);
+    odradek(&script, &["merge", "a", "b", "d"]).assert_ends(1, &["the budget ended", "INCOMPLETE: 1 of 2 tables pass"]);
     let row = "POST /orders/* to api fine fine fine fine twice fine fine fine";
     odradek(&script, &["merge", "a", "b"]).assert_ends(0, &[row, "PASS: the flows hold at 12 crash points"]);
 }

@@ -11,6 +11,7 @@ mod declarations;
 mod disk;
 mod faults;
 mod files;
+mod incomplete;
 mod isolation;
 mod journey;
 mod listening;

@@ -63,7 +63,7 @@ impl<'a> Counts<'a> {
     /// The error says why the run proves nothing.
     pub fn new(result: &'a RunResult, name: &'a str, absence: u64) -> Result<Counts<'a>, String> {
         let record = &result.record;
-        if record.verdict == Verdict::Error || record.vacuous.iter().any(|entry| entry.starts_with("fault ")) {
+        if record.verdict == Verdict::Error || record.missed_fault().is_some() {
             return Err(record.reason.clone());
         }
         let service = |produces: bool| {

@@ -5,13 +5,8 @@
 // `println!` and `eprintln!` panic on a closed pipe. Use `errln!` and `output` instead.
 #![deny(clippy::print_stderr, clippy::print_stdout)]
 
-/// Writes an escaped line to standard error. A closed pipe (`2>&1 | head`) does not stop the command.
-macro_rules! errln {
-    ($($line:tt)*) => {{
-        let line = ::state::printable(&format!($($line)*)) + "\n";
-        let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
-    }};
-}
+#[macro_use(errln)]
+extern crate runner;
 
 // A crate that nothing names is not linked.
 use allocator as _;
@@ -22,24 +17,17 @@ mod assess;
 mod bench;
 mod builtin;
 mod commands;
-mod cpu;
 mod crash_points;
 mod deployment_files;
-mod directory;
-mod encoding;
-mod error;
 mod export;
 mod input;
 mod journey;
 mod kafka;
 mod likelihood;
-mod lines;
-mod memory;
 mod no_cluster;
 mod originals;
 mod output;
 mod profile;
-mod programs;
 mod progress;
 mod queue;
 mod rabbitmq;
@@ -53,13 +41,12 @@ mod state_listing;
 mod story;
 mod sweep;
 mod table;
-mod trace_spool;
-mod worker;
-mod worker_pool;
 
 use std::process::ExitCode;
 
-use sim::Verdict;
+pub use runner::Status;
+use runner::files::{encoding, lines};
+use runner::{cpu, directory, error, memory, programs, trace_spool, worker};
 
 use arguments::Command;
 use error::CliError;
@@ -67,31 +54,6 @@ use error::CliError;
 // The tests of this repository compare their runs through the code of `odradek test`.
 #[doc(hidden)]
 pub use snapshot::check as check_snapshot;
-
-/// The exit status of a command. Scripts rely on these values.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Status {
-    /// The command succeeded and all expectations held.
-    Good = 0,
-    /// An expectation failed.
-    Failed = 1,
-    /// Bad usage or input.
-    BadInput = 2,
-    /// A run ended without a result: it hung, aborted or hit an internal error.
-    Broken = 3,
-    /// Only from `confirm`: the simulated and the real run differ in a condition that may decide the result.
-    NotComparable = 4,
-}
-
-impl From<Verdict> for Status {
-    fn from(verdict: Verdict) -> Status {
-        match verdict {
-            Verdict::Pass => Status::Good,
-            Verdict::Fail => Status::Failed,
-            Verdict::Error => Status::Broken,
-        }
-    }
-}
 
 /// Parses the arguments of this process and runs the command.
 pub fn main() -> ExitCode {
@@ -104,7 +66,9 @@ pub fn main() -> ExitCode {
         }
         Err(help) => help.exit(),
     };
-    match dispatch(arguments.command) {
+    let result = dispatch(arguments.command);
+    runner::interrupt::end_if_requested();
+    match result {
         Ok(status) => ExitCode::from(status as u8),
         Err(error) => {
             // A closed pipe (`odradek show ... | head`) is not an error. Commands whose exit status reports a result

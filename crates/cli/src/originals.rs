@@ -4,6 +4,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use original::location;
+pub use runner::warnings::{UNCHECKED, describe_unchecked};
 use scenario::{Plan, Scenario, System};
 use sim::{OriginalRecord, RunError, RunRecord};
 
@@ -16,8 +17,6 @@ const QUIET_PREPARATION: Duration = Duration::from_secs(4);
 const BASE_TIMEOUT: Duration = Duration::from_secs(900);
 /// The wall seconds that a run may take for each simulated second. It takes about one on an idle machine.
 const TIMEOUT_FACTOR: u32 = 10;
-/// The number of unchecked oracles and conditions that a short result names.
-const MAX_NAMED: usize = 5;
 
 /// Checks that the plan's original can run it, and fills the cache, so that workers neither fail nor all fill it.
 /// `None` for a plan on the built-in brokers.
@@ -53,7 +52,7 @@ pub fn timeout<'a>(given: Option<Duration>, default: Duration, plans: impl IntoI
 /// The number of workers for these plans: `--jobs`, or else one for each core as far as the memory allows.
 pub fn jobs<'a>(given: Option<usize>, plans: impl IntoIterator<Item = &'a Plan>) -> usize {
     let fitting = plans.into_iter().filter_map(crate::memory::originals_that_fit).filter(|_| given.is_none());
-    fitting.fold(crate::worker_pool::size(given), usize::min)
+    fitting.fold(runner::pool::size(given), usize::min)
 }
 
 /// Refuses a plan on an original for a command that needs the built-in brokers. `reason` follows the word "but".
@@ -95,17 +94,6 @@ pub fn fitting_variants(release: &Release, chosen: Vec<Scenario>) -> Result<Vec<
     }
     Ok(kept)
 }
-
-/// Names the first checks that could not judge a run.
-pub fn describe_unchecked(record: &RunRecord) -> Option<String> {
-    let unchecked = &record.original.as_ref().filter(|it| !it.unchecked.is_empty())?.unchecked;
-    let (named, others) = unchecked.split_at(unchecked.len().min(MAX_NAMED));
-    let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
-    Some(format!("{UNCHECKED}{}{more}", named.join(", ")))
-}
-
-/// The beginning of the line that lists the checks which could not judge.
-pub const UNCHECKED: &str = "not checked on the original: ";
 
 /// Describes how the release of a replay differs from the recorded one, if it does.
 pub fn describe_other_release(recorded: &RunRecord, replayed: &RunRecord) -> Option<String> {

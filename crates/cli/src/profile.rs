@@ -5,6 +5,8 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use confirm::Installation;
+use runner::Report;
+pub use runner::report::{NO_SYSTEM, cluster_system, stored_name};
 use scenario::{Flaw, Plan, System};
 use state::ClusterState;
 use trace::Event;
@@ -15,11 +17,7 @@ use crate::error::CliError;
 use crate::report::ClusterReport;
 use crate::report::lanes::Lanes;
 use crate::table::Readers;
-use crate::worker::Report;
 use crate::{activemq, kafka, no_cluster, rabbitmq};
-
-/// The name that stored results have in place of a system's if their plan has no cluster.
-pub const NO_SYSTEM: &str = "none";
 
 /// The result of looking for a real broker on this machine.
 pub type FoundInstallation = Result<Installation, Box<dyn Error>>;
@@ -88,14 +86,4 @@ impl View {
     pub fn of(plan: &Plan) -> &'static View {
         cluster_system(plan).map_or(&no_cluster::VIEW, |system| &Profile::of(system).view)
     }
-}
-
-/// The kind of the plan's cluster, if it has one.
-pub fn cluster_system(plan: &Plan) -> Option<System> {
-    plan.has_cluster().then_some(plan.system)
-}
-
-/// The name under which results store the value of [`cluster_system`].
-pub fn stored_name(system: Option<System>) -> &'static str {
-    system.map_or(NO_SYSTEM, System::name)
 }

@@ -1,8 +1,9 @@
 //! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
 
 use anstyle::{AnsiColor, Style};
+use runner::Report;
 use scenario::System;
-use sim::{Activity, CallerRecord, FlowRecord, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
+use sim::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, RunWarning, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 
@@ -11,7 +12,6 @@ use crate::profile::Profile;
 use crate::programs::output::LAST_LINES_HEADING;
 use crate::programs::warnings::Warnings;
 use crate::story::Kind;
-use crate::worker::Report;
 
 /// Renders everything up to and including the verdict. `verbose` adds the detailed tables and the fingerprint.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
@@ -41,6 +41,11 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     if !details.is_empty() {
         screen.blank();
     }
+    // The verdict explains the first check that is missing, and a failure may be the cause of all.
+    match verbose {
+        true => checks(&mut screen, report.record.checks.iter()),
+        false => checks(&mut screen, report.record.checks.missing().skip(1).filter(|_| report.record.incomplete)),
+    }
     warnings(&mut screen, "", &report.warnings);
     if let Some(programs) = &report.programs {
         program_warnings(&mut screen, &programs.summary.warnings);
@@ -55,6 +60,20 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
 /// Reads a record as the desktop app reads `verdict.json`.
 pub fn outcome(record: &RunRecord) -> figures::outcome::Outcome {
     serde_json::to_value(record).and_then(serde_json::from_value).unwrap_or_default()
+}
+
+/// Adds a line for each check.
+pub fn checks<'a>(screen: &mut Screen, checks: impl Iterator<Item = &'a CheckRecord>) {
+    let lines: Vec<String> = checks.map(describe_check).collect();
+    lines.iter().for_each(|line| screen.paragraph(Style::new(), "", line));
+    if !lines.is_empty() {
+        screen.blank();
+    }
+}
+
+/// Names a check with its result.
+pub fn describe_check(check: &CheckRecord) -> String {
+    format!("{}: {}", check.name(), check.describe_result())
 }
 
 /// Adds the warnings of a run, each after `prefix`.

@@ -3,12 +3,12 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use runner::{Job, Pool, Worker};
 use scenario::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
 
 use crate::error::CliError;
 use crate::progress::LineThrottle;
-use crate::worker::{Job, Worker, WorkerError};
 
 /// The state that the runners of one search share.
 #[derive(Clone)]
@@ -54,35 +54,20 @@ impl Shared {
 }
 
 /// Runs candidates in one worker process, with a timeout for each run.
-pub struct WorkerRunner {
-    worker: Worker,
+pub struct WorkerRunner<'a> {
+    worker: &'a mut Worker,
     timeout: Duration,
     shared: Shared,
 }
 
-impl Runner for WorkerRunner {
+impl Runner for WorkerRunner<'_> {
     fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
         if self.shared.lock().error.is_some() {
             return false;
         }
-        let (trace, again) = (trace::Mode::None, String::new());
-        let job = Job {
-            plan: plan.to_toml(),
-            trace,
-            trace_file: None,
-            variant: None,
-            is_measured: false,
-            has_coverage: false,
-            again,
-        };
-        let has_failed = match self.worker.try_run(&job, self.timeout).map_err(WorkerError::unless_fatal) {
-            Ok(report) => {
-                let mut unexpected = report.record.violations.iter().filter(|violation| !violation.expected);
-                unexpected.any(|violation| violation.signature == wanted)
-                    || report.record.signature().is_some_and(|signature| signature == wanted)
-            }
-            Err(Ok(error)) => error.signature() == wanted,
-            Err(Err(error)) => {
+        let has_failed = match self.worker.run(&Job::new(plan, self.timeout)) {
+            Ok(report) => report.fails_with(wanted),
+            Err(error) => {
                 self.shared.lock().error = Some(error);
                 false
             }
@@ -95,15 +80,15 @@ impl Runner for WorkerRunner {
     }
 }
 
-/// Starts `jobs` workers for a search that tries up to `max_attempts` candidates.
-pub fn search(
+/// Begins a search that tries up to `max_attempts` candidates.
+pub fn search<'a>(
     target: ShrinkTarget,
     timeout: Duration,
-    jobs: usize,
+    pool: &'a mut Pool,
     max_attempts: usize,
     shared: &Shared,
-) -> Result<Search<WorkerRunner>, CliError> {
-    let start_runner = |_| Ok(WorkerRunner { worker: Worker::start()?, timeout, shared: shared.clone() });
-    let workers = (0..jobs.max(1)).map(start_runner).collect::<Result<_, CliError>>()?;
+) -> Result<Search<WorkerRunner<'a>>, CliError> {
+    let workers = pool.workers(max_attempts.max(1)).iter_mut();
+    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared: shared.clone() }).collect();
     Search::new(target, workers, max_attempts).map_err(|error| CliError::input(format!("error: {error}")))
 }

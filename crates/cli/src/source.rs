@@ -2,15 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+pub use runner::files::input::{is_standard_input, on_disk};
 use scenario::{Options, Scenario, ScenarioError};
 
 use crate::error::CliError;
 use crate::{builtin, encoding, input};
-
-/// Whether this path is `-`, which means standard input.
-pub fn is_standard_input(path: &Path) -> bool {
-    path == Path::new("-")
-}
 
 /// A scenario's text.
 pub struct Source {
@@ -74,17 +70,6 @@ fn folder_of(file: &Path) -> PathBuf {
 
 fn current_folder() -> PathBuf {
     std::env::current_dir().unwrap_or_else(|_| ".".into())
-}
-
-/// Returns the file that a path or a scenario name refers to.
-pub fn on_disk(path: &Path) -> Option<PathBuf> {
-    // Not `is_file`: a named pipe can be read too.
-    if path.exists() && !path.is_dir() {
-        return Some(path.to_owned());
-    }
-    let mut file = path.as_os_str().to_owned();
-    file.push(".toml");
-    [PathBuf::from(&file), Path::new("scenarios").join(&file)].into_iter().find(|file| file.is_file())
 }
 
 fn standard_input() -> Result<Source, CliError> {

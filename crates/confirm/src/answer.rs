@@ -179,7 +179,14 @@ mod tests {
     fn add_violation(outcome: &mut Outcome, signature: &str) {
         let oracle = signature.split('/').next().unwrap().to_owned();
         let (signature, at, summary) = (signature.to_owned(), String::new(), String::new());
-        outcome.record.violations.push(ViolationRecord { oracle, expected: false, signature, event: 1, at, summary });
+        outcome.record.violations.push(ViolationRecord {
+            oracle,
+            signature,
+            event: 1,
+            at,
+            summary,
+            ..Default::default()
+        });
     }
 
     fn remove_fault(outcome: &mut Outcome) {

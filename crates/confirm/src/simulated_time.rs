@@ -107,7 +107,14 @@ mod tests {
         let real = RealPlan::for_original(&on_original(plan), &original.events);
         let mut built_in = original.clone();
         let (oracle, signature, at, summary) = ("flow".into(), "flow/missing/a/b".into(), String::new(), String::new());
-        built_in.record.violations.push(ViolationRecord { oracle, expected: false, signature, event: 1, at, summary });
+        built_in.record.violations.push(ViolationRecord {
+            oracle,
+            signature,
+            event: 1,
+            at,
+            summary,
+            ..Default::default()
+        });
         assert_eq!(Comparison::new(&real, &original, &original).answer(), Answer::Agrees);
         assert_eq!(Comparison::new(&real, &built_in, &original).answer(), Answer::Differs);
     }

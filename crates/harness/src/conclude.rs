@@ -6,6 +6,7 @@ use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use plan::Plan;
 use sorted::Map;
 
+use crate::checks::{CheckKind, CheckRecord, Conclusion, of_run};
 use crate::component::{Components, Reporter};
 use crate::faults::Effect;
 use crate::judge::JudgeResults;
@@ -31,10 +32,11 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
         (summary.total.lost, summary.total.unreadable) = (0, 0);
     }
     let vacuities = if is_aborted { Vec::new() } else { vacuity::find(plan, cluster, &run_data, &summary) };
-    let (verdict, reason) = verdict::decide(plan, components, &run_data, &violations, &vacuities, &summary);
+    let checks = of_run::list(plan, &run_data, verdict::error(plan, components, &run_data), &violations, &vacuities);
+    let reason = verdict::describe(plan, components, &run_data, &checks, &violations, &vacuities, &summary);
     let idle_oracles =
         run_data.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
-    let vacuous = vacuities.into_iter().filter_map(|it| it.entry).chain(idle_oracles).collect();
+    let vacuous = vacuities.iter().filter_map(vacuity::Vacuity::entry).chain(idle_oracles).collect();
     let record = RunRecord {
         kind: "run".into(),
         schema: RECORD_SCHEMA,
@@ -42,8 +44,10 @@ pub fn conclude(plan: &Plan, components: &Components, options: &RunOptions, run_
         variant: options.variant.clone(),
         seed: plan.seed,
         schedule_seed: plan.schedule_seed,
-        verdict,
+        verdict: checks.conclusion().verdict(),
         reason,
+        incomplete: checks.conclusion() == Conclusion::Incomplete,
+        checks,
         fingerprint: run_data.fingerprint.map_or_else(String::new, |fingerprint| format!("{fingerprint:016x}")),
         records: records(&summary.total),
         violations,
@@ -122,6 +126,11 @@ fn oracle_record(report: &OracleReport) -> OracleRecord {
 }
 
 fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
+    let id = |finding: &oracle::Finding| {
+        let mut journeys = run_data.results.flows.iter().flat_map(|flow| &flow.journeys);
+        let (_, journey) = journeys.find(|(signature, _)| *signature == finding.signature)?;
+        Some(journey.messages.first()?.id.clone())
+    };
     let record = |finding: &oracle::Finding| ViolationRecord {
         oracle: finding.oracle.to_owned(),
         expected: plan.expect.violation.iter().any(|it| checks::names(it, finding.oracle, &finding.signature))
@@ -130,6 +139,8 @@ fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
         event: finding.event.0,
         at: format!("{:.3}s", finding.at as f64 / 1e9),
         summary: finding.summary.clone(),
+        partition: finding.partition.map(|partition| partition.to_string()),
+        id: id(finding),
     };
     run_data.results.findings.iter().map(record).collect()
 }
@@ -223,10 +234,10 @@ fn coverage_line(record: &RunRecord) -> String {
     let oracles = record.oracles.len();
     let vacuous: Vec<&str> =
         record.oracles.iter().filter(|oracle| oracle.facts == 0).map(|oracle| oracle.oracle.as_str()).collect();
-    let mut others =
-        record.vacuous.iter().filter_map(|entry| entry.split_once(':')).map(|(subject, _)| subject).peekable();
-    if others.peek().is_some() {
-        format!("vacuous  {}", others.chain(vacuous).collect::<Vec<_>>().join(", "))
+    let others = record.checks.missing().filter(|check| check.kind != CheckKind::Always);
+    let others: Vec<String> = others.map(CheckRecord::name).collect();
+    if !others.is_empty() {
+        format!("vacuous  {}", others.iter().map(String::as_str).chain(vacuous).collect::<Vec<_>>().join(", "))
     } else if oracles == 0 {
         // Only a run without a cluster can prove something without an oracle.
         "proved   its conditions, none vacuous".to_owned()

@@ -3,6 +3,7 @@
 //! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 pub mod caller;
+pub mod checks;
 pub mod component;
 pub mod conclude;
 pub mod coverage;

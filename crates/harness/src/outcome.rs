@@ -6,13 +6,15 @@ use serde::{Deserialize, Serialize};
 use state::Digest;
 use trace::Event;
 
+use crate::checks::{CheckKind, CheckRecord, Checks, Conclusion};
+
 /// The overall result of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// Every expectation was met, and the run was not vacuous.
     Pass,
-    /// An expectation failed, or the run was vacuous.
+    /// An expectation failed, or the run is [incomplete](RunRecord::incomplete).
     Fail,
     /// The run could not be carried out, for example because its topics could not be created.
     Error,
@@ -110,7 +112,7 @@ pub struct Percentiles {
 }
 
 /// A failed check, as stored in the run's record.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ViolationRecord {
     /// The oracle's slug.
     pub oracle: String,
@@ -124,12 +126,18 @@ pub struct ViolationRecord {
     pub at: String,
     /// The violation in one sentence.
     pub summary: String,
+    /// The affected partition, as `TOPIC/INDEX`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partition: Option<String>,
+    /// In a run with programs, the id of the first message that violates a flow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
 }
 
 impl ViolationRecord {
     /// Whether the violation concerns one of the brokers' internal topics.
     pub(crate) fn is_internal(&self) -> bool {
-        self.summary.starts_with("__")
+        self.partition.as_ref().is_some_and(|partition| partition.starts_with("__"))
     }
 }
 
@@ -174,6 +182,12 @@ pub struct RunRecord {
     pub verdict: Verdict,
     /// The verdict and its reason in one sentence.
     pub reason: String,
+    /// Whether the verdict is [`Verdict::Fail`] only because a required check was not made.
+    #[serde(default)]
+    pub incomplete: bool,
+    /// The result of each check, from which the verdict follows.
+    #[serde(default)]
+    pub checks: Checks,
     /// The fingerprint, 16 hexadecimal digits; empty on real sockets.
     pub fingerprint: String,
     /// Record counts over all topics.
@@ -237,6 +251,16 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
+    /// The verdict, with an incomplete run apart from a failed one.
+    pub fn conclusion(&self) -> Conclusion {
+        self.checks_or_verdict().conclusion()
+    }
+
+    /// The first fault that had to hit something and did not.
+    pub fn missed_fault(&self) -> Option<&CheckRecord> {
+        self.checks.missing().find(|check| check.kind == CheckKind::Fault)
+    }
+
     /// The verdict for display: [`RunRecord::reason`], except that a run that passes with an expected loss states the
     /// loss.
     pub fn verdict_line(&self) -> String {
@@ -268,20 +292,10 @@ impl RunRecord {
         if self.verdict == Verdict::Pass {
             return None;
         }
-        let first = self.violations.iter().find(|violation| !violation.expected);
-        Some(match first {
-            Some(violation) => violation.signature.clone(),
-            None if self.verdict == Verdict::Error => "broken/setup".into(),
-            None if self.reason.contains("expects a violation") => "missing/expected-violation".into(),
-            None => format!("vacuous/{}", self.first_vacuous_subject()),
-        })
-    }
-
-    /// The first subject in `vacuous`: a fault by its id, `records`, `transactions`, a service or a condition.
-    fn first_vacuous_subject(&self) -> &str {
-        let first = self.vacuous.first().map_or("", String::as_str);
-        let subject = first.split(':').next().unwrap_or_default();
-        subject.strip_prefix("fault ").unwrap_or(subject)
+        match self.violations.iter().find(|violation| !violation.expected) {
+            Some(violation) => Some(violation.signature.clone()),
+            None => self.checks_or_verdict().decisive().map(CheckRecord::signature),
+        }
     }
 }
 

@@ -28,6 +28,8 @@ pub struct RunData {
     pub(crate) setup_error: Option<String>,
     /// `None` unless the brokers are the original ones. The caller of [`run_phases`] fills it in.
     pub original: Option<crate::outcome::OriginalRecord>,
+    /// The checks of the scenario that this run's plan lacks. The caller of [`run_phases`] fills them in.
+    pub left_out: crate::checks::Checks,
     /// The services that are user code.
     pub user_services: Vec<String>,
     /// The output, warnings and files of the programs.
@@ -211,6 +213,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         effects,
         setup_error: run.state.setup_error.take().map(|error| error + &run.state.programs.originals.quote_errors()),
         original: None,
+        left_out: Default::default(),
         user_services: run.user_services.services.keys().cloned().collect(),
         results,
         program_log: run.state.programs.log.take(),

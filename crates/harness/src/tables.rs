@@ -181,7 +181,8 @@ mod tests {
 
     fn violation(summary: String) -> ViolationRecord {
         let (oracle, signature, at) = ("liveness".to_owned(), "liveness/leaderless".to_owned(), "80.000s".to_owned());
-        ViolationRecord { oracle, expected: false, signature, event: 1, at, summary }
+        let partition = summary.split(' ').next().map(str::to_owned);
+        ViolationRecord { oracle, expected: false, signature, event: 1, at, summary, partition, id: None }
     }
 
     #[test]

@@ -1,9 +1,10 @@
-//! Finds checks that could not have failed. Any of them fails the run.
+//! Finds checks that could not have failed. Any of them makes the run incomplete.
 
 use oracle::Summary;
 use plan::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
 use trace::Name;
 
+use crate::checks::{CheckKind, CheckRecord};
 use crate::component::Cluster;
 use crate::faults::Effect;
 use crate::phases::RunData;
@@ -14,29 +15,34 @@ use crate::unacknowledged::UnacknowledgedWrites;
 
 /// One reason why a run proved nothing.
 pub(crate) struct Vacuity {
-    /// The entry in `RunRecord::vacuous`, as `SUBJECT: REASON`. `None` for an oracle, which is listed by its slug.
-    pub entry: Option<String>,
+    /// The check that was not made.
+    pub check: CheckRecord,
     /// The end of the verdict's sentence.
     pub reason: String,
 }
 
 impl Vacuity {
-    fn of(subject: &str, reason: &str) -> Vacuity {
-        let entry = format!("{subject}: {reason}");
-        Vacuity { reason: entry.clone(), entry: Some(entry) }
+    fn of(kind: CheckKind, subject: impl ToString, reason: &str) -> Vacuity {
+        let check = CheckRecord::held(kind, subject).not_checked(reason);
+        Vacuity { reason: format!("{}: {reason}", check.name()), check }
+    }
+
+    /// The entry in `RunRecord::vacuous`. `None` for an oracle, which is listed by its slug.
+    pub fn entry(&self) -> Option<String> {
+        (self.check.kind != CheckKind::Always).then(|| format!("{}: {}", self.check.name(), self.check.reason))
     }
 }
 
 /// Returns all vacuities, the most basic first.
 pub(crate) fn find(plan: &Plan, cluster: Option<&dyn Cluster>, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
     let callers = run_data.callers.iter().filter_map(|(name, result)| Some((name, result.vacuity.as_ref()?)));
-    let mut found: Vec<_> = callers.map(|(name, reason)| Vacuity::of(&format!("caller {name}"), reason)).collect();
+    let mut found: Vec<_> = callers.map(|(name, reason)| Vacuity::of(CheckKind::Caller, name, reason)).collect();
     found.extend(faults(plan, run_data));
     if cluster.is_some() && summary.total.acked == 0 && !plan.producers.is_empty() {
         let Terms { record, acknowledged, .. } = Terms::of(plan.system);
         found.push(Vacuity {
             reason: format!("no {record} was {acknowledged}"),
-            ..Vacuity::of(&format!("{record}s"), &format!("none was {acknowledged}"))
+            ..Vacuity::of(CheckKind::Run, format!("{record}s"), &format!("none was {acknowledged}"))
         });
     }
     // An expected violation is evidence by itself, and may be what keeps services from working.
@@ -45,10 +51,14 @@ pub(crate) fn find(plan: &Plan, cluster: Option<&dyn Cluster>, run_data: &RunDat
         found.extend(services(run_data));
         let idle = evidence::idle_programs(plan, cluster, summary).into_iter();
         let idle = idle.filter(|(service, _)| !run_data.program_log.indirect.contains(*service));
-        found.extend(idle.map(|(service, reason)| Vacuity::of(&format!("service {service}"), &reason)));
+        found.extend(idle.map(|(service, reason)| Vacuity::of(CheckKind::Service, service, &reason)));
     }
     found.extend(flows(run_data));
-    found.extend(if cluster.is_some() { oracles(plan, run_data) } else { without_oracles(plan, run_data) });
+    found.extend(if cluster.is_some() {
+        oracles(plan, run_data)
+    } else {
+        Vec::from_iter(without_oracles(plan, run_data))
+    });
     found.extend(conditions(plan, run_data));
     found.extend(cluster.into_iter().flat_map(|cluster| unnoticed_outages(plan, cluster, run_data)));
     found
@@ -87,11 +97,12 @@ fn faults(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
             let reason =
                 plan.fault_steps.get(&fault.id).map(|step| describe_unreached(step, &run_data.program_log.steps));
             Some(Vacuity::of(
-                &format!("fault {}", fault.id),
+                CheckKind::Fault,
+                &fault.id,
                 reason.as_deref().unwrap_or("its time or condition never came"),
             ))
         }
-        Effect::Nothing(reason) => Some(Vacuity::of(&format!("fault {}", fault.id), &reason)),
+        Effect::Nothing(reason) => Some(Vacuity::of(CheckKind::Fault, &fault.id, &reason)),
     });
     vacuous.collect()
 }
@@ -114,7 +125,7 @@ fn transactions(plan: &Plan, run_data: &RunData, summary: &Summary) -> Option<Va
     let is_planned = producers.chain(processors.map(|it| &it.name)).any(|name| !run_data.user_services.contains(name));
     let is_vacuous = (is_planned || summary.transactions_begun > 0) && summary.transactions_committed == 0;
     let reason = "no transaction was committed".into();
-    is_vacuous.then(|| Vacuity { reason, ..Vacuity::of("transactions", "none was committed") })
+    is_vacuous.then(|| Vacuity { reason, ..Vacuity::of(CheckKind::Run, "transactions", "none was committed") })
 }
 
 /// Finds services that gave up before they had written or read anything.
@@ -126,34 +137,42 @@ fn services(run_data: &RunData) -> Vec<Vacuity> {
     let is_idle =
         |name: &&str| !run_data.results.state.clients.keys().any(|node| service(node) == *name && has_worked(node));
     let idle = failed.into_iter().filter(is_idle);
-    idle.map(|name| Vacuity::of(&format!("service {name}"), "it failed before it had written or read a record"))
-        .collect()
+    idle.map(|name| Vacuity::of(CheckKind::Service, name, "it failed before it had written or read a record")).collect()
 }
 
 /// Finds the flows that could not be judged, or only in part.
 fn flows(run_data: &RunData) -> impl Iterator<Item = Vacuity> {
     let flows = run_data.results.flows.iter();
-    flows.filter_map(|flow| Some(Vacuity::of(&format!("flow {}", flow.name), flow.vacuity.as_ref()?)))
+    flows.filter_map(|flow| Some(Vacuity::of(CheckKind::Flow, &flow.name, flow.vacuity.as_ref()?)))
 }
 
-/// Reports an explicitly named oracle that checked nothing, or that no oracle checked anything.
-fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
+/// Reports the explicitly named oracles that checked nothing, or that no oracle checked anything.
+fn oracles(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
     let mut nonvacuous = run_data.results.reports.iter().filter(|report| !report.vacuous);
-    if let Some(slug) = plan.expect.named_oracles().find(|slug| !nonvacuous.clone().any(|report| report.slug == *slug))
-    {
-        return Some(Vacuity { entry: None, reason: format!("`always` asks for {slug}, which had nothing to judge") });
+    let idle = plan.expect.named_oracles().filter(|slug| !nonvacuous.clone().any(|report| report.slug == *slug));
+    let vacuity = |slug| Vacuity {
+        reason: format!("`always` asks for {slug}, which had nothing to judge"),
+        ..Vacuity::of(CheckKind::Always, slug, "it had nothing to judge")
+    };
+    let mut found: Vec<Vacuity> = idle.map(vacuity).collect();
+    if found.is_empty() && nonvacuous.next().is_none() {
+        found.push(Vacuity::of(CheckKind::Run, "oracles", "none of those in `always` had anything to judge"));
     }
-    nonvacuous.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))
+    found
 }
 
 /// Reports that a run without a cluster, which has no oracles, had no check or nothing to apply its checks to.
 fn without_oracles(plan: &Plan, RunData { results, program_log, .. }: &RunData) -> Option<Vacuity> {
     let has_conditions = !(plan.expect.never.is_empty() && plan.expect.eventually.is_empty());
     if plan.flows.is_empty() && !has_conditions && !results.has_user_checks && !checks::can_fail(plan) {
-        return Some(Vacuity::of("checks", "the scenario has none; add `flows`, `never` or `eventually` to [expect]"));
+        return Some(Vacuity::of(
+            CheckKind::Run,
+            "checks",
+            "the scenario has none; add `flows`, `never` or `eventually` to [expect]",
+        ));
     }
     let is_idle = results.fact_count == 0 && program_log.lines.is_empty();
-    is_idle.then(|| Vacuity::of("programs", "none called a route of a stub or printed a line"))
+    is_idle.then(|| Vacuity::of(CheckKind::Run, "programs", "none called a route of a stub or printed a line"))
 }
 
 /// Finds the conditions that were met because `blocked` misses the outages of producers without acknowledgements.
@@ -161,15 +180,17 @@ fn unnoticed_outages(plan: &Plan, cluster: &dyn Cluster, run_data: &RunData) -> 
     let writes = UnacknowledgedWrites { plan, run_data };
     let never = plan.expect.never.iter().filter(|it| it.holds(&writes) == Some(false));
     let eventually = plan.expect.eventually.iter().map(|it| &it.that).filter(|it| it.holds(&writes) == Some(true));
-    let conditions = never.map(|it| ("never", it)).chain(eventually.map(|it| ("eventually", it)));
+    let conditions = never
+        .map(|it| (CheckKind::Never, "never", it))
+        .chain(eventually.map(|it| (CheckKind::Eventually, "eventually", it)));
     // Such a producer is still blocked while it has no connection.
     let is_violated = |signature: String| run_data.results.findings.iter().any(|it| it.signature == signature);
     let reason = format!(
         "a producer with {} does not notice an outage; let it wait for responses, or use `leaderless`",
         cluster.wording().unacknowledged
     );
-    let met = conditions.filter(|(key, condition)| !is_violated(format!("{key}/{condition}")));
-    met.map(|(key, condition)| Vacuity::of(&format!("{key} {condition}"), &reason)).collect()
+    let met = conditions.filter(|(_, key, condition)| !is_violated(format!("{key}/{condition}")));
+    met.map(|(kind, _, condition)| Vacuity::of(kind, condition, &reason)).collect()
 }
 
 /// Finds `never` and `eventually` conditions that could not have failed.
@@ -183,15 +204,15 @@ fn conditions(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
         is_open || of_topic.any(|partition| index.is_none_or(|index| partition.index == index as i32))
     };
     let bounds = Bounds { plan, is_written: &is_written };
-    let vacuity = |key: &str, condition: &Condition, bound: Bound| {
-        Vacuity::of(&format!("{key} {condition}"), &format!("it cannot fail, since {bound}"))
+    let vacuity = |kind: CheckKind, condition: &Condition, bound: Bound| {
+        Vacuity::of(kind, condition, &format!("it cannot fail, since {bound}"))
     };
-    let never = plan.expect.never.iter().filter_map(|it| Some(vacuity("never", it, bounds.always_false(it)?)));
+    let never = plan.expect.never.iter().filter_map(|it| Some(vacuity(CheckKind::Never, it, bounds.always_false(it)?)));
     let eventually = plan.expect.eventually.iter().map(|it| &it.that);
-    let eventually = eventually.filter_map(|it| Some(vacuity("eventually", it, bounds.always_true(it)?)));
+    let eventually = eventually.filter_map(|it| Some(vacuity(CheckKind::Eventually, it, bounds.always_true(it)?)));
     let unknown = run_data.results.never_known.iter();
     let unknown = unknown.map(|it| {
-        Vacuity::of(&format!("never {it}"), "it cannot fail, since its subject never existed or had no known value")
+        Vacuity::of(CheckKind::Never, it, "it cannot fail, since its subject never existed or had no known value")
     });
     never.chain(eventually).chain(unknown).collect()
 }

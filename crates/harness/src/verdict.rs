@@ -1,66 +1,82 @@
-//! Decides a run's verdict, and says why in one sentence. A run passes only if no check failed and none was vacuous.
+//! Says in one sentence why a run's checks give its verdict.
 
 use oracle::{AbortReason, FateRow, RecordCounts, Summary};
 use plan::{Plan, Terms};
 
+use crate::checks::{CheckRecord, Checks, Conclusion};
 use crate::component::Components;
 use crate::fates;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
-use crate::program::server::checks;
 use crate::program::{Failure, evidence};
 use crate::vacuity::Vacuity;
 
 /// The beginning of the reason of a run that passes with an expected violation.
 pub(crate) const EXPECTED_VIOLATION: &str = "PASS: the expected violation was found";
 
-/// Returns the verdict and its reason.
-pub(crate) fn decide(
+/// The reason why the run could not be carried out, if it could not.
+pub(crate) fn error(plan: &Plan, components: &Components, run_data: &RunData) -> Option<String> {
+    match (&run_data.setup_error, &run_data.program_failure) {
+        (Some(error), _) => {
+            let (topic, error) = (Terms::of(plan.system).topic, components.reporter().explain_setup_error(plan, error));
+            Some(format!("the {topic}s could not be created: {error}"))
+        }
+        (None, Some(Failure::Run { verdict: Verdict::Error, .. })) => program_failure(run_data),
+        _ => None,
+    }
+}
+
+/// The reason why a program ended the run early, if one did.
+fn program_failure(run_data: &RunData) -> Option<String> {
+    let Some(Failure::Run { message, problem, .. }) = &run_data.program_failure else { return None };
+    // A program that a broker refuses may exit, or fail to declare its queues.
+    let refusal =
+        run_data.results.folds.client_error.as_ref().filter(|_| matches!(*problem, "crash-loop" | "undeclared"));
+    Some(refusal.map_or(message.clone(), |error| format!("{message}; {error}")))
+}
+
+/// Returns the verdict with its reason.
+pub(crate) fn describe(
     plan: &Plan,
     components: &Components,
     run_data: &RunData,
+    checks: &Checks,
     violations: &[ViolationRecord],
     vacuities: &[Vacuity],
     summary: &Summary,
-) -> (Verdict, String) {
-    let (cluster, reporter) = (components.cluster(), components.reporter());
-    if let Some(error) = &run_data.setup_error {
-        let (topic, error) = (Terms::of(plan.system).topic, reporter.explain_setup_error(plan, error));
-        return (Verdict::Error, format!("ERROR: the {topic}s could not be created: {error}"));
-    }
-    if let Some(Failure::Run { verdict, message, problem }) = &run_data.program_failure {
-        // A program that a broker refuses may exit, or fail to declare its queues.
-        let refusal =
-            run_data.results.folds.client_error.as_ref().filter(|_| matches!(*problem, "crash-loop" | "undeclared"));
-        let refusal = refusal.map(|error| format!("; {error}")).unwrap_or_default();
-        return (*verdict, format!("{}: {message}{refusal}", if *verdict == Verdict::Fail { "FAIL" } else { "ERROR" }));
+) -> String {
+    let (cluster, reporter, label) = (components.cluster(), components.reporter(), checks.conclusion().label());
+    if let Some(reason) = error(plan, components, run_data).or_else(|| program_failure(run_data)) {
+        return format!("{label}: {reason}");
     }
     let errors =
         reporter.describe_errors(plan, run_data, summary) + &evidence::describe_differences(plan, cluster, summary);
     let flows = run_data.results.flows.iter().filter_map(|flow| flow.success.as_ref());
     let flows: String = flows.map(|flow| format!("flow {flow}; ")).collect();
-    match failure(plan, run_data, violations, vacuities) {
-        Some(failure) => (Verdict::Fail, format!("FAIL: {failure}{errors}")),
+    match checks.decisive() {
+        Some(check) => format!("{label}: {}{errors}", failure(run_data, check, violations, vacuities)),
         None if plan.expect.violation.is_empty() => {
             let unchecked = evidence::describe_unchecked(plan, cluster, summary, &run_data.results.state);
-            (
-                Verdict::Pass,
-                format!("PASS: {flows}{}{errors}{unchecked}", reporter.describe_counts(plan, run_data, summary)),
-            )
+            format!("{label}: {flows}{}{errors}{unchecked}", reporter.describe_counts(plan, run_data, summary))
         }
         None => match reporter.describe_expected_loss(plan, summary) {
-            Some(loss) => (Verdict::Pass, format!("PASS: {flows}{loss}")),
+            Some(loss) => format!("{label}: {flows}{loss}"),
             None => {
                 let (expected, flows) = (plan.expect.violation.join(", "), flows.trim_end_matches("; "));
                 let separator = if flows.is_empty() { "" } else { "; " };
-                (Verdict::Pass, format!("{EXPECTED_VIOLATION}: {expected}{separator}{flows}"))
+                format!("{EXPECTED_VIOLATION}: {expected}{separator}{flows}")
             }
         },
     }
 }
 
-/// The first reason to fail the run.
-fn failure(plan: &Plan, run_data: &RunData, violations: &[ViolationRecord], vacuities: &[Vacuity]) -> Option<String> {
+/// The first reason why the run does not pass.
+fn failure(
+    run_data: &RunData,
+    decisive: &CheckRecord,
+    violations: &[ViolationRecord],
+    vacuities: &[Vacuity],
+) -> String {
     let unexpected = violations.iter().filter(|violation| !violation.expected);
     let count = unexpected.clone().count();
     // The user's own topics come first.
@@ -69,13 +85,13 @@ fn failure(plan: &Plan, run_data: &RunData, violations: &[ViolationRecord], vacu
         let mut records = run_data.results.flows.iter().filter_map(|flow| flow.record.as_ref());
         let mistake = records.find_map(|record| record.mistakes.get(&unexpected.signature));
         let mistake = mistake.map(|mistake| format!(". Mistake: {}", mistake.text)).unwrap_or_default();
-        return Some(format!("{}: {}{mistake}{more}", unexpected.oracle, unexpected.summary));
+        return format!("{}: {}{mistake}{more}", unexpected.oracle, unexpected.summary);
     }
-    let fired = |slug: &String| violations.iter().any(|it| checks::names(slug, &it.oracle, &it.signature));
-    if let Some(missing) = plan.expect.violation.iter().find(|slug| !fired(slug)) {
-        return Some(format!("the scenario expects a violation of {missing}, and none was found"));
+    match vacuities.iter().find(|vacuity| vacuity.check == *decisive) {
+        Some(vacuity) => format!("the run proved nothing: {}", vacuity.reason),
+        None if decisive.conclusion() == Conclusion::Fail => decisive.reason.clone(),
+        None => format!("{} was not checked: {}", decisive.name(), decisive.reason),
     }
-    vacuities.first().map(|vacuity| format!("the run proved nothing: {}", vacuity.reason))
 }
 
 /// Describes what became of the records, on any kind of broker. `total` is their number with its noun. Records that were

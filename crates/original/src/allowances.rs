@@ -35,7 +35,7 @@ mod tests {
         let named = |signature: &str| {
             let (oracle, signature) = (signature.split('/').next().unwrap().into(), signature.into());
             let (at, summary) = Default::default();
-            let violation = ViolationRecord { oracle, expected: false, signature, event: 1, at, summary };
+            let violation = ViolationRecord { oracle, signature, event: 1, at, summary, ..Default::default() };
             of_unknown_causes(&plan, &[violation]).into_iter().map(|it| it.signature).collect::<Vec<_>>()
         };
         assert!(named("duplicate/polled").contains(&"unknown-cause/duplicate/forgotten".into()));

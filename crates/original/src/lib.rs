@@ -47,6 +47,12 @@ pub struct Prepared {
 }
 
 impl Prepared {
+    /// The reason why [`Prepared::plan`] lacks a check of the scenario.
+    pub fn reason_to_leave_out(&self, check: &harness::checks::CheckRecord) -> String {
+        let known = self.unchecked.iter().find(|(name, _)| *name == check.name());
+        known.map_or("it needs events from inside the brokers", |(_, reason)| reason).to_owned()
+    }
+
     /// A warning for each check that the scenario asks for and the run cannot make, and the product's own.
     pub fn warnings(&self) -> impl Iterator<Item = Warning> {
         let warning = |(check, reason): &(String, String)| {

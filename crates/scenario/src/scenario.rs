@@ -23,6 +23,7 @@ pub struct Scenario {
     /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
     pub(crate) tests_crash_points: bool,
+    pub(crate) single_instances: Vec<String>,
     pub(crate) layout: Layout,
     /// The input, which is parsed again with the settings that a seed draws.
     pub(crate) source: Source,
@@ -37,6 +38,12 @@ impl Scenario {
     /// The table `[original]`, with its paths as they are written.
     pub fn original(&self) -> &crate::Original {
         &self.draft.original
+    }
+
+    /// The programs for which the scenario itself says `count = 1`.
+    #[doc(hidden)]
+    pub fn single_instances(&self) -> &[String] {
+        &self.single_instances
     }
 
     /// Whether `odradek test` also tries the crash points of the programs: `expect.crash_points`.

@@ -11,8 +11,6 @@ mod user_services;
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use scenario::{Plan, SEED_LIMIT, Terms};
 
@@ -160,22 +158,12 @@ impl<R: Runner> Search<R> {
                 return None;
             }
             self.attempts += batch.len();
-            let next = AtomicUsize::new(0);
-            let found: Mutex<Vec<Option<Plan>>> = Mutex::new(vec![None; batch.len()]);
-            std::thread::scope(|scope| {
-                for runner in &mut self.runners {
-                    let (target, next, found) = (&self.target, &next, &found);
-                    scope.spawn(move || {
-                        while let Some((index, plan)) = Some(next.fetch_add(1, Ordering::Relaxed))
-                            .and_then(|index| Some((index, batch.get(index)?)))
-                        {
-                            let failed = target.fails(plan, runner);
-                            found.lock().expect("the lock is not poisoned")[index] = failed;
-                        }
-                    });
-                }
+            let target = &self.target;
+            let found: Vec<Option<Plan>> = std::thread::scope(|scope| {
+                let pairs = self.runners.iter_mut().zip(batch);
+                let runs: Vec<_> = pairs.map(|(runner, plan)| scope.spawn(|| target.fails(plan, runner))).collect();
+                runs.into_iter().map(|run| run.join().expect("a runner does not panic")).collect()
             });
-            let found = found.into_inner().expect("the lock is not poisoned");
             for (plan, failed) in batch.iter().zip(found) {
                 match failed {
                     Some(smaller) => return Some(smaller),

@@ -25,6 +25,7 @@ pub use assemble::{first_mark, tables};
 #[allow(deprecated)]
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
 pub use harness::caller::CallerRecord;
+pub use harness::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion};
 pub use harness::component::ExternalNodeFn;
 pub use harness::coverage::{Coverage, ReachedState};
 pub use harness::flows::FlowRecord;

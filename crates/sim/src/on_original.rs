@@ -29,5 +29,6 @@ fn train(plan: &Plan, new: NewOriginal) -> Result<(), String> {
     let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
     let run_data = simulate(plan, Some(&new), &options, &UserServices::default(), Extras::default(), None);
     let record = conclude(plan, &options, run_data.map_err(|error| error.to_string())?).record;
-    if record.verdict == Verdict::Error { Err(record.reason.replacen("ERROR: ", "", 1)) } else { Ok(()) }
+    let error = record.checks.decisive().filter(|_| record.verdict == Verdict::Error);
+    error.map_or(Ok(()), |check| Err(check.reason.clone()))
 }

@@ -145,10 +145,11 @@ fn run_detailed(
 ) -> Result<DetailedOutcome, RunError> {
     program::check_plan(plan, user_services).map_err(RunError::Program)?;
     let original = crate::on_original::prepare(plan)?;
-    let plan = original.as_ref().map_or(plan, |original| &original.plan);
+    let (written, plan) = (plan, original.as_ref().map_or(plan, |original| &original.plan));
     let mut run_data = simulate(plan, original.as_ref().map(|it| &it.new), options, user_services, extras, sink)?;
     if let Some(original) = &original {
         run_data.original = Some(original.record.clone());
+        run_data.left_out = crate::Checks::left_out(written, plan, &|check| original.reason_to_leave_out(check));
         run_data.warnings.extend(original.warnings());
     }
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));

@@ -16,14 +16,18 @@ def crash_points(
     budget: str | None = None,
     jobs: int | None = None,
     original: str | os.PathLike[str] | None = None,
+    allow_incomplete: bool = False,
+    fail_fast: bool = False,
 ) -> None:
-    """Runs `odradek sweep --crash-points`, and raises `ScenarioFailed` with the table if a trial fails.
+    """Runs `odradek sweep --crash-points`, and raises `ScenarioFailed` with the table if a trial fails or is missing.
 
-    The arguments are `--variant`, `--set`, `--budget`, `--jobs` and `--original`. The table and the failing runs stay in
-    `runs/crash-points`.
+    `overrides` is `--set`, and the other arguments are the options of the same name. The table and the failing
+    runs stay in `runs/crash-points`.
     """
     __tracebackhide__ = True  # pytest then reports a failure at the caller's line
     options = [f"--set={path}={value}" for path, value in (overrides or {}).items()]
     values = {"variant": variant, "budget": budget, "jobs": jobs, "original": None if original is None else os.fspath(original)}
     options += [f"--{name}={value}" for name, value in values.items() if value is not None]
+    options += ["--allow-incomplete"] if allow_incomplete else []
+    options += ["--fail-fast"] if fail_fast else []
     run_scenarios(["sweep", "--crash-points", *options, "--", os.fspath(scenario)], heading=os.fspath(scenario))

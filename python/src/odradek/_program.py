@@ -32,5 +32,5 @@ def run_scenarios(arguments: list[str], heading: str = "") -> None:
         raise ScenarioFailed(output)
     if result.returncode != 0:
         raise OdradekError(output)
-    if "\nwarning:" in output:
+    if "\nwarning:" in output or "INCOMPLETE" in output:
         warnings.warn(output, stacklevel=3)

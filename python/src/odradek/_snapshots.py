@@ -14,6 +14,7 @@ def test(
     accept: bool = False,
     jobs: int | None = None,
     original: str | os.PathLike[str] | None = None,
+    allow_incomplete: bool = False,
 ) -> None:
     """Runs `odradek test`, and raises `ScenarioFailed` if a scenario fails or its snapshot is new or changed.
 
@@ -23,6 +24,7 @@ def test(
     values = {"filter": filter, "snapshots": None if snapshots is None else os.fspath(snapshots), "jobs": jobs}
     values["original"] = None if original is None else os.fspath(original)
     options = [f"--{name}={value}" for name, value in values.items() if value is not None]
+    options += ["--allow-incomplete"] if allow_incomplete else []
     options += ["--accept"] if accept else []
     run_scenarios(["test", *options, "--", *(os.fspath(path) for path in paths)])
 

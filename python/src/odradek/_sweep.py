@@ -17,6 +17,7 @@ def sweep(
     overrides: Mapping[str, str] | None = None,
     jobs: int | None = None,
     original: str | os.PathLike[str] | None = None,
+    allow_incomplete: bool = False,
 ) -> None:
     """Runs a scenario with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
 
@@ -30,6 +31,7 @@ def sweep(
     options += [f"--set={path}={value}" for path, value in (overrides or {}).items()]
     values = {"variant": variant, "jobs": jobs, "original": None if original is None else os.fspath(original)}
     options += [f"--{name}={value}" for name, value in values.items() if value is not None]
+    options += ["--allow-incomplete"] if allow_incomplete else []
     # A new folder keeps the sweep from resuming an earlier one.
     with tempfile.TemporaryDirectory() as results:
         options += [f"--out={results}", f"--ledger={results}/ledger.jsonl"]

@@ -3,6 +3,8 @@
 //! By default a sample runs. `ODRADEK_ALL_SEEDS` runs every combination under several seeds.
 
 mod allowances;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod commands;
 mod consumers;
 mod harm;
 mod scenarios;

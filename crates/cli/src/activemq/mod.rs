@@ -7,6 +7,7 @@ mod state;
 
 use ::serve::ActiveMqOptions;
 use confirm::{ActiveMq, Installation};
+use runner::Report;
 use scenario::Plan;
 
 use crate::arguments::Confirm;
@@ -14,7 +15,6 @@ use crate::commands::confirm::given_folder;
 use crate::profile::{FoundInstallation, Profile, View};
 use crate::queue::readers::QueueConsumers;
 use crate::queue::report::QueueReport;
-use crate::worker::Report;
 
 /// The environment variable with the default for `--activemq`.
 const FOLDER_ENV: &str = "ODRADEK_ACTIVEMQ";

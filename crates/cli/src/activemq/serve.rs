@@ -7,7 +7,7 @@ use serve::ActiveMqProtocol::{OpenWire, Stomp};
 use serve::{ActiveMqOptions, ActiveMqSetup};
 
 use crate::arguments::Serve;
-use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
+use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options, to_cli_error};
 use crate::error::CliError;
 use crate::kafka::serve::refuse_kafka_options;
 use crate::rabbitmq::serve::rabbitmq_options;
@@ -23,7 +23,8 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         bind: arguments.bind,
         advertise: arguments.advertise.clone(),
         settings: arguments.settings(),
-    })?;
+    })
+    .map_err(to_cli_error)?;
     setup.set_users(&arguments.users()?);
     let mut protocols = [(OpenWire, arguments.openwire_port), (Stomp, arguments.stomp_port)];
     // Given ports come first, so that a default gives way to them.
@@ -31,11 +32,11 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     for (protocol, first_port) in protocols {
         // A cluster on another --port may run beside the one that has the customary ports.
         if first_port.is_some() || port != default_port {
-            setup.serve_from(protocol, first_port.unwrap_or(0))?;
+            setup.serve_from(protocol, first_port.unwrap_or(0)).map_err(to_cli_error)?;
         } else if let Err(taken) = setup.serve_on_default_ports(protocol) {
             let option = protocol.option();
             errln!("warning: port {taken} is taken, so free ports are used instead; choose them with {option}");
-            setup.serve_from(protocol, 0)?;
+            setup.serve_from(protocol, 0).map_err(to_cli_error)?;
         }
     }
     let (setup, tls, has_users) = (Arc::new(setup), arguments.tls, !arguments.user.is_empty());

@@ -161,6 +161,9 @@ pub struct Run {
     /// Also print latency percentiles, each oracle's checks and the fingerprint.
     #[arg(long, short)]
     pub verbose: bool,
+    /// Exit with status 0 if no check failed, even if some were not made.
+    #[arg(long)]
+    pub allow_incomplete: bool,
     /// Print one JSON object a run instead of text.
     #[arg(long)]
     pub json: bool,
@@ -234,6 +237,9 @@ pub struct Sweep {
     pub out: Option<PathBuf>,
     #[command(flatten)]
     pub changes: Changes,
+    /// Exit with status 0 if no check failed, even if some were not made.
+    #[arg(long)]
+    pub allow_incomplete: bool,
     /// Print one JSON object a run, and a summary at the end, instead of text.
     #[arg(long)]
     pub json: bool,
@@ -254,6 +260,9 @@ pub struct Merge {
     /// The file that records when each failure was first and last seen.
     #[arg(long, value_name = "FILE", default_value = "runs/ledger.jsonl")]
     pub ledger: PathBuf,
+    /// Exit with status 0 if no check failed, even if some were not made.
+    #[arg(long)]
+    pub allow_incomplete: bool,
     /// Print the summary as one JSON object.
     #[arg(long)]
     pub json: bool,

@@ -38,6 +38,9 @@ pub struct Test {
     /// Write a report as JUnit XML.
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
+    /// Exit with status 0 if no check failed, even if some were not made.
+    #[arg(long)]
+    pub allow_incomplete: bool,
     /// Print one JSON object a test, and a summary at the end, instead of text.
     #[arg(long)]
     pub json: bool,

@@ -1,11 +1,11 @@
 //! Runs the scenarios of `odradek assess`, and renders the result for the terminal, as JSON, as HTML, as SARIF and as a patch.
 
+pub mod batches;
 pub mod gate;
 pub mod html;
 pub mod json;
 pub mod patch;
 pub mod repeat;
-pub mod runner;
 pub mod sarif;
 pub mod scenario_folder;
 pub mod terminal;

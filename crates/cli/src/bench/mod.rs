@@ -5,7 +5,7 @@
 //! an interrupted bench resumes. With `--cpu`, [`compare`] measures general searches instead.
 
 pub mod compare;
-pub mod runner;
+pub mod parts;
 pub mod score;
 pub mod table;
 

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 
 use assess::{Assessment, ChangeOptions, Error, PatchScope, RunReference};
 use deployment::{Deployment, Options};
+use runner::Pool;
 
 use crate::arguments::Assess;
+use crate::assess::batches::{self, PoolRunner};
 use crate::assess::gate::Gate;
 use crate::assess::repeat::Repeat;
-use crate::assess::runner::{self, PoolRunner};
 use crate::assess::terminal::{self, understood};
 use crate::assess::{Report, html, json, patch, sarif, scenario_folder};
 use crate::error::CliError;
-use crate::worker_pool::WorkerPool;
 use crate::{Status, deployment_files, output};
 
 /// Reads the files, and assesses them unless the arguments ask for less.
@@ -35,7 +35,7 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
     if !arguments.json {
         understood::screen(&deployment, arguments.verbose).print()?;
     }
-    let mut runner = PoolRunner::new(WorkerPool::start(arguments.jobs)?, None);
+    let mut runner = PoolRunner::new(Pool::new(arguments.jobs), None);
     let assessment = run_all(&mut runner).map_err(|error| to_cli_error(error, &from_files))?;
     for location in gate.unmatched(&assessment) {
         errln!("warning: {location}: no finding has this id; remove the line if the finding is fixed");
@@ -122,7 +122,7 @@ fn run_scenario(
     name: &str,
     repeat: &Repeat,
 ) -> Result<Status, CliError> {
-    let mut runner = PoolRunner::new(WorkerPool::start(arguments.jobs)?, Some(name));
+    let mut runner = PoolRunner::new(Pool::new(arguments.jobs), Some(name));
     match run_all(&mut runner) {
         Ok(_) | Err(Error::Stopped) => {}
         Err(error) => return Err(to_cli_error(error, repeat)),
@@ -134,7 +134,7 @@ fn run_scenario(
         )));
     };
     drop(runner);
-    let plan = runner::plan(&scenario, arguments.seed.unwrap_or(1)).map_err(CliError::broken)?;
+    let plan = batches::plan(&scenario, arguments.seed.unwrap_or(1)).map_err(CliError::broken)?;
     super::run::run_generated(plan, arguments.verbose, arguments.json)
 }
 

@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ValueEnum;
+use runner::COMMIT;
 use scenario::{Flaw, System};
 
 use super::shell_quote;
 use crate::Status;
 use crate::arguments::{Flaws, SearchKind};
 use crate::bench::compare::{self, CompareOptions};
-use crate::bench::runner::{BenchOptions, run_benches};
+use crate::bench::parts::{BenchOptions, run_benches};
 use crate::bench::table::{self, BenchInfo};
 use crate::bench::{Bench, score::Score};
 use crate::error::CliError;
 use crate::output;
-use crate::worker::COMMIT;
 
 /// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
 pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
@@ -37,7 +37,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             .map_or(Ok(Default::default()), table::reasons)?,
     };
     arguments.markdown.as_deref().map(|path| output::check(path, output::Kind::BenchPage)).transpose()?;
-    let jobs = crate::worker_pool::size(arguments.jobs);
+    let jobs = runner::pool::size(arguments.jobs);
     let options = BenchOptions {
         ranges: &ranges,
         jobs,

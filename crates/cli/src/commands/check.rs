@@ -2,8 +2,8 @@
 
 use std::io::Write;
 use std::path::Path;
-use std::time::Duration;
 
+use runner::{Job, Worker};
 use trace::Mode;
 
 use super::diff::{self, NamedTrace};
@@ -15,7 +15,6 @@ use crate::arguments::Check;
 use crate::directory::TRACE;
 use crate::error::CliError;
 use crate::progress::RunProgress;
-use crate::worker::{Job, Worker};
 use crate::{input, originals, output, programs};
 
 /// Checks a scenario, or each one of a folder.
@@ -34,36 +33,30 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
     for variant in variants.iter().filter(|it| it.original().is_selected()) {
         originals::prepare(&input::resolve(variant, Some(seeds.start), None)?)?;
     }
-    let (mut traced, mut untraced) = (Worker::start()?, Worker::start()?);
+    let (mut traced, mut untraced) = (Worker::default(), Worker::default());
     let cases = seeds.flat_map(|seed| variants.iter().map(move |variant| (seed, variant)));
     let file = path.display().to_string();
     let mut total = 0_u64;
     for (seed, scenario) in cases {
         total += 1;
         let plan = input::resolve(scenario, Some(seed), None)?;
-        let timeout = run_timeout(&plan);
-        let job = |trace| Job {
-            plan: plan.to_toml(),
-            trace,
-            trace_file: None,
-            variant: None,
-            is_measured: false,
-            has_coverage: false,
-            again: format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1),
-        };
+        let again = format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1);
+        let job = Job { again, ..Job::new(&plan, run_timeout(&plan)) };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();
         let mut progress = RunProgress::new(format!("{}, {name}seed {seed}", plan.name), &plan);
         // Run both processes concurrently.
         let (left, right) = std::thread::scope(|scope| {
             let left = scope.spawn(|| {
                 // Show the progress of the traced run, which is the slower one.
-                traced.run_with_progress(&job(Mode::Full), timeout, &mut |simulated| progress.reached(simulated))
+                traced.run_with_progress(&Job { trace: Mode::Full, ..job.clone() }, &mut |simulated| {
+                    progress.reached(simulated)
+                })
             });
-            let right = untraced.run(&job(Mode::None), timeout);
+            let right = untraced.run(&job);
             (left.join().expect("the thread only waits for a process"), right)
         });
         progress.finish();
-        let (left, right) = (left?, right?);
+        let (left, right) = (left?.finished()?, right?.finished()?);
         let warnings = left.programs.map(|programs| programs.summary.warnings.paragraphs());
         let (left, right) = (left.record, right.record);
         if warnings.is_some() && programs::fails_at_start(&left) {
@@ -78,7 +71,7 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         }
         status = Status::Failed;
         writeln!(out, "{name}seed {seed}: NOT DETERMINISTIC: {} and {}", left.fingerprint, right.fingerprint)?;
-        print_first_difference(&mut out, &job(Mode::Full), timeout)?;
+        print_first_difference(&mut out, &job)?;
         if let Some(warnings) = warnings {
             writeln!(out, "\n{}", programs::causes_of_difference(&plan))?;
             warnings.iter().try_for_each(|warning| writeln!(out, "warning: {}", state::one_line(warning)))?;
@@ -90,13 +83,12 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
 }
 
 /// Repeats the job twice with full traces and prints the first difference.
-fn print_first_difference(out: &mut impl Write, job: &Job, timeout: Duration) -> Result<(), CliError> {
+fn print_first_difference(out: &mut impl Write, job: &Job<'_>) -> Result<(), CliError> {
     let mut traces = Vec::new();
     for _ in 0..2 {
         let folder = temp_folder()?;
         let file = folder.path().join(TRACE);
-        let job = Job { trace_file: Some(file.clone()), ..job.clone() };
-        Worker::start()?.run(&job, timeout)?;
+        Worker::default().run(&job.traced(file.clone()))?.finished()?;
         traces.push(input::trace(&file)?.1);
     }
     let (left, right) =

@@ -2,14 +2,16 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+
+use runner::{Limits, Pool, interrupt};
+use scenario::Scenario;
+use sim::Conclusion;
 
 use super::program;
 use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};
-use crate::crash_points::{self, Options, Table, store};
+use crate::crash_points::{self, Journal, Options, Search, Table, store};
 use crate::error::CliError;
 use crate::sweep::markdown;
-use crate::worker_pool::WorkerPool;
 use crate::{Status, input, originals, output};
 
 /// Prints a table for each scenario and seed.
@@ -37,43 +39,66 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("crash-points"));
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     output::check(&out.join(store::FILE), output::Kind::CrashPoints)?;
-    let invalid = |file: &&Path| Table::missing(file.display().to_string(), 0, "the scenario is invalid");
-    let invalid: Vec<Table> = loaded.invalid.iter().map(invalid).collect();
-
+    let invalid: Vec<Table> =
+        loaded.invalid.iter().map(|it| Table::of_invalid_file(it.display().to_string())).collect();
     let options = Options {
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
-        deadline: arguments.budget.map(|budget| Instant::now() + budget),
-        fail_fast: arguments.fail_fast,
+        limits: Limits::new(arguments.budget, arguments.fail_fast),
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
     };
-    let (mut pool, mut tables) = (WorkerPool::start(Some(originals::jobs(arguments.jobs, &plans)))?, Vec::new());
-    let seeds = arguments.seeds.clone().unwrap_or(1..2);
-    for (seed, (file, scenario)) in seeds.flat_map(|seed| scenarios.iter().map(move |it| (seed, it))) {
-        let name = crash_points::name_of(scenario.name(), scenario.variant());
-        let next = Table::missing(name, seed, "a sweep ended before this table");
-        store::write(&out, &[&tables[..], &[next], &invalid].concat())?;
-        if arguments.fail_fast && tables.iter().any(|table: &Table| table.status() != Status::Good) {
-            break;
-        }
-        if !tables.is_empty() && options.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-            errln!(
-                "warning: the budget has ended, so {} with seed {seed} and all later tables are left out",
-                file.display()
-            );
-            break;
-        }
-        let table =
-            crash_points::explore(&mut pool, (file, scenario.variant()), &scenario.resolve(seed, None)?, &options)?;
-        print(&table, tables.is_empty(), arguments.json)?;
-        tables.push(table);
-        store::write(&out, &[&tables[..], &invalid].concat())?;
-    }
-    arguments.junit.iter().try_for_each(|path| crash_points::write_junit(path, &tables))?;
-    Ok(if loaded.invalid.is_empty() { status(&tables) } else { status(&tables).max(Status::BadInput) })
+    let pool = &mut Pool::new(Some(originals::jobs(arguments.jobs, &plans)));
+    let tables = fill_tables(arguments, &scenarios, &invalid, &options, pool)?;
+    let status = report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)?;
+    Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
 }
 
-/// Joins the tables of shards. A cell of the first round that no shard has tried fails the result.
+/// Runs the first round of every table before any second round. Stores and prints the tables.
+fn fill_tables(
+    arguments: &Sweep,
+    scenarios: &[(&Path, &Scenario)],
+    invalid: &[Table],
+    options: &Options<'_>,
+    pool: &mut Pool,
+) -> Result<Vec<Table>, CliError> {
+    let store = |searches: &[Search<'_>]| {
+        let tables: Vec<Table> = searches.iter().map(Search::table).chain(invalid.iter().cloned()).collect();
+        store::write(options.out, &tables).map(|()| tables)
+    };
+    let (mut journal, mut searches, mut printed) = (Journal::open(options.out)?, Vec::new(), 0);
+    interrupt::defer();
+    // The tables of the first seed that does not finish stand for all later ones.
+    'seeds: for seed in arguments.seeds.clone().unwrap_or(1..2) {
+        for (file, scenario) in scenarios {
+            searches.push(Search::new(file, scenario, scenario.resolve(seed, None)?, options));
+        }
+        for index in searches.len() - scenarios.len()..searches.len() {
+            store(&searches)?;
+            if !options.limits.may_start() {
+                break 'seeds;
+            }
+            searches[index].first_round(pool, &mut journal)?;
+            let table = searches[index].table();
+            if Status::of(table.checks.conclusion(), true) != Status::Good {
+                options.limits.on_failure();
+            }
+            if arguments.budget.is_none() {
+                print(&table, index == 0, arguments.json)?;
+                printed += 1;
+            }
+        }
+    }
+    if arguments.budget.is_some() {
+        store(&searches)?;
+        searches.iter_mut().try_for_each(|search| search.second_round(pool, &mut journal))?;
+    }
+    let tables = store(&searches)?;
+    (printed..searches.len()).try_for_each(|index| print(&tables[index], index == 0, arguments.json))?;
+    print_total(&tables, arguments.json)?;
+    Ok(tables)
+}
+
+/// Joins the tables of shards. A cell of the first round that no shard has tried makes the result incomplete.
 pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     if arguments.corpus.is_some() {
         return Err(CliError::input(
@@ -101,15 +126,30 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         }
     }
     for (index, table) in tables.iter_mut().enumerate() {
-        table.must_be_complete = true;
+        table.conclude("a shard is missing or unfinished");
         print(table, index == 0, arguments.json)?;
     }
-    arguments.junit.iter().try_for_each(|path| crash_points::write_junit(path, &tables))?;
-    Ok(status(&tables))
+    print_total(&tables, arguments.json)?;
+    report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)
 }
 
-fn status(tables: &[Table]) -> Status {
-    tables.iter().map(Table::status).max().unwrap_or(Status::Failed)
+fn conclusion(tables: &[Table]) -> Conclusion {
+    tables.iter().map(|table| table.checks.conclusion()).max().unwrap_or(Conclusion::Incomplete)
+}
+
+/// Writes the JUnit report, and returns the exit status.
+fn report(tables: &[Table], junit: Option<&Path>, allows_incomplete: bool) -> Result<Status, CliError> {
+    junit.iter().try_for_each(|path| crash_points::write_junit(path, tables, allows_incomplete))?;
+    Ok(Status::of(conclusion(tables), allows_incomplete))
+}
+
+/// Ends the text of several tables with the verdict of all.
+fn print_total(tables: &[Table], is_json: bool) -> Result<(), CliError> {
+    if tables.len() > 1 && !is_json {
+        let passed = tables.iter().filter(|table| table.checks.conclusion() == Conclusion::Pass).count();
+        writeln!(output::stdout(), "\n{}: {passed} of {} tables pass", conclusion(tables).label(), tables.len())?;
+    }
+    Ok(())
 }
 
 fn print(table: &Table, is_first: bool, is_json: bool) -> Result<(), CliError> {

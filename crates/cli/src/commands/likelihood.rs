@@ -4,9 +4,10 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
+use runner::{Job, Pool, Worker};
 use scenario::Plan;
 use sim::RunRecord;
-use trace::{Event, EventKind, Mode};
+use trace::{Event, EventKind};
 
 use super::replay::temp_folder;
 use super::{main_violation, program, shell_quote};
@@ -16,8 +17,6 @@ use crate::directory::{self, PLAN, TRACE};
 use crate::error::CliError;
 use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
 use crate::progress::LineThrottle;
-use crate::worker::{Job, Worker};
-use crate::worker_pool::WorkerPool;
 use crate::{input, originals, programs};
 
 /// Samples the failure's probability over time and prints the curves.
@@ -60,7 +59,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
         signature: &signature,
         tails: arguments.tails,
         timeout: originals::timeout(arguments.timeout, SHORT_TIMEOUT, [&plan]),
-        workers: WorkerPool::start(Some(jobs))?,
+        workers: Pool::new(Some(jobs)),
     };
     let mut points = sampler.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
@@ -112,16 +111,9 @@ fn violation_time(events: &[Event], wanted_signature: &str) -> Option<u64> {
 fn run_traced(plan: &Plan, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), CliError> {
     let folder = temp_folder()?;
     let path = folder.path().join(TRACE);
-    let job = Job {
-        plan: plan.to_toml(),
-        trace: Mode::Full,
-        trace_file: Some(path.clone()),
-        variant: None,
-        is_measured: false,
-        has_coverage: false,
-        again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
-    };
-    let report = Worker::start()?.run(&job, originals::timeout(arguments.timeout, SHORT_TIMEOUT, [plan]))?;
+    let again = format!("odradek replay {}", shell_quote(&arguments.what.display().to_string()));
+    let job = Job { again, ..Job::new(plan, originals::timeout(arguments.timeout, SHORT_TIMEOUT, [plan])) };
+    let report = Worker::default().run(&job.traced(path.clone()))?.finished()?;
     let (_, events) = input::trace(Path::new(&path))?;
     Ok((report.record, events))
 }
@@ -132,7 +124,7 @@ struct TailSampler<'a> {
     signature: &'a str,
     tails: u64,
     timeout: Duration,
-    workers: WorkerPool,
+    workers: Pool,
 }
 
 impl TailSampler<'_> {
@@ -169,18 +161,6 @@ impl TailSampler<'_> {
 }
 
 fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> Result<bool, CliError> {
-    let plan = plan.to_toml();
-    let job = Job {
-        plan,
-        trace: Mode::None,
-        trace_file: None,
-        variant: None,
-        is_measured: false,
-        has_coverage: false,
-        again: String::new(),
-    };
-    Ok(match worker.try_run(&job, timeout) {
-        Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted_signature),
-        Err(error) => error.unless_fatal()?.signature() == wanted_signature,
-    })
+    let violations = worker.run(&Job::new(plan, timeout))?.record.violations;
+    Ok(violations.iter().any(|violation| violation.signature == wanted_signature))
 }

@@ -32,8 +32,8 @@ pub mod view;
 
 use std::path::Path;
 
-use scenario::Continuation;
-use sim::{RunRecord, ViolationRecord};
+pub use runner::directory::continue_option;
+pub use runner::report::main_violation;
 
 use crate::arguments::Changes;
 
@@ -63,12 +63,6 @@ pub fn run_command(
     }
     args.extend(change_arguments(changes));
     args.join(" ")
-}
-
-/// Returns a space and the option of `run` that applies these continuations, or nothing if there are none.
-pub fn continue_option(continuations: &[Continuation]) -> String {
-    let texts: Vec<String> = continuations.iter().map(Continuation::to_string).collect();
-    if texts.is_empty() { String::new() } else { format!(" --continue {}", texts.join(",")) }
 }
 
 /// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds, or 5 on an original.
@@ -112,12 +106,6 @@ fn without_password(set: &str) -> String {
     let key = path.rsplit('.').next().unwrap_or(path).to_ascii_lowercase();
     let is_secret = path == "user" || ["password", "_pass", "secret"].iter().any(|end| key.ends_with(end));
     if is_secret { format!("{path}=(hidden)") } else { scenario::hide_url_passwords(set.to_owned()) }
-}
-
-/// Returns the first unexpected violation, or else the first one, with its number counted from 1.
-pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
-    let numbered = || (1..).zip(&record.violations);
-    numbered().find(|(_, violation)| !violation.expected).or_else(|| numbered().next())
 }
 
 /// Quotes an argument for a POSIX shell.

@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 
+use runner::{COMMIT, Job, Worker};
 use sim::RunRecord;
 
 use super::diff::{self, NamedTrace};
@@ -13,8 +14,6 @@ use crate::arguments::{Changes, Replay};
 use crate::directory::{self, PLAN, TRACE};
 use crate::error::CliError;
 use crate::progress::RunProgress;
-use crate::sweep::line::error_record;
-use crate::worker::{COMMIT, Job, Worker};
 use crate::{input, originals, output, programs};
 
 /// Runs a run directory or a plan again.
@@ -36,13 +35,9 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let folder = temp_folder()?;
     let new_trace = folder.path().join(TRACE);
     let job = Job {
-        plan: plan.to_toml(),
-        trace: trace::Mode::Full,
-        trace_file: Some(new_trace.clone()),
-        variant: recorded.as_ref().and_then(|recorded| recorded.record.variant.clone()),
-        is_measured: false,
-        has_coverage: false,
+        variant: recorded.as_ref().and_then(|recorded| recorded.record.variant.as_deref()),
         again: format!("odradek replay {}", shell_quote(&what.display().to_string())),
+        ..Job::new(&plan, run_timeout(&plan)).traced(new_trace.clone())
     };
     let mut out = output::stdout();
     let changes = programs::files::describe_changes(&plan);
@@ -50,20 +45,16 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         writeln!(out, "{}", state::one_line(changes))?;
     }
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
-    let report =
-        Worker::start()?.try_run_with_progress(&job, run_timeout(&plan), &mut |simulated| progress.reached(simulated));
+    let report = Worker::default().run_with_progress(&job, &mut |simulated| progress.reached(simulated));
     progress.finish();
     let Some(recorded) = recorded else {
-        let report = report.map_err(|error| error.to_cli_error(&job))?;
+        let report = report?.finished()?;
         crate::result::screen(&report, false).print()?;
         writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.record.fingerprint)?;
         return Ok(report.record.verdict.into());
     };
     // A hang or an abort may be the recorded result, so compare it too.
-    let replayed = match report {
-        Ok(report) => report.record,
-        Err(error) => error_record(&plan, &job, &error.unless_fatal()?),
-    };
+    let replayed = report?.record;
     // Verdicts of older builds lack the commit, but their traces have it.
     let commit_from_trace = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
     let commit = recorded.commit.clone().or_else(commit_from_trace).unwrap_or_else(|| "unknown".to_owned());

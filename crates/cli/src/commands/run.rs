@@ -5,20 +5,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
+use runner::{Job, Report, Worker};
 use scenario::{Plan, Scenario, System};
-use sim::{RunRecord, RunWarning, ViolationRecord};
+use sim::{Conclusion, RunRecord, ViolationRecord};
 
 use super::several::{self, FileStatuses};
 use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode, Variants};
-use crate::directory::{self, Draft, Location, PLAN, VERDICT};
+use crate::directory::{self, Draft, Location, PLAN};
 use crate::error::CliError;
 use crate::output::Screen;
 use crate::profile::{Profile, cluster_system};
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
-use crate::worker::{Job, Report, Worker, is_measured};
 use crate::{input, originals, output, programs, result, table};
 
 /// A run that takes more wall time than this is reported as hung.
@@ -56,7 +56,11 @@ pub fn run(arguments: &Run) -> Result<Status, CliError> {
             [case] => run_single(arguments, path, case),
             variants => compare_variants(arguments, path, variants),
         };
-        statuses.add(path, if has_folder { result } else { Ok(result?) })?;
+        match result {
+            Ok(conclusion) => statuses.add_verdict(path, conclusion, arguments.allow_incomplete),
+            Err(error) if has_folder => statuses.add(path, Err(error))?,
+            Err(error) => return Err(error),
+        }
         if has_headings {
             writeln!(output::stdout())?;
         }
@@ -74,13 +78,8 @@ fn load_cases(arguments: &Run, path: &Path) -> Result<Vec<Case>, CliError> {
         let plan = input::resolve(&scenario, arguments.seed, arguments.schedule_seed)?;
         let plan = scenario.continue_plan(plan, &arguments.continuations)?;
         originals::prepare(&plan)?;
-        cases.push(Case {
-            warning: RunWarning::of_empty_chaos(&scenario, &plan),
-            plan,
-            variant: scenario.variant().map(str::to_owned),
-            is_measured: is_measured(&scenario),
-            sweep: sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario)),
-        });
+        let sweep = sweep_command(path, &arguments.changes, &sweep_options(&arguments.variants, &scenario));
+        cases.push(Case { plan, scenario: Some(scenario), sweep });
     }
     Ok(cases)
 }
@@ -97,21 +96,27 @@ pub fn run_generated(plan: Plan, verbose: bool, json: bool) -> Result<Status, Cl
         continuations: Vec::new(),
         changes: Changes::default(),
         verbose,
+        allow_incomplete: false,
         json,
     };
-    let case = Case { plan, warning: None, variant: None, is_measured: false, sweep: String::new() };
-    run_single(&arguments, &arguments.scenarios[0], &case)
+    let case = Case { plan, scenario: None, sweep: String::new() };
+    run_single(&arguments, &arguments.scenarios[0], &case).map(|conclusion| Status::of(conclusion, false))
 }
 
 /// A plan to run, and the variant that it comes from.
 struct Case {
     plan: Plan,
-    /// A warning that follows from the scenario, which the worker does not have.
-    warning: Option<RunWarning>,
-    variant: Option<String>,
-    is_measured: bool,
+    /// `None` for a generated plan.
+    scenario: Option<Scenario>,
     /// The arguments that sweep the same scenario.
     sweep: String,
+}
+
+impl Case {
+    fn job(&self) -> Job<'_> {
+        let (plan, timeout) = (&self.plan, run_timeout(&self.plan));
+        self.scenario.as_ref().map_or(Job::new(plan, timeout), |scenario| Job::of_scenario(scenario, plan, timeout))
+    }
 }
 
 /// The options with which a sweep includes the chosen variants. Without a default variant it includes all of them anyway.
@@ -131,12 +136,12 @@ struct FinishedRun {
 }
 
 impl FinishedRun {
-    fn status(&self) -> Status {
-        self.report.record.verdict.into()
+    fn conclusion(&self) -> Conclusion {
+        self.report.record.conclusion()
     }
 }
 
-fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliError> {
+fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Conclusion, CliError> {
     let done = run_case(arguments, path, case, arguments.out.clone())?;
     if !arguments.json {
         let mut screen = result::screen(&done.report, arguments.verbose);
@@ -145,7 +150,7 @@ fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliEr
         }
         screen.print()?;
     }
-    Ok(done.status())
+    Ok(done.conclusion())
 }
 
 /// Suggests follow-up commands, each with its label and without the program's name.
@@ -156,7 +161,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
-    if done.report.record.violations.is_empty() && done.status() == Status::Good && !is_standard_input(path) {
+    if done.report.record.violations.is_empty() && done.conclusion() == Conclusion::Pass && !is_standard_input(path) {
         if crate::crash_points::check(plan).is_ok() {
             let variant: Vec<String> =
                 arguments.variants.variant.iter().flat_map(|it| ["--variant".into(), it.clone()]).collect();
@@ -170,7 +175,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    if done.status() != Status::Failed || programs::fails_at_start(&done.report.record) {
+    if done.conclusion() != Conclusion::Fail || programs::fails_at_start(&done.report.record) {
         return commands;
     }
     if plan.has_processes() || !plan.stubs.is_empty() {
@@ -184,10 +189,10 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
 }
 
 /// Runs all variants of a scenario with one seed and compares them in tables.
-fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Status, CliError> {
+fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Conclusion, CliError> {
     let mut done = Vec::new();
     for case in variants {
-        let out = arguments.out.as_ref().zip(case.variant.as_ref()).map(|(out, variant)| out.join(variant));
+        let out = arguments.out.as_ref().zip(case.job().variant).map(|(out, variant)| out.join(variant));
         done.push(run_case(arguments, path, case, out)?);
     }
     let first = &variants[0].plan;
@@ -199,7 +204,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         for (case, done) in variants.iter().zip(&done) {
             rows.add(&done.report.record, cluster_system(&case.plan), done.report.measures.as_ref());
         }
-        if variants[0].is_measured {
+        if variants[0].job().is_measured {
             compare_systems(&mut screen, &rows.finish());
         } else if let Some(system) = variants.iter().find_map(|case| cluster_system(&case.plan)) {
             compare_settings(&mut screen, system, &rows.finish(), &done, arguments.verbose);
@@ -227,7 +232,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         }
         screen.print()?;
     }
-    Ok(done.iter().map(FinishedRun::status).max().unwrap_or(Status::Good))
+    Ok(done.iter().map(FinishedRun::conclusion).max().unwrap_or(Conclusion::Incomplete))
 }
 
 /// Adds the warnings of the variants' programs, and their last lines for each variant that failed.
@@ -268,18 +273,18 @@ fn compare_settings(screen: &mut Screen, system: System, rows: &[table::Row], do
 /// Returns the arguments of `view` that compare the first variant with one of another status, or else with the second.
 fn view_arguments(done: &[FinishedRun]) -> String {
     let first = &done[0];
-    let other = done.iter().find(|other| other.status() != first.status()).unwrap_or(&done[1]);
+    let other = done.iter().find(|other| other.conclusion() != first.conclusion()).unwrap_or(&done[1]);
     let [one, other] = [first, other].map(|it| shell_quote(&it.run_directory.display().to_string()));
     format!("{one} --beside {other}")
 }
 
 /// Runs, and writes the run directory: `out`, or the default one.
 fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> Result<FinishedRun, CliError> {
-    let Case { plan, variant, .. } = case;
+    let Job { plan, variant, .. } = case.job();
     let (text, source, root) = (plan.to_toml(), directory::source_of(path), Path::new("runs"));
     let location = match out {
         Some(out) => Location::given(out, source),
-        None => Location::below(root, &plan.name, variant.as_deref(), plan.seed, source)
+        None => Location::below(root, &plan.name, variant, plan.seed, source)
             .continued(&arguments.continuations)
             .or_with_suffix(root, &text),
     };
@@ -290,31 +295,22 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
         // Standard input cannot be read again, so repeat the run from the saved plan.
         true => run_command(&run_directory.join(PLAN), &Changes::default(), None, plan.seed, None),
         false => {
-            run_command(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed)
+            run_command(path, &arguments.changes, variant, plan.seed, arguments.schedule_seed)
                 + &continue_option(&arguments.continuations)
         }
     };
     let job = Job {
-        plan: text,
         trace: arguments.trace.into(),
         trace_file: (arguments.trace != TraceMode::None).then(|| draft.trace()),
-        variant: variant.clone(),
-        is_measured: case.is_measured,
-        has_coverage: false,
         again: format!("odradek {again}"),
+        ..case.job()
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
     let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
-    let report =
-        Worker::start()?.run_with_progress(&job, run_timeout(plan), &mut |simulated| progress.reached(simulated));
+    let report = Worker::default().run_with_progress(&job, &mut |simulated| progress.reached(simulated));
     progress.finish();
-    let mut report = report?;
-    report.warnings.extend(case.warning.clone());
-    draft.write(PLAN, &job.plan)?;
-    draft.write_report(&report)?;
-    let record = location.verdict(&report.record, report.measures, &report.warnings)?;
-    draft.write(VERDICT, &record)?;
-    draft.commit()?;
+    let report = report?.finished()?;
+    let record = draft.save(plan, &report, &location)?;
     if arguments.json {
         output::stdout().write_all(record.as_bytes())?;
     }
@@ -326,7 +322,7 @@ pub(super) fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static 
     let Some((number, violation)) = traced_violation(report) else {
         return vec![("look", format!("view {directory}"))];
     };
-    let focus = partition(&violation.summary).map(|partition| format!(" --focus {partition}")).unwrap_or_default();
+    let focus = violation.partition.as_ref().map(|partition| format!(" --focus {partition}")).unwrap_or_default();
     vec![
         ("why", format!("show {directory} --why violation:{number}")),
         ("look", format!("view {directory} --at violation:{number}{focus}")),
@@ -340,13 +336,6 @@ fn traced_violation(report: &Report) -> Option<(usize, &ViolationRecord)> {
     (number > dropped).then(|| (number - dropped, violation))
 }
 
-/// Extracts the `TOPIC/PARTITION` that a violation's summary begins with.
-fn partition(summary: &str) -> Option<&str> {
-    let (partition, _) = summary.split_once(": ")?;
-    let (topic, index) = partition.rsplit_once('/')?;
-    (!topic.contains(char::is_whitespace) && index.parse::<i32>().is_ok()).then_some(partition)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -358,28 +347,11 @@ mod tests {
         let one = record.violations.remove(0);
         let violation = |(partition, expected): (usize, &bool)| ViolationRecord {
             expected: *expected,
-            summary: format!("orders/{partition}: a record is lost"),
+            partition: Some(format!("orders/{partition}")),
             ..one.clone()
         };
         record.violations = expected.iter().enumerate().map(violation).collect();
-        let (title, digest, tables) = (String::new(), String::new(), String::new());
-        Report {
-            record,
-            warnings: Vec::new(),
-            title,
-            story: Vec::new(),
-            services: Vec::new(),
-            digest,
-            tables,
-            traced_violations,
-            measures: None,
-            system: "kafka".into(),
-            lacks_confirms: false,
-            programs: None,
-            coverage: None,
-            consulted_flaws: Vec::new(),
-            cpu_seconds: 0.0,
-        }
+        Report { traced_violations, ..Report::new(&crate::bench::score::tests::plan(), record) }
     }
 
     #[test]
@@ -402,12 +374,5 @@ mod tests {
             "all violations are expected, so the first is shown"
         );
         assert!(!printed(&[false, true], 1).contains("violation:"), "the ring has dropped it");
-    }
-
-    #[test]
-    fn the_partition_is_parsed_from_the_start_of_a_summary() {
-        assert_eq!(partition("orders/0: broker-3 leads epoch 2 without 1 committed record"), Some("orders/0"));
-        assert_eq!(partition("the ensemble has two leaders: zk-1 and zk-2"), None);
-        assert_eq!(partition("nothing to see"), None);
     }
 }

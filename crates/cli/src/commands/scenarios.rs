@@ -93,7 +93,9 @@ fn latest_runs() -> Vec<Row> {
     runs.sort();
     let row = |directory: &Path| {
         let record = directory::read_record(directory).ok()??;
-        let verdict = record.signature().map_or("PASS".to_owned(), |signature| format!("FAIL: {signature}"));
+        let verdict = record
+            .signature()
+            .map_or("PASS".to_owned(), |signature| format!("{}: {signature}", record.conclusion().label()));
         Some((directory.display().to_string(), verdict))
     };
     runs.iter().rev().filter_map(|(_, directory)| row(directory)).take(MAX_RUNS).collect()

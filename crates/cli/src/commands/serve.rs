@@ -7,6 +7,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use host::real::SharedRecorder;
+use runner::COMMIT;
 use serve::control::Control;
 use serve::{
     Certificates, Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError,
@@ -22,7 +23,6 @@ use crate::Status;
 use crate::arguments::Serve;
 use crate::error::CliError;
 use crate::profile::Profile;
-use crate::worker::COMMIT;
 
 /// How often events are logged and written to the trace.
 const TICK: Duration = Duration::from_millis(100);
@@ -61,7 +61,7 @@ pub struct ReadyBlock {
 
 /// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
 pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
-    arguments.trace.as_deref().map(TraceFile::check).transpose()?;
+    arguments.trace.as_deref().map(TraceFile::check).transpose().map_err(to_cli_error)?;
     if let Some(scenario) = &arguments.scenario {
         return serve_scenario(scenario, arguments);
     }
@@ -70,30 +70,31 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let served = (Profile::of(arguments.system).configure_served)(arguments)?;
     let setup = &served.setup;
     let nodes = match &arguments.node {
-        Some(name) => vec![setup.standalone_node(name)?],
+        Some(name) => vec![setup.standalone_node(name).map_err(to_cli_error)?],
         None => setup.nodes(),
     };
-    setup.check_ports(&nodes)?;
+    setup.check_ports(&nodes).map_err(to_cli_error)?;
     let mode = if arguments.trace.is_some() { Mode::Full } else { Mode::None };
     let recorder = SharedRecorder::new(mode);
     let token = std::env::var(TOKEN_ENV).ok();
     let listen = |address| Control::listen_for(setup.system(), address, token, nodes.clone(), recorder.clone());
     let control = arguments.control.map(listen);
-    let mut control = control.transpose()?;
-    let data = DataDirectory::open(arguments.data.as_deref())?;
-    for broker in setup.claim(&data, &nodes)? {
+    let mut control = control.transpose().map_err(to_cli_error)?;
+    let data = DataDirectory::open(arguments.data.as_deref()).map_err(to_cli_error)?;
+    for broker in setup.claim(&data, &nodes).map_err(to_cli_error)? {
         errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers());
     }
-    let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
+    let trace =
+        arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose().map_err(to_cli_error)?;
     let formatter = EventFormatter::for_system(setup.system());
     let mut logger = EventLogger { recorder: recorder.clone(), formatter, trace, events: Vec::new() };
     let mut cluster = Cluster::with_setup(setup.clone(), data.path().to_owned(), recorder);
-    let certificates = arguments.tls.then(|| cluster.require_tls()).transpose()?;
+    let certificates = arguments.tls.then(|| cluster.require_tls()).transpose().map_err(to_cli_error)?;
     if certificates.as_ref().is_some_and(|it| it.is_replaced) {
         errln!("note: the host name has changed, so clients need the new certificate authority");
     }
     let interrupts = interrupts(arguments.stop_on_eof)?;
-    nodes.iter().try_for_each(|node| cluster.start(*node))?;
+    nodes.iter().try_for_each(|node| cluster.start(*node)).map_err(to_cli_error)?;
     let probe = setup.probe(&nodes);
     let mut elections = PendingElections::default();
     let (mut ready, mut healthy, mut next_report) = (false, true, FIRST_REPORT_DELAY);
@@ -287,9 +288,7 @@ fn print_ready(
     Ok(out.flush()?)
 }
 
-impl From<ServeError> for CliError {
-    fn from(error: ServeError) -> CliError {
-        let message = format!("error: {error}");
-        if matches!(error, ServeError::Thread { .. }) { CliError::broken(message) } else { CliError::input(message) }
-    }
+pub fn to_cli_error(error: ServeError) -> CliError {
+    let message = format!("error: {error}");
+    if matches!(error, ServeError::Thread { .. }) { CliError::broken(message) } else { CliError::input(message) }
 }

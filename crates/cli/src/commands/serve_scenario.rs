@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
+use runner::Report;
 use scenario::Plan;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -23,7 +24,6 @@ use crate::output::Screen;
 use crate::profile::Profile;
 use crate::progress::RunProgress;
 use crate::trace_spool::SpoolWriter;
-use crate::worker::Report;
 use crate::{input, output, programs, result};
 
 /// How often the progress display is updated.
@@ -39,7 +39,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     crate::originals::refuse(&plan, "`serve` starts the built-in ones", "use `odradek run` or `odradek confirm`")?;
     programs::refuse_in_real_time(&plan, "serve --scenario", help)?;
     input::warn([&plan]);
-    let (plan, skipped) = sim::for_real(&plan);
+    let ((plan, skipped), written) = (sim::for_real(&plan), plan);
     for fault in &skipped {
         errln!("skipped: {fault}");
     }
@@ -61,7 +61,9 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         progress: Progress::default(),
     };
     let run = || sim::run_plan_on_sockets_streamed(&plan, &options, &data.path, sink);
-    let outcome = run_in_real_time(&plan, &options, run)?;
+    let mut outcome = run_in_real_time(&plan, &options, run)?;
+    let left_out = sim::Checks::left_out(&written, &plan, &|_| "only a simulation can inject it".into());
+    outcome.record.checks.extend(left_out.iter().cloned().map(sim::CheckRecord::optional));
     if let Some(spool) = writer.map(SpoolWriter::finish).transpose().map_err(spool_error)? {
         for trace in &traces {
             spool.copy_to(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;

@@ -3,12 +3,14 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use sim::Conclusion;
+
 use crate::error::CliError;
 use crate::{Status, input, output};
 
-/// The exit status of each file so far.
+/// The exit status of each file so far, and the label of each that did not pass.
 #[derive(Default)]
-pub struct FileStatuses(Vec<(PathBuf, Status)>);
+pub struct FileStatuses(Vec<(PathBuf, Status, Option<&'static str>)>);
 
 impl FileStatuses {
     /// Records a file's result, and prints its error. Fails only if standard output is a closed pipe.
@@ -21,28 +23,35 @@ impl FileStatuses {
                 error.status()
             }
         };
-        self.0.push((file.to_owned(), status));
+        let label = match status {
+            Status::Good => None,
+            Status::Failed | Status::NotComparable => Some("FAIL"),
+            Status::BadInput => Some("INVALID"),
+            Status::Broken => Some("ERROR"),
+        };
+        self.0.push((file.to_owned(), status, label));
         Ok(())
+    }
+
+    /// Records the verdict of a file's runs.
+    pub fn add_verdict(&mut self, file: &Path, conclusion: Conclusion, allows_incomplete: bool) {
+        let label = (conclusion != Conclusion::Pass).then(|| conclusion.label());
+        self.0.push((file.to_owned(), Status::of(conclusion, allows_incomplete), label));
     }
 
     /// The highest status.
     pub fn worst(&self) -> Status {
-        self.0.iter().map(|(_, status)| *status).max().unwrap_or(Status::Good)
+        self.0.iter().map(|(_, status, _)| *status).max().unwrap_or(Status::Good)
     }
 
     /// Prints the files that were not good, and counts the others, as in `2 of 3 files passed`.
     pub fn print(&self, outcome: &str) -> Result<(), CliError> {
         let mut out = output::stdout();
-        for (file, status) in &self.0 {
-            let label = match status {
-                Status::Good => continue,
-                Status::Failed | Status::NotComparable => "FAIL",
-                Status::BadInput => "INVALID",
-                Status::Broken => "ERROR",
-            };
+        for (file, _, label) in &self.0 {
+            let Some(label) = label else { continue };
             writeln!(out, "{label:<7} {}", state::one_line(&file.display().to_string()))?;
         }
-        let good = self.0.iter().filter(|(_, status)| *status == Status::Good).count();
+        let good = self.0.iter().filter(|(.., label)| label.is_none()).count();
         Ok(writeln!(out, "{good} of {} files {outcome}", self.0.len())?)
     }
 }

@@ -1,18 +1,18 @@
 //! `odradek shrink`: finds the fewest faults, the shortest run and the smallest cluster that still fail the same way.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
+use runner::{Job, Pool, Worker};
 use shrink::{ShrinkTarget, Size};
+use sim::{CheckRecord, Checks};
 
 use super::{program, shell_quote};
 use crate::Status;
 use crate::arguments::{SHORT_TIMEOUT, Shrink};
-use crate::directory::{self, Draft, Location, PLAN, VERDICT};
+use crate::directory::{self, Draft, Location, PLAN};
 use crate::error::CliError;
-use crate::sweep::line::error_record;
-use crate::worker::{Job, Worker};
 use crate::{input, originals, programs, regression, shrinking};
 
 /// The default number of candidates.
@@ -70,8 +70,8 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         let runs = (attempts as u64).saturating_mul(target.schedules);
         note_cost(runs, recorded.as_ref().map(|record| record.wall_seconds / jobs as f64));
     }
-    let shared = shrinking::Shared::new();
-    let mut search = shrinking::search(target, timeout(&plan, arguments), jobs, attempts, &shared)?;
+    let (shared, mut pool) = (shrinking::Shared::new(), Pool::new(Some(jobs)));
+    let mut search = shrinking::search(target, timeout(&plan, arguments), &mut pool, attempts, &shared)?;
     let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
         shared.check()?;
         let message = format!(
@@ -85,7 +85,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     // A regression test must pass after the fix, which a plan with one replica or no time to recover may never do.
     let shrunk_plan = if arguments.save.is_some() { search.shrink_faults(confirmed) } else { search.shrink(confirmed) };
     shared.check()?;
-    write_run(&shrunk_plan, &location, arguments)?;
+    write_run(&plan, &shrunk_plan, &location, arguments)?;
     let save = |name: &Option<String>| regression::save(&shrunk_plan, &wanted, &source, name.as_deref());
     let saved = arguments.save.as_ref().map(save).transpose()?;
     let mut out = crate::output::listing();
@@ -138,45 +138,26 @@ fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Re
 }
 
 fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {
-    match Worker::start()?.try_run(&job(plan, None), timeout(plan, arguments)) {
-        Ok(report) => {
-            refuse_failure_at_start(plan, &report.record)?;
-            report.record.signature().ok_or_else(|| {
-                CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()))
-            })
-        }
-        Err(error) => Ok(error.unless_fatal()?.signature().into()),
-    }
-}
-
-fn job(plan: &scenario::Plan, trace_file: Option<PathBuf>) -> Job {
-    let trace = if trace_file.is_some() { trace::Mode::Full } else { trace::Mode::None };
-    Job {
-        plan: plan.to_toml(),
-        trace,
-        trace_file,
-        variant: None,
-        is_measured: false,
-        has_coverage: false,
-        again: String::new(),
-    }
+    let record = Worker::default().run(&Job::new(plan, timeout(plan, arguments)))?.record;
+    refuse_failure_at_start(plan, &record)?;
+    let passes = || CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()));
+    record.signature().ok_or_else(passes)
 }
 
 /// Runs the shrunk plan with a full trace and writes its run directory.
-fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> Result<(), CliError> {
+fn write_run(
+    written: &scenario::Plan,
+    plan: &scenario::Plan,
+    location: &Location,
+    arguments: &Shrink,
+) -> Result<(), CliError> {
     let run_directory = &location.directory;
     let draft = Draft::begin(run_directory)?;
-    let mut job = job(plan, Some(draft.trace()));
-    job.again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
-    draft.write(PLAN, &job.plan)?;
+    let again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
+    let job = Job { again, ..Job::new(plan, timeout(plan, arguments)) }.traced(draft.trace());
     // The failure being shrunk may itself be a hang or an abort.
-    let (record, warnings) = match Worker::start()?.try_run(&job, timeout(plan, arguments)) {
-        Ok(report) => {
-            draft.write_report(&report)?;
-            (report.record, report.warnings)
-        }
-        Err(error) => (error_record(plan, &job, &error.unless_fatal()?), Vec::new()),
-    };
-    draft.write(VERDICT, &location.verdict(&record, None, &warnings)?)?;
-    draft.commit()
+    let mut report = Worker::default().run(&job)?;
+    let left_out = Checks::left_out(written, plan, &|_| "the failure does not need it".into());
+    report.record.checks.extend(left_out.iter().cloned().map(CheckRecord::optional));
+    draft.save(plan, &report, location).map(drop)
 }

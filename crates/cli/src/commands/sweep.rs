@@ -3,22 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::time::{Instant, SystemTime};
+use std::time::SystemTime;
 
+use runner::resume::{self, Freshness};
+use runner::{Limits, interrupt};
 use scenario::Scenario;
 use sorted::Set;
-use state::one_line;
 
 use super::program;
 use crate::Status;
 use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep};
 use crate::error::CliError;
-use crate::programs::files::{self, CurrentHashes, Hashes};
+use crate::programs::files::{self, Hashes};
 use crate::progress::SweepProgress;
 use crate::sweep::coverage::Coverage;
 use crate::sweep::items::Items;
 use crate::sweep::line::{RESULTS, Results};
-use crate::sweep::pool::{Finished, PoolOptions, run_items};
+use crate::sweep::runs::{Finished, SweepOptions, run_items};
 use crate::sweep::states::LowestSeeds;
 use crate::sweep::versions::Versions;
 use crate::sweep::{Aggregate, Extent, Key, Line, Summary, corpus, extent, guided, junit, ledger, markdown};
@@ -58,11 +59,11 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
     let finished_keys = aggregate.seen().clone();
-    let options = PoolOptions {
+    let options = SweepOptions {
         jobs: originals::jobs(arguments.jobs, &plans),
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
-        deadline: arguments.budget.map(|budget| Instant::now() + budget),
-        fail_fast: arguments.fail_fast,
+        limits: Limits::new(arguments.budget, arguments.fail_fast),
+        allows_incomplete: arguments.allow_incomplete,
         out: &out,
         extent: &extent,
         sources: &items.sources(),
@@ -84,6 +85,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         last_line = Some(line);
         Ok(())
     };
+    interrupt::defer();
     if arguments.guided {
         guided::run_items(&items, &options, (corpus, entries), &mut store)?;
     } else {
@@ -99,31 +101,52 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     // A scenario that is named twice runs once.
     let total = items.len().min(extent::runs([&extent]));
     // If the budget ended between two runs, no line says so yet, and a merge would take the sweep for a killed one.
-    let is_cut_short =
-        (aggregate.seen().len() as u64) < total && options.deadline.is_some_and(|it| it <= Instant::now());
+    let is_cut_short = (aggregate.seen().len() as u64) < total && options.limits.is_reached();
     if let Some(last) = last_line.filter(|last| is_cut_short && last.is_stopping == Some(false)) {
         results.append(&Line { is_stopping: Some(true), ..last })?;
     }
-    let why_no_runs = match items.len() {
-        0 => format!(
-            "all runs: shard {shard_index}/{shard_count} is empty, because the sweep has only {}; use fewer shards",
-            items.total_runs()
-        ),
-        _ if arguments.seeds.is_none() => "all runs: the budget ended before the first began; raise --budget".into(),
-        total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
-    };
     let invalid_runs = invalid.iter().map(|file| format!("the runs of {}, which is invalid", file.display()));
     let report = Report {
         total,
         warnings: Vec::new(),
-        missing: aggregate.seen().is_empty().then_some(why_no_runs).into_iter().chain(invalid_runs).collect(),
+        missing: missing_runs(arguments, &items, &aggregate, &options.limits).into_iter().chain(invalid_runs).collect(),
+        reused: finished_keys.len() as u64,
         shard: arguments.shard.is_some(),
+        allows_incomplete: arguments.allow_incomplete,
         json: arguments.json,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
     let status = report.publish(&mut stdout, &aggregate)?;
     Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// Describes the runs without which a sweep is incomplete. A budget may leave out seeds, but no scenario.
+fn missing_runs(arguments: &Sweep, items: &Items<'_>, aggregate: &Aggregate, limits: &Limits) -> Vec<String> {
+    let ((index, count), reason) = (items.shard, limits.reason());
+    let has_runs = !aggregate.seen().is_empty();
+    vec![match items.len() {
+        0 => {
+            let total = items.total_runs();
+            format!("all runs: shard {index}/{count} is empty, because the sweep has only {total}; use fewer shards")
+        }
+        _ if !has_runs && arguments.seeds.is_none() => format!("all runs: {reason}"),
+        total if !has_runs => format!("all {total} runs: {reason}"),
+        _ if interrupt::is_requested() => format!("the remaining runs: {reason}"),
+        _ => {
+            // A shard's runs return to the same scenarios after at most this many.
+            let own: BTreeSet<usize> =
+                items.iter().take(items.scenarios.len()).map(|it| it.position.scenario).collect();
+            let names = items.names();
+            let unstarted =
+                own.into_iter().map(|index| &names[index]).filter(|name| !aggregate.by_name().contains_key(*name));
+            // Without a limit, a name lacks runs only if another file has the same plans.
+            return unstarted
+                .filter(|_| limits.is_reached())
+                .map(|name| format!("all runs of {name}: {reason}"))
+                .collect();
+        }
+    }]
 }
 
 /// The scenarios of a sweep, and the files of its folders that have an error.
@@ -190,7 +213,7 @@ fn resume(
         false => Set::new(),
     };
     let mut aggregate = Aggregate::default();
-    let (mut current, mut outdated) = (CurrentHashes::default(), BTreeMap::new());
+    let (mut freshness, mut outdated) = (Freshness::default(), BTreeMap::new());
     let mut last_line = None;
     let mut results = Results::open(path, |mut line| {
         if !keys.contains(&line.key) {
@@ -203,9 +226,9 @@ fn resume(
             (line.states, line.guided) = (None, None);
         }
         let Some(programs) = &line.programs else { return aggregate.add(&line) };
-        match current.changed(&programs.files) {
-            changed if changed.is_empty() && !programs.files.is_empty() => aggregate.add(&line),
-            changed => drop(outdated.insert(line.key, changed)),
+        match freshness.check(&programs.files) {
+            Ok(()) => aggregate.add(&line),
+            Err(changed) => drop(outdated.insert(line.key, changed)),
         }
     })?;
     // The sweep may have nothing left to run, and a merge learns of invalid files only from a line.
@@ -213,13 +236,7 @@ fn resume(
         results.append(&Line { invalid_files: invalid_files.to_vec(), ..last })?;
     }
     outdated.retain(|key, _| !aggregate.seen().contains(key));
-    let changed: Vec<String> = outdated.into_values().flatten().collect::<BTreeSet<_>>().into_iter().collect();
-    if !changed.is_empty() {
-        errln!(
-            "note: the program has changed, so its earlier results are not used: {}",
-            one_line(&files::list(&changed))
-        );
-    }
+    resume::note_changes(outdated.into_values().flatten());
     Ok((results, aggregate))
 }
 
@@ -262,7 +279,9 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         total: coverage.total(),
         warnings: versions.warnings(),
         missing,
+        reused: 0,
         shard: false,
+        allows_incomplete: arguments.allow_incomplete,
         json: arguments.json,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
@@ -291,7 +310,9 @@ struct Report<'a> {
     total: u64,
     warnings: Vec<String>,
     missing: Vec<String>,
+    reused: u64,
     shard: bool,
+    allows_incomplete: bool,
     json: bool,
     junit: Option<&'a Path>,
     ledger: &'a Path,
@@ -299,12 +320,14 @@ struct Report<'a> {
 
 impl Report<'_> {
     fn publish(&self, stdout: &mut impl Write, aggregate: &Aggregate) -> Result<Status, CliError> {
-        let mut summary = Summary { missing: self.missing.clone(), ..aggregate.summary(self.total) };
+        let mut summary =
+            Summary { missing: self.missing.clone(), reused: self.reused, ..aggregate.summary(self.total) };
         summary.warnings.extend_from_slice(&self.warnings);
         if self.shard {
             // A shard cannot tell whether another one reached a mark; `merge` can.
             summary.unreached_marks.clear();
         }
+        summary.conclude();
         // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
             errln!("{error}\nwarning: the ledger was not updated");
@@ -319,8 +342,8 @@ impl Report<'_> {
         }
         // Write the file last, so that the summary is printed even if this fails.
         if let Some(path) = self.junit {
-            junit::write(path, aggregate, &summary)?;
+            junit::write(path, aggregate, &summary, self.allows_incomplete)?;
         }
-        Ok(summary.status())
+        Ok(Status::of(summary.checks.conclusion(), self.allows_incomplete))
     }
 }

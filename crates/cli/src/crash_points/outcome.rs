@@ -1,7 +1,7 @@
 //! Classifies the run of a trial.
 
 use serde::{Deserialize, Serialize};
-use sim::{FlowRecord, RunRecord, Verdict};
+use sim::{Conclusion, FlowRecord, RunRecord};
 
 /// The content of a cell, from the best to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -11,7 +11,7 @@ pub enum Outcome {
     Fine,
     /// The budget, a shard or `--fail-fast` left the trial out.
     NotTried,
-    /// The run never reached the step, or the fault hit nothing there.
+    /// The trial is incomplete, for example because it never reached the step.
     NotReached,
     /// An output was repeated.
     Twice,
@@ -28,7 +28,7 @@ pub enum Outcome {
 /// The beginnings of the signatures of each outcome. Any other signature is [`Outcome::Wrong`].
 const SIGNATURES: [(Outcome, &[&str]); 3] = [
     (Outcome::Lost, &["flow/missing/", "flow/skipped/", "flow/dropped/", "flow/dead-lettered/", "flow/lost/", "lost-"]),
-    (Outcome::Stuck, &["flow/unfinished/", "liveness/", "unseen/unfinished", "program/"]),
+    (Outcome::Stuck, &["flow/unfinished/", "flow/stalled/", "liveness/", "unseen/unfinished", "program/"]),
     (Outcome::Twice, &["flow/duplicate/"]),
 ];
 
@@ -53,14 +53,13 @@ impl Outcome {
             record.flows.iter().any(|flow| count(flow) > 0 && had_none(flow))
         };
         let worst = record.violations.iter().map(|violation| Outcome::of_signature(&violation.signature)).max();
-        match (record.verdict, worst) {
-            (Verdict::Error, _) => Outcome::Error,
-            (Verdict::Fail, Some(worst)) => worst,
-            (Verdict::Fail, None) if record.vacuous.iter().any(|it| it.starts_with("fault ")) => Outcome::NotReached,
-            (Verdict::Fail, None) => Outcome::Wrong,
-            (Verdict::Pass, _) if is_new(|flow| flow.without_output) => Outcome::Lost,
-            (Verdict::Pass, _) if is_new(|flow| flow.duplicates) => Outcome::Twice,
-            (Verdict::Pass, _) => Outcome::Fine,
+        match record.conclusion() {
+            Conclusion::Pass if is_new(|flow| flow.without_output) => Outcome::Lost,
+            Conclusion::Pass if is_new(|flow| flow.duplicates) => Outcome::Twice,
+            Conclusion::Pass => Outcome::Fine,
+            Conclusion::Incomplete => Outcome::NotReached,
+            Conclusion::Fail => worst.unwrap_or(Outcome::Wrong),
+            _ => Outcome::Error,
         }
     }
 

@@ -1,7 +1,8 @@
 //! Derives the plans without faults, whose runs record the steps.
 
-use scenario::{Burst, Core, Duration, Plan, Rate};
+use scenario::{Argument, Burst, Condition, Core, Duration, Plan, Rate};
 use serde::{Deserialize, Serialize};
+use sim::{CheckKind, CheckRecord, Checks};
 
 /// One input each 2 s, so that a service usually finishes one before the next arrives.
 const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
@@ -11,6 +12,10 @@ const BACKLOG: u32 = 20;
 const RECORDING: Duration = Duration::from_secs(35);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
+/// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
+const DELAYS: [&str; 6] = ["blocked", "leaderless", "lag", "ready", "unacked", "depth"];
+/// The other functions whose value after healing depends neither on the faults nor on the load.
+const HEALTH: [&str; 3] = ["in-sync", "isr", "sessions"];
 
 /// The inputs that a service has when a failure hits it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -49,13 +54,38 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     (plan.faults, plan.fault_steps, plan.reseeds, plan.notes, plan.buggify) = Default::default();
     plan.original.upgrades.clear();
     (plan.bursts, plan.control, plan.core, plan.ends_early) = (Default::default(), Default::default(), Core::All, true);
-    (plan.expect.never, plan.expect.eventually, plan.expect.sometimes, plan.expect.violation) = Default::default();
+    (plan.expect.sometimes, plan.expect.violation) = Default::default();
+    plan.expect
+        .never
+        .retain(|condition| condition.comparisons().iter().all(|it| it.function.argument != Argument::Fault));
+    plan.expect
+        .eventually
+        .retain(|it| functions(&it.that).all(|name| DELAYS.contains(&name) || HEALTH.contains(&name)));
     (plan.phases.chaos, plan.phases.settle) = (RECORDING, plan.phases.settle.max(SETTLE));
     let rates = plan.producers.iter_mut().filter(|it| scenario.program(&it.name).is_none()).map(|it| &mut it.rate);
     for rate in rates.chain(plan.callers.iter_mut().map(|caller| &mut caller.rate)) {
         *rate = if rate.interval() < RATE.interval() { RATE } else { *rate };
     }
     plan
+}
+
+/// The checks of the scenario that its plan without faults lacks. Replacing the faults is the purpose of crash points.
+pub fn left_out(scenario: &Plan, plan: &Plan) -> Checks {
+    let reason = |check: &CheckRecord| match check.kind {
+        CheckKind::Fault => "the crash points replace it".into(),
+        _ => "it is written for the scenario's own faults and load; move it to a [[variant]]".into(),
+    };
+    let checks = Checks::left_out(scenario, plan, &reason);
+    checks.iter().cloned().map(|check| if check.kind == CheckKind::Fault { check.optional() } else { check }).collect()
+}
+
+/// Whether a condition of `never` limits an outage or a backlog, which no service can keep during an outage of minutes.
+pub fn limits_delay(condition: &Condition) -> bool {
+    functions(condition).any(|name| DELAYS.contains(&name))
+}
+
+fn functions(condition: &Condition) -> impl Iterator<Item = &'static str> {
+    condition.comparisons().into_iter().map(|comparison| comparison.function.name)
 }
 
 /// Adds a burst of inputs at the start of chaos. `None` if only programs produce the inputs.

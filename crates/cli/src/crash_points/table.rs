@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
+use sim::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, StepKind};
 
 use super::outcome::Outcome;
 use super::plans::Load;
 use super::trials::Failure;
-use crate::Status;
 use crate::programs::files::Hashes;
 
+/// The kind and the subject of the check of a table's cells.
+pub const CELLS: (CheckKind, &str) = (CheckKind::Sweep, "crash points");
+
 /// One line of `--json` and of the stored results.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Table {
     /// Always [`Table::TYPE`].
     #[serde(rename = "type")]
@@ -36,9 +39,18 @@ pub struct Table {
     /// The number of runs, including those without faults and the repetitions of failures.
     pub runs: u64,
     pub wall_seconds: f64,
-    /// Whether a cell of the first round that was left out fails the table, as it does after a merge of shards.
+    /// The number of cells that an earlier sweep has stored.
+    #[serde(default)]
+    pub reused: u64,
+    /// The number of cells that this shard need not try. A merge needs all.
     #[serde(skip)]
-    pub must_be_complete: bool,
+    pub left_to_other_shards: usize,
+    /// Whether no check failed, and a required one was not made.
+    #[serde(default)]
+    pub incomplete: bool,
+    /// The worst result of each check, from which the verdict follows.
+    #[serde(default)]
+    pub checks: Checks,
 }
 
 /// A fault of the scenario or its programs that shows before the trials.
@@ -48,6 +60,8 @@ pub struct Obstacle {
     /// The lines that explain it.
     pub details: Vec<String>,
     pub is_error: bool,
+    #[serde(default)]
+    pub incomplete: bool,
     /// The folder of the run.
     pub directory: Option<PathBuf>,
 }
@@ -69,6 +83,9 @@ pub struct Cell {
     pub outcome: Outcome,
     /// `None` if the scenario permits the outcome.
     pub failed: Option<FailedTrial>,
+    /// The check that an incomplete trial did not make.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -83,6 +100,9 @@ pub struct FailedTrial {
     pub mistake: Option<trace::Mistake>,
     /// The folder of the run.
     pub directory: PathBuf,
+    /// Whether the trial has a second instance of the service, which the scenario lacks.
+    #[serde(default)]
+    pub adds_instance: bool,
 }
 
 /// The value of [`Table::scenario`].
@@ -91,7 +111,7 @@ pub fn name_of(scenario: &str, variant: Option<&str>) -> String {
 }
 
 impl Cell {
-    pub const NOT_TRIED: Cell = Cell { outcome: Outcome::NotTried, failed: None };
+    pub const NOT_TRIED: Cell = Cell { outcome: Outcome::NotTried, failed: None, reason: None };
 
     /// The outcome, in upper case if the trial failed.
     pub fn label(&self) -> String {
@@ -103,7 +123,18 @@ impl Cell {
     }
 }
 
+impl Obstacle {
+    pub fn new(conclusion: Conclusion, summary: &str, details: Vec<String>) -> Obstacle {
+        let (is_error, incomplete) = (conclusion == Conclusion::Error, conclusion == Conclusion::Incomplete);
+        Obstacle { summary: summary.into(), details, is_error, incomplete, directory: None }
+    }
+}
+
 impl Row {
+    pub fn new(kind: &StepKind, after: Option<String>) -> Row {
+        Row { service: kind.service.clone(), step: kind.name.clone(), after, cells: BTreeMap::new() }
+    }
+
     /// Describes the trial of one cell.
     pub fn describe(&self, failure: Failure) -> String {
         let earlier = self.after.as_ref().map(|earlier| format!("{earlier}, then ")).unwrap_or_default();
@@ -116,30 +147,15 @@ impl Table {
     pub const SCHEMA: u32 = 1;
 
     pub fn new(scenario: String, seed: u64) -> Table {
-        let (fingerprint, files, obstacle, rows, not_tried, recovery_steps, warnings) = Default::default();
-        let (kind, schema, runs, wall_seconds) = (Table::TYPE.into(), Table::SCHEMA, 0, 0.0);
-        Table {
-            kind,
-            schema,
-            scenario,
-            seed,
-            fingerprint,
-            files,
-            obstacle,
-            rows,
-            not_tried,
-            recovery_steps,
-            warnings,
-            runs,
-            wall_seconds,
-            must_be_complete: false,
-        }
+        Table { kind: Table::TYPE.into(), schema: Table::SCHEMA, scenario, seed, ..Table::default() }
     }
 
-    /// A table that stands for one that a sweep did not fill, so that a merge fails.
-    pub fn missing(scenario: String, seed: u64, reason: &str) -> Table {
-        let obstacle = Obstacle { summary: reason.into(), details: Vec::new(), is_error: false, directory: None };
-        Table { obstacle: Some(obstacle), ..Table::new(scenario, seed) }
+    /// The table of a file that has an error, so that neither its sweep nor a merge passes.
+    pub fn of_invalid_file(file: String) -> Table {
+        let obstacle = Obstacle::new(Conclusion::Fail, "the scenario is invalid", Vec::new());
+        let mut table = Table { obstacle: Some(obstacle), ..Table::new(file, 0) };
+        table.conclude("");
+        table
     }
 
     pub fn cells(&self) -> impl Iterator<Item = (&Row, Failure, &Cell)> {
@@ -150,21 +166,48 @@ impl Table {
         self.cells().filter(|(.., cell)| cell.outcome == outcome).count()
     }
 
-    /// Whether every trial of the first round was run.
-    pub fn is_complete(&self) -> bool {
-        self.cells().all(|(row, _, cell)| row.after.is_some() || cell.outcome != Outcome::NotTried)
+    /// Counts the cells that have a result, as in `6 of 12 crash points`.
+    pub fn describe_tried(&self) -> String {
+        let (tried, all) = (self.cells().filter(|(.., cell)| cell.was_tried()).count(), self.cells().count());
+        if tried < all { format!("{tried} of {all} crash points") } else { format!("{tried} crash points") }
     }
 
-    pub fn status(&self) -> Status {
-        let has_failed = self.cells().any(|(.., cell)| cell.failed.is_some());
-        match &self.obstacle {
-            Some(obstacle) if obstacle.is_error => Status::Broken,
-            Some(_) => Status::Failed,
-            None if self.count(Outcome::Error) > 0 => Status::Broken,
-            None if has_failed || !self.cells().any(|(.., cell)| cell.was_tried()) => Status::Failed,
-            None if self.must_be_complete && !self.is_complete() => Status::Failed,
-            None => Status::Good,
+    /// Puts the check of the cells before those of the runs. `reason` says why cells may not have been tried.
+    pub fn conclude(&mut self, reason: &str) {
+        let of_runs = self.checks.iter().filter(|check| (check.kind, check.subject.as_str()) != CELLS).cloned();
+        self.checks = std::iter::once(self.check_cells(reason)).chain(of_runs).collect();
+        self.incomplete = self.checks.conclusion() == Conclusion::Incomplete;
+    }
+
+    /// Checks that no cell failed, and that each of the first round has a result.
+    fn check_cells(&self, reason: &str) -> CheckRecord {
+        let failed = |outcome: Outcome| {
+            let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.failed.is_some()).count();
+            (count > 0).then(|| format!("{count} {}", outcome.label()))
+        };
+        let failures = [Outcome::Lost, Outcome::Stuck, Outcome::Twice, Outcome::Wrong, Outcome::Error].map(failed);
+        let (failures, tried) = (failures.into_iter().flatten().collect::<Vec<_>>().join(", "), self.describe_tried());
+        let in_first_round =
+            |outcome| self.cells().filter(|(row, _, cell)| row.after.is_none() && cell.outcome == outcome).count();
+        let check = CheckRecord::held(CELLS.0, CELLS.1);
+        let mut check = match self.obstacle.as_ref().map(|it| (it, format!("{}; no crash point was tried", it.summary)))
+        {
+            Some((obstacle, reason)) if obstacle.incomplete => check.not_checked(reason),
+            Some((_, reason)) => check.failed(reason),
+            None if !failures.is_empty() => check.failed(format!("{failures}, at {tried}")),
+            None if in_first_round(Outcome::NotTried) > self.left_to_other_shards => {
+                check.not_checked(format!("only {tried} were tried: {reason}"))
+            }
+            None if in_first_round(Outcome::NotReached) > 0 => check.not_checked(format!("only {tried} have a result")),
+            None if self.cells().count() == self.left_to_other_shards => {
+                check.not_checked("no crash point was tried; use fewer shards")
+            }
+            None => check,
+        };
+        if self.count(Outcome::Error) > 0 || self.obstacle.as_ref().is_some_and(|obstacle| obstacle.is_error) {
+            check.result = CheckResult::Error;
         }
+        check
     }
 
     /// Adds the cells of another shard of the same scenario and seed.
@@ -172,11 +215,17 @@ impl Table {
     /// # Errors
     /// The difference that shows that the tables are of two sweeps.
     pub fn merge(&mut self, other: Table) -> Result<(), &'static str> {
-        if other.obstacle.is_some() {
-            *self = other;
-            return Ok(());
-        }
-        if self.obstacle.is_some() {
+        if self.obstacle.is_some() || other.obstacle.is_some() {
+            // A shard that never began this table hides no result, and its cells remain untried.
+            let rank = |table: &Table| {
+                table
+                    .obstacle
+                    .as_ref()
+                    .map_or(1, |it| if it.incomplete && table.fingerprint.is_empty() { 0 } else { 2 })
+            };
+            if rank(&other) >= rank(self) {
+                *self = other;
+            }
             return Ok(());
         }
         if self.files != other.files {
@@ -194,6 +243,8 @@ impl Table {
                 None => self.rows.push(row),
             }
         }
+        self.checks.extend(other.checks.iter().cloned());
+        self.reused = self.reused.saturating_add(other.reused);
         let lists = [&mut self.not_tried, &mut self.recovery_steps, &mut self.warnings];
         for (ours, mut theirs) in lists.into_iter().zip([other.not_tried, other.recovery_steps, other.warnings]) {
             theirs.retain(|entry| !ours.contains(entry));

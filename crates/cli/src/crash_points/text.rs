@@ -2,16 +2,20 @@
 
 use anstyle::{AnsiColor, Style};
 use figures::text::counted;
+use runner::resume::describe_reuse;
+use sim::{CheckKind, CheckResult, Conclusion};
 use state::one_line;
 
 use super::outcome::Outcome;
 use super::plans::Load;
-use super::table::{Cell, FailedTrial, Obstacle, Row, Table};
+use super::recordings::single_instance_help;
+use super::table::{CELLS, Cell, FailedTrial, Obstacle, Row, Table};
 use super::trials::Failure;
-use crate::Status;
 use crate::commands::shell_quote;
 use crate::journey::mistake_lines;
 use crate::output::Screen;
+use crate::result::describe_check;
+use crate::snapshot::text::missing_checks;
 
 /// The width beyond which a step's name gets a line of its own, so that the table fits the screen.
 const MAX_STEP_WIDTH: usize = 35;
@@ -25,6 +29,9 @@ impl Table {
             Style::new().bold(),
             &format!("{}, seed {}: crash points, {runs} in {seconds:.0} s", self.scenario, self.seed),
         );
+        if self.reused > 0 {
+            screen.line(Style::new(), &describe_reuse(&counted(self.reused, "cell")));
+        }
         screen.blank();
         match &self.obstacle {
             Some(obstacle) => add_obstacle(&mut screen, obstacle, program),
@@ -32,6 +39,7 @@ impl Table {
                 self.add_grid(&mut screen);
                 screen.blank();
                 self.add_legend(&mut screen);
+                self.add_checks(&mut screen);
                 self.add_failures(&mut screen, program);
             }
         }
@@ -39,7 +47,7 @@ impl Table {
             screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", warning);
         }
         screen.blank();
-        let colour = if self.status() == Status::Good { AnsiColor::Green } else { AnsiColor::Red };
+        let colour = if self.checks.conclusion() == Conclusion::Pass { AnsiColor::Green } else { AnsiColor::Red };
         screen.paragraph(colour.on_default().bold(), "", &self.verdict_line());
         screen
     }
@@ -50,33 +58,38 @@ impl Table {
         screen.line(Style::new(), &format!("{}: crash points", self.scenario));
         screen.blank();
         self.add_grid(&mut screen);
+        missing_checks(&self.checks).for_each(|line| screen.line(Style::new(), &line));
         screen.render(false)
     }
 
     /// The verdict with its reason.
     pub fn verdict_line(&self) -> String {
-        let tried = self.cells().filter(|(.., cell)| cell.was_tried()).count();
-        let of_all = if tried < self.cells().count() { format!(" of {}", self.cells().count()) } else { String::new() };
-        let failed = |outcome: Outcome| {
-            let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.failed.is_some()).count();
-            (count > 0).then(|| format!("{count} {}", outcome.label()))
-        };
-        let failures = [Outcome::Lost, Outcome::Stuck, Outcome::Twice, Outcome::Wrong, Outcome::Error].map(failed);
-        let failures = failures.into_iter().flatten().collect::<Vec<_>>().join(", ");
-        let verdict = match self.status() {
-            Status::Good if self.is_complete() => "PASS",
-            Status::Good => "PASS so far",
-            Status::Broken => "ERROR",
-            _ => "FAIL",
-        };
-        match &self.obstacle {
-            Some(obstacle) => format!("{verdict}: {}; no crash point was tried", obstacle.summary),
-            None if tried == 0 => format!("{verdict}: no crash point was tried; raise --budget, or use fewer shards"),
-            None if failures.is_empty() && self.status() != Status::Good => {
-                format!("{verdict}: the shards have tried only {tried}{of_all} crash points")
+        let reason = match self.checks.decisive() {
+            Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
+            Some(check) => describe_check(check),
+            None if self.left_to_other_shards > 0 => {
+                format!("the flows hold at this shard's {}", self.describe_tried())
             }
-            None if failures.is_empty() => format!("{verdict}: the flows hold at {tried}{of_all} crash points"),
-            None => format!("{verdict}: {failures}, at {tried}{of_all} crash points"),
+            None => format!("the flows hold at {}", self.describe_tried()),
+        };
+        format!("{}: {reason}", self.checks.conclusion().label())
+    }
+
+    /// Adds the checks that did not hold, and that neither a cell nor the verdict shows.
+    fn add_checks(&self, screen: &mut Screen) {
+        let others = self
+            .checks
+            .iter()
+            .filter(|it| Some(*it) != self.checks.decisive() && (it.kind, it.subject.as_str()) != CELLS);
+        for check in others.filter(|it| it.result != CheckResult::Held) {
+            match check.kind {
+                CheckKind::Sweep => screen.paragraph(AnsiColor::Red.on_default(), "", &check.reason),
+                CheckKind::Fault | CheckKind::Always if !check.required => {}
+                _ if check.result == CheckResult::NotChecked => {
+                    screen.paragraph(Style::new(), "", &describe_check(check))
+                }
+                _ => {}
+            }
         }
     }
 
@@ -127,15 +140,14 @@ impl Table {
 
     /// Describes the gaps of the table, one sentence each.
     pub fn describe_not_tried(&self) -> Vec<String> {
-        let cells = |outcome, reason: &str| {
-            let count = self.count(outcome) as u64;
-            (count > 0).then(|| format!("{} with `?`: {reason}", counted(count, "cell")))
-        };
-        let counts = [
-            cells(Outcome::NotTried, "left to other shards, or out by --budget or --fail-fast"),
-            cells(Outcome::NotReached, "the run did not reach the step, or the fault hit nothing there"),
-        ];
-        counts.into_iter().flatten().chain(self.not_tried.iter().cloned()).collect()
+        let count = self.count(Outcome::NotTried) as u64;
+        let left = (count > 0)
+            .then(|| format!("{} with `?`: left to other shards, or out by an early end", counted(count, "cell")));
+        let incomplete =
+            self.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
+                format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
+            });
+        left.into_iter().chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
     }
 
     /// Lists the steps that a second round would try.
@@ -160,6 +172,10 @@ impl Table {
             screen.paragraph(AnsiColor::Red.on_default().bold(), &format!("{} ", cell.label()), &title);
             screen.paragraph(Style::new(), "  ", &trial.summary);
             trial.mistake.iter().flat_map(mistake_lines).for_each(|line| screen.paragraph(Style::new(), "  ", &line));
+            if trial.adds_instance {
+                let help = single_instance_help(&row.service);
+                screen.paragraph(Style::new(), "  ", &format!("This trial adds a second instance. {help}."));
+            }
             trial.commands(program).iter().for_each(|command| screen.line(Style::new(), &format!("  {command}")));
         }
     }

@@ -4,7 +4,7 @@ use scenario::{AtStep, Direction, Duration, Fault, FaultKind, FaultType, Plan, S
 use serde::{Deserialize, Serialize};
 use sim::{FlowRecord, StepKind, StepRole};
 
-use super::plans::Load;
+use super::plans::{Load, limits_delay};
 
 /// The time after which a killed or stopped service starts again.
 const RESTART: Duration = Duration::from_secs(1);
@@ -130,6 +130,9 @@ impl Recording {
         let occurrence = &kind.occurrences[index];
         let fault = fault_kind(&self.plan, failure, occurrence.peer.as_deref())?;
         let mut plan = self.plan.clone();
+        // A timer that a restart sets may repeat an output much later.
+        plan.ends_early = (failure, self.load) != (Failure::KillAfter, Load::Single);
+        plan.expect.never.retain(|it| !(matches!(failure, Failure::PeerDown | Failure::Pause) && limits_delay(it)));
         let begin = Duration::from_millis(occurrence.at_ns / 1_000_000).plus(stall.unwrap_or(Duration::ZERO));
         let end = begin.plus(fault.lasts()?).plus(MARGIN);
         plan.phases.chaos = if plan.faults.is_empty() { end } else { end.max(plan.phases.chaos) };

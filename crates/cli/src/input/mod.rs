@@ -1,10 +1,10 @@
 //! Reads scenarios, plans and traces.
 
-pub mod file;
 mod folders;
 
 use std::path::{Path, PathBuf};
 
+pub use runner::files::input::{self as file, text};
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, Header, TraceError, TraceReader};
 
@@ -12,16 +12,9 @@ pub use folders::{is_folder, scenario_files, scenarios_below};
 
 use crate::arguments::{Changes, Release, Variants};
 use crate::directory::{self, TRACE};
-use crate::encoding;
 use crate::error::CliError;
 use crate::kafka::settings_file::SettingsFile;
 use crate::source::Source;
-
-/// Reads and decodes a text file.
-pub fn text(path: &Path) -> Result<String, CliError> {
-    let bytes = file::bytes(path, file::TEXT_LIMIT)?;
-    encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))
-}
 
 /// Loads a scenario with the command line's changes and, if one is named, a variant.
 pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {

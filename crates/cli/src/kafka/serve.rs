@@ -6,7 +6,7 @@ use serde_json::json;
 use serve::{ClusterSettings, KafkaSetup, Layout, LayoutOptions};
 
 use crate::arguments::Serve;
-use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options};
+use crate::commands::serve::{ReadyBlock, ServedCluster, refuse_options, to_cli_error};
 use crate::commands::shell_quote;
 use crate::error::CliError;
 use crate::rabbitmq::serve::rabbitmq_options;
@@ -34,13 +34,17 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     }
     settings.extend(arguments.settings());
     let has_mechanisms = settings.iter().any(|setting| setting.trim_start().starts_with(MECHANISMS));
-    let settings = ClusterSettings::parse(arguments.brokers(), &settings)?.with_users(arguments.users()?);
+    let settings =
+        ClusterSettings::parse(arguments.brokers(), &settings).map_err(to_cli_error)?.with_users(arguments.users()?);
     let mechanisms = served_mechanisms(arguments, &settings, has_mechanisms)?;
     let security = client_settings(arguments, &mechanisms)?;
     let controller_port = arguments.controller_port.unwrap_or(DEFAULT_CONTROLLER_PORT);
     let (layout, settings) = match arguments.controllers() {
-        0 => (Layout::new(&options)?, settings),
-        controllers => (Layout::with_controllers(&options, controllers, controller_port)?, settings.with_controllers()),
+        0 => (Layout::new(&options).map_err(to_cli_error)?, settings),
+        controllers => (
+            Layout::with_controllers(&options, controllers, controller_port).map_err(to_cli_error)?,
+            settings.with_controllers(),
+        ),
     };
     let setup = Arc::new(KafkaSetup { layout, settings });
     Ok(ServedCluster {

@@ -1,12 +1,11 @@
 //! Recognises the kinds of files that commands write, so that an output replaces only an earlier one of its kind.
 
-use std::fs::File;
-use std::io;
 use std::path::Path;
 
+use runner::files::output::FileKind;
+use runner::trace_spool::TraceFile;
 use scenario::Plan;
 use serde_json::Value;
-use trace::TraceReader;
 
 use crate::arguments::Format;
 use crate::assess::{patch, scenario_folder};
@@ -37,19 +36,8 @@ pub enum Kind {
     BenchRows,
 }
 
-impl Kind {
-    /// Fails if this regular file exists, is not empty, and is of another kind.
-    pub(super) fn ensure_replaceable(self, file: &Path) -> io::Result<()> {
-        if !file.try_exists()? || file.metadata()?.len() == 0 || self.matches(file) {
-            return Ok(());
-        }
-        Err(io::Error::other(format!(
-            "it exists and is not {} that Odradek wrote; choose another path for the output, or delete the file",
-            self.description()
-        )))
-    }
-
-    fn description(self) -> &'static str {
+impl FileKind for Kind {
+    fn description(&self) -> &'static str {
         match self {
             Kind::Junit => "a JUnit report",
             Kind::Html => "a report in HTML",
@@ -59,7 +47,7 @@ impl Kind {
             Kind::Export(Format::Shiviz) => "an export for ShiViz",
             Kind::Export(Format::Svg) => "an SVG diagram",
             Kind::Export(Format::Csv) => "a CSV export",
-            Kind::Trace => "a trace",
+            Kind::Trace => TraceFile.description(),
             Kind::Plan => "a plan",
             Kind::Snapshot => "a snapshot",
             Kind::Ledger => "a ledger",
@@ -70,7 +58,7 @@ impl Kind {
         }
     }
 
-    pub(super) fn matches(self, file: &Path) -> bool {
+    fn matches(&self, file: &Path) -> bool {
         // Git may have changed the line endings of a file that was committed.
         let read = |limit| String::from_utf8_lossy(&peek(file, limit).unwrap_or_default()).replace("\r\n", "\n");
         let start = read(START);
@@ -87,7 +75,7 @@ impl Kind {
             Kind::Export(Format::Shiviz) => start.starts_with(shiviz::REGEX),
             Kind::Export(Format::Svg) => start.starts_with("<svg ") && start.contains("</style>\n<rect class=\"page\""),
             Kind::Export(Format::Csv) => start.lines().next() == Some(csv::HEADER),
-            Kind::Trace => File::open(file).is_ok_and(|file| TraceReader::new(file).is_ok()),
+            Kind::Trace => TraceFile.matches(file),
             Kind::Plan => Plan::parse("", &read(TEXT_LIMIT)).is_ok(),
             Kind::Snapshot => crate::snapshot::file::read(file).is_some(),
             Kind::Ledger => ledger::read(file).is_ok(),

@@ -1,16 +1,14 @@
 //! Writes results to standard output and to files.
 
-mod file;
 mod kind;
 mod screen;
 
 use std::io::{self, IsTerminal, StdoutLock, Write};
 
-pub use file::{
-    OutputFile, TEMP_PREFIX, append, check, create_new, folder_of, is_same_file, is_stream, refuse_input, remove,
-    update, write,
-};
 pub use kind::Kind;
+pub use runner::files::output::{
+    OutputFile, append, check, create_new, folder_of, is_same_file, is_stream, refuse_input, remove, update, write,
+};
 pub use screen::Screen;
 
 /// Returns standard output for a command whose exit status reports a result. After the pipe is closed (`odradek sweep

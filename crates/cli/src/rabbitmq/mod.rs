@@ -8,6 +8,7 @@ mod state;
 
 use ::state::ClusterState;
 use confirm::{Installation, RabbitMq};
+use runner::Report;
 use scenario::Plan;
 
 pub use self::queue_flag::QueueFlag;
@@ -16,7 +17,6 @@ use crate::commands::confirm::given_folder;
 use crate::profile::{FoundInstallation, Profile, View};
 use crate::queue::readers::QueueConsumers;
 use crate::queue::report::QueueReport;
-use crate::worker::Report;
 
 /// The environment variable with the default for `--rabbitmq`.
 const FOLDER_ENV: &str = "ODRADEK_RABBITMQ";

@@ -7,7 +7,7 @@ use serde_json::json;
 use serve::{ClusterSetup, RabbitMqOptions, RabbitMqSetup};
 
 use crate::arguments::Serve;
-use crate::commands::serve::{ReadyBlock, ServedCluster};
+use crate::commands::serve::{ReadyBlock, ServedCluster, to_cli_error};
 use crate::error::CliError;
 use crate::kafka::serve::refuse_kafka_options;
 
@@ -29,17 +29,21 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         separate_processes: arguments.node.is_some(),
         virtual_hosts: arguments.vhost.clone(),
         settings,
-    })?;
-    let nodes =
-        arguments.node.as_deref().map_or(Ok(setup.nodes()), |name| setup.standalone_node(name).map(|it| vec![it]))?;
-    let mut setup = setup.with_users(&arguments.users()?)?.with_tls(arguments.tls);
+    })
+    .map_err(to_cli_error)?;
+    let nodes = arguments
+        .node
+        .as_deref()
+        .map_or(Ok(setup.nodes()), |name| setup.standalone_node(name).map(|it| vec![it]))
+        .map_err(to_cli_error)?;
+    let mut setup = setup.with_users(&arguments.users()?).map_err(to_cli_error)?.with_tls(arguments.tls);
     if let Some(path) = definitions {
         let refused = |reason: String| CliError::input(format!("error: {}: {reason}", path.display()));
         for warning in setup.load_definitions(&crate::input::text(&path)?).map_err(refused)? {
             errln!("warning: {}: {warning}", path.display());
         }
     }
-    let setup = setup.with_management(&nodes, arguments.management_port)?;
+    let setup = setup.with_management(&nodes, arguments.management_port).map_err(to_cli_error)?;
     let (urls, management) = (setup.urls(), setup.management_urls());
     // A process that runs one node names that node, since the others may not have been started.
     let own = setup.nodes().iter().position(|node| *node == nodes[0]).unwrap_or(0);

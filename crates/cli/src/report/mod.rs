@@ -9,6 +9,7 @@ pub mod timeline;
 use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
 use figures::outcome::Outcome;
 use maud::{Markup, PreEscaped, html};
+pub use runner::directory::HTML_PREFIX;
 use scenario::System;
 use sim::{RunRecord, Verdict};
 use state::Digest;
@@ -21,11 +22,6 @@ const MAX_VIOLATIONS: usize = 40;
 
 /// The maximum number of lines shown at each end of the output between two entries of the story.
 const MAX_OUTPUT_LINES: usize = 250;
-
-/// The first bytes of every report, which distinguish it from other HTML files.
-pub const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-    <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-    <meta name=\"color-scheme\" content=\"light dark\">\n<title>";
 
 /// The sections of a report that depend on the kind of broker.
 pub trait ClusterReport {
@@ -76,8 +72,7 @@ pub fn html(report: &Report<'_>) -> String {
     let (word, class) = match record.verdict {
         Verdict::Pass if outcome.has_trouble() => ("PASS", "warn"),
         Verdict::Pass => ("PASS", "pass"),
-        Verdict::Fail => ("FAIL", "fail"),
-        Verdict::Error => ("ERROR", "fail"),
+        Verdict::Fail | Verdict::Error => (record.conclusion().label(), "fail"),
     };
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
@@ -266,6 +261,7 @@ fn oracles(record: &RunRecord) -> Markup {
         }
     };
     html! {
+        ul { @for check in record.checks.iter() { li { code { (check.name()) } ": " (check.describe_result()) } } }
         p { (active) " oracles made checks; " (record.oracles.len() - active) " had nothing to check." }
         details { summary { "Every oracle" } (numbers(&["oracle", "checks", "violations"], rows)) }
         @if !record.vacuous.is_empty() { p.quiet { "Proved nothing: " (record.vacuous.join("; ")) } }
@@ -292,19 +288,12 @@ mod tests {
     use super::*;
 
     fn record() -> RunRecord {
-        let error = crate::worker::WorkerError::Runner("<script>alert(1)</script> & \"more\"".into());
+        let error = runner::WorkerError::Runner("<script>alert(1)</script> & \"more\"".into());
         let mut plan = crate::bench::score::tests::plan();
         plan.name = "<i>name</i>".into();
-        let job = crate::worker::Job {
-            plan: String::new(),
-            trace: trace::Mode::None,
-            trace_file: None,
-            variant: None,
-            is_measured: false,
-            has_coverage: false,
-            again: "odradek run 'a&b' --seed 3".into(),
-        };
-        crate::sweep::line::error_record(&plan, &job, &error)
+        let job =
+            runner::Job { again: "odradek run 'a&b' --seed 3".into(), ..runner::Job::new(&plan, Default::default()) };
+        runner::report::error_record(&job, &error)
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::diff;
+use super::{diff, flows};
 use crate::error::CliError;
 use crate::input::file::{TEXT_LIMIT, peek};
 use crate::output::{self, Kind};
@@ -60,7 +60,7 @@ impl Comparison {
     }
 
     pub fn matches(&self) -> bool {
-        self.stored.as_ref() == Some(&self.current)
+        self.stored.as_ref().is_some_and(|it| *it == self.current || flows::matches_earlier_format(it, &self.current))
     }
 
     /// See [`diff::lines`].

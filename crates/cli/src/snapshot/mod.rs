@@ -2,19 +2,20 @@
 
 pub mod diff;
 pub mod file;
+mod flows;
 mod programs;
 pub mod project;
 pub mod text;
 
 use std::path::Path;
 
+use runner::Report;
 use scenario::{Plan, Scenario};
 use sim::Outcome;
 
 use self::file::Comparison;
 use self::project::{Subject, VerdictOnly};
 use crate::error::CliError;
-use crate::worker::Report;
 
 /// Whether the faults of this plan are all drawn from the seed. Such a run tells no story that its author chose, and
 /// any change of the scenario may draw another one, so it has no snapshot.

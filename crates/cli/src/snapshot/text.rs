@@ -3,12 +3,12 @@
 //! The lines about oracles are left out, since they change with the release. So is everything about programs that
 //! depends on their machine or runtime. The waits of services are added, since a timeout often changes nothing else.
 
+use runner::Report;
 use scenario::Plan;
 use sim::{Activity, ServiceRow, Verdict};
 use state::printable;
 
 use super::programs;
-use crate::worker::Report;
 
 /// The beginnings of the lines about oracles, from the last one of a digest backwards.
 const ORACLE_LINES: [&[&str]; 3] = [&[crate::originals::UNCHECKED], &["not applicable: "], &["proved   ", "vacuous  "]];
@@ -17,12 +17,9 @@ const WAIT_FACTOR: u64 = 2;
 
 /// Returns the text of a run's snapshot.
 pub fn render(plan: &Plan, report: &Report) -> String {
-    let (last_line, verdict) = match report.record.verdict {
-        Verdict::Pass => ("PASS", "PASS"),
-        // A reason has times, offsets and paths.
-        Verdict::Fail => (report.record.reason.as_str(), "FAIL"),
-        Verdict::Error => (report.record.reason.as_str(), "ERROR"),
-    };
+    // A reason has times, offsets and paths.
+    let verdict = report.record.conclusion().label();
+    let last_line = if report.record.verdict == Verdict::Pass { verdict } else { &report.record.reason };
     let digest = report.digest.trim_end();
     let digest = digest.strip_suffix(last_line.trim_end()).unwrap_or(digest);
     let mut lines: Vec<String> = digest.lines().map(str::to_owned).collect();
@@ -40,8 +37,15 @@ pub fn render(plan: &Plan, report: &Report) -> String {
     lines.extend(report.record.callers.iter().map(|(name, caller)| {
         format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
     }));
+    lines.extend(report.record.flows.iter().map(super::flows::line));
+    lines.extend(missing_checks(&report.record.checks));
     lines.push(verdict.to_owned());
     printable(&lines.join("\n"))
+}
+
+/// Names the required checks that were not made.
+pub fn missing_checks(checks: &sim::Checks) -> impl Iterator<Item = String> {
+    checks.missing().map(|check| format!("not checked: {}", check.name()))
 }
 
 /// Describes what a built-in service noticed. The waits of a program are unknown.

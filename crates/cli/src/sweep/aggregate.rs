@@ -3,14 +3,14 @@
 
 use std::time::Duration;
 
-use sim::{RunRecord, Verdict};
+use runner::warnings::WarningCounts;
+use sim::{CheckKind, CheckRecord, Checks, RunRecord, Verdict};
 use sorted::{Map, Set};
 
 use super::ledger::FailedRun;
 use super::line::{Key, Line};
 use super::states::StateCounts;
 use super::summary::{Signature, Summary};
-use super::warnings::WarningCounts;
 use crate::originals::UNCHECKED;
 use crate::programs::warnings::Warnings;
 use crate::regression;
@@ -111,6 +111,10 @@ impl Aggregate {
             passed: overall.passed,
             failed: overall.failed,
             errors: overall.errors,
+            incomplete_runs: overall.incomplete,
+            reused: 0,
+            incomplete: false,
+            checks: overall.checks.clone(),
             flows: overall.flows.clone(),
             signatures: overall.signatures().into_iter().map(|(signature, _)| signature.clone()).collect(),
             variants,
@@ -139,7 +143,10 @@ pub struct Counts {
     pub wall: Duration,
     /// The wall time of the runs that passed.
     pub passed_wall: Duration,
+    /// The worst result of each check.
+    pub checks: Checks,
     failed: u64,
+    incomplete: u64,
     errors: u64,
     rechecked: u64,
     simulated: Duration,
@@ -171,6 +178,7 @@ impl FailureGroup {
             fastest_seed: record.seed,
             fastest_seconds: record.wall_seconds,
             summary: record.reason.clone(),
+            conclusion: record.conclusion(),
             output: line.programs.as_ref().map(|programs| programs.last_lines.clone()).unwrap_or_default(),
             again: record.again.strip_prefix("odradek ").unwrap_or(&record.again).to_owned(),
             save: regression::save_arguments(record),
@@ -192,6 +200,12 @@ impl Counts {
             Verdict::Fail => self.failed += 1,
             Verdict::Error => self.errors += 1,
         }
+        self.incomplete += u64::from(record.conclusion() == sim::Conclusion::Incomplete);
+        self.checks.merge(&record.checks_or_verdict());
+        // No seed can reach a mark that the original cannot show.
+        let hidden =
+            record.checks.iter().filter(|it| it.kind == CheckKind::Sometimes && !line.sometimes.contains(&it.subject));
+        self.checks.merge(&hidden.map(|it| CheckRecord::held(it.kind, &it.subject).not_checked(&it.reason)).collect());
         self.warnings.add(record.seed, &line.warnings);
         self.rechecked += u64::from(line.same.is_some());
         self.wall = self.wall.saturating_add(wall);
@@ -243,7 +257,7 @@ fn duration(seconds: f64) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::{Job, WorkerError};
+    use runner::{Job, WorkerError};
 
     /// Builds the result of a run that passes or hangs.
     fn line(scenario: &str, seed: u64, passes: bool) -> Line {
@@ -252,18 +266,11 @@ mod tests {
              [phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"1s\"\n"
         );
         let plan = scenario::Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-        let job = Job {
-            plan: String::new(),
-            trace: trace::Mode::None,
-            trace_file: None,
-            variant: Some("v".into()),
-            is_measured: false,
-            has_coverage: false,
-            again: format!("odradek run s.toml --seed {seed}"),
-        };
-        let mut record = crate::sweep::line::error_record(&plan, &job, &WorkerError::Hung(Duration::from_secs(9)));
+        let again = format!("odradek run s.toml --seed {seed}");
+        let job = Job { variant: Some("v"), again, ..Job::new(&plan, Duration::ZERO) };
+        let mut record = runner::report::error_record(&job, &WorkerError::Hung(Duration::from_secs(9)));
         if passes {
-            record.verdict = Verdict::Pass;
+            (record.verdict, record.checks) = (Verdict::Pass, Checks::default());
             record.violations.clear();
             record.marks.insert("leader-changed".into(), 1);
             record.unavailable_seconds.insert("orders".into(), 0.1);

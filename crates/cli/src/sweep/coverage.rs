@@ -99,6 +99,17 @@ impl Coverage {
             let interrupted = self.incomplete_shards(extent, sweep, Some(false)).into_iter();
             missing.extend(interrupted.map(|runs| format!("{runs}: it was killed or still runs; repeat its command")));
         }
+        // A missing shard explains the scenarios that it would have run.
+        let is_explained = !missing.is_empty();
+        for (extent, sweep) in
+            self.sweeps.iter().filter(|(_, sweep)| !is_explained && sweep.without_position.is_empty())
+        {
+            let has_no_run = |key: &&Key| self.runs.range((**key, 0)..=(**key, u64::MAX)).next().is_none();
+            let (count, sweep) = (extent.scenarios.iter().filter(has_no_run).count(), sweep.describe(extent));
+            missing.extend(
+                (count > 0).then(|| format!("all runs of {count} of the scenarios of {sweep}: it ended before them")),
+            );
+        }
         let invalid = self.invalid_files.iter().filter(|file| !self.swept_files.contains(*file));
         let help = "correct it and sweep again, or remove it and sweep into a new folder";
         missing.extend(invalid.map(|file| format!("the runs of {}, which is invalid: {help}", one_line(file))));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use runner::{Pool, Worker};
 use scenario::SEED_LIMIT;
 use search::{Candidate, Observation, ROUND, Search};
 use sorted::Set;
@@ -12,13 +13,11 @@ use super::Key;
 use super::corpus::{self, CORPUS, Entry};
 use super::items::{Item, Items};
 use super::line::Guided;
-use super::pool::{Finished, PoolOptions, Runner};
+use super::runs::{Finished, SweepOptions, SweepRuns};
 use super::states::{StateIds, shorten};
 use crate::commands::continue_option;
 use crate::error::CliError;
 use crate::progress::LineThrottle;
-use crate::worker::Worker;
-use crate::worker_pool::WorkerPool;
 
 /// The number of seeds of a sweep that only its budget ends.
 pub const UNLIMITED_SEEDS: u64 = 1 << 40;
@@ -34,7 +33,7 @@ pub fn default_seeds(entries: &[Entry]) -> Range<u64> {
 /// Runs as many plans as `items` has. `entries` are those of the folder `corpus`.
 pub fn run_items(
     items: &Items<'_>,
-    options: &PoolOptions<'_>,
+    options: &SweepOptions<'_>,
     (corpus, entries): (Option<&Path>, Vec<Entry>),
     on_result: &mut dyn FnMut(Finished) -> Result<(), CliError>,
 ) -> Result<(), CliError> {
@@ -52,17 +51,17 @@ pub fn run_items(
     let scenarios = items.scenarios.iter().map(|(_, scenario)| scenario).collect();
     let mut search = Search::new(scenarios, items.seeds.clone(), items.shard);
     let mut corpus_states = restore(&mut search, items, &names, entries);
-    let runner = Runner::new(options, items.total_runs());
-    let mut workers = WorkerPool::start(Some(options.jobs.min(items.len().min(ROUND as u64) as usize)))?;
+    let sweep = SweepRuns::new(options, items.total_runs());
+    let mut workers = Pool::new(Some(options.jobs));
     let (mut signatures, mut throttle) = (Set::new(), LineThrottle::new());
     let (mut runs, mut failed) = (0, 0);
-    while runner.may_start() {
+    while options.limits.may_start() {
         let round = search.next_round()?;
         if round.is_empty() {
             break;
         }
         let run = |worker: &mut Worker, candidate: &Candidate| {
-            runner.may_start().then(|| runner.run(worker, &item(items, candidate), &candidate.plan)).transpose()
+            options.limits.may_start().then(|| sweep.run(worker, &item(items, candidate), &candidate.plan)).transpose()
         };
         let progress = || format!("{runs} runs, {failed} failed, {} states", search.states());
         let results = workers.map(&round, run, || throttle.print(progress))?;

@@ -8,8 +8,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-use state::{one_line, printable};
+use quick_junit::{Report, TestCase, TestCaseStatus, TestSuite};
+use runner::junit;
+use sim::{CheckKind, CheckRecord};
+use state::one_line;
 
 use super::aggregate::Counts;
 use super::{Aggregate, Summary};
@@ -17,25 +19,22 @@ use crate::error::CliError;
 use crate::output;
 
 /// Writes the report of a sweep.
-pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<(), CliError> {
+pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary, allows_incomplete: bool) -> Result<(), CliError> {
     let mut report = Report::new("odradek sweep");
     for (name, counts) in aggregate.by_name() {
-        report.add_test_suite(suite(&one_line(name), counts));
+        report.add_test_suite(suite(&one_line(name), counts, allows_incomplete));
     }
     let mut suite = TestSuite::new("the sweep");
     suite.set_time(Duration::ZERO);
-    let check = |name: &str, problems: &[String]| {
-        let mut case = TestCase::new(name, TestCaseStatus::success());
-        if !problems.is_empty() {
-            case.status = failed_status(NonSuccessKind::Failure, &problems.join("; "), name, &problems.join("\n"));
-        }
+    // The failing runs have the cases of all other checks.
+    let is_of_sweep =
+        |check: &&CheckRecord| check.kind == CheckKind::Sweep || check.kind == CheckKind::Sometimes && check.required;
+    for check in summary.checks.iter().filter(is_of_sweep) {
+        let status = junit::status(check.conclusion(), allows_incomplete, &check.reason, &check.name(), &check.reason);
+        let mut case = TestCase::new(one_line(&check.name()), status);
         case.set_classname("the sweep").set_time(Duration::ZERO);
-        case
-    };
-    suite.add_test_case(check("no runs are missing", &summary.missing));
-    suite.add_test_case(check("the same seed gives the same run", &summary.mismatches));
-    let unreached: &[String] = if summary.is_complete() { &summary.unreached_marks } else { &[] };
-    suite.add_test_case(check("every mark is reached", unreached));
+        suite.add_test_case(case);
+    }
     if !summary.warnings.is_empty() {
         let warnings: String = summary.warnings.iter().map(|it| format!("warning: {}\n", one_line(it))).collect();
         suite.set_system_err(warnings);
@@ -50,25 +49,14 @@ pub fn write_report(path: &Path, report: &Report) -> Result<(), CliError> {
     output::write(path, output::Kind::Junit, &xml)
 }
 
-/// Returns the status of a failed case, with its texts escaped.
-pub fn failed_status(kind: NonSuccessKind, message: &str, failure_type: &str, body: &str) -> TestCaseStatus {
-    let mut status = TestCaseStatus::non_success(kind);
-    status.set_message(one_line(message)).set_type(one_line(failure_type)).set_description(printable(body));
-    status
-}
-
-fn suite(name: &str, counts: &Counts) -> TestSuite {
+fn suite(name: &str, counts: &Counts, allows_incomplete: bool) -> TestSuite {
     let mut suite = TestSuite::new(name);
-    suite.set_time(counts.wall);
+    suite.set_time(counts.wall).add_properties(junit::properties(&counts.checks));
     let mut passed = TestCase::new("seeds that pass", TestCaseStatus::success());
     passed.set_classname(name).set_time(counts.passed_wall);
     passed.set_system_out(format!("{} of {} seeds pass", counts.passed, counts.runs));
     suite.add_test_case(passed);
     for (failure, wall) in counts.signatures() {
-        let kind = match failure.signature.starts_with("broken/") {
-            true => NonSuccessKind::Error,
-            false => NonSuccessKind::Failure,
-        };
         let output: String = failure.output_lines().map(|line| format!("{}\n", one_line(line))).collect();
         let body = format!(
             "{}\n{} of {} seeds; first {}, fastest {}\n{output}again: odradek {}",
@@ -79,7 +67,7 @@ fn suite(name: &str, counts: &Counts) -> TestSuite {
             failure.fastest_seed,
             one_line(&failure.again)
         );
-        let status = failed_status(kind, &failure.summary, &failure.signature, &body);
+        let status = junit::status(failure.conclusion, allows_incomplete, &failure.summary, &failure.signature, &body);
         let mut case = TestCase::new(one_line(&failure.signature), status);
         case.set_classname(name).set_time(wall);
         suite.add_test_case(case);

@@ -1,68 +1,19 @@
 //! Defines a line of `results.jsonl`, the stored result of one run. Sweeps resume and shards are merged from these
 //! lines.
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::path::Path;
-
-use scenario::{Plan, System};
+pub use runner::resume::{Key, fnv};
+use scenario::System;
 use serde::{Deserialize, Serialize};
-use sim::{Measures, Records, RunRecord, RunWarning, Verdict, ViolationRecord};
+use sim::{Measures, RunRecord, RunWarning};
 
 use super::Extent;
 use super::states::StateIds;
 use crate::lines::JsonLines;
-use crate::programs::{ProgramSummary, files};
+use crate::programs::ProgramSummary;
 use crate::rabbitmq::QueueFlag;
-use crate::worker::{COMMIT, Job, WorkerError};
 
 /// The file of a sweep's results.
 pub const RESULTS: &str = "results.jsonl";
-
-/// Identifies a run by a hash of its plan, its variant and the build.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
-pub struct Key(u128);
-
-impl Key {
-    /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
-    pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
-        plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
-        scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
-        Key::of(&plan.to_toml(), variant)
-    }
-
-    /// Hashes a plan's TOML, the variant's name and this build's commit.
-    pub fn of(plan: &str, variant: Option<&str>) -> Key {
-        let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
-        Key(u128::from(hash(0xcbf2_9ce4_8422_2325)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
-    }
-}
-
-/// The 64-bit FNV-1a hash with the offset basis `start`.
-pub fn fnv(start: u64, bytes: impl Iterator<Item = u8>) -> u64 {
-    bytes.fold(start, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
-}
-
-impl fmt::Display for Key {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:032x}", self.0)
-    }
-}
-
-impl TryFrom<String> for Key {
-    type Error = std::num::ParseIntError;
-
-    fn try_from(digits: String) -> Result<Key, Self::Error> {
-        u128::from_str_radix(&digits, 16).map(Key)
-    }
-}
-
-impl From<Key> for String {
-    fn from(key: Key) -> String {
-        key.to_string()
-    }
-}
 
 /// The shard that ran a seed, and which of the sweep's scenarios it ran.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -167,51 +118,6 @@ impl Line {
     }
 }
 
-/// Builds the record of a run for which the worker returned no report.
-pub fn error_record(plan: &Plan, job: &Job, error: &WorkerError) -> RunRecord {
-    let violation = ViolationRecord {
-        oracle: "broken".into(),
-        expected: false,
-        signature: error.signature().into(),
-        event: 0,
-        at: "0s".into(),
-        summary: error.to_string(),
-    };
-    RunRecord {
-        original: None,
-        kind: "run".into(),
-        schema: 1,
-        scenario: plan.name.clone(),
-        variant: job.variant.clone(),
-        seed: plan.seed,
-        schedule_seed: plan.schedule_seed,
-        verdict: Verdict::Error,
-        reason: format!("ERROR: {error}"),
-        fingerprint: String::new(),
-        records: Records::default(),
-        violations: vec![violation],
-        vacuous: Vec::new(),
-        excused: Vec::new(),
-        oracles: Vec::new(),
-        unavailable_seconds: BTreeMap::new(),
-        blocked_seconds: BTreeMap::new(),
-        read_blocked_seconds: BTreeMap::new(),
-        fates: Vec::new(),
-        errors: BTreeMap::new(),
-        groups: BTreeMap::new(),
-        callers: BTreeMap::new(),
-        flows: Vec::new(),
-        send_to_poll_ms: sim::Percentiles::default(),
-        hops: 0,
-        marks: BTreeMap::new(),
-        faults: 0,
-        events: 0,
-        simulated_seconds: 0.0,
-        wall_seconds: error.seconds(),
-        again: job.again.clone(),
-    }
-}
-
 /// A sweep's results file. Lines are appended as runs finish, so they survive if the sweep is killed.
 pub type Results = JsonLines<Line>;
 
@@ -222,19 +128,13 @@ pub mod examples {
 
     use super::*;
 
-    /// Builds the record of a run that timed out.
+    /// Builds the record of a run that timed out, as a release without lists of checks stored it.
     pub fn hung() -> RunRecord {
         let again = "odradek run x.toml --seed 1".into();
-        let job = Job {
-            plan: String::new(),
-            trace: trace::Mode::None,
-            trace_file: None,
-            variant: None,
-            is_measured: false,
-            has_coverage: false,
-            again,
-        };
-        error_record(&crate::bench::score::tests::plan(), &job, &WorkerError::Hung(Duration::from_secs(9)))
+        let plan = crate::bench::score::tests::plan();
+        let job = runner::Job { again, ..runner::Job::new(&plan, Duration::from_secs(9)) };
+        let record = runner::report::error_record(&job, &runner::WorkerError::Hung(job.timeout));
+        RunRecord { checks: Default::default(), ..record }
     }
 }
 
@@ -243,10 +143,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_vacuous_run_has_the_signature_of_its_first_vacuous_check() {
+    fn a_stored_vacuous_run_without_checks_has_the_signature_of_its_first_vacuous_check() {
         let signature_of = |what: &str| {
             let vacuous = vec![what.to_owned(), "recovery".to_owned()];
-            let record = RunRecord { verdict: Verdict::Fail, violations: Vec::new(), vacuous, ..examples::hung() };
+            let record = RunRecord { verdict: sim::Verdict::Fail, violations: Vec::new(), vacuous, ..examples::hung() };
             record.signature()
         };
         assert_eq!(signature_of("fault cut: its time or condition never came").as_deref(), Some("vacuous/cut"));

@@ -25,10 +25,11 @@ pub fn append_with(text: impl FnOnce() -> String) {
 
 fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
     let mut text = format!("## odradek sweep: {}\n\n", summary.verdict_label());
-    let Summary { passed, failed, errors, rechecked, fingerprint_mismatches, .. } = summary;
+    let Summary { rechecked, fingerprint_mismatches, .. } = summary;
     let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
-    line(format!("{}: {passed} passed, {failed} failed, {errors} broke.", summary.runs_label()));
+    line(format!("{}: {}.", summary.runs_label(), summary.describe_counts()));
     line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
+    summary.notes().iter().for_each(|note| line(format!("{}.", cell(note))));
     let coverage = summary.coverage.lines();
     if !(summary.missing.is_empty()
         && coverage.is_empty()

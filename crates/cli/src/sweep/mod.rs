@@ -10,11 +10,10 @@ pub mod junit;
 pub mod ledger;
 pub mod line;
 pub mod markdown;
-pub mod pool;
+pub mod runs;
 pub mod states;
 pub mod summary;
 pub mod versions;
-mod warnings;
 
 pub use aggregate::Aggregate;
 pub use extent::Extent;

@@ -2,19 +2,21 @@
 
 use std::fmt::Write as _;
 
-use serde::{Deserialize, Serialize};
+use figures::text::counted;
+use runner::resume::describe_reuse;
+use serde::Serialize;
+use sim::{CheckKind, CheckRecord, Checks, Conclusion};
 use sorted::Map;
 use state::SCREEN_WIDTH;
 
 use super::guided::UNLIMITED_SEEDS;
 use super::ledger::{self, KnownFailures};
 use super::states::StateSummary;
-use crate::Status;
 use crate::programs::output::LAST_LINES_HEADING;
 use crate::table::{self, Row};
 
 /// A distinct failure.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Signature {
     /// The oracle, the kind of evidence and the protocol step.
     pub signature: String,
@@ -30,13 +32,15 @@ pub struct Signature {
     pub fastest_seconds: f64,
     /// The reason for the fastest run's verdict.
     pub summary: String,
+    #[serde(skip)]
+    pub conclusion: Conclusion,
     /// The last lines that the programs of that run printed before the failure.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub output: Vec<String>,
     /// The arguments that repeat the fastest run, without the program's name.
     pub again: String,
     /// The arguments that shrink that run and save it as a regression test, if it can be shrunk.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub save: Option<String>,
 }
 
@@ -49,7 +53,7 @@ impl Signature {
 }
 
 /// The last line of `sweep --json`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Summary {
     /// Always `summary`.
     #[serde(rename = "type")]
@@ -61,33 +65,38 @@ pub struct Summary {
     /// The number of runs in the complete sweep.
     pub total: u64,
     /// In a guided sweep, the number of runs that continued another plan.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub continued: Option<u64>,
     /// The states that the runs reached.
-    #[serde(default)]
     pub coverage: StateSummary,
-    /// Messages about missing runs, of the whole sweep or of a shard. Any entry fails the sweep.
-    #[serde(default)]
+    /// Messages about missing runs, of the whole sweep or of a shard. Any entry makes the sweep incomplete.
     pub missing: Vec<String>,
     /// The warnings of the runs and of their programs, each with its remedy.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// The number of runs with each signature of a warning.
-    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[serde(skip_serializing_if = "Map::is_empty")]
     pub warned_runs: Map<String, u64>,
     /// Runs that passed.
     pub passed: u64,
-    /// Runs in which an expectation failed.
+    /// Runs in which an expectation failed, or was not checked.
     pub failed: u64,
+    /// The runs among `failed` in which no check failed.
+    pub incomplete_runs: u64,
+    /// Runs whose result an earlier sweep has stored.
+    pub reused: u64,
+    /// Whether no check failed, and a required one was not made.
+    pub incomplete: bool,
+    /// The worst result of each check, from which the verdict follows.
+    pub checks: Checks,
     /// Runs that hung, aborted or ran out of memory.
     pub errors: u64,
     /// The counts of each flow over all runs, by its name.
-    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[serde(skip_serializing_if = "Map::is_empty")]
     pub flows: Map<String, FlowTotals>,
     /// Distinct failures, the most frequent first.
     pub signatures: Vec<Signature>,
     /// The results of each variant. Empty if no scenario has variants.
-    #[serde(default)]
     pub variants: Vec<Row>,
     /// Marks reached, with their counts.
     pub marks: Map<String, u64>,
@@ -106,7 +115,7 @@ pub struct Summary {
 }
 
 /// The sums of a flow's counts, whether or not the scenario permits them.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
 pub struct FlowTotals {
     pub inputs: u64,
     pub without_output: u64,
@@ -138,25 +147,49 @@ impl Summary {
         }
     }
 
-    /// Returns the sweep's exit status.
-    pub fn status(&self) -> Status {
-        let lacks_marks = self.is_complete() && !self.unreached_marks.is_empty();
-        let lacks_runs = self.runs == 0 || !self.missing.is_empty();
-        match (self.errors, self.failed > 0 || self.fingerprint_mismatches > 0 || lacks_marks || lacks_runs) {
-            (1.., _) => Status::Broken,
-            (0, true) => Status::Failed,
-            (0, false) => Status::Good,
-        }
+    /// Adds the checks of the sweep as a whole to those of its runs.
+    pub fn conclude(&mut self) {
+        let check = |name: &str, problems: &[String], result: fn(CheckRecord, String) -> CheckRecord| {
+            let check = CheckRecord::held(CheckKind::Sweep, name);
+            if problems.is_empty() { check } else { result(check, problems.join("; ")) }
+        };
+        assert!(self.runs > 0 || !self.missing.is_empty(), "a sweep without runs says why");
+        let not_yet =
+            |check: CheckRecord, marks| check.not_checked(format!("not every seed was run: {marks}")).optional();
+        let repeats = check("the same seed gives the same run", &self.mismatches, CheckRecord::failed);
+        self.checks.extend([
+            check("no runs are missing", &self.missing, CheckRecord::not_checked),
+            if self.rechecked > 0 { repeats } else { repeats.not_checked("no run was repeated").optional() },
+            check(
+                "every mark is reached",
+                &self.unreached_marks,
+                if self.is_complete() { CheckRecord::failed } else { not_yet },
+            ),
+        ]);
+        self.incomplete = self.checks.conclusion() == Conclusion::Incomplete;
     }
 
     /// Returns the verdict as printed, such as `PASS`.
     pub fn verdict_label(&self) -> &'static str {
-        match self.status() {
-            Status::Good if self.is_complete() => "PASS",
-            Status::Good => "PASS so far",
-            Status::Failed | Status::BadInput | Status::NotComparable => "FAIL",
-            Status::Broken => "ERROR: some runs broke",
+        match self.checks.conclusion() {
+            Conclusion::Pass if !self.is_complete() => "PASS so far",
+            Conclusion::Error => "ERROR: some runs broke",
+            conclusion => conclusion.label(),
         }
+    }
+
+    /// Counts the runs by their verdict, as in `3 passed, 1 failed, 0 broke`.
+    pub fn describe_counts(&self) -> String {
+        let Summary { passed, failed, errors, incomplete_runs, .. } = self;
+        let incomplete = if *incomplete_runs > 0 { format!(", {incomplete_runs} incomplete") } else { String::new() };
+        format!("{passed} passed, {} failed, {errors} broke{incomplete}", failed.saturating_sub(*incomplete_runs))
+    }
+
+    /// Names the reused results, and the required checks that no failing run explains.
+    pub fn notes(&self) -> Vec<String> {
+        let reused = (self.reused > 0).then(|| describe_reuse(&counted(self.reused, "run")));
+        let marks = self.checks.missing().filter(|check| check.kind == CheckKind::Sometimes);
+        reused.into_iter().chain(marks.map(crate::result::describe_check)).collect()
     }
 
     /// Renders the summary for a terminal, with each failure's history from the ledger.
@@ -172,11 +205,9 @@ impl Summary {
         line(
             &mut text,
             format!(
-                "{}: {} passed, {} failed, {} broke; {:.0} s simulated in {:.0} core-seconds ({speed:.0}x)",
+                "{}: {}; {:.0} s simulated in {:.0} core-seconds ({speed:.0}x)",
                 self.runs_label(),
-                self.passed,
-                self.failed,
-                self.errors,
+                self.describe_counts(),
                 self.simulated_seconds,
                 self.core_seconds
             ),
@@ -200,6 +231,7 @@ impl Summary {
                 text += &(textwrap::fill(&format!("buggify {family}: {}", counts.join(", ")), options) + "\n");
             }
         }
+        self.notes().into_iter().for_each(|note| line(&mut text, note));
         for missing in &self.missing {
             line(&mut text, format!("missing: {missing}"));
         }

@@ -280,7 +280,7 @@ pub fn render_single_seed(system: System, rows: &[Row]) -> String {
 
 /// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
 /// 99th percentile.
-pub fn reader_tables(reports: &[&crate::worker::Report], verbose: bool) -> Vec<String> {
+pub fn reader_tables(reports: &[&runner::Report], verbose: bool) -> Vec<String> {
     let variant = |record: &RunRecord| record.variant.clone().unwrap_or_default();
     let header = &["variant", "network hops", "median delivery", "longest wait", "p99"][..if verbose { 5 } else { 4 }];
     let mut latencies = Columns::new(header, 1);

@@ -48,6 +48,7 @@ pub(crate) struct Reader {
     pub(crate) ends_early: bool,
     pub(crate) extension: Option<crate::Duration>,
     pub(crate) tests_crash_points: bool,
+    pub(crate) single_instances: Vec<String>,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
     pub(crate) timestamp_ages: BTreeMap<String, Duration>,
     pub(crate) tombstones: BTreeMap<String, crate::Ratio>,
@@ -86,6 +87,7 @@ impl Reader {
             ends_early: false,
             extension: None,
             tests_crash_points: false,
+            single_instances: Vec::new(),
             inputs: BTreeMap::new(),
             timestamp_ages: BTreeMap::new(),
             tombstones,
@@ -401,6 +403,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         variants,
         draft,
         tests_crash_points: reader.tests_crash_points,
+        single_instances: std::mem::take(&mut reader.single_instances),
         layout: Layout::default(),
         source: Source::default(),
     })

@@ -40,9 +40,9 @@ pub(super) fn judge(
 
 /// Refuses a run that broke, or in which a fault hit nothing.
 pub(super) fn check_run(record: &RunRecord) -> Result<(), String> {
-    match record.vacuous.iter().find(|entry| entry.starts_with("fault ")) {
+    match record.missed_fault() {
         _ if record.verdict == Verdict::Error => Err(record.reason.clone()),
-        Some(entry) => Err(entry.clone()),
+        Some(fault) => Err(format!("{}: {}", fault.name(), fault.reason)),
         None => Ok(()),
     }
 }

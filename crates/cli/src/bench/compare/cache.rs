@@ -6,20 +6,18 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use runner::{Job, Report, Worker, WorkerError};
 use scenario::{Flaw, Plan};
 use search::Observation;
 use serde::{Deserialize, Serialize};
 use sim::{RunRecord, Verdict};
 use sorted::Map;
-use trace::Mode;
 
 use crate::cpu;
 use crate::error::CliError;
 use crate::lines::JsonLines;
 use crate::profile::Profile;
 use crate::sweep::Key;
-use crate::sweep::line::error_record;
-use crate::worker::{Job, Report, Worker, WorkerError};
 
 /// The result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -108,7 +106,7 @@ impl FlawRunner<'_> {
         if let Some(run) = flawless.or_else(|| self.flawed_runs.get(Key::of(&text, None))) {
             return Ok(run);
         }
-        let run = self.run(&flawed, text);
+        let run = self.run(&flawed, text)?;
         match run.is_independent_of(self.flaw) {
             true => self.flawless_runs.insert(StoredRun { key: flawless_key, ..run }),
             false => self.flawed_runs.insert(run),
@@ -120,35 +118,27 @@ impl FlawRunner<'_> {
         let text = plan.to_toml();
         match self.flawless_runs.get(Key::of(&text, None)) {
             Some(run) => Ok(run),
-            None => self.flawless_runs.insert(self.run(plan, text)),
+            None => self.flawless_runs.insert(self.run(plan, text)?),
         }
     }
 
-    fn run(&mut self, plan: &Plan, text: String) -> StoredRun {
+    fn run(&mut self, plan: &Plan, text: String) -> Result<StoredRun, CliError> {
         let key = Key::of(&text, None);
-        let job = Job {
-            plan: text,
-            trace: Mode::None,
-            trace_file: None,
-            variant: None,
-            is_measured: false,
-            has_coverage: true,
-            again: String::new(),
-        };
+        let job = Job { has_coverage: true, ..Job::new(plan, self.timeout) };
         let started = Instant::now();
-        let (result, own_seconds) = cpu::measure(|| self.worker.try_run(&job, self.timeout));
-        match result {
-            Ok(report) => StoredRun::of_report(key, Report { cpu_seconds: report.cpu_seconds + own_seconds, ..report }),
-            Err(error) => {
+        let (result, own_seconds) = cpu::measure(|| self.worker.run(&job));
+        let report = result?;
+        Ok(match &report.error {
+            None => StoredRun::of_report(key, Report { cpu_seconds: report.cpu_seconds + own_seconds, ..report }),
+            Some(error) => {
                 errln!("warning: {}, seed {}, for {}: {error}", plan.name, plan.seed, self.flaw.name);
                 // A worker without a report has told no CPU time, of which the wall time is the upper bound.
-                let mut run =
-                    StoredRun::of_record(key, &error_record(plan, &job, &error), started.elapsed().as_secs_f64());
+                let mut run = StoredRun::of_record(key, &report.record, started.elapsed().as_secs_f64());
                 // A flaw can make a node loop or abort. The runner's own errors detect nothing.
-                run.findings.retain(|_| matches!(error, WorkerError::Hung(_) | WorkerError::Died(_)));
+                run.findings.retain(|_| matches!(error, WorkerError::Hung(_) | WorkerError::Died(..)));
                 run
             }
-        }
+        })
     }
 }
 

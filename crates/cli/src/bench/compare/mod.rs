@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use runner::{Pool, Worker, pool};
 use scenario::{Flaw, System};
 use serde::{Deserialize, Serialize};
 use sorted::Map;
@@ -24,8 +25,6 @@ use crate::error::CliError;
 use crate::lines::JsonLines;
 use crate::output;
 use crate::sweep::Key;
-use crate::worker::Worker;
-use crate::worker_pool::{self, WorkerPool};
 
 /// The settings of one comparison.
 pub struct CompareOptions<'a> {
@@ -96,7 +95,7 @@ pub fn compare(flaws: &[(System, &'static Flaw)], options: &CompareOptions<'_>) 
         done += 1;
         errln!("[{done}/{}]", flaws.len());
     };
-    WorkerPool::start(Some(worker_pool::size(options.jobs).min(flaws.len())))?.map(flaws, measure, on_finished)
+    Pool::new(Some(pool::size(options.jobs).min(flaws.len()))).map(flaws, measure, on_finished)
 }
 
 impl Comparison<'_> {

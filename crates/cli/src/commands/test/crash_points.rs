@@ -2,37 +2,35 @@
 
 use std::path::Path;
 
+use runner::{Limits, Pool};
+
+use super::case::{RUNS, compare};
 use super::result::{State, TestResult};
-use super::runner::{RUNS, compare};
 use super::suite::Case;
-use crate::Status;
 use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::commands::{crash_points_command, program};
-use crate::crash_points::{Options, explore, without_faults};
+use crate::crash_points::{Journal, Options, Search, without_faults};
 use crate::originals;
 use crate::programs::files::shorten;
-use crate::worker_pool::WorkerPool;
 
 /// Runs a test on all workers. An error ends only this test.
-pub fn run_case(pool: &mut WorkerPool, case: &Case, arguments: &Test) -> TestResult {
+pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
     let variant: Vec<String> = case.variant.iter().flat_map(|name| ["--variant".to_owned(), name.clone()]).collect();
     let mut result = TestResult::new(&case.name, &case.file);
     (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
     result.snapshot = case.snapshot.as_deref().map(shorten);
     result.again = Some(format!("{} {}", program(), crash_points_command(&case.file, &arguments.changes(), &variant)));
     let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&without_faults(&case.plan)]);
-    let options = Options { timeout, deadline: None, fail_fast: false, shard: (0, 1), out: Path::new(RUNS) };
-    let judged = explore(pool, (&case.file, case.variant.as_deref()), &case.plan, &options).and_then(|table| {
+    let options = Options { timeout, limits: Limits::default(), shard: (0, 1), out: Path::new(RUNS) };
+    let mut search = Search::new(&case.file, &case.scenario, case.plan.clone(), &options);
+    let judged = search.first_round(pool, &mut Journal::default()).and_then(|()| {
+        let table = search.table();
         (result.reason, result.wall_seconds) = (table.verdict_line(), table.wall_seconds);
-        result.state = match table.status() {
-            Status::Good => State::Pass,
-            Status::Failed => State::Fail,
-            _ => State::Broken,
-        };
+        result.set_checks(&table.checks, arguments.allow_incomplete);
         match result.state {
             State::Pass => {
                 let not_tried = table.describe_not_tried().into_iter().map(|text| format!("not tried: {text}"));
-                result.warnings = not_tried.chain(table.warnings.clone()).collect();
+                result.warnings.extend(not_tried.chain(table.warnings.clone()));
             }
             _ => result.table = table.screen(&program()).render(false).lines().map(str::to_owned).collect(),
         }

@@ -1,14 +1,16 @@
 //! `odradek test`: runs every scenario and variant once, and compares each run with its snapshot.
 
+mod case;
 mod crash_points;
 mod reports;
 mod result;
-mod runner;
 mod suite;
 mod terminal;
 
-use std::sync::Mutex;
+use std::collections::BTreeMap;
 use std::time::Instant;
+
+use runner::{Limits, Pool, Worker};
 
 use self::result::{Summary, TestResult};
 use self::suite::{Case, InvalidFile, Suite};
@@ -16,8 +18,6 @@ use self::terminal::Answer;
 use crate::arguments::Test;
 use crate::error::CliError;
 use crate::progress::SweepProgress;
-use crate::worker::Worker;
-use crate::worker_pool::WorkerPool;
 use crate::{Status, input, originals, output};
 
 /// Runs the tests, and reports them.
@@ -34,7 +34,7 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     tests.extend(run_cases(&cases, arguments)?);
     for case in &of_crash_points {
         let jobs = originals::jobs(arguments.jobs, [&case.plan]);
-        let result = crash_points::run_case(&mut WorkerPool::start(Some(jobs))?, case, arguments);
+        let result = crash_points::run_case(&mut Pool::new(Some(jobs)), case, arguments);
         if !arguments.json {
             terminal::line(&result).print()?;
         }
@@ -64,21 +64,19 @@ fn invalid_result(invalid: &InvalidFile) -> TestResult {
 /// Runs the tests in parallel, and prints a line as each one ends.
 fn run_cases(cases: &[Case], arguments: &Test) -> Result<Vec<TestResult>, CliError> {
     let jobs = originals::jobs(arguments.jobs, cases.iter().map(|case| &case.plan));
-    let mut pool = WorkerPool::start(Some(jobs.min(cases.len())))?;
-    let progress = Mutex::new((SweepProgress::new(cases.len() as u64), 0));
-    let run = |worker: &mut Worker, case: &Case| -> Result<TestResult, CliError> {
-        let result = runner::run_case(worker, case, arguments);
-        let (progress, failed) = &mut *progress.lock().expect("the lock is not poisoned");
+    let (mut progress, mut failed, mut results) = (SweepProgress::new(cases.len() as u64), 0, BTreeMap::new());
+    let run = |worker: &mut Worker, index: usize| Ok::<_, CliError>(case::run_case(worker, &cases[index], arguments));
+    let ended = Pool::new(Some(jobs)).for_each(cases.len(), &Limits::default(), run, |index, result| {
         if !arguments.json {
             progress.suspend(|| terminal::line(&result).print())?;
         }
-        *failed += u64::from(!result.is_good());
-        progress.step(*failed);
-        Ok(result)
-    };
-    let results = pool.map(cases, run, || {});
-    progress.lock().expect("the lock is not poisoned").0.finish();
-    results
+        failed += u64::from(!result.is_good());
+        progress.step(failed);
+        results.insert(index, result);
+        Ok(())
+    });
+    progress.finish();
+    ended.map(|()| results.into_values().collect())
 }
 
 /// Prints the details of the tests that do not pass. With `asks`, a question follows each pending snapshot.

@@ -4,14 +4,15 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::Duration;
 
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{Report, TestCase, TestSuite};
+use runner::junit::{properties, status};
 use state::{one_line, printable};
 
 use super::result::{Summary, TestResult};
 use crate::error::CliError;
+use crate::output;
 use crate::sweep::junit;
 use crate::sweep::markdown::{self, block, cell, code, fenced};
-use crate::{Status, output};
 
 /// GitHub drops a summary above 1 MiB, so no further test is described after this many bytes.
 const MAX_MARKDOWN: usize = 500_000;
@@ -36,13 +37,11 @@ fn notes(test: &TestResult) -> Vec<String> {
 pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
     let mut suite = TestSuite::new("scenarios");
     for test in tests {
-        let mut case = TestCase::new(one_line(&test.name), TestCaseStatus::success());
-        if !test.is_good() {
-            let is_failure = test.state.status() == Status::Failed;
-            let kind = if is_failure { NonSuccessKind::Failure } else { NonSuccessKind::Error };
-            let body = [vec![test.message()], test.diff.clone(), notes(test)].concat().join("\n");
-            case.status = junit::failed_status(kind, &test.message(), &test.state.label().to_lowercase(), &body);
-        } else if !test.warnings.is_empty() {
+        let body = [vec![test.message()], test.diff.clone(), notes(test)].concat().join("\n");
+        let status = status(test.conclusion(), test.is_good(), &test.message(), &test.label().to_lowercase(), &body);
+        let mut case = TestCase::new(one_line(&test.name), status);
+        case.add_properties(properties(&test.checks));
+        if test.is_good() && !test.warnings.is_empty() {
             case.set_system_err(printable(&notes(test).join("\n")));
         }
         case.set_classname(one_line(&test.file)).set_time(Duration::from_secs_f64(test.wall_seconds));
@@ -57,7 +56,7 @@ pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
 /// Appends the totals and the differences to the summary of a GitHub job.
 pub fn append_markdown(tests: &[TestResult], summary: &Summary) {
     markdown::append_with(|| {
-        let verdict = if summary.status == Status::Good { "PASS" } else { "FAIL" };
+        let verdict = summary.conclusion.min(sim::Conclusion::Fail).label();
         let mut parts = vec![format!("## odradek test: {verdict}"), format!("{}.", summary.line())];
         parts.extend(summary.help().map(str::to_owned));
         for test in tests.iter().filter(|test| !(test.is_good() && test.diff.is_empty() && test.warnings.is_empty())) {
@@ -65,7 +64,7 @@ pub fn append_markdown(tests: &[TestResult], summary: &Summary) {
                 parts.push("The job's log has the other tests.".to_owned());
                 break;
             }
-            parts.push(format!("### {} {}", test.state.label(), code(&test.name)));
+            parts.push(format!("### {} {}", test.label(), code(&test.name)));
             let message = test.message();
             parts.push(if message.contains('\n') { block(&printable(&message)) } else { cell(&message) });
             let blocks = [("diff", test.diff.clone()), ("", notes(test))];

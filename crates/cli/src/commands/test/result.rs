@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use serde::Serialize;
+use sim::{Checks, Conclusion};
 
 use crate::Status;
 use crate::error::CliError;
@@ -41,7 +42,7 @@ impl State {
         }
     }
 
-    pub fn label(self) -> &'static str {
+    fn label(self) -> &'static str {
         match self {
             State::Pass => "PASS",
             State::Accepted => "ACCEPTED",
@@ -67,6 +68,9 @@ pub struct TestResult {
     pub state: State,
     /// The verdict's sentence, or the error.
     pub reason: String,
+    /// Whether no check failed, and a required one was not made.
+    pub incomplete: bool,
+    pub checks: Checks,
     /// The snapshot's file, unless only the verdict counts.
     pub snapshot: Option<String>,
     /// The lines of the difference from the snapshot.
@@ -103,6 +107,8 @@ impl TestResult {
             seed: None,
             state: State::Broken,
             reason: String::new(),
+            incomplete: false,
+            checks: Checks::default(),
             snapshot: None,
             diff: Vec::new(),
             table: Vec::new(),
@@ -115,6 +121,32 @@ impl TestResult {
             flows: None,
             pending: None,
         }
+    }
+
+    /// Derives the state from the checks. The comparison with the snapshot follows.
+    pub fn set_checks(&mut self, checks: &Checks, allows_incomplete: bool) {
+        (self.checks, self.incomplete) = (checks.clone(), checks.conclusion() == Conclusion::Incomplete);
+        self.state = match Status::of(checks.conclusion(), allows_incomplete) {
+            Status::Good => State::Pass,
+            Status::Failed => State::Fail,
+            _ => State::Broken,
+        };
+        if self.is_good() {
+            self.warnings.extend(checks.missing().map(crate::result::describe_check));
+        }
+    }
+
+    /// The conclusion of the checks and the snapshot together.
+    pub fn conclusion(&self) -> Conclusion {
+        match self.state {
+            State::Pass | State::Accepted | State::Fail => self.checks.conclusion(),
+            State::New | State::Changed => Conclusion::Fail,
+            State::Invalid | State::Broken => Conclusion::Error,
+        }
+    }
+
+    pub fn label(&self) -> &'static str {
+        if matches!(self.state, State::Pass | State::Fail) { self.conclusion().label() } else { self.state.label() }
     }
 
     /// Ends the test with an error. A failing verdict stays in the reason.
@@ -167,6 +199,12 @@ pub struct Summary {
     failed: usize,
     invalid: usize,
     broken: usize,
+    /// The incomplete tests. They also count as `failed`, or with `--allow-incomplete` as `passed`.
+    incomplete_tests: usize,
+    #[serde(skip)]
+    allowed: usize,
+    #[serde(skip)]
+    pub conclusion: Conclusion,
     /// The snapshots that no test uses.
     pub orphans: Vec<String>,
     pub wall_seconds: f64,
@@ -177,6 +215,7 @@ pub struct Summary {
 impl Summary {
     pub fn of(results: &[TestResult], orphans: Vec<String>, wall_seconds: f64) -> Summary {
         let count = |state| results.iter().filter(|result| result.state == state).count();
+        let incomplete = |state| results.iter().filter(|result| result.state == state && result.incomplete).count();
         Summary {
             schema: SCHEMA,
             tests: results.len(),
@@ -187,6 +226,9 @@ impl Summary {
             failed: count(State::Fail),
             invalid: count(State::Invalid),
             broken: count(State::Broken),
+            incomplete_tests: incomplete(State::Pass) + incomplete(State::Fail),
+            allowed: incomplete(State::Pass),
+            conclusion: results.iter().map(TestResult::conclusion).max().unwrap_or(Conclusion::Pass),
             orphans,
             wall_seconds,
             status: results.iter().map(|result| result.state.status()).max().unwrap_or(Status::Good),
@@ -196,11 +238,12 @@ impl Summary {
     /// For example `3 tests: 2 passed, 1 changed`.
     pub fn line(&self) -> String {
         let counts = [
-            (self.passed, "passed"),
+            (self.passed - self.allowed, "passed"),
             (self.accepted, "accepted"),
             (self.new, "new"),
             (self.changed, "changed"),
-            (self.failed, "failed"),
+            (self.failed + self.allowed - self.incomplete_tests, "failed"),
+            (self.incomplete_tests, "incomplete"),
             (self.invalid, "invalid"),
             (self.broken, "broken"),
         ];

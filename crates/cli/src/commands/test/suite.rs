@@ -24,6 +24,7 @@ pub struct Case {
     /// The scenario's file, as the command line leads to it.
     pub file: PathBuf,
     pub variant: Option<String>,
+    pub scenario: Scenario,
     pub plan: Plan,
     /// `None` if only the verdict counts.
     pub snapshot: Option<PathBuf>,
@@ -202,7 +203,16 @@ fn cases(file: &Path, subject: &Subject, arguments: &Test) -> Result<Vec<Case>, 
             && (is_crash_points || !snapshot::has_only_drawn_faults(scenario, &plan));
         let snapshot = has_snapshot.then(|| subject.snapshot(folder, label("@").as_deref()));
         let (name, variant) = (subject.name(label("/").as_deref()), variant.map(str::to_owned));
-        Ok(Case { name, file: file.to_owned(), variant, plan, snapshot, name_is_taken: false, is_crash_points })
+        Ok(Case {
+            name,
+            file: file.to_owned(),
+            variant,
+            scenario: scenario.clone(),
+            plan,
+            snapshot,
+            name_is_taken: false,
+            is_crash_points,
+        })
     };
     // Crash points leave the faults out, so a variant that only draws them would repeat the table of the default one.
     let is_search =

@@ -13,20 +13,21 @@ const MAX_ANSWER: u64 = 1024;
 /// The column at which a line has the name of its test.
 const NAME_COLUMN: usize = 20;
 
-fn label(state: State) -> (Style, String) {
-    let colour = match state {
+fn label(test: &TestResult) -> (Style, String) {
+    let colour = match test.state {
+        State::Pass if test.incomplete => AnsiColor::Yellow,
         State::Pass | State::Accepted => AnsiColor::Green,
         State::New | State::Changed => AnsiColor::Yellow,
         State::Fail | State::Invalid | State::Broken => AnsiColor::Red,
     };
-    (colour.on_default().bold(), format!("{:>8}", state.label()))
+    (colour.on_default().bold(), format!("{:>8}", test.label()))
 }
 
 /// Returns the line of a finished test.
 pub fn line(test: &TestResult) -> Screen {
     let note = if test.state == State::Pass && test.snapshot.is_none() { " (verdict only)" } else { "" };
     let mut screen = Screen::default();
-    screen.spans([label(test.state), (Style::new(), format!(" [{:>7.2}s] {}{note}", test.wall_seconds, test.name))]);
+    screen.spans([label(test), (Style::new(), format!(" [{:>7.2}s] {}{note}", test.wall_seconds, test.name))]);
     test.flows.iter().for_each(|flows| screen.paragraph(Style::new(), &" ".repeat(NAME_COLUMN), flows));
     screen
 }
@@ -35,8 +36,8 @@ pub fn line(test: &TestResult) -> Screen {
 pub fn details(test: &TestResult) -> Screen {
     let mut screen = Screen::default();
     screen.blank();
-    let (style, _) = label(test.state);
-    screen.spans([(style, format!("--- {}", test.state.label())), (Style::new().bold(), format!(" {}", test.name))]);
+    let (style, _) = label(test);
+    screen.spans([(style, format!("--- {}", test.label())), (Style::new().bold(), format!(" {}", test.name))]);
     match test.state {
         _ if !test.table.is_empty() => test.table.iter().for_each(|line| screen.line(Style::new(), line)),
         // An error quotes the scenario's lines, which must not be wrapped.

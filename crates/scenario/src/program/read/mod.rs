@@ -56,6 +56,9 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
     let mut program = process(reader, table, service.to_owned(), "program");
     program.port = endpoints::port(reader, table);
     program.aliases = endpoints::aliases(reader, table, service);
+    if count == 1 && table.has("count") {
+        reader.single_instances.push(service.to_owned());
+    }
     if count > limits::PROGRAM_NODES {
         let message = format!("`count` of a program must be at most {}: each is a process", limits::PROGRAM_NODES);
         reader.report.error(table.value_span("count"), Problem::new(message));

@@ -1,0 +1,232 @@
+//! Runs the flaw bench. Each worker process takes one part of one flaw at a time and runs it seed by seed.
+
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use runner::{Job, Pool, Worker};
+use scenario::{Flaw, Plan};
+use sim::Verdict;
+use sorted::Map;
+
+use super::score::{Detection, RangeScore, Run, Score, Shrunk};
+use super::{Bench, DIRECTED_SEEDS};
+use shrink::ShrinkTarget;
+
+use crate::directory::PLAN;
+use crate::error::CliError;
+use crate::lines::JsonLines;
+use crate::sweep::Key;
+use crate::{output, shrinking};
+
+/// The file of finished runs.
+const RUNS: &str = "runs.jsonl";
+/// The file of shrunk detections.
+const SHRUNK: &str = "shrunk.jsonl";
+/// How often the number of finished runs is printed.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+
+pub struct BenchOptions<'a> {
+    /// The disjoint ranges of seeds to search.
+    pub ranges: &'a [Range<u64>],
+    /// The number of worker processes.
+    pub jobs: usize,
+    /// The maximum wall time of one run.
+    pub timeout: Duration,
+    /// The folder for results.
+    pub out: &'a Path,
+    /// The maximum number of plans run to shrink one detection. 0 disables shrinking.
+    pub shrink_attempts: usize,
+}
+
+/// A unit of work for one flaw: its directed scenario, that scenario without the flaw, or one range of seeds.
+#[derive(Clone, Copy)]
+enum Part {
+    Directed,
+    Control,
+    Range(usize),
+}
+
+enum PartResult {
+    /// (Seeds that passed, seeds run).
+    Seeds(u64, u64),
+    Range(Box<RangeScore>),
+}
+
+/// The runs that are finished, by key.
+struct RunCache {
+    runs: Map<String, Run>,
+    file: JsonLines<Run>,
+    new_runs: u64,
+    last_printed: Instant,
+}
+
+/// Runs every part of every bench. Returns the scores in the order of the benches.
+pub fn run_benches(benches: &[Bench], options: &BenchOptions<'_>) -> Result<Vec<Score>, CliError> {
+    let mut runs = Map::new();
+    let file = JsonLines::open(&options.out.join(RUNS), |run: Run| {
+        runs.insert(run.key.clone(), run);
+    })?;
+    let cache = Mutex::new(RunCache { runs, file, new_runs: 0, last_printed: Instant::now() });
+    let mut parts: Vec<(usize, Part)> = Vec::new();
+    for (index, bench) in benches.iter().enumerate() {
+        if bench.directed.is_some() {
+            parts.extend([(index, Part::Directed), (index, Part::Control)]);
+        }
+        parts.extend((0..options.ranges.len()).map(|range| (index, Part::Range(range))));
+    }
+    let mut scores: Vec<Score> = benches.iter().map(|bench| empty_score(bench.flaw)).collect();
+    for ((index, part), result) in parts.iter().zip(run_parts(benches, &parts, options, &cache)?) {
+        let score = &mut scores[*index];
+        match (part, result) {
+            (Part::Directed, PartResult::Seeds(passed, total)) => score.directed = Some((passed, total)),
+            (_, PartResult::Seeds(passed, total)) => score.control = Some((passed, total)),
+            (_, PartResult::Range(range)) => score.ranges.push(*range),
+        }
+    }
+    if options.shrink_attempts > 0 {
+        shrink(&mut scores, options)?;
+    }
+    Ok(scores)
+}
+
+fn empty_score(flaw: &'static Flaw) -> Score {
+    let (flaw, number) = (flaw.name, flaw.number);
+    Score { kind: "flaw", flaw, number, directed: None, control: None, ranges: Vec::new(), shrunk: None }
+}
+
+/// Runs the parts in parallel and returns their results in order.
+fn run_parts(
+    benches: &[Bench],
+    parts: &[(usize, Part)],
+    options: &BenchOptions<'_>,
+    cache: &Mutex<RunCache>,
+) -> Result<Vec<PartResult>, CliError> {
+    let done = AtomicUsize::new(0);
+    let run = |worker: &mut Worker, (bench, part): &(usize, Part)| {
+        let (bench, mut runner) = (&benches[*bench], PartRunner { worker, options, cache });
+        let result = match part {
+            Part::Directed | Part::Control => runner.directed(bench, matches!(part, Part::Control))?,
+            Part::Range(range) => PartResult::Range(Box::new(runner.range(bench, &options.ranges[*range])?)),
+        };
+        let count = done.fetch_add(1, Ordering::Relaxed) + 1;
+        errln!("[{count}/{}] {}: {}", parts.len(), bench.flaw.name, describe(*part, &result));
+        Ok(result)
+    };
+    Pool::new(Some(options.jobs)).map(parts, run, || {})
+}
+
+fn describe(part: Part, result: &PartResult) -> String {
+    match (part, result) {
+        (Part::Directed, PartResult::Seeds(passed, total)) => {
+            format!("its scenario finds it, {passed} of {total} seeds")
+        }
+        (_, PartResult::Seeds(passed, total)) => format!("its scenario passes without it, {passed} of {total} seeds"),
+        (_, PartResult::Range(range)) => match &range.found {
+            Some(found) => format!(
+                "seeds {}: found after {} runs, {:.1} s, by {}",
+                range.seeds, range.runs, range.core_seconds, found.catch.signature
+            ),
+            None => format!("seeds {}: not found in {} runs, {:.1} s", range.seeds, range.runs, range.core_seconds),
+        },
+    }
+}
+
+/// One worker process, with the options and the cache that all workers share.
+struct PartRunner<'a> {
+    worker: &'a mut Worker,
+    options: &'a BenchOptions<'a>,
+    cache: &'a Mutex<RunCache>,
+}
+
+impl PartRunner<'_> {
+    /// Runs a plan, or returns its cached result.
+    fn run(&mut self, plan: &Plan) -> Result<Run, CliError> {
+        let text = plan.to_toml();
+        let key = Key::of(&text, None).to_string();
+        if let Some(run) = self.cache.lock().expect("the lock is not poisoned").runs.get(&key) {
+            return Ok(run.clone());
+        }
+        let record = self.worker.run(&Job::new(plan, self.options.timeout))?.record;
+        let run = Run::of(key.clone(), &record);
+        let mut cache = self.cache.lock().expect("the lock is not poisoned");
+        cache.file.append(&run)?;
+        cache.runs.insert(key, run.clone());
+        cache.new_runs += 1;
+        if cache.last_printed.elapsed() >= PROGRESS_INTERVAL {
+            cache.last_printed = Instant::now();
+            errln!("... {} runs", cache.new_runs);
+        }
+        Ok(run)
+    }
+
+    /// Runs the directed scenario. With the flaw it passes only if the flaw is caught; without it, only if nothing
+    /// fails.
+    fn directed(&mut self, bench: &Bench, without_flaw: bool) -> Result<PartResult, CliError> {
+        let scenarios = bench.directed.as_ref().expect("only flaws with a scenario have this part");
+        let scenario = &scenarios[usize::from(without_flaw)];
+        let mut passed = 0;
+        for seed in DIRECTED_SEEDS {
+            passed += u64::from(self.run(&scenario.resolve(seed, None)?)?.verdict == Verdict::Pass);
+        }
+        Ok(PartResult::Seeds(passed, DIRECTED_SEEDS.end - DIRECTED_SEEDS.start))
+    }
+
+    /// Runs each seed of the range with every scenario of the chaos set, up to the first detection.
+    fn range(&mut self, bench: &Bench, seeds: &Range<u64>) -> Result<RangeScore, CliError> {
+        let name = format!("{}..{}", seeds.start, seeds.end);
+        let mut score = RangeScore { seeds: name, runs: 0, core_seconds: 0.0, discounted: 0, found: None };
+        for seed in seeds.clone() {
+            for (_, scenario) in &bench.chaos {
+                let plan = scenario.resolve(seed, None)?;
+                let run = self.run(&plan)?;
+                score.runs += 1;
+                score.core_seconds += run.seconds;
+                let Some(catch) = run.find_catch(bench.flaw) else { continue };
+                let mut without_flaw = plan.clone();
+                without_flaw.cluster.flaws.clear();
+                if !self.run(&without_flaw)?.findings.is_empty() {
+                    score.discounted += 1;
+                    continue;
+                }
+                score.found = Some(Detection { scenario: plan.name.clone(), seed, catch, plan });
+                return Ok(score);
+            }
+        }
+        Ok(score)
+    }
+}
+
+/// Shrinks the first detection of every flaw.
+fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliError> {
+    let mut cached = Map::new();
+    let mut file = JsonLines::open(&options.out.join(SHRUNK), |it: Shrunk| {
+        cached.insert(it.key.clone(), it);
+    })?;
+    for score in scores {
+        let Some(found) = score.first_detection() else { continue };
+        let wanted = found.catch.signature.clone();
+        let key = Key::of(&format!("{}{wanted}{}", found.plan.to_toml(), options.shrink_attempts), None).to_string();
+        if let Some(shrunk) = cached.get(&key) {
+            score.shrunk = Some(shrunk.clone());
+            continue;
+        }
+        errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
+        let target = ShrinkTarget { wanted, schedules: 1 };
+        let mut pool = Pool::new(Some(options.jobs));
+        let mut search =
+            shrinking::search(target, options.timeout, &mut pool, options.shrink_attempts, &shrinking::Shared::new())?;
+        let shrunk_plan = search.shrink(found.plan.clone());
+        let path = options.out.join(score.flaw).join(PLAN);
+        output::check(&path, output::Kind::Plan)?;
+        output::write(&path, output::Kind::Plan, &shrunk_plan.to_toml())?;
+        let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
+        let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
+        errln!("   {} faults are left; {}", shrunk.faults, path.display());
+        file.append(&shrunk)?;
+        score.shrunk = Some(shrunk);
+    }
+    Ok(())
+}

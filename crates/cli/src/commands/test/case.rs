@@ -1,0 +1,106 @@
+//! Runs one test, compares it with its snapshot, and keeps the run if it needs a look.
+
+use std::path::Path;
+
+use runner::warnings::AllWarnings;
+use runner::{Job, Report, Worker, WorkerError};
+
+use super::result::{State, TestResult};
+use super::suite::Case;
+use crate::arguments::{LONG_TIMEOUT, Test};
+use crate::commands::{program, run, run_command, shell_quote};
+use crate::directory::{self, Location};
+use crate::error::CliError;
+use crate::originals;
+use crate::programs::files::shorten;
+use crate::snapshot::file::{Comparison, remove_pending};
+use crate::snapshot::text;
+
+/// The folder of the kept runs.
+pub const RUNS: &str = "runs/test";
+
+/// Runs a test. An error ends only this test.
+pub fn run_case(worker: &mut Worker, case: &Case, arguments: &Test) -> TestResult {
+    let again = run_command(&case.file, &arguments.changes(), case.variant.as_deref(), case.plan.seed, None);
+    let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&case.plan]);
+    let job = Job { again: format!("odradek {again}"), ..Job::of_scenario(&case.scenario, &case.plan, timeout) };
+    let mut result = TestResult::new(&case.name, &case.file);
+    (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
+    result.snapshot = case.snapshot.as_deref().map(shorten);
+    result.again = Some(format!("{} {again}", program()));
+    if let Err(error) = judge(worker, case, &job, arguments, &mut result) {
+        result.set_error(&error);
+    }
+    result
+}
+
+/// Runs the job, and decides the state from its checks and the snapshot.
+fn judge(
+    worker: &mut Worker,
+    case: &Case,
+    job: &Job<'_>,
+    arguments: &Test,
+    result: &mut TestResult,
+) -> Result<(), CliError> {
+    let report = worker.run(job)?;
+    (result.reason, result.wall_seconds) = (report.record.verdict_line(), report.record.wall_seconds);
+    result.set_checks(&report.record.checks, arguments.allow_incomplete);
+    let mut report = match &report.error {
+        None | Some(WorkerError::TooLarge(_)) => report.finished()?,
+        Some(error) => return Err(CliError::broken(format!("error: {error}"))),
+    };
+    result.flows = crate::result::outcome(&report.record).describe_flows();
+    result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
+    compare(case, || text::render(&case.plan, &report), arguments.accept, result)?;
+    // The result stands even if the run cannot be kept, as in a read-only checkout.
+    let kept = if result.is_good() { Ok(()) } else { keep(worker, case, job, &mut report, result) };
+    result.warnings.extend(AllWarnings::of(&report).paragraphs());
+    result.warnings.extend(kept.err().map(|error| format!("the run was not kept: {error}")));
+    Ok(())
+}
+
+/// Compares the text of a test that has its verdict with its snapshot, and updates the snapshot's files.
+pub fn compare(
+    case: &Case,
+    text: impl FnOnce() -> String,
+    accepts: bool,
+    result: &mut TestResult,
+) -> Result<(), CliError> {
+    let Some(path) = &case.snapshot else { return Ok(()) };
+    let comparison = Comparison::of(path, text())?;
+    if result.state != State::Pass {
+        // No tool may accept a failing run, or an earlier result in its place.
+        result.diff = if comparison.is_new() { Vec::new() } else { comparison.diff() };
+        return remove_pending(path);
+    }
+    if comparison.matches() || !accepts {
+        comparison.update_pending()?;
+    }
+    if !comparison.matches() {
+        result.state = if comparison.is_new() { State::New } else { State::Changed };
+        (result.diff, result.pending) = (comparison.diff(), Some(comparison));
+    }
+    if accepts {
+        result.accept();
+    }
+    Ok(())
+}
+
+/// Repeats a run with a trace, and writes its directory.
+fn keep(
+    worker: &mut Worker,
+    case: &Case,
+    job: &Job<'_>,
+    report: &mut Report,
+    result: &mut TestResult,
+) -> Result<(), CliError> {
+    let (root, source) = (Path::new(RUNS), directory::source_of(&case.file));
+    let location = Location::below(root, &case.plan.name, case.variant.as_deref(), case.plan.seed, source);
+    let location = location.among_others(root, &case.plan.to_toml(), case.name_is_taken);
+    worker.keep(job, report, &location, true)?;
+    let directory = location.directory.display().to_string();
+    let view = run::trace_commands(report, &shell_quote(&directory)).into_iter().find(|(label, _)| *label == "look");
+    result.view = view.map(|(_, command)| format!("{} {command}", program()));
+    result.directory = Some(directory);
+    Ok(())
+}

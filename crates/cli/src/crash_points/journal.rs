@@ -1,0 +1,84 @@
+//! Stores each cell when it is finished, so that a sweep resumes however it has ended.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use runner::resume::{Freshness, Key};
+use runner::warnings::AllWarnings;
+use serde::{Deserialize, Serialize};
+use sim::{Checks, FlowRecord, StepKind};
+
+use super::outcome::Outcome;
+use super::table::Cell;
+use crate::directory;
+use crate::error::CliError;
+use crate::lines::JsonLines;
+use crate::programs::files::Hashes;
+
+/// The name of the file in a sweep's folder.
+const FILE: &str = "cells.jsonl";
+
+/// A cell with everything that its trials add to the table.
+#[derive(Serialize, Deserialize)]
+pub struct CellResult {
+    pub key: Key,
+    pub cell: Cell,
+    /// The checks that failed.
+    pub checks: Checks,
+    /// The fingerprint of the trial that failed.
+    pub fingerprint: String,
+    pub warnings: AllWarnings,
+    /// The files that the trials have read. A recovery may read more than a run without faults.
+    pub files: Hashes,
+    pub recoveries: Vec<Recovery>,
+}
+
+/// A trial that passed.
+#[derive(Serialize, Deserialize)]
+pub struct Recovery {
+    /// The index among the cell's plans.
+    pub trial: usize,
+    pub steps: Vec<StepKind>,
+    pub flows: Vec<FlowRecord>,
+}
+
+impl CellResult {
+    pub fn new(key: Key) -> CellResult {
+        let (checks, fingerprint, warnings, files, recoveries) = Default::default();
+        let cell = Cell { outcome: Outcome::Fine, ..Cell::NOT_TRIED };
+        CellResult { key, cell, checks, fingerprint, warnings, files, recoveries }
+    }
+}
+
+/// The cells of earlier sweeps. The default stores nothing.
+#[derive(Default)]
+pub struct Journal {
+    file: Option<JsonLines<CellResult>>,
+    stored: BTreeMap<Key, CellResult>,
+    freshness: Freshness,
+}
+
+impl Journal {
+    pub fn open(folder: &Path) -> Result<Journal, CliError> {
+        let mut stored = BTreeMap::new();
+        let file = JsonLines::open(&folder.join(FILE), |result: CellResult| drop(stored.insert(result.key, result)))?;
+        Ok(Journal { file: Some(file), stored, freshness: Freshness::default() })
+    }
+
+    /// Removes a stored cell, and returns it if its files are unchanged and its failing run is still saved.
+    ///
+    /// # Errors
+    /// The files that have changed, if that is the reason.
+    pub(super) fn take(&mut self, key: Key) -> Result<CellResult, Vec<String>> {
+        let is_saved = |result: &CellResult| {
+            result.cell.failed.iter().all(|it| directory::holds_run(&it.directory, &result.fingerprint))
+        };
+        let result = self.stored.remove(&key).filter(is_saved).ok_or_else(Vec::new)?;
+        self.freshness.check(&result.files).map(|()| result)
+    }
+
+    /// Stores a cell, unless a run broke: the cause may be the machine or `--timeout`.
+    pub(super) fn add(&mut self, result: &CellResult) -> Result<(), CliError> {
+        self.file.iter_mut().filter(|_| result.cell.outcome != Outcome::Error).try_for_each(|file| file.append(result))
+    }
+}

@@ -1,0 +1,161 @@
+//! Runs a scenario without faults to record its steps, and finds the reasons why trials would prove nothing.
+
+use runner::warnings::AllWarnings;
+use runner::{Pool, Worker};
+use scenario::Plan;
+use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
+
+use super::explore::Search;
+use super::plans::{self, Load};
+use super::runs::Run;
+use super::table::Obstacle;
+use super::trials::Recording;
+use crate::error::CliError;
+use crate::programs::CAUSES_OF_DIFFERENCE;
+use crate::progress::BatchProgress;
+
+/// The runs without faults, one for each load.
+pub struct Recordings {
+    pub as_written: Vec<Recording>,
+    /// For each service that has one instance and also works with two, the runs with two.
+    pub with_second_instance: Vec<(String, Vec<Recording>)>,
+}
+
+impl Search<'_> {
+    /// Runs the plans without faults. Returns `None` if the table has an obstacle instead, or a signal has arrived.
+    pub(super) fn record(&mut self, pool: &mut Pool) -> Result<Option<Recordings>, CliError> {
+        let single = plans::without_faults(&self.plan);
+        let mut jobs = with_loads(single.clone());
+        jobs.push((single.clone(), Load::Single));
+        let Some(mut runs) = self.run_without_faults(pool, &jobs, "")? else { return Ok(None) };
+        let (repeated, table) = (runs.pop().expect("the first plan was run twice"), &mut self.table);
+        table.fingerprint = runs[0].report.record.fingerprint.clone();
+        table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
+        table.checks.merge(&plans::left_out(&self.plan, &single));
+        runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
+        table.obstacle = find_obstacle(&jobs, &runs, &repeated);
+        if table.obstacle.is_some() {
+            return Ok(None);
+        }
+        if runs.len() == 1 {
+            table.not_tried.push("a backlog: only programs produce the inputs".into());
+        }
+        let limits = single.expect.never.iter().filter(|condition| plans::limits_delay(condition));
+        table
+            .not_tried
+            .extend(limits.map(|it| format!("never {it} under `peer down` and `long pause`, which last minutes")));
+        let mut recordings = Recordings { as_written: recordings_of(jobs, runs), with_second_instance: Vec::new() };
+        for service in single.programs.iter().map(|program| &program.service) {
+            let kinds = recordings.as_written.iter().flat_map(Recording::rows).filter(|kind| kind.service == *service);
+            let roles: Vec<StepRole> = kinds.map(|kind| kind.role).collect();
+            let with_two = plans::with_second_instance(&single, service);
+            if roles.is_empty() {
+                self.table.not_tried.push(format!("{service}: it made no step after warm-up"));
+            } else if let Some(plan) = with_two.filter(|_| !self.scenario.single_instances().contains(service)) {
+                if roles.contains(&StepRole::Sync) {
+                    let reason = "it keeps its state in files, which a second instance would not have";
+                    self.table.not_tried.push(format!("a takeover during a pause of {service}: {reason}"));
+                } else if let Some(passed) = self.record_two_instances(pool, plan, service)? {
+                    recordings.with_second_instance.push((service.clone(), passed));
+                }
+            }
+        }
+        Ok(Some(recordings))
+    }
+
+    /// Returns `None` unless the runs pass.
+    fn record_two_instances(
+        &mut self,
+        pool: &mut Pool,
+        plan: Plan,
+        service: &str,
+    ) -> Result<Option<Vec<Recording>>, CliError> {
+        let jobs = with_loads(plan);
+        let Some(runs) = self.run_without_faults(pool, &jobs, &format!("-two-{service}"))? else { return Ok(None) };
+        let Some((record, directory)) = runs.iter().find_map(|run| Some((&run.report.record, run.directory.as_ref()?)))
+        else {
+            return Ok(Some(recordings_of(jobs, runs)));
+        };
+        let cause = record.checks.decisive().expect("the run did not pass");
+        let mut check = CheckRecord::held(CheckKind::Sweep, format!("two instances of {service}"));
+        check.result = cause.result;
+        check.reason = format!(
+            "two instances of {service} do not pass even without a fault: {}. The run is in {}. {}",
+            cause.reason.trim_end_matches('.'),
+            directory.display(),
+            single_instance_help(service)
+        );
+        self.table.checks.add(check);
+        Ok(None)
+    }
+
+    /// Returns `None` if a signal has arrived.
+    fn run_without_faults(
+        &mut self,
+        pool: &mut Pool,
+        jobs: &[(Plan, Load)],
+        suffix: &str,
+    ) -> Result<Option<Vec<Run>>, CliError> {
+        let mut progress = BatchProgress::new();
+        progress.start(&format!("{}: recording the steps", self.table.scenario), jobs.len() as u64);
+        let run = |worker: &mut Worker, (index, (plan, load)): &(usize, &(Plan, Load))| {
+            let label = match (load, index) {
+                (Load::Backlog, _) => "-backlog",
+                (Load::Single, 0) => "",
+                (Load::Single, _) => "-again",
+            };
+            self.runs.run(worker, plan, &format!("no-fault{label}{suffix}"))
+        };
+        let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress.step());
+        progress.finish();
+        runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
+        Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
+    }
+}
+
+/// Says how to keep crash points from adding an instance.
+pub fn single_instance_help(service: &str) -> String {
+    format!("If only one instance of {service} ever runs, give it `count = 1`")
+}
+
+fn with_loads(plan: Plan) -> Vec<(Plan, Load)> {
+    let backlog = plans::with_backlog(&plan).map(|plan| (plan, Load::Backlog));
+    std::iter::once((plan, Load::Single)).chain(backlog).collect()
+}
+
+fn recordings_of(jobs: Vec<(Plan, Load)>, runs: Vec<Run>) -> Vec<Recording> {
+    let recording = |((plan, load), Run { report, .. })| Recording {
+        plan,
+        load,
+        steps: report.programs.map(|it| it.steps).unwrap_or_default(),
+        flows: report.record.flows,
+    };
+    jobs.into_iter().zip(runs).map(recording).collect()
+}
+
+/// Finds the reason why trials would prove nothing. `repeated` is a second run of the first plan.
+fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Run) -> Option<Obstacle> {
+    if let Some(((_, load), Run { report, directory })) = jobs.iter().zip(runs).find(|(_, run)| run.directory.is_some())
+    {
+        let backlog = if *load == Load::Backlog { ", when inputs arrive in a burst" } else { "" };
+        let result = if report.record.incomplete { "is incomplete" } else { "fails" };
+        let output = report.programs.iter().flat_map(|it| it.summary.last_lines.clone());
+        let details = output.chain(report.record.reason.lines().map(str::to_owned)).collect();
+        let summary = format!("the scenario {result} without any fault{backlog}");
+        return Some(Obstacle {
+            directory: directory.clone(),
+            ..Obstacle::new(report.record.conclusion(), &summary, details)
+        });
+    }
+    if runs[0].report.record.fingerprint != repeated.report.record.fingerprint {
+        let summary = "two runs without faults differ, so a trial would not reach its step again";
+        return Some(Obstacle::new(
+            Conclusion::Fail,
+            summary,
+            CAUSES_OF_DIFFERENCE.lines().map(str::to_owned).collect(),
+        ));
+    }
+    let has_steps = runs.iter().flat_map(|run| &run.report.programs).any(|programs| !programs.steps.is_empty());
+    let help = "steps count from the start of chaos; shorten `warmup`, or let the inputs continue".to_owned();
+    (!has_steps).then(|| Obstacle::new(Conclusion::Incomplete, "no program made a step after warm-up", vec![help]))
+}

@@ -1,0 +1,166 @@
+//! Runs the trials of one cell, and saves the first that does not pass.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use runner::resume::{Key, fnv};
+use runner::warnings::AllWarnings;
+use runner::{Job, Limits, Report, Worker};
+use scenario::Plan;
+use sim::{Conclusion, RunRecord, StepRole};
+
+use super::journal::{CellResult, Recovery};
+use super::outcome::Outcome;
+use super::plans::Load;
+use super::table::{Cell, FailedTrial, Row};
+use super::trials::{Failure, Recording};
+use crate::commands::shell_quote;
+use crate::directory::{Draft, Location, source_of};
+use crate::error::CliError;
+
+/// The length at which the step in the name of a run's folder is cut.
+const MAX_SLUG_LENGTH: usize = 40;
+
+/// The limits and the folder of a crash-point sweep.
+pub struct Options<'a> {
+    /// The maximum wall time of one run.
+    pub timeout: Duration,
+    pub limits: Limits,
+    /// I and N of `--shard I/N`.
+    pub shard: (usize, usize),
+    /// The folder for the directories of failing runs.
+    pub out: &'a Path,
+}
+
+/// The result of a plan.
+pub struct Run {
+    pub report: Report,
+    /// The folder of a run that did not pass.
+    pub directory: Option<PathBuf>,
+}
+
+/// The plans of one cell, each with the run that it continues.
+pub struct Trials<'a> {
+    pub row: usize,
+    pub failure: Failure,
+    /// The end of the name of a saved run's folder.
+    pub label: String,
+    pub plans: Vec<(Plan, &'a Recording)>,
+    /// Whether the plans have an instance that the scenario lacks.
+    pub adds_instance: bool,
+}
+
+impl<'a> Trials<'a> {
+    /// `None` if the failure does not apply to the row.
+    pub fn new(index: usize, row: &Row, failure: Failure, bases: &'a [Recording]) -> Option<Trials<'a>> {
+        let of_base =
+            |base: &'a Recording| base.trials(&row.service, &row.step, failure).into_iter().map(move |it| (it, base));
+        let (label, plans) = (folder_label(row, failure), bases.iter().flat_map(of_base).collect());
+        Some(Trials { row: index, failure, label, plans, adds_instance: false }).filter(|it| !it.plans.is_empty())
+    }
+
+    /// Identifies the cell by its plans, and by the fingerprint of the run without faults.
+    pub fn key(&self, variant: Option<&str>, fingerprint: &str) -> Key {
+        let keys: String = self.plans.iter().map(|(plan, _)| Key::of_plan(plan.clone(), variant).to_string()).collect();
+        Key::of(&keys, Some(fingerprint))
+    }
+}
+
+/// The runs of one scenario and seed. All threads share it.
+pub struct Runs<'a> {
+    pub options: &'a Options<'a>,
+    pub file: &'a Path,
+    pub variant: Option<&'a str>,
+    pub count: AtomicU64,
+}
+
+impl Runs<'_> {
+    /// Runs a plan that may end early. A failure counts only if it also shows with all of settle, since a service may have been
+    /// waiting before a retry. That second run is saved, in a folder whose name ends with `label`.
+    pub fn run(&self, worker: &mut Worker, plan: &Plan, label: &str) -> Result<Run, CliError> {
+        let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
+        let full = Plan { ends_early: false, ..plan.clone() };
+        let location = location.labelled(label).or_with_suffix(self.options.out, &full.to_toml());
+        let again = format!("odradek replay {}", shell_quote(&location.directory.display().to_string()));
+        let mut job = Job { variant: self.variant, again, ..Job::new(plan, self.options.timeout) };
+        let mut run = |job: &Job<'_>| worker.run(job).inspect(|_| _ = self.count.fetch_add(1, Ordering::Relaxed));
+        let mut report = run(&job)?;
+        if report.record.conclusion() != Conclusion::Pass {
+            let draft = Draft::for_plan(&location.directory, &full.to_toml())?;
+            // A run that broke, or whose programs never worked, would do so again.
+            if report.error.is_none() && !report.fails_at_start() {
+                job = Job { plan: &full, ..job.traced(draft.trace()) };
+                report = run(&job)?;
+            }
+            if report.record.conclusion() != Conclusion::Pass {
+                draft.save(job.plan, &report, &location)?;
+                return Ok(Run { report, directory: Some(location.directory) });
+            }
+        }
+        Ok(Run { report, directory: None })
+    }
+
+    /// Runs the plans of a cell up to the first that fails.
+    pub fn run_cell(&self, worker: &mut Worker, trials: &Trials<'_>, key: Key) -> Result<CellResult, CliError> {
+        let mut result = CellResult::new(key);
+        for (trial, (plan, base)) in trials.plans.iter().enumerate() {
+            let Run { report, directory } = self.run(worker, plan, &trials.label)?;
+            result.warnings.merge(&AllWarnings::of(&report));
+            let Report { record, programs, .. } = report;
+            let (mut steps, summary) = programs.map(|it| (it.steps, it.summary)).unwrap_or_default();
+            result.files.extend(summary.files);
+            let outcome = Outcome::of(&record, &base.flows);
+            match directory {
+                None => {
+                    // A second round needs the new steps, and the time of each service's first input.
+                    for kind in steps.iter_mut().filter(|kind| base.kind(&kind.service, &kind.name).is_some()) {
+                        kind.occurrences.truncate(usize::from(kind.role == StepRole::Input));
+                    }
+                    steps.retain(|kind| !kind.occurrences.is_empty());
+                    result.recoveries.push(Recovery { trial, steps, flows: record.flows });
+                    if result.cell.was_tried() {
+                        result.cell.outcome = result.cell.outcome.max(outcome);
+                    }
+                }
+                Some(_) if record.incomplete => {
+                    let reason = record.checks.decisive().map(|check| format!("{}: {}", check.name(), check.reason));
+                    result.cell = Cell { outcome, failed: None, reason };
+                }
+                Some(directory) => {
+                    self.options.limits.on_failure();
+                    let failed = FailedTrial {
+                        adds_instance: trials.adds_instance,
+                        ..failed_trial(&record, outcome, base.load, directory)
+                    };
+                    result.cell = Cell { outcome, failed: Some(failed), reason: None };
+                    result
+                        .checks
+                        .extend(record.checks.iter().filter(|it| it.conclusion() >= Conclusion::Fail).cloned());
+                    result.fingerprint = record.fingerprint;
+                    break;
+                }
+            }
+        }
+        Ok(result)
+    }
+}
+
+fn failed_trial(record: &RunRecord, outcome: Outcome, load: Load, directory: PathBuf) -> FailedTrial {
+    let index = record.violations.iter().position(|it| Outcome::of_signature(&it.signature) == outcome);
+    let (signature, summary) = match index.map(|index| &record.violations[index]) {
+        Some(violation) => (violation.signature.clone(), violation.summary.clone()),
+        None => (record.signature().unwrap_or_default(), record.reason.clone()),
+    };
+    let (violation, mistake) = (index.map(|index| index + 1), record.mistake(&signature).cloned());
+    FailedTrial { load, signature, summary, violation, mistake, directory, adds_instance: false }
+}
+
+/// Names the folder of a cell's run, such as `billing-produce-to-invoices-1c0e-kill-before`. The hash keeps similar steps apart.
+fn folder_label(row: &Row, failure: Failure) -> String {
+    let text = format!("{} {}", row.service, row.step);
+    let words: Vec<&str> = text.split(|it: char| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
+    let slug: String = words.join("-").to_ascii_lowercase().chars().take(MAX_SLUG_LENGTH).collect();
+    let hash = fnv(0xcbf2_9ce4_8422_2325, text.bytes()) as u16;
+    format!("{}-{hash:04x}-{}", slug.trim_end_matches('-'), failure.slug())
+}

@@ -1,0 +1,278 @@
+//! Writes output files atomically, and never over an input of the command or a file of another kind.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Seek, Write};
+use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
+
+use super::input;
+use crate::error::CliError;
+
+/// The name prefix of temporary files and folders.
+pub const TEMP_PREFIX: &str = ".odradek-";
+
+/// Linux's limit on the symbolic links in one path.
+const MAX_LINKS: usize = 40;
+
+/// A kind of output file. Every function that replaces a file takes one.
+pub trait FileKind {
+    /// The kind in an error, such as `a trace`.
+    fn description(&self) -> &'static str;
+
+    /// Whether this existing file is of the kind.
+    fn matches(&self, file: &Path) -> bool;
+
+    /// Fails if this regular file exists, is not empty, and is of another kind.
+    fn ensure_replaceable(&self, file: &Path) -> io::Result<()> {
+        if !file.try_exists()? || file.metadata()?.len() == 0 || self.matches(file) {
+            return Ok(());
+        }
+        Err(io::Error::other(format!(
+            "it exists and is not {} that Odradek wrote; choose another path for the output, or delete the file",
+            self.description()
+        )))
+    }
+}
+
+/// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
+/// read.
+pub fn check(path: &Path, kind: impl FileKind) -> Result<(), CliError> {
+    refuse_input(path)?;
+    let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
+        Some(file) => Replacement::begin(&file, kind).map(drop),
+        None => Ok(()),
+    });
+    checked.map_err(|error| CliError::file(path, "write", &error))
+}
+
+/// Creates or replaces a file.
+pub fn write(path: &Path, kind: impl FileKind, content: &str) -> Result<(), CliError> {
+    let written = OutputFile::create(path, kind).and_then(|file| file.commit_with(content));
+    written.map_err(|error| CliError::file(path, "write", &error))
+}
+
+/// Removes a file of this kind. Any other file stays.
+pub fn remove(path: &Path, kind: impl FileKind) -> Result<(), CliError> {
+    if !kind.matches(path) {
+        return Ok(());
+    }
+    ensure_no_input(path).and_then(|()| fs::remove_file(path)).map_err(|error| CliError::file(path, "remove", &error))
+}
+
+/// Creates a file with its whole content. Fails if the file exists.
+pub fn create_new(path: &Path, content: &str) -> Result<(), CliError> {
+    let create = || -> io::Result<()> {
+        let mut file = temporary_beside(path)?;
+        file.write_all(content.as_bytes())?;
+        file.persist_noclobber(path).map(drop).map_err(|failed| failed.error)
+    };
+    create().map_err(|error| CliError::file(path, "create", &error))
+}
+
+fn temporary_beside(file: &Path) -> io::Result<NamedTempFile> {
+    // `File::create_new` applies the umask; the default of `tempfile` is private.
+    tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it))
+}
+
+/// Appends to a file that other programs write as well.
+pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
+    refuse_input(path)?;
+    let file = OpenOptions::new().create(true).append(true).open(path);
+    file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(|error| CliError::file(path, "write", &error))
+}
+
+/// Replaces a file that is both input and output with the text that `change` returns. `change` runs under a lock, so that two
+/// commands that update the file at once keep each other's changes.
+pub fn update(
+    path: &Path,
+    kind: impl FileKind,
+    change: impl FnOnce() -> Result<String, CliError>,
+) -> Result<(), CliError> {
+    let write_error = |error: io::Error| CliError::file(path, "write", &error);
+    fs::create_dir_all(folder_of(path)).map_err(write_error)?;
+    let lock = |file: PathBuf| {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        let lock = OpenOptions::new().create(true).append(true).open(file.with_file_name(format!(".{name}.lock")))?;
+        lock.lock().map(|()| lock)
+    };
+    let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
+    let content = change()?;
+    OutputFile::open(path, kind).and_then(|file| file.commit_with(&content)).map_err(write_error)
+}
+
+/// Fails if `path` is an input of this command.
+pub fn refuse_input(path: &Path) -> Result<(), CliError> {
+    ensure_no_input(path).map_err(|error| CliError::file(path, "write", &error))
+}
+
+fn ensure_no_input(path: &Path) -> io::Result<()> {
+    let Some(input) = input::same_as(path) else { return Ok(()) };
+    let alias_note = if input == path { String::new() } else { format!("the same file as {}, ", input.display()) };
+    Err(io::Error::other(format!("it is {alias_note}an input of this command; choose another path for the output")))
+}
+
+/// Returns the parent folder of `path`, or `.` for a bare file name.
+pub fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// A file that is being written. Without [`OutputFile::commit`], a regular file keeps its old content.
+pub struct OutputFile(Target);
+
+enum Target {
+    Regular(Replacement),
+    /// A pipe, a device or an open descriptor such as `/dev/stdout`, which cannot be replaced.
+    Stream(File),
+}
+
+impl OutputFile {
+    /// Opens `path` for writing, unless it is an input or of another kind. A symbolic link is kept, and its target is
+    /// written.
+    pub fn create(path: &Path, kind: impl FileKind) -> io::Result<OutputFile> {
+        ensure_no_input(path)?;
+        OutputFile::open(path, kind)
+    }
+
+    fn open(path: &Path, kind: impl FileKind) -> io::Result<OutputFile> {
+        Ok(OutputFile(match regular_file(path)? {
+            Some(file) => Target::Regular(Replacement::begin(&file, kind)?),
+            None => Target::Stream(OpenOptions::new().append(true).open(path)?),
+        }))
+    }
+
+    fn commit_with(mut self, content: &str) -> io::Result<()> {
+        self.write_all(content.as_bytes())?;
+        self.commit()
+    }
+
+    /// Makes the new content visible.
+    pub fn commit(self) -> io::Result<()> {
+        match self.0 {
+            Target::Regular(replacement) => replacement.commit(),
+            Target::Stream(_) => Ok(()),
+        }
+    }
+}
+
+impl Write for OutputFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match &mut self.0 {
+            Target::Regular(replacement) => replacement.temporary.as_file_mut().write(bytes),
+            Target::Stream(stream) => stream.write(bytes),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Whether `path` is a pipe, a device or an open descriptor.
+pub fn is_stream(path: &Path) -> bool {
+    matches!(regular_file(path), Ok(None))
+}
+
+/// Whether two outputs would replace each other. Their folders must exist.
+pub fn is_same_file(left: &Path, right: &Path) -> bool {
+    let identity = |path: &Path| {
+        let file = regular_file(path).ok()??;
+        Some(folder_of(&file).canonicalize().ok()?.join(file.file_name()?))
+    };
+    identity(left).is_some_and(|left| Some(left) == identity(right))
+}
+
+/// Follows symbolic links from `path` to a regular file, which need not exist. `None` for a stream.
+fn regular_file(path: &Path) -> io::Result<Option<PathBuf>> {
+    let mut path = path.to_owned();
+    for _ in 0..MAX_LINKS {
+        let folder = folder_of(&path).canonicalize()?;
+        // `/dev/stdout` leads here. The shell has opened the file behind it, and would keep writing to the replaced one.
+        if folder == Path::new("/dev/fd") || (folder.starts_with("/proc") && folder.ends_with("fd")) {
+            return Ok(None);
+        }
+        match fs::symlink_metadata(&path) {
+            Ok(found) if found.is_symlink() => path = folder.join(fs::read_link(&path)?),
+            Ok(found) if found.is_dir() => return Err(io::ErrorKind::IsADirectory.into()),
+            Ok(found) => return Ok(found.is_file().then_some(path)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Some(path)),
+            Err(error) => return Err(error),
+        }
+    }
+    Err(io::Error::other("too many levels of symbolic links"))
+}
+
+/// The new content of a regular file, in a temporary file.
+struct Replacement {
+    temporary: NamedTempFile,
+    file: PathBuf,
+}
+
+impl Replacement {
+    fn begin(file: &Path, kind: impl FileKind) -> io::Result<Replacement> {
+        kind.ensure_replaceable(file)?;
+        // A rename would ignore that the file is read-only.
+        let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
+        let temporary = match (temporary_beside(file), old) {
+            (Ok(temporary), Some(old)) => {
+                // Some file systems have no permissions to set.
+                let _ = temporary.as_file().set_permissions(old.permissions());
+                temporary
+            }
+            // The file is writable and its folder is not.
+            (Err(_), Some(_)) => NamedTempFile::new()?,
+            (sibling, None) => sibling?,
+        };
+        Ok(Replacement { temporary, file: file.to_owned() })
+    }
+
+    fn commit(self) -> io::Result<()> {
+        use io::ErrorKind::{CrossesDevices, PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
+        self.temporary.as_file().sync_all()?;
+        let Err(mut failed) = self.temporary.persist(&self.file) else { return Ok(()) };
+        if !matches!(failed.error.kind(), CrossesDevices | PermissionDenied | ReadOnlyFilesystem | ResourceBusy) {
+            return Err(failed.error);
+        }
+        // A file in a read-only folder, or one that is mounted into a container, can only be overwritten.
+        failed.file.rewind()?;
+        io::copy(&mut failed.file, &mut File::create(&self.file)?).map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    use super::*;
+
+    #[derive(Clone, Copy)]
+    struct AnyFile;
+
+    impl FileKind for AnyFile {
+        fn description(&self) -> &'static str {
+            "a file"
+        }
+
+        fn matches(&self, _: &Path) -> bool {
+            true
+        }
+    }
+
+    #[test]
+    fn a_file_keeps_its_old_content_until_the_commit_and_its_permissions_and_links_after_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let (file, link) = (folder.path().join("file"), folder.path().join("link"));
+        symlink("file", &link).unwrap();
+        let (kind, old) = (AnyFile, "old");
+        write(&link, kind, old).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+        OutputFile::create(&link, kind).unwrap().write_all(b"abandoned").unwrap();
+        check(&link, kind).unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), old);
+        write(&link, kind, "new").unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), "new");
+        assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o640);
+        assert!(link.is_symlink());
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2, "no temporary file is left");
+    }
+}

@@ -1,0 +1,54 @@
+//! Defines a plan with the options of its run.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use scenario::{Plan, Scenario};
+use sim::RunWarning;
+use trace::Mode;
+
+/// A plan to run.
+#[derive(Clone)]
+pub struct Job<'a> {
+    /// The plan.
+    pub plan: &'a Plan,
+    /// The wall time after which the run counts as hung.
+    pub timeout: Duration,
+    /// The part of the trace to keep.
+    pub trace: Mode,
+    /// The file to write the trace to.
+    pub trace_file: Option<PathBuf>,
+    /// The variant's name.
+    pub variant: Option<&'a str>,
+    /// Whether the report should have [`Report::measures`](crate::Report::measures).
+    pub is_measured: bool,
+    /// Whether the report should have [`Report::coverage`](crate::Report::coverage).
+    pub has_coverage: bool,
+    /// The command that repeats the run.
+    pub again: String,
+    /// A warning that follows from the scenario, which the worker does not have.
+    pub warning: Option<RunWarning>,
+}
+
+impl<'a> Job<'a> {
+    /// A run without a trace.
+    pub fn new(plan: &'a Plan, timeout: Duration) -> Job<'a> {
+        let (trace_file, variant, is_measured, has_coverage, again, warning) = Default::default();
+        Job { plan, timeout, trace: Mode::None, trace_file, variant, is_measured, has_coverage, again, warning }
+    }
+
+    /// Like [`Job::new`], for a plan of `scenario`. A named variant is measured if others of its file run on other systems.
+    pub fn of_scenario(scenario: &'a Scenario, plan: &'a Plan, timeout: Duration) -> Job<'a> {
+        Job {
+            variant: scenario.variant(),
+            is_measured: scenario.variant().is_some() && scenario.compares_systems(),
+            warning: RunWarning::of_empty_chaos(scenario, plan),
+            ..Job::new(plan, timeout)
+        }
+    }
+
+    /// The same run with a full trace.
+    pub fn traced(&self, file: PathBuf) -> Job<'a> {
+        Job { trace: Mode::Full, trace_file: Some(file), has_coverage: false, ..self.clone() }
+    }
+}

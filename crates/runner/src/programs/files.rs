@@ -1,0 +1,111 @@
+//! Records the files that programs have read, listed or looked for, and finds those that have changed since.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hasher;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use scenario::Plan;
+use sim::ProgramLog;
+use siphasher::sip::SipHasher13;
+
+use crate::files::input;
+
+/// The hash of each file, by its path: relative to the current folder if it is below it, and otherwise absolute.
+/// A path that was only listed or looked up has its name and its state as in [`ProgramLog::paths`].
+pub type Hashes = BTreeMap<String, String>;
+
+/// Stands for the hash of a file that changed during its run, so that it equals no later hash.
+const UNKNOWN: &str = "0000000000000000";
+/// The number of changed files that a message names.
+const MAX_NAMED: usize = 10;
+
+/// Hashes a regular file. `None` if it cannot be read.
+fn hash(path: &Path) -> Option<String> {
+    let mut hasher = SipHasher13::new();
+    input::scan(path, &mut |bytes| hasher.write(bytes))?;
+    Some(format!("{:016x}", hasher.finish()))
+}
+
+/// Replaces the plan's hashes by those of the files that its programs have read in the run that began at `started`.
+pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
+    for program in plan.all_programs_mut() {
+        let entry = |name: &String| {
+            let path = Path::new(&program.dir).join(name);
+            let (hash, modified) = (hash(&path), path.metadata().and_then(|it| it.modified()));
+            let is_unchanged = modified.is_ok_and(|time| !(started..=SystemTime::now()).contains(&time));
+            (name.clone(), hash.filter(|_| is_unchanged).unwrap_or_else(|| UNKNOWN.to_owned()))
+        };
+        let files = log.files.get(&program.service).into_iter().flatten().map(entry);
+        program.hashes = files.chain(log.paths.get(&program.service).cloned().unwrap_or_default()).collect();
+    }
+}
+
+/// Whether an entry of [`Hashes`] is the listing of a folder. Shards of one version can differ in those, since each
+/// machine may have its own logs there.
+pub fn is_listing(path: &str) -> bool {
+    path.ends_with('/')
+}
+
+/// Returns the hashes that a plan has recorded.
+pub fn recorded(plan: &Plan) -> Hashes {
+    let mut hashes = Hashes::new();
+    for program in plan.all_programs() {
+        let path = |name: &str| match shorten(&Path::new(&program.dir).join(name)) {
+            path if path.is_empty() => "./".to_owned(),
+            path if is_listing(name) && !is_listing(&path) => path + "/",
+            path => path,
+        };
+        hashes.extend(program.hashes.iter().map(|(name, hash)| (path(name), hash.clone())));
+    }
+    hashes
+}
+
+/// Returns the hashes that a plan has recorded, and the current ones of its original.
+pub fn with_original(plan: &Plan) -> Hashes {
+    let files = original::location::identifying_files(plan).into_iter();
+    files.filter_map(|file| Some((shorten(&file), hash(&file)?))).chain(recorded(plan)).collect()
+}
+
+/// Makes a path relative to the current folder if it is below it.
+pub fn shorten(path: &Path) -> String {
+    let current = std::env::current_dir().unwrap_or_else(|_| PathBuf::new());
+    path.strip_prefix(current).unwrap_or(path).display().to_string()
+}
+
+/// The current hashes of files, each of which is read once.
+#[derive(Default)]
+pub struct CurrentHashes(BTreeMap<String, Option<String>>);
+
+impl CurrentHashes {
+    /// Lists the files that no longer have these hashes.
+    pub fn changed(&mut self, hashes: &Hashes) -> Vec<String> {
+        let change = |(path, recorded): (&String, &String)| {
+            let read = || hash(Path::new(path)).or_else(|| sim::path_state(Path::new(""), path));
+            match self.0.entry(path.clone()).or_insert_with(read) {
+                Some(current) => (current != recorded).then(|| path.trim_end_matches('?').to_owned()),
+                None => Some(format!("{path} (missing)")),
+            }
+        };
+        hashes.iter().filter_map(change).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+}
+
+/// Names the files that have changed since the plan was recorded, if any.
+pub fn describe_changes(plan: &Plan) -> Option<String> {
+    let changed = CurrentHashes::default().changed(&recorded(plan));
+    (!changed.is_empty()).then(|| format!("the program has changed since this run was recorded: {}", list(&changed)))
+}
+
+/// Joins the first names, and counts the others.
+pub fn list(names: &[String]) -> String {
+    let named = names[..names.len().min(MAX_NAMED)].join(", ");
+    if names.len() > MAX_NAMED { format!("{named} and {} more", names.len() - MAX_NAMED) } else { named }
+}
+
+/// Prints a warning if the files of the plan's programs have changed.
+pub fn warn_of_changes(plan: &Plan) {
+    if let Some(changes) = describe_changes(plan) {
+        errln!("warning: {}", state::one_line(&changes));
+    }
+}

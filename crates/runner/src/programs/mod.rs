@@ -1,0 +1,106 @@
+//! Keeps and presents what the user's own programs leave after a run: their output, their warnings and the hashes of their files.
+
+pub mod files;
+pub mod output;
+pub mod warnings;
+
+use scenario::Plan;
+use serde::{Deserialize, Serialize};
+use sim::{ProgramLog, RunRecord, Verdict};
+
+use self::files::Hashes;
+use self::warnings::Warnings;
+use crate::error::CliError;
+
+/// The explanation for two runs of one plan with programs that differ.
+pub const CAUSES_OF_DIFFERENCE: &str = "\
+a program repeats its run only if all that it reads is the same. Likely causes:
+   - it writes outside its working folder, $HOME and /tmp, or reads a file that another process changes
+   - it reads something that differs between runs, such as a file's times or /proc
+   - its files, its libraries or its runtime have changed, or PATH leads to others
+   - the runs were on different kinds of processor";
+
+/// Explains why two runs of a plan with processes may differ.
+pub fn causes_of_difference(plan: &Plan) -> String {
+    let of_original = "\n   - the original's release, its plugins, or the installed Java or Erlang have changed";
+    CAUSES_OF_DIFFERENCE.to_owned() + if plan.original.is_selected() { of_original } else { "" }
+}
+
+/// Names the plan's processes in a sentence about their failure.
+pub fn subject(plan: &Plan) -> &'static str {
+    match (plan.all_programs().next(), plan.original.is_selected()) {
+        (_, false) => "the program",
+        (None, true) => "the original broker",
+        (Some(_), true) => "the program or the original broker",
+    }
+}
+
+/// The part of a worker's report that is about programs.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ProgramReport {
+    /// The plan with the hashes of the programs' files, as TOML.
+    pub plan: String,
+    /// The content of the run's file of output.
+    pub output: String,
+    /// The part that a sweep stores.
+    pub summary: ProgramSummary,
+    /// The kinds of step that the programs made from the start of chaos on.
+    pub steps: Vec<sim::StepKind>,
+}
+
+/// The part of a [`ProgramReport`] that a sweep stores for each run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ProgramSummary {
+    /// The hashes of the programs' files. A sweep repeats a run that has none.
+    pub files: Hashes,
+    /// The lines of output that come with a failure.
+    pub last_lines: Vec<String>,
+    /// The warnings of the programs.
+    pub warnings: Warnings,
+}
+
+impl ProgramReport {
+    /// Builds the report for a plan that has its hashes. `None` for a run without programs.
+    pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Option<ProgramReport> {
+        if !plan.has_processes() {
+            return None;
+        }
+        let summary = ProgramSummary {
+            // Such a failure is often cured elsewhere, for example by installing a library.
+            files: if fails_at_start(record) { Hashes::new() } else { files::with_original(plan) },
+            last_lines: output::last_lines(plan, record, log),
+            warnings: Warnings::of(log),
+        };
+        Some(ProgramReport {
+            plan: plan.to_toml(),
+            output: output::file_content(log),
+            summary,
+            steps: log.steps.clone(),
+        })
+    }
+}
+
+/// Whether the programs of this run never began to work, for a reason that no fault explains.
+pub fn fails_at_start(record: &RunRecord) -> bool {
+    let has = |prefix: &str| record.violations.iter().any(|it| !it.expected && it.signature.starts_with(prefix));
+    // A run that hung or aborted has no events, and its faults are unknown.
+    let is_early = record.faults == 0 && record.events > 0;
+    has("program/never-") || (is_early && (has("program/") || record.verdict == Verdict::Error))
+}
+
+/// Refuses a plan without a cluster, or with programs or stubs, for a command that runs in real time.
+pub fn refuse_in_real_time(plan: &Plan, command: &str, help: &str) -> Result<(), CliError> {
+    if !plan.has_cluster() {
+        return Err(CliError::input(format!(
+            "error: {} has no cluster, and `{command}` runs a cluster in real time\nhelp: use `odradek run`",
+            plan.name
+        )));
+    }
+    let program = plan.all_programs().next().map(|program| format!("the program `{}`", program.service));
+    match program.or(plan.stubs.first().map(|stub| format!("the stub `{}`", stub.name))) {
+        Some(subject) => Err(CliError::input(format!(
+            "error: {subject} runs only in simulated time, and `{command}` runs in real time\nhelp: {help}"
+        ))),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,80 @@
+//! Summarizes the warnings of programs for one run or a whole sweep, each kind with its remedy.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use sim::ProgramLog;
+use trace::NodeName;
+
+/// The number of subjects that are named for one service and problem.
+const MAX_SUBJECTS: usize = 5;
+
+/// The subjects of warnings, by problem and service. Keeps one more than it names, to know that there are more.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Warnings(BTreeMap<String, BTreeMap<String, BTreeSet<String>>>);
+
+impl Warnings {
+    /// The warnings of one run.
+    pub fn of(log: &ProgramLog) -> Warnings {
+        let mut warnings = Warnings::default();
+        for warning in &log.warnings {
+            warnings.add(&warning.problem, NodeName::of(&warning.node).group(), &warning.subject);
+        }
+        warnings
+    }
+
+    fn add(&mut self, problem: &str, service: &str, subject: &str) {
+        let subjects = self.0.entry(problem.to_owned()).or_default().entry(service.to_owned()).or_default();
+        subjects.insert(subject.to_owned());
+        if subjects.len() > MAX_SUBJECTS + 1 {
+            subjects.pop_last();
+        }
+    }
+
+    /// Adds the warnings of another run. The result does not depend on the order of the runs.
+    pub fn merge(&mut self, other: &Warnings) {
+        for (problem, services) in &other.0 {
+            for (service, subjects) in services {
+                subjects.iter().for_each(|subject| self.add(problem, service, subject));
+            }
+        }
+    }
+
+    /// Describes each kind of problem, and says what to do.
+    pub fn paragraphs(&self) -> Vec<String> {
+        let paragraph = |(problem, services): (&String, &BTreeMap<String, BTreeSet<String>>)| {
+            let clause = |(service, subjects): (&String, &BTreeSet<String>)| {
+                let named: Vec<&str> = subjects.iter().take(MAX_SUBJECTS).map(String::as_str).collect();
+                let more = if subjects.len() > MAX_SUBJECTS { " and more" } else { "" };
+                format!("{service} {}", state::describe_program_warning(problem, &(named.join(", ") + more)))
+            };
+            let clauses: Vec<String> = services.iter().map(clause).collect();
+            format!("{}. {}", clauses.join("; "), state::program_warning_help(problem).unwrap_or_default())
+        };
+        self.0.iter().map(paragraph).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn merged_warnings_name_the_same_few_subjects_in_any_order() {
+        let merge = |ports: &mut dyn Iterator<Item = u32>| {
+            let mut all = Warnings::default();
+            for port in ports {
+                let mut run = Warnings::default();
+                run.add("address-refused", "billing", &format!("db:{port}"));
+                all.merge(&run);
+            }
+            all.paragraphs()
+        };
+        let paragraphs = merge(&mut (1..=9));
+        assert_eq!(paragraphs, merge(&mut (1..=9).rev()));
+        assert!(
+            paragraphs[0].contains("to db:1, db:2, db:3, db:4, db:5 and more. Only the scenario"),
+            "{paragraphs:?}"
+        );
+    }
+}

@@ -1,0 +1,33 @@
+//! Repeats runs, to check that they are deterministic and to save them with a trace.
+
+use crate::directory::{Draft, Location};
+use crate::error::CliError;
+use crate::{Job, Report, Worker};
+
+impl Worker {
+    /// Runs the job of `report` again, and sets [`Report::same`].
+    pub fn recheck(&mut self, job: &Job<'_>, report: &mut Report) -> Result<(), CliError> {
+        let again = self.run(&Job { has_coverage: false, ..job.clone() })?;
+        report.same = Some(again.record.fingerprint == report.record.fingerprint);
+        Ok(())
+    }
+
+    /// Saves a run that had no trace. With `adds_trace`, repeats it with one unless it broke, and sets [`Report::same`].
+    pub fn keep(
+        &mut self,
+        job: &Job<'_>,
+        report: &mut Report,
+        location: &Location,
+        adds_trace: bool,
+    ) -> Result<(), CliError> {
+        let draft = Draft::for_plan(&location.directory, &job.plan.to_toml())?;
+        let traced =
+            (adds_trace && report.error.is_none()).then(|| self.run(&job.traced(draft.trace()))).transpose()?;
+        let traced = traced.filter(|traced| traced.error.is_none());
+        if let Some(traced) = &traced {
+            report.same = Some(traced.record.fingerprint == report.record.fingerprint);
+            report.traced_violations = traced.traced_violations;
+        }
+        draft.save(job.plan, traced.as_ref().unwrap_or(report), location).map(drop)
+    }
+}

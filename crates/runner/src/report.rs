@@ -1,0 +1,188 @@
+//! Defines the result of a job.
+
+use std::collections::BTreeMap;
+
+use figures::story;
+use scenario::{Plan, System};
+use serde::{Deserialize, Serialize};
+use sim::{
+    CheckRecord, Checks, Coverage, Measures, Outcome, Records, RunRecord, RunWarning, ServiceRow, Verdict,
+    ViolationRecord,
+};
+
+use crate::error::CliError;
+use crate::programs::{self, ProgramReport};
+use crate::{Job, WorkerError};
+
+/// The name that stored results have in place of a system's if their plan has no cluster.
+pub const NO_SYSTEM: &str = "none";
+
+/// The result of a run, without its events.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Report {
+    /// The verdict and the counts, as in `verdict.json`.
+    pub record: RunRecord,
+    /// The facts that limit the meaning of the verdict.
+    pub warnings: Vec<RunWarning>,
+    /// The scenario, the seed and the cluster in one line.
+    pub title: String,
+    /// The story, with times.
+    pub story: Vec<story::Entry>,
+    /// The record counts of each service.
+    pub services: Vec<ServiceRow>,
+    /// The digest, without times.
+    pub digest: String,
+    /// The detailed tables.
+    pub tables: String,
+    /// The number of violations in the trace file. A ring trace may have dropped the earliest.
+    pub traced_violations: usize,
+    /// The figures for a comparison with other systems, if the job asked for them.
+    pub measures: Option<Measures>,
+    /// The result of [`stored_name`].
+    pub system: String,
+    /// Whether a producer publishes to a queue broker without confirms.
+    pub lacks_confirms: bool,
+    /// The output, warnings and files of the programs, if the plan has any.
+    pub programs: Option<ProgramReport>,
+    /// The abstract states and transitions of the run, if the job asked for them.
+    pub coverage: Option<Coverage>,
+    /// The flaws whose switch the run has read, if the job asked for coverage.
+    pub consulted_flaws: Vec<String>,
+    /// The CPU time that the worker spent on the job, without that of the plan's programs.
+    pub cpu_seconds: f64,
+    /// The reason why the run has no result of its own.
+    #[serde(skip)]
+    pub error: Option<WorkerError>,
+    /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
+    #[serde(skip)]
+    pub same: Option<bool>,
+}
+
+impl Report {
+    /// The kind of broker that the run was on. `None` if it had no cluster.
+    pub fn system(&self) -> Option<System> {
+        System::parse(&self.system)
+    }
+
+    /// A report that has only a record.
+    pub fn new(plan: &Plan, record: RunRecord) -> Report {
+        Report {
+            record,
+            warnings: Vec::new(),
+            title: String::new(),
+            story: Vec::new(),
+            services: Vec::new(),
+            digest: String::new(),
+            tables: String::new(),
+            traced_violations: 0,
+            measures: None,
+            system: stored_name(cluster_system(plan)).into(),
+            lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
+            programs: None,
+            coverage: None,
+            consulted_flaws: Vec::new(),
+            cpu_seconds: 0.0,
+            error: None,
+            same: None,
+        }
+    }
+
+    /// The report of a finished run.
+    pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
+        Report {
+            title: outcome.digest.title.clone(),
+            story: story::entries(&outcome.digest),
+            services: outcome.services.clone(),
+            digest: outcome.digest.render(false),
+            tables: outcome.tables.clone(),
+            ..Report::new(plan, outcome.record.clone())
+        }
+    }
+
+    /// Turns a run that hung or aborted into the error of a command that needs its result.
+    pub fn finished(self) -> Result<Report, CliError> {
+        match &self.error {
+            None => Ok(self),
+            Some(error @ WorkerError::TooLarge(_)) => Err(CliError::input(format!("error: {error}"))),
+            Some(error) => Err(CliError::broken(format!("error: {error}\nagain: {}", self.record.again))),
+        }
+    }
+
+    /// Whether the run has this unexpected violation, or is grouped under this signature.
+    pub fn fails_with(&self, signature: &str) -> bool {
+        self.record.violations.iter().any(|violation| !violation.expected && violation.signature == signature)
+            || self.record.signature().is_some_and(|own| own == signature)
+    }
+
+    /// See [`programs::fails_at_start`].
+    pub fn fails_at_start(&self) -> bool {
+        self.programs.is_some() && programs::fails_at_start(&self.record)
+    }
+}
+
+/// Builds the record of a run for which the worker returned no report.
+pub fn error_record(job: &Job<'_>, error: &WorkerError) -> RunRecord {
+    let plan = job.plan;
+    let mut checks = Checks::none_made(plan, "the run broke");
+    checks.add(CheckRecord::error(error.to_string()));
+    let violation = ViolationRecord {
+        oracle: "broken".into(),
+        expected: false,
+        signature: error.signature().into(),
+        event: 0,
+        at: "0s".into(),
+        summary: error.to_string(),
+        ..ViolationRecord::default()
+    };
+    RunRecord {
+        original: None,
+        kind: "run".into(),
+        schema: 1,
+        scenario: plan.name.clone(),
+        variant: job.variant.map(str::to_owned),
+        seed: plan.seed,
+        schedule_seed: plan.schedule_seed,
+        verdict: Verdict::Error,
+        reason: format!("ERROR: {error}"),
+        incomplete: false,
+        checks,
+        fingerprint: String::new(),
+        records: Records::default(),
+        violations: vec![violation],
+        vacuous: Vec::new(),
+        excused: Vec::new(),
+        oracles: Vec::new(),
+        unavailable_seconds: BTreeMap::new(),
+        blocked_seconds: BTreeMap::new(),
+        read_blocked_seconds: BTreeMap::new(),
+        fates: Vec::new(),
+        errors: BTreeMap::new(),
+        groups: BTreeMap::new(),
+        callers: BTreeMap::new(),
+        flows: Vec::new(),
+        send_to_poll_ms: sim::Percentiles::default(),
+        hops: 0,
+        marks: BTreeMap::new(),
+        faults: 0,
+        events: 0,
+        simulated_seconds: 0.0,
+        wall_seconds: error.seconds(),
+        again: job.again.clone(),
+    }
+}
+
+/// Returns the first unexpected violation, or else the first one, with its number counted from 1.
+pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
+    let numbered = || (1..).zip(&record.violations);
+    numbered().find(|(_, violation)| !violation.expected).or_else(|| numbered().next())
+}
+
+/// The kind of the plan's cluster, if it has one.
+pub fn cluster_system(plan: &Plan) -> Option<System> {
+    plan.has_cluster().then_some(plan.system)
+}
+
+/// The name under which results store the value of [`cluster_system`].
+pub fn stored_name(system: Option<System>) -> &'static str {
+    system.map_or(NO_SYSTEM, System::name)
+}

@@ -1,0 +1,85 @@
+//! Decides whether a stored result may stand for a run: its plan, its build and the files of its programs must be the same.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::Path;
+
+use scenario::Plan;
+use serde::{Deserialize, Serialize};
+
+use crate::COMMIT;
+use crate::programs::files::{self, CurrentHashes, Hashes};
+
+/// Identifies a run by a hash of its plan, its variant and the build.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Key(u128);
+
+impl Key {
+    /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
+    pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
+        plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
+        scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
+        Key::of(&plan.to_toml(), variant)
+    }
+
+    /// Hashes a plan's TOML, the variant's name and this build's commit.
+    pub fn of(plan: &str, variant: Option<&str>) -> Key {
+        let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
+        Key(u128::from(hash(0xcbf2_9ce4_8422_2325)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
+    }
+}
+
+/// The 64-bit FNV-1a hash with the offset basis `start`.
+pub fn fnv(start: u64, bytes: impl Iterator<Item = u8>) -> u64 {
+    bytes.fold(start, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:032x}", self.0)
+    }
+}
+
+impl TryFrom<String> for Key {
+    type Error = std::num::ParseIntError;
+
+    fn try_from(digits: String) -> Result<Key, Self::Error> {
+        u128::from_str_radix(&digits, 16).map(Key)
+    }
+}
+
+impl From<Key> for String {
+    fn from(key: Key) -> String {
+        key.to_string()
+    }
+}
+
+/// Compares the files of stored results with the current ones.
+#[derive(Default)]
+pub struct Freshness(CurrentHashes);
+
+impl Freshness {
+    /// Checks a result whose programs have read these files. One without any is never reused.
+    ///
+    /// # Errors
+    /// The files that have changed.
+    pub fn check(&mut self, hashes: &Hashes) -> Result<(), Vec<String>> {
+        let changed = self.0.changed(hashes);
+        if changed.is_empty() && !hashes.is_empty() { Ok(()) } else { Err(changed) }
+    }
+}
+
+/// Says which changes keep stored results from being reused.
+pub fn note_changes(changed: impl IntoIterator<Item = String>) {
+    let changed = Vec::from_iter(BTreeSet::from_iter(changed));
+    if !changed.is_empty() {
+        let list = files::list(&changed);
+        errln!("note: the program has changed, so its earlier results are not used: {}", state::one_line(&list));
+    }
+}
+
+/// Says that results were reused, as in `3 cells`.
+pub fn describe_reuse(results: &str) -> String {
+    format!("reused: {results} of an earlier sweep with the same plan, build and files")
+}

@@ -1,0 +1,125 @@
+//! Runs the requests inside a worker process.
+
+use std::io::{self, BufRead, Write};
+use std::path::Path;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::thread;
+use std::time::{Duration, Instant, SystemTime};
+
+use scenario::Plan;
+use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions};
+
+use super::{PROGRESS_INTERVAL, Reply, Request, WorkerError};
+use crate::error::CliError;
+use crate::files::output::folder_of;
+use crate::programs::{self, ProgramReport};
+use crate::trace_spool::{SpoolWriter, discarding_sink};
+use crate::{Report, Status, cpu};
+
+/// Implements `odradek worker`: runs the jobs on standard input until it is closed.
+pub fn serve() -> Result<Status, CliError> {
+    for line in io::stdin().lock().lines() {
+        let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
+        let job: Request = serde_json::from_str(&line)
+            .map_err(|error| CliError::input(format!("error: standard input: not a job: {error}")))?;
+        write_reply(&match run_job(&job) {
+            Ok(report) => Reply::Done(Box::new(report)),
+            Err(error) => Reply::Broke(error),
+        })?;
+    }
+    Ok(Status::Good)
+}
+
+/// Writes a reply as one line, in a single write.
+fn write_reply(reply: &Reply) -> io::Result<()> {
+    let mut line = serde_json::to_vec(reply)?;
+    line.push(b'\n');
+    let mut out = io::stdout().lock();
+    out.write_all(&line)?;
+    out.flush()
+}
+
+/// Calls `run` while a second thread passes the progress to `on_progress` periodically. That thread is outside the
+/// simulation, so its clock is real.
+fn with_progress<T>(
+    progress: &Progress,
+    interval: Duration,
+    on_progress: impl Fn(Duration) + Send,
+    run: impl FnOnce() -> T,
+) -> T {
+    let (running, ended) = channel::<()>();
+    thread::scope(|scope| {
+        scope.spawn(move || {
+            while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(interval) {
+                on_progress(progress.reached());
+            }
+        });
+        let result = run();
+        drop(running);
+        result
+    })
+}
+
+fn run_job(job: &Request) -> Result<Report, WorkerError> {
+    let cpu_before = cpu::process_seconds();
+    let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
+    if let Some(message) = crate::memory::refusal(&plan) {
+        return Err(WorkerError::TooLarge(message));
+    }
+    let progress = Progress::default();
+    let options = RunOptions {
+        trace: job.trace,
+        variant: job.variant.clone(),
+        again: job.again.clone(),
+        progress: progress.clone(),
+    };
+    let start_writer = |path| Ok((path, SpoolWriter::start(folder_of(path), &plan).map_err(write_error(path))?));
+    let writer = job.trace_file.as_deref().map(start_writer).transpose()?;
+    let sink = writer.as_ref().map_or_else(discarding_sink, |(_, writer)| writer.sink());
+    let (started, start_time) = (Instant::now(), SystemTime::now());
+    // A closed pipe means that the parent is gone. The run's programs end with this process.
+    let on_progress =
+        |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
+    let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
+    let run = || sim::run_plan_streamed(&plan, &options, extras, Some(sink));
+    let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
+    let wall_seconds = started.elapsed().as_secs_f64();
+    let spool = writer.map(|(path, writer)| (path, writer.finish()));
+    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, .. } = result
+        .map_err(|error| match error {
+            RunError::Program(message) => WorkerError::Program(message),
+            other => WorkerError::Runner(other.to_string()),
+        })?;
+    outcome.record.wall_seconds = wall_seconds;
+    programs::files::record(&mut plan, &log, start_time);
+    let mut traced_violations = 0;
+    if let Some((path, spool)) = spool {
+        let spool = spool.map_err(write_error(path))?;
+        spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
+        traced_violations = spool.violations;
+    }
+    let programs = ProgramReport::of(&plan, &outcome.record, &log);
+    let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
+    let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
+    let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
+    Ok(Report { traced_violations, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
+}
+
+fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {
+    move |error| WorkerError::Runner(format!("cannot write {}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_is_reported_during_a_run_and_stops_after_it() {
+        let (sender, receiver) = channel();
+        let on_progress = move |reached| sender.send(reached).expect("the receiver is open");
+        let progress = Progress::default();
+        let first = with_progress(&progress, Duration::from_millis(1), on_progress, || receiver.recv());
+        assert_eq!(first, Ok(Duration::ZERO));
+        assert!(receiver.iter().all(|reached| reached == Duration::ZERO), "the progress thread has exited");
+    }
+}
