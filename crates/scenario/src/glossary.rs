@@ -41,7 +41,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["incarnation"], "One lifetime of a node's process."),
     ]),
     ("Results", &[
-        term(&["verdict", "PASS", "FAIL", "ERROR", "passed", "broke"], "PASS: all expectations held, on evidence. FAIL: one did not, or the run proved nothing. ERROR (in a sweep: broke): the run did not finish."),
+        term(&["verdict", "PASS", "FAIL", "INCOMPLETE", "ERROR", "passed", "broke"], "PASS: all expectations held, on evidence. FAIL: one did not. INCOMPLETE: none failed, but one was not checked. ERROR (in a sweep: broke): the run did not finish."),
         term(&["oracle"], "A check of one property over a run's events. `odradek explain oracles` lists them."),
         term(&["checks", "facts", "proved"], "The number of times that an oracle checked its property. `verdict.json` calls it `facts`."),
         term(&["violation", "violations"], "A failed check. It fails the run unless `violation` under `[expect]` names its oracle. One violation in the story may cover many records; the table of oracles counts each record."),
