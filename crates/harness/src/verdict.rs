@@ -8,7 +8,7 @@ use crate::component::Components;
 use crate::fates;
 use crate::outcome::{Verdict, ViolationRecord};
 use crate::phases::RunData;
-use crate::program::{Failure, evidence};
+use crate::program::{Failure, Refusal, evidence};
 use crate::vacuity::Vacuity;
 
 /// The beginning of the reason of a run that passes with an expected violation.
@@ -46,15 +46,16 @@ pub(crate) fn describe(
     summary: &Summary,
 ) -> String {
     let (cluster, reporter, label) = (components.cluster(), components.reporter(), checks.conclusion().label());
+    let refusal = Refusal::describe_first(&run_data.program_log);
     if let Some(reason) = error(plan, components, run_data).or_else(|| program_failure(run_data)) {
-        return format!("{label}: {reason}");
+        return format!("{label}: {refusal}{reason}");
     }
     let errors =
         reporter.describe_errors(plan, run_data, summary) + &evidence::describe_differences(plan, cluster, summary);
     let flows = run_data.results.flows.iter().filter_map(|flow| flow.success.as_ref());
     let flows: String = flows.map(|flow| format!("flow {flow}; ")).collect();
     match checks.decisive() {
-        Some(check) => format!("{label}: {}{errors}", failure(run_data, check, violations, vacuities)),
+        Some(check) => format!("{label}: {refusal}{}{errors}", failure(run_data, check, violations, vacuities)),
         None if plan.expect.violation.is_empty() => {
             let unchecked = evidence::describe_unchecked(plan, cluster, summary, &run_data.results.state);
             format!("{label}: {flows}{}{errors}{unchecked}", reporter.describe_counts(plan, run_data, summary))

@@ -295,7 +295,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
 fn mixed_versions(lines: &BTreeMap<Key, Line>) -> Option<String> {
     let (mut first, mut differing) = (Hashes::new(), BTreeSet::new());
     for (path, hash) in lines.values().flat_map(|line| &line.programs).flat_map(|programs| &programs.files) {
-        if first.entry(path.clone()).or_insert_with(|| hash.clone()) != hash {
+        if !files::is_listing(path) && first.entry(path.clone()).or_insert_with(|| hash.clone()) != hash {
             differing.insert(path.clone());
         }
     }

@@ -9,7 +9,7 @@ use sim::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, StepKind};
 use super::outcome::Outcome;
 use super::plans::Load;
 use super::trials::Failure;
-use crate::programs::files::Hashes;
+use crate::programs::files::{Hashes, is_listing};
 
 /// The kind and the subject of the check of a table's cells.
 pub const CELLS: (CheckKind, &str) = (CheckKind::Sweep, "crash points");
@@ -228,7 +228,8 @@ impl Table {
             }
             return Ok(());
         }
-        if self.files != other.files {
+        let is_file = |(path, _): &(&String, &String)| !is_listing(path);
+        if self.files.iter().filter(is_file).ne(other.files.iter().filter(is_file)) {
             return Err("the programs' files differ");
         }
         if self.fingerprint != other.fingerprint {
