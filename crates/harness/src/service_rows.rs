@@ -75,7 +75,7 @@ pub(crate) fn rows(
     let mut pairs: Vec<(&str, Name)> = summary.clients.iter().map(|it| (service_of(it.client), it.topic)).collect();
     sorted::sort(&mut pairs);
     pairs.dedup();
-    let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, summary));
+    let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, tally, summary));
     let consumers = fates.iter().filter_map(|row| {
         program_consumer(row, plan)
             .or_else(|| cluster.is_consumed(plan, row).then(|| consumer(row, plan, cluster, tally)))
@@ -113,7 +113,7 @@ fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
     })
 }
 
-fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> ServiceRow {
+fn producer(plan: &Plan, service: &str, topic: Name, tally: &Tally, summary: &Summary) -> ServiceRow {
     let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
     let sum = |count: fn(&oracle::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
@@ -132,7 +132,7 @@ fn producer(plan: &Plan, service: &str, topic: Name, summary: &Summary) -> Servi
         topic: topic.to_string(),
         activity: Activity::Produces { acked, failed, lost },
         duplicates: sum(|it| it.duplicated),
-        longest_wait_ns: instances().map(|it| it.ack.max).max().unwrap_or(0),
+        longest_wait_ns: instances().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic))).max().unwrap_or(0),
     }
 }
 

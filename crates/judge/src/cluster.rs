@@ -105,6 +105,9 @@ pub trait ClusterTally: Any + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// end of settle if it is still unread.
     fn longest_wait(&self, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64;
 
+    /// The age, at the end of settle, of the oldest record of the topic for whose outcome the producer still waited then.
+    fn pending_wait(&self, producer: Name, topic: Name) -> u64;
+
     /// One sentence, with its topic, for each reader that processed records late because they waited for a retry.
     fn describe_retry_order(&self) -> Vec<(Name, String)>;
 }

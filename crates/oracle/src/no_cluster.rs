@@ -60,6 +60,10 @@ impl ClusterTally for NoRecords {
         Summary::default()
     }
 
+    fn pending_wait(&self, _producer: Name, _topic: Name) -> u64 {
+        0
+    }
+
     fn longest_wait(&self, _row: &FateRow, _is_consumer: &dyn Fn(Name) -> bool) -> u64 {
         0
     }

@@ -51,6 +51,11 @@ impl Tally {
         self.0.longest_wait(row, is_consumer).max(self.0.longest_delivery(row.topic, is_consumer))
     }
 
+    /// The age in nanoseconds, at the end of settle, of the producer's oldest record of the topic that never got an outcome.
+    pub fn pending_wait(&self, producer: Name, topic: Name) -> u64 {
+        self.0.pending_wait(producer, topic)
+    }
+
     /// Describes the records that were processed after later ones of their key, because they waited for a retry.
     /// Each sentence comes with its topic or queue.
     pub fn describe_retry_order(&self) -> Vec<(Name, String)> {

@@ -113,7 +113,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["acknowledged and never processed"], "A consumer of a queue acknowledged the message, automatically or before processing, and then stopped or failed."),
     ]),
     ("Times", &[
-        term(&["longest wait"], "The time from sending a record to its acknowledgement (producer) or to the start of its processing (consumer). An unprocessed record waits until the end."),
+        term(&["longest wait"], "The time from sending a record to its acknowledgement (producer) or to the start of its processing (consumer). A record without a response, or an unprocessed one, waits until the end."),
         term(&["median delivery", "median wait"], "The time from sending a record until a consumer's client has it, which may be long before its processing."),
         term(&["send to ack", "send to poll"], "The time from sending a record to its acknowledgement, or to its first poll by a reader."),
         term(&["p50", "p99", "max", "sum"], "The median, the 99th percentile, the maximum and the total."),

@@ -94,6 +94,13 @@ fn an_expiration_is_named_only_if_it_waited_behind_a_longer_one() {
 }
 
 #[test]
+fn a_producer_that_stays_blocked_has_waited_until_the_end() {
+    let outcome = outcome("expired-messages-fill-the-store", &["phases.settle='160s'"]);
+    let seconds = outcome.services[0].longest_wait_ns / 1_000_000_000;
+    assert!((160..173).contains(&seconds), "{seconds}");
+}
+
+#[test]
 fn a_store_that_expired_messages_fill_names_its_limit() {
     let outcome = outcome("expired-messages-fill-the-store", &[]);
     assert_verdict(&outcome, Verdict::Fail, &["storeUsage.limit acted on broker-1"]);

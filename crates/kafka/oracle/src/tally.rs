@@ -328,6 +328,15 @@ impl ClusterTally for KafkaTally {
         self.waits.longest(&self.records, row, is_consumer)
     }
 
+    fn pending_wait(&self, producer: Name, topic: Name) -> u64 {
+        let records = &self.records;
+        let Some(sender) = records.senders.get(&producer).filter(|it| it.pending > 0) else { return 0 };
+        let mut pending =
+            sender.records.iter().filter(|(_, it)| it.outcome == Outcome::Pending && it.sent > sender.last_stop());
+        let oldest = pending.find(|(_, it)| records.partition(it.partition).topic == topic);
+        oldest.zip(records.verify_at).map_or(0, |((_, record), end)| end.saturating_sub(record.sent_at))
+    }
+
     fn describe_retry_order(&self) -> Vec<(Name, String)> {
         self.records.failures.order.describe(NOUNS)
     }

@@ -138,6 +138,11 @@ impl MessageStep {
 }
 
 impl MessageLife {
+    /// Whether the publisher has stopped waiting, because the message was accepted or has failed for good.
+    pub(crate) fn has_outcome(&self) -> bool {
+        self.acceptance().is_some() || matches!(self.last_failure(), Some((_, false)))
+    }
+
     /// The steps in one queue.
     pub fn steps_in(&self, queue: Name) -> impl DoubleEndedIterator<Item = &MessageStep> + Clone {
         self.steps.iter().filter(move |step| step.queue == Some(queue))

@@ -100,6 +100,15 @@ impl ClusterTally for QueueTally {
         self.longest_wait_in(row.topic, is_consumer)
     }
 
+    fn pending_wait(&self, producer: Name, queue: Name) -> u64 {
+        let state = self.ledger.settled();
+        let Some(process) = state.nodes.get(&producer).filter(|it| it.up) else { return 0 };
+        let own =
+            self.ledger.messages.values().filter(|it| it.publisher == Some(producer) && it.queues.contains(&queue));
+        let mut pending = own.filter(|life| !life.has_outcome()).map(|life| life.steps[0].at);
+        pending.find(|at| *at >= process.started_at).map_or(0, |at| state.at.saturating_sub(at))
+    }
+
     fn describe_retry_order(&self) -> Vec<(Name, String)> {
         self.retry_order().describe(retry_order::NOUNS)
     }

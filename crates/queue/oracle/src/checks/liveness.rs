@@ -251,8 +251,7 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
         if first.at >= settle_began && !is_program {
             last_messages.insert(publisher, life);
         }
-        let has_outcome = life.acceptance().is_some() || matches!(life.last_failure(), Some((_, false)));
-        if !has_outcome && !is_refused_by_rule(ctx, life) {
+        if !life.has_outcome() && !is_refused_by_rule(ctx, life) {
             let is_blocked = state.queueing.publishers.get(&publisher).is_some_and(|it| it.is_blocked_by_alarm);
             let (kind, reason) = match (flow_control, is_blocked) {
                 (Some(limit), _) => ("flow-control", Some(format!(": {limit}, and stops producers"))),
