@@ -98,10 +98,10 @@ fn typical_client_requests_get_a_response_at_every_version() {
 fn the_versions_that_kafka_4_removed_are_advertised_and_served_only_by_older_clusters() {
     for (release, has_controller) in [("2.6", false), ("3.9", true), ("4.0", true)] {
         simulate(75, async move |world| {
-            let settings = [("inter.broker.protocol.version", release), ("offsets.topic.replication.factor", "1")];
+            let settings = vec![("inter.broker.protocol.version", release)].leak();
             let mut cluster = match has_controller {
-                true => Cluster::start_with_controller(world, 1, &settings, broker::Flaws::NONE).await,
-                false => Cluster::start(world, 1, &settings).await,
+                true => Cluster::start_with_controller(world, 1, settings, broker::Flaws::NONE).await,
+                false => Cluster::start(world, 1, settings).await,
             };
             cluster.create_topic(4, 1, &[]).await;
             let response = cluster.assert_responds(0, samples::request(Api::ApiVersions, 0)).await;
