@@ -10,9 +10,10 @@ use crate::support::{read, try_read};
 const CLUSTER: &str = "apiVersion: rabbitmq.com/v1beta1\nkind: RabbitmqCluster\nmetadata: { name: bus }\n";
 
 fn resource(kind: &str, cluster: &str, spec: &str) -> String {
+    let name = spec.split_whitespace().nth(1).unwrap_or("x").to_lowercase();
     let reference = format!("  rabbitmqClusterReference:\n    name: {cluster}\n");
     format!(
-        "---\napiVersion: rabbitmq.com/v1beta1\nkind: {kind}\nmetadata:\n  name: x\n  namespace: shop\nspec:\n{reference}{spec}"
+        "---\napiVersion: rabbitmq.com/v1beta1\nkind: {kind}\nmetadata:\n  name: {name}\n  namespace: shop\nspec:\n{reference}{spec}"
     )
 }
 

@@ -123,7 +123,7 @@ fn the_later_of_two_definitions_applies_in_one_file_and_two_files_are_refused() 
         workload("bus", 1, IMAGE, &env, "")
     });
     let both = format!("{first}---\n{second}");
-    assert_eq!((nodes(&both).len(), setting(&both, MIN_ISR)), (1, Some(("2".into(), 21))));
+    assert_eq!((nodes(&both).len(), setting(&both, MIN_ISR)), (nodes(&second).len(), Some(("2".into(), 21))));
     assert_mentions(&read(&both).ineffective, "is defined again at k.yaml:12");
     let error = try_read(&[("a.yaml", &first), ("b.yaml", &second)], &[], &Options::default()).map(drop).unwrap_err();
     assert!(error.to_string().contains("is also defined at a.yaml:3"), "{error}");
