@@ -103,7 +103,9 @@ fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
     assert_eq!(count_results(&folder.0.join("out")), 8);
     let nothing = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
     assert_eq!(json(&nothing).len(), 1, "no seed runs again");
-    assert_eq!(summary(&nothing), summary(&whole));
+    let (mut whole, mut nothing) = (summary(&whole), summary(&nothing));
+    assert_eq!([whole["reused"].take(), nothing["reused"].take()], [3, 8]);
+    assert_eq!(nothing, whole);
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn crash_points_are_incomplete_with_a_condition_on_the_faults_that_they_replace(
         &format!("{SCENARIO}eventually = [{{ that = 'done(kill)', within = '5s' }}]"),
     );
     odradek(&script, &format!("{POINTS} --shard 0/9"))
-        .assert_ends(1, &["INCOMPLETE: eventually done(kill): not checked"]);
+        .assert_ends(1, &["INCOMPLETE: eventually done(kill) == 1: not checked"]);
     odradek(&script, &format!("{POINTS} --shard 0/9 --allow-incomplete")).assert_ends(0, &["INCOMPLETE"]);
 }
 
@@ -137,4 +137,18 @@ fn a_snapshot_changes_when_a_flow_begins_to_repeat_its_outputs() {
     odradek(&script, "test s.toml --accept").assert_ends(0, &[]);
     fs::write(script.path("service/app.sh"), WORK.replace("echo b $n;", "echo b $n; echo b $n;")).unwrap();
     odradek(&script, "test s.toml").assert_ends(1, &["CHANGED", "without output none, repeated most"]);
+}
+
+#[test]
+fn results_are_not_reused_after_an_installed_library_has_changed() {
+    let script = Script::new("reuse-library", &format!("[ -e n ] && . node_modules/library.sh; {WORK}"), SCENARIO);
+    fs::create_dir(script.path("service/node_modules")).unwrap();
+    let install = |code| fs::write(script.path("service/node_modules/library.sh"), code).unwrap();
+    for line in ["sweep s.toml --seeds 1..2", &format!("{POINTS} --shard 0/9")] {
+        install("true");
+        odradek(&script, line).assert_ends(0, &[]);
+        odradek(&script, line).assert_ends(0, &["reused: 1 "]);
+        install("echo a lost");
+        odradek(&script, line).assert_ends(1, &["results are not used: ", "library.sh", "FAIL"]);
+    }
 }

@@ -1,13 +1,17 @@
 //! Decides whether a stored result may stand for a run: its plan, its build and the files of its programs must be the same.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
 
 use crate::COMMIT;
+use crate::error::CliError;
+use crate::files::lines::JsonLines;
 use crate::programs::files::{self, CurrentHashes, Hashes};
 
 /// Identifies a run by a hash of its plan, its variant and the build.
@@ -55,18 +59,61 @@ impl From<Key> for String {
     }
 }
 
-/// Compares the files of stored results with the current ones.
-#[derive(Default)]
-pub struct Freshness(CurrentHashes);
+/// The installed files of some runs. Most runs of a sweep read the same, so each list is stored once.
+#[derive(Serialize, Deserialize)]
+struct InstalledFiles {
+    key: Key,
+    files: Hashes,
+}
+
+/// Identifies installed files together with the variables that have led to them, since another `PATH` leads to others.
+fn key_of(files: &Hashes) -> Key {
+    Key::of(&format!("{files:?} {:?}", Vec::from_iter(sim::inherited_variables())), None)
+}
+
+/// Compares the files of the results in a sweep's folder with the current ones.
+pub struct Freshness {
+    current: CurrentHashes,
+    /// The file of [`InstalledFiles`], which only a sweep with programs has.
+    path: PathBuf,
+    file: Option<JsonLines<InstalledFiles>>,
+    /// The changed files of each stored list.
+    installed: BTreeMap<Key, Vec<String>>,
+}
 
 impl Freshness {
-    /// Checks a result whose programs have read these files. One without any is never reused.
+    /// Reads the lists of installed files in a sweep's folder.
+    pub fn open(folder: &Path) -> Result<Freshness, CliError> {
+        let (path, mut installed) = (folder.join("installed.jsonl"), BTreeMap::new());
+        let compare = |InstalledFiles { key, mut files }| {
+            let variables = (key != key_of(&files)).then(|| "a variable such as PATH".to_owned());
+            files.retain(|path, stamp| files::stamp(Path::new(path), SystemTime::now()).as_ref() != Some(&*stamp));
+            installed.insert(key, files.into_keys().chain(variables).collect());
+        };
+        let file = path.exists().then(|| JsonLines::open(&path, compare)).transpose()?;
+        Ok(Freshness { current: CurrentHashes::default(), path, file, installed })
+    }
+
+    /// Stores the installed files of a result, and returns the key under which [`Freshness::check`] finds them.
+    pub fn add(&mut self, files: Hashes) -> Result<Key, CliError> {
+        let key = key_of(&files);
+        if let Entry::Vacant(entry) = self.installed.entry(key) {
+            let file = self.file.take().map_or_else(|| JsonLines::open(&self.path, drop), Ok)?;
+            self.file.insert(file).append(&InstalledFiles { key, files })?;
+            entry.insert(Vec::new());
+        }
+        Ok(key)
+    }
+
+    /// Checks a result whose programs have read these files. One whose files are unknown is never reused.
     ///
     /// # Errors
     /// The files that have changed.
-    pub fn check(&mut self, hashes: &Hashes) -> Result<(), Vec<String>> {
-        let changed = self.0.changed(hashes);
-        if changed.is_empty() && !hashes.is_empty() { Ok(()) } else { Err(changed) }
+    pub fn check(&mut self, own: &Hashes, installed: Option<Key>) -> Result<(), Vec<String>> {
+        let of_installed = installed.and_then(|key| self.installed.get(&key));
+        let mut changed = self.current.changed(own);
+        changed.extend(of_installed.into_iter().flatten().cloned());
+        if changed.is_empty() && !own.is_empty() && of_installed.is_some() { Ok(()) } else { Err(changed) }
     }
 }
 

@@ -40,7 +40,7 @@ pub use harness::program::steps::{Occurrence, Role as StepRole, StepKind};
 pub use harness::program::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 #[doc(hidden)]
 #[doc(hidden)]
-pub use harness::program::{path_state, remove_folders_and_exit};
+pub use harness::program::{inherited_variables, path_state, remove_folders_and_exit};
 pub use harness::progress::Progress;
 pub use harness::service_rows::{Activity, ServiceRow};
 #[cfg(madsim)]

@@ -51,10 +51,11 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     let invalid_files: Vec<String> = invalid.iter().map(|file| file.display().to_string()).collect();
+    let mut freshness = Freshness::open(&out)?;
     let (mut results, mut aggregate) = match arguments.guided {
         // Stored results lack the times of states, so a guided sweep continues from its corpus instead.
         true => (Results::open(&out.join(RESULTS), drop)?, Aggregate::default()),
-        false => resume(&out.join(RESULTS), &items, &extent, &invalid_files)?,
+        false => resume(&out.join(RESULTS), &items, &extent, &invalid_files, &mut freshness)?,
     };
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
@@ -71,12 +72,13 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let mut stdout = output::stdout();
     let mut lowest_seeds = LowestSeeds::default();
     let mut last_line: Option<Line> = None;
-    let mut store = |Finished { mut line, coverage }| -> Result<(), CliError> {
+    let mut store = |Finished { mut line, installed, coverage }| -> Result<(), CliError> {
         let scenario = line.position.map_or(0, |position| position.scenario);
         line.states = Some(lowest_seeds.add(scenario, line.seed(), &coverage));
         // Runs are not stored in the order in which they end.
         line.is_stopping = line.is_stopping.max(last_line.as_ref().and_then(|last| last.is_stopping));
         line.invalid_files.clone_from(&invalid_files);
+        line.installed = installed.map(|files| freshness.add(files)).transpose()?;
         results.append(&line)?;
         if arguments.json {
             stdout.write_all(directory::record_line(&line.record, line.measures, &line.warnings)?.as_bytes())?;
@@ -206,6 +208,7 @@ fn resume(
     items: &Items<'_>,
     extent: &Extent,
     invalid_files: &[String],
+    freshness: &mut Freshness,
 ) -> Result<(Results, Aggregate), CliError> {
     // The file may also hold results of other sweeps. Without a file, skip computing the keys.
     let keys: Set<Key> = match path.exists() {
@@ -213,7 +216,7 @@ fn resume(
         false => Set::new(),
     };
     let mut aggregate = Aggregate::default();
-    let (mut freshness, mut outdated) = (Freshness::default(), BTreeMap::new());
+    let mut outdated = BTreeMap::new();
     let mut last_line = None;
     let mut results = Results::open(path, |mut line| {
         if !keys.contains(&line.key) {
@@ -226,7 +229,7 @@ fn resume(
             (line.states, line.guided) = (None, None);
         }
         let Some(programs) = &line.programs else { return aggregate.add(&line) };
-        match freshness.check(&programs.files) {
+        match freshness.check(&programs.files, line.installed) {
             Ok(()) => aggregate.add(&line),
             Err(changed) => drop(outdated.insert(line.key, changed)),
         }

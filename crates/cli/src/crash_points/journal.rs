@@ -30,6 +30,10 @@ pub struct CellResult {
     pub warnings: AllWarnings,
     /// The files that the trials have read. A recovery may read more than a run without faults.
     pub files: Hashes,
+    #[serde(skip)]
+    pub installed_files: Hashes,
+    /// The key under which `installed_files` are stored.
+    installed: Option<Key>,
     pub recoveries: Vec<Recovery>,
 }
 
@@ -44,25 +48,24 @@ pub struct Recovery {
 
 impl CellResult {
     pub fn new(key: Key) -> CellResult {
-        let (checks, fingerprint, warnings, files, recoveries) = Default::default();
+        let (checks, fingerprint, warnings, files, installed_files, installed, recoveries) = Default::default();
         let cell = Cell { outcome: Outcome::Fine, ..Cell::NOT_TRIED };
-        CellResult { key, cell, checks, fingerprint, warnings, files, recoveries }
+        CellResult { key, cell, checks, fingerprint, warnings, files, installed_files, installed, recoveries }
     }
 }
 
 /// The cells of earlier sweeps. The default stores nothing.
 #[derive(Default)]
 pub struct Journal {
-    file: Option<JsonLines<CellResult>>,
+    files: Option<(JsonLines<CellResult>, Freshness)>,
     stored: BTreeMap<Key, CellResult>,
-    freshness: Freshness,
 }
 
 impl Journal {
     pub fn open(folder: &Path) -> Result<Journal, CliError> {
         let mut stored = BTreeMap::new();
         let file = JsonLines::open(&folder.join(FILE), |result: CellResult| drop(stored.insert(result.key, result)))?;
-        Ok(Journal { file: Some(file), stored, freshness: Freshness::default() })
+        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored })
     }
 
     /// Removes a stored cell, and returns it if its files are unchanged and its failing run is still saved.
@@ -74,11 +77,17 @@ impl Journal {
             result.cell.failed.iter().all(|it| directory::holds_run(&it.directory, &result.fingerprint))
         };
         let result = self.stored.remove(&key).filter(is_saved).ok_or_else(Vec::new)?;
-        self.freshness.check(&result.files).map(|()| result)
+        let (_, freshness) = self.files.as_mut().ok_or_else(Vec::new)?;
+        freshness.check(&result.files, result.installed).map(|()| result)
     }
 
     /// Stores a cell, unless a run broke: the cause may be the machine or `--timeout`.
-    pub(super) fn add(&mut self, result: &CellResult) -> Result<(), CliError> {
-        self.file.iter_mut().filter(|_| result.cell.outcome != Outcome::Error).try_for_each(|file| file.append(result))
+    pub(super) fn add(&mut self, result: &mut CellResult) -> Result<(), CliError> {
+        let installed = std::mem::take(&mut result.installed_files);
+        let Some((file, freshness)) = self.files.as_mut().filter(|_| result.cell.outcome != Outcome::Error) else {
+            return Ok(());
+        };
+        result.installed = Some(freshness.add(installed)?);
+        file.append(result)
     }
 }

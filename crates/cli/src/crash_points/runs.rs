@@ -108,8 +108,10 @@ impl Runs<'_> {
             let Run { report, directory } = self.run(worker, plan, &trials.label)?;
             result.warnings.merge(&AllWarnings::of(&report));
             let Report { record, programs, .. } = report;
-            let (mut steps, summary) = programs.map(|it| (it.steps, it.summary)).unwrap_or_default();
+            let (mut steps, summary, installed) =
+                programs.map(|it| (it.steps, it.summary, it.installed)).unwrap_or_default();
             result.files.extend(summary.files);
+            result.installed_files.extend(installed);
             let outcome = Outcome::of(&record, &base.flows);
             match directory {
                 None => {

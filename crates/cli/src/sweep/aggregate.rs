@@ -289,6 +289,7 @@ mod tests {
             system: None,
             measures: None,
             programs: None,
+            installed: None,
             states: None,
             guided: None,
             is_stopping: None,

@@ -235,6 +235,7 @@ mod tests {
                     system: None,
                     measures: None,
                     programs: None,
+                    installed: None,
                     states: None,
                     guided: None,
                     is_stopping: with_positions.then_some(true),

@@ -95,7 +95,7 @@ fn item<'a>(items: &Items<'a>, candidate: &Candidate) -> Item<'a> {
     Item { seed: candidate.seed, continuations: candidate.lineage.steps.clone(), ..item }
 }
 
-fn observe(Finished { line, coverage }: &Finished) -> Observation {
+fn observe(Finished { line, coverage, .. }: &Finished) -> Observation {
     let record = &line.record;
     let states = coverage.states.iter().map(|state| (state.area.as_str(), state.id, state.at_ms));
     Observation::new(record.events, record.signature().is_none(), states)

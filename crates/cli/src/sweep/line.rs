@@ -72,6 +72,9 @@ pub struct Line {
     /// The files, warnings and last lines of the programs, if the plan has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub programs: Option<ProgramSummary>,
+    /// The key of the installed files that the programs have read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub installed: Option<Key>,
     /// The run's states, except those that an earlier line lists for a lower seed. Older builds did not record them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub states: Option<StateIds>,

@@ -39,8 +39,10 @@ pub struct SweepOptions<'a> {
 
 /// A finished run.
 pub struct Finished {
-    /// The result, still without its `states`.
+    /// The result, still without its `states` and `installed`.
     pub line: Line,
+    /// The installed files that the programs have read.
+    pub installed: Option<programs::files::Hashes>,
     /// Empty if the run broke.
     pub coverage: sim::Coverage,
 }
@@ -100,6 +102,7 @@ impl<'a> SweepRuns<'a> {
             worker.recheck(&job, &mut report)?;
         }
         let can_show = |mark: &&String| !plan.original.is_selected() || original::support::can_show(plan, mark);
+        let (summary, installed) = report.programs.map(|it| (it.summary, it.installed)).unzip();
         let line = Line {
             key: Key::of_plan(plan.clone(), job.variant),
             commit: COMMIT.into(),
@@ -113,7 +116,8 @@ impl<'a> SweepRuns<'a> {
             system: Some(report.system),
             same: report.same,
             measures: report.measures,
-            programs: report.programs.map(|it| it.summary).or(plan.has_processes().then(ProgramSummary::default)),
+            programs: summary.or(plan.has_processes().then(ProgramSummary::default)),
+            installed: None,
             states: None,
             guided: None,
             is_stopping: Some(limits.is_reached()),
@@ -121,7 +125,7 @@ impl<'a> SweepRuns<'a> {
             warnings: report.warnings,
             record: report.record,
         };
-        Ok(Finished { line, coverage: report.coverage.unwrap_or_default() })
+        Ok(Finished { line, installed, coverage: report.coverage.unwrap_or_default() })
     }
 
     /// Counts a failure, and returns the number of runs that have shown its signature.

@@ -23,7 +23,6 @@ pub(super) fn declared(plan: &Plan) -> Vec<CheckRecord> {
     checks.extend(sometimes.iter().map(|mark| CheckRecord::held(CheckKind::Sometimes, mark).optional()));
     let faults = plan.faults.iter().filter(|fault| !fault.optional);
     checks.extend(faults.map(|fault| CheckRecord::held(CheckKind::Fault, &fault.id)));
-    checks.extend(plan.callers.iter().map(|caller| CheckRecord::held(CheckKind::Caller, &caller.name)));
     checks.extend(plan.programs.iter().map(|program| CheckRecord::held(CheckKind::Service, &program.service)));
     checks
 }

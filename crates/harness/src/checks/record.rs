@@ -27,9 +27,9 @@ pub enum CheckKind {
     Sometimes,
     /// A fault that is not `optional` hit something.
     Fault,
-    /// A caller's requests were accepted.
+    /// A caller's requests could show whether their service works.
     Caller,
-    /// A service worked.
+    /// A service kept running, and worked again after the faults.
     Service,
     /// A property of many runs, such as that none is missing.
     Sweep,

@@ -75,7 +75,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
 }
 
-/// The variables of [`INHERITED`] that are set.
+/// The variables of `INHERITED` that are set.
 pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
     INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
 }

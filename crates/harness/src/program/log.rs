@@ -78,6 +78,10 @@ pub struct ProgramLog {
     /// up, as `PATH?`.
     #[serde(default)]
     pub paths: BTreeMap<String, BTreeMap<String, String>>,
+    /// The other files that programs have read, such as those of their runtimes and libraries.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub installed: BTreeSet<std::path::PathBuf>,
     /// The real files that programs have changed, which are no inputs.
     #[serde(skip)]
     outputs: BTreeSet<String>,

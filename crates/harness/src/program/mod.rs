@@ -48,6 +48,7 @@ use self::failure::ORACLE;
 use self::folder::Root;
 pub use self::folder::remove_folders_and_exit;
 pub use self::inputs::path_state;
+pub use self::launch::inherited as inherited_variables;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 use self::node::Node;
 pub use self::refusals::Refusal;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -39,6 +40,20 @@ pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
         let files = log.files.get(&program.service).into_iter().flatten().map(entry);
         program.hashes = files.chain(log.paths.get(&program.service).cloned().unwrap_or_default()).collect();
     }
+}
+
+/// The size and the time of each file of installed software that the run which began at `started` has read. These files are too
+/// many to hash. The run's own temporary files are gone by now.
+pub fn installed(log: &ProgramLog, started: SystemTime) -> Hashes {
+    log.installed.iter().filter_map(|path| Some((path.display().to_string(), stamp(path, started)?))).collect()
+}
+
+/// The size and the time of a file, or a text that matches neither if it has changed `since`. `None` if it is missing.
+pub(crate) fn stamp(path: &Path, since: SystemTime) -> Option<String> {
+    let metadata = path.metadata().ok()?;
+    // Package managers set the time of modification, but cannot set that of the last change.
+    let stamp = format!("{} {}.{}", metadata.len(), metadata.ctime(), metadata.ctime_nsec());
+    Some(if (since..=SystemTime::now()).contains(&metadata.modified().ok()?) { UNKNOWN.into() } else { stamp })
 }
 
 /// Whether an entry of [`Hashes`] is the listing of a folder. Shards of one version can differ in those, since each

@@ -4,6 +4,8 @@ pub mod files;
 pub mod output;
 pub mod warnings;
 
+use std::time::SystemTime;
+
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use sim::{ProgramLog, RunRecord, Verdict};
@@ -44,6 +46,8 @@ pub struct ProgramReport {
     pub output: String,
     /// The part that a sweep stores.
     pub summary: ProgramSummary,
+    /// See [`files::installed`].
+    pub installed: Hashes,
     /// The kinds of step that the programs made from the start of chaos on.
     pub steps: Vec<sim::StepKind>,
 }
@@ -61,7 +65,7 @@ pub struct ProgramSummary {
 
 impl ProgramReport {
     /// Builds the report for a plan that has its hashes. `None` for a run without programs.
-    pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Option<ProgramReport> {
+    pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog, started: SystemTime) -> Option<ProgramReport> {
         if !plan.has_processes() {
             return None;
         }
@@ -75,6 +79,7 @@ impl ProgramReport {
             plan: plan.to_toml(),
             output: output::file_content(log),
             summary,
+            installed: files::installed(log, started),
             steps: log.steps.clone(),
         })
     }

@@ -98,7 +98,7 @@ fn run_job(job: &Request) -> Result<Report, WorkerError> {
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
     }
-    let programs = ProgramReport::of(&plan, &outcome.record, &log);
+    let programs = ProgramReport::of(&plan, &outcome.record, &log, start_time);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
     let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
     let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };

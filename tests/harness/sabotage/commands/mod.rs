@@ -146,7 +146,9 @@ fn only_the_twin_passes_crash_points_and_their_shards() {
             // The twin's shards reuse its cells, which take most of this test's time.
             for shard in ["a", "b"].map(|name| folder.join(name)).iter().filter(|_| harm.is_none()) {
                 fs::create_dir(shard).unwrap();
-                fs::copy(folder.join("runs/crash-points/cells.jsonl"), shard.join("cells.jsonl")).unwrap();
+                for name in ["cells.jsonl", "installed.jsonl"] {
+                    fs::copy(folder.join("runs/crash-points").join(name), shard.join(name)).unwrap();
+                }
             }
             assert_verdict(folder, CRASH_POINT_SHARDS, harm);
         });

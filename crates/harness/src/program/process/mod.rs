@@ -318,7 +318,10 @@ impl<'a> Process<'a> {
             (self.folder.project.borrow_mut(), self.programs().servers.inputs.borrow_mut());
         for (path, access) in self.folder.overlay.take_accesses().into_iter().filter(|_| self.node.original().is_none())
         {
-            let Some(input) = project.input(&path, access, of_image.is_some()) else { continue };
+            let Some(input) = project.input(&path, access, of_image.is_some()) else {
+                self.programs().log.borrow_mut().installed.extend((access == tracer::Access::Content).then_some(path));
+                continue;
+            };
             match &mut *of_image {
                 Some(inputs) => inputs.push(input),
                 None => self.programs().log.borrow_mut().add_input(&self.node.program.service, input.name, input.state),
