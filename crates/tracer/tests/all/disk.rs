@@ -67,7 +67,7 @@ fn status_and_free_space_are_simulated_and_equal_on_any_file_system() {
     assert_eq!(printed[0], printed[1]);
     let later = EPOCH + 2;
     assert!(
-        printed[0].starts_with(&format!("d 2 {EPOCH} {later}\nd/f 1 {EPOCH} {later}\nt 1 {later} 5\n")),
+        printed[0].starts_with(&format!("d 1 {EPOCH} {later}\nd/f 1 {EPOCH} {later}\nt 1 {later} 5\n")),
         "{printed:?}"
     );
 }

@@ -88,10 +88,11 @@ impl Program {
             _ => {}
         }
         for (_, entry) in entries.iter().filter(|(passed, _)| passed.operand.effect != Effect::Watch) {
-            if call.is_open()
-                || !self.overlay.is_private(&entry.path)
-                || !entry.path.starts_with(&self.overlay.tree().dir)
-            {
+            let tree = self.overlay.tree();
+            let is_shared = tree.is_private(&tree.dir) && !tree.is_private(&entry.path);
+            let is_reported = call.is_open() || is_shared || !entry.path.starts_with(&tree.dir);
+            drop(tree);
+            if is_reported {
                 self.report_opened(entry.path.clone(), true);
             }
         }

@@ -78,7 +78,8 @@ impl Program {
     pub(super) fn resolve(&self, call: Call, passed: &Passed) -> io::Result<Entry> {
         let (mut tree, Passed { operand, path, base }) = (self.overlay.tree(), passed);
         let entry = tree.resolve(Some(call.tracee), base, path, operand.last_link)?;
-        if !starts_at_parent(path) || tree.is_private(&entry.path) {
+        let changes_parent = matches!(operand.effect, Effect::Move | Effect::Remove);
+        if !starts_at_parent(path) || tree.is_private(&entry.path) && !changes_parent {
             return Ok(entry);
         }
         // As with `..`, no path that a program derives from its working directory may lead to a change of a user's file.
@@ -88,7 +89,10 @@ impl Program {
                 tree.make_private(&entry.path)?;
             }
             Effect::Read | Effect::Watch => return Ok(entry),
-            _ => tree.make_private(entry.path.parent().unwrap_or(&entry.path))?,
+            _ => match entry.path.parent().filter(|parent| !tree.is_private(parent)) {
+                Some(parent) => tree.make_private(parent)?,
+                None => return Ok(entry),
+            },
         }
         tree.resolve(Some(call.tracee), base, path, operand.last_link)
     }

@@ -142,7 +142,8 @@ impl Tree {
 
     /// Whether a folder is or holds the working directory, a root or a shared folder, which stay as mount points do.
     pub fn is_fixed(&self, path: &Path) -> bool {
-        self.roots.iter().chain(self.shared.iter().flatten()).chain([&self.dir]).any(|root| root.starts_with(path))
+        let outermost = self.roots.iter().filter(|root| root.parent().is_none_or(|parent| !self.is_private(parent)));
+        outermost.chain(self.shared.iter().flatten()).chain([&self.dir]).any(|root| root.starts_with(path))
     }
 
     /// Makes a folder private. For a file it is the parent, because a database keeps its journal beside the file.
