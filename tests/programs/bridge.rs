@@ -1,6 +1,7 @@
 //! A program's connections, output, environment and files, and the messages about programs that cannot run.
 
 use std::fs;
+use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -157,7 +158,7 @@ fn a_plan_with_a_program_is_refused_on_real_sockets_and_beside_a_rust_service() 
 }
 
 #[test]
-fn killing_odradek_ends_the_program_and_the_next_run_removes_its_folder() {
+fn a_signal_to_odradek_ends_the_program_and_leaves_no_temporary_folder() {
     let script = Script::new("orphan", "./client spin & wait", PRODUCER);
     let processes = || {
         let folders =
@@ -171,14 +172,16 @@ fn killing_odradek_ends_the_program_and_the_next_run_removes_its_folder() {
             std::thread::sleep(Duration::from_millis(20));
         }
     };
-    let mut command = script.command();
-    let mut child =
-        command.env("ODRADEK_SPIN_SECONDS", "60").stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    wait_for(2);
-    child.kill().unwrap();
-    child.wait().unwrap();
-    wait_for(0);
-    assert_eq!(fs::read_dir(script.path("tmp")).unwrap().count(), 1);
-    fs::write(script.path("service/app.sh"), "./client produce a").unwrap();
-    script.run().assert_ends(0, &[]);
+    // A minus selects the process group, as Ctrl-C does.
+    for (name, signal) in [("run", "-INT -"), ("run", "-KILL "), ("sweep", "-TERM "), ("sweep", "-TERM -")] {
+        let mut command = crate::support::command(&script.path("service"), &[name, "s.toml"]);
+        command.args(if name == "sweep" { &["--seeds", "1"][..] } else { &[] });
+        command.env("TMPDIR", script.path("tmp")).env("ODRADEK_SPIN_SECONDS", "60").process_group(0);
+        let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        wait_for(2);
+        assert!(Command::new("sh").args(["-c", &format!("kill {signal}{}", child.id())]).status().unwrap().success());
+        child.wait().unwrap();
+        wait_for(0);
+        assert_eq!(fs::read_dir(script.path("tmp")).unwrap().count(), 0, "{name} {signal}");
+    }
 }

@@ -37,14 +37,14 @@ fn own_roots() -> MutexGuard<'static, Vec<PathBuf>> {
     ROOTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Removes the temporary folders of this process's runs, and exits. No run creates another in between.
+/// Removes the temporary folders of this process's runs, and calls `exit`. No run creates another in between.
 #[doc(hidden)]
-pub fn remove_folders_and_exit(status: i32) -> ! {
+pub fn remove_folders_and_exit(exit: impl FnOnce()) {
     let roots = own_roots();
     for root in roots.iter() {
         _ = (0..REMOVAL_ATTEMPTS).find(|_| remove_root(root).is_ok());
     }
-    std::process::exit(status)
+    exit();
 }
 
 /// The folder that holds the working folders of one run. Dropping it removes them.

@@ -14,6 +14,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
 use trace::Mode;
 
@@ -25,6 +26,8 @@ use crate::{Job, Report, interrupt};
 
 /// A worker is replaced after this many runs, which frees interned names and the memory that its allocator keeps.
 const MAX_RUNS_PER_PROCESS: u32 = 200;
+/// The time between SIGTERM and SIGKILL, in which a worker removes the temporary folders of its run.
+const GRACE: Duration = Duration::from_secs(5);
 /// How often a worker reports a run's progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -170,7 +173,12 @@ fn wait_for_result(
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // A worker has no state to save, and a hung one would ignore a graceful shutdown.
+        // The id of a process that has been awaited may belong to another.
+        if matches!(self.child.try_wait(), Ok(None)) && kill_process(Pid::from_child(&self.child), Signal::TERM).is_ok()
+        {
+            let started = Instant::now();
+            while self.replies.recv_timeout(GRACE.saturating_sub(started.elapsed())).is_ok() {}
+        }
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

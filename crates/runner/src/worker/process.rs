@@ -7,6 +7,9 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use scenario::Plan;
+use signal_hook::consts::SIGTERM;
+use signal_hook::iterator::Signals;
+use signal_hook::low_level::emulate_default_handler;
 use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions};
 
 use super::{PROGRESS_INTERVAL, Reply, Request, WorkerError};
@@ -14,10 +17,12 @@ use crate::error::CliError;
 use crate::files::output::folder_of;
 use crate::programs::{self, ProgramReport};
 use crate::trace_spool::{SpoolWriter, discarding_sink};
-use crate::{Report, Status, cpu};
+use crate::{Report, Status, cpu, interrupt};
 
 /// Implements `odradek worker`: runs the jobs on standard input until it is closed.
 pub fn serve() -> Result<Status, CliError> {
+    let mut signals = Signals::new(interrupt::SIGNALS)?;
+    thread::Builder::new().spawn(move || signals.forever().for_each(end_with))?;
     for line in io::stdin().lock().lines() {
         let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
         let job: Request = serde_json::from_str(&line)
@@ -28,6 +33,13 @@ pub fn serve() -> Result<Status, CliError> {
         })?;
     }
     Ok(Status::Good)
+}
+
+/// Removes the temporary folders of the current run, and ends this process with a signal.
+fn end_with(signal: i32) {
+    // The run fails without its folders, and must not report that as its result.
+    let _replies = io::stdout().lock();
+    sim::remove_folders_and_exit(|| emulate_default_handler(signal).expect("the signal is known"));
 }
 
 /// Writes a reply as one line, in a single write.
@@ -78,8 +90,7 @@ fn run_job(job: &Request) -> Result<Report, WorkerError> {
     let sink = writer.as_ref().map_or_else(discarding_sink, |(_, writer)| writer.sink());
     let (started, start_time) = (Instant::now(), SystemTime::now());
     // A closed pipe means that the parent is gone. The run's programs end with this process.
-    let on_progress =
-        |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| std::process::exit(Status::Broken as i32));
+    let on_progress = |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| end_with(SIGTERM));
     let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
     let run = || sim::run_plan_streamed(&plan, &options, extras, Some(sink));
     let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
