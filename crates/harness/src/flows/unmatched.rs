@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use plan::matching::Per;
 use plan::{Flow, Times};
 
@@ -29,8 +30,8 @@ pub enum Unmatched {
 struct Attempts {
     /// The attempts whose responses were lost.
     uncertain: usize,
-    /// Whether an output has the id of a response.
-    has_known_output: bool,
+    /// The first id in their responses that an output has.
+    matched_id: Option<Bytes>,
 }
 
 /// `count` is the number of ids that only outputs have. `selected` has the inputs that pass `where`.
@@ -47,15 +48,23 @@ pub fn explain(
         let identity = inputs.identity(input).filter(|_| flow.per == Per::Input).ok_or(input.stored);
         let attempts = requests.entry(identity).or_default();
         attempts.uncertain += inputs.uncertain_attempts(input);
-        attempts.has_known_output |=
-            reader.ids(input).iter().flatten().any(|id| !comparison.groups[id].outputs.is_empty());
+        let matched = reader.ids(input).into_iter().flatten().find(|id| !comparison.groups[id].outputs.is_empty());
+        attempts.matched_id = attempts.matched_id.take().or(matched);
     }
     requests.retain(|_, it| it.uncertain > 0);
     let attempts = unreported + requests.values().map(|it| it.uncertain).sum::<usize>();
-    let without_output = unreported + requests.values().filter(|it| !it.has_known_output).count();
+    // If inputs with one id outnumber its outputs, any of them may be without one.
+    let mut assumed = BTreeMap::new();
+    let mut may_lack_output = |id: &Bytes| {
+        let (group, count) = (&comparison.groups[id], assumed.entry(id.clone()).or_insert(0));
+        *count += 1;
+        group.outputs.len() + *count <= group.inputs.len()
+    };
+    let without_output = requests.values().filter(|it| it.matched_id.as_ref().is_none_or(&mut may_lack_output));
+    let without_output = unreported + without_output.count();
     let ids_per_input = selected.iter().flat_map(|(input, reader)| reader.ids(input)).map(|ids| ids.len()).max();
     let needed = count.div_ceil(ids_per_input.unwrap_or(1).max(1));
-    let may_repeat = requests.values().any(|it| it.has_known_output || it.uncertain.min(needed) > 1);
+    let may_repeat = requests.values().any(|it| it.matched_id.is_some() || it.uncertain.min(needed) > 1);
     if needed > attempts {
         Unmatched::Unexpected
     } else if !may_repeat || flow.times == Times::AtLeastOnce || flow.per == Per::Id {

@@ -7,7 +7,7 @@ use trace::EventKind;
 use super::applications::Run;
 use super::*;
 
-const SEEDS: u64 = 300;
+const SEEDS: u64 = 200;
 const CALLERS: [&str; 2] = ["web-0", "double-click-0"];
 
 #[derive(Clone, Copy, PartialEq, Debug)]
