@@ -54,3 +54,32 @@ fn a_flow_without_outputs_names_the_refused_login_of_its_service() {
     run.assert_ends(1, &["a broker refused a request of app-0: "]);
     assert!(!run.text.contains("only slow"), "{}", run.text);
 }
+
+#[test]
+fn the_secrets_of_servers_variables_and_headers_are_in_no_result_and_the_run_can_be_replayed() {
+    let scenario = "phases = { warmup = '2s', chaos = '1s', settle = '2s' }
+        stub = [{ name = 'api', routes = [{ status = 401, body = 'bad hunter-header' }] }]
+        expect.flows = [{ from = 'fact(got)', to = 'fact(api)', by = 'value' }]
+        [[caller]]
+        name = 'web'\nurl = '{url:api}/?token=hunter-query'\nrate = '1/s'
+        headers = { Authorization = 'Bearer hunter-header' }\nfields = { login = { password = 'hunter-field' } }
+        [[service]]
+        name = 'app'\ncommand = ['sh', 'app.sh', '--api-key', 'hunter-option']\nfacts = { got = 'got (.+)' }
+        env = { PAYMENT_KEY = 'hunter-variable', DATABASE = 'postgresql://app:hunter-url@db/app' }
+        [[server]]
+        name = 'db'\ncommand = ['sh', '-c', 'echo ready $DB_PASS; exec sleep 999']\nport = 1\nready = 'ready h'
+        env = { DB_PASS = 'hunter-server' }\nchecks = { none = ['echo', 'hunter-server'] }";
+    let script = "echo got $PAYMENT_KEY $2 $DATABASE; echo redis://:hunter-undeclared@cache; sleep 999";
+    let script = Script::new("secrets", script, scenario);
+    let run = script.run();
+    run.assert_ends(1, &["fact(got) to fact(api)", "***************"]);
+    assert!(!format!("{}{:?}", run.text, run.events).contains("hunter"), "{}", run.text);
+    let folder = script.path("service/runs/s/1");
+    assert!(odradek(&folder, &["report", "."]).status.success());
+    for file in fs::read_dir(&folder).unwrap().map(Result::unwrap) {
+        let has_secret = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunter");
+        assert_eq!(has_secret, file.file_name() == "plan.toml", "{file:?}");
+    }
+    let replay = odradek(&folder, &["replay", "."]);
+    assert!(replay.status.success(), "{replay:?}");
+}

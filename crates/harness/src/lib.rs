@@ -30,6 +30,7 @@ pub mod recovery;
 mod relevance;
 pub mod run_state;
 pub mod sabotage;
+pub mod secrets;
 pub mod send_schedule;
 pub mod service_rows;
 mod shutdown;

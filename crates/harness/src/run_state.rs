@@ -53,7 +53,8 @@ pub struct RunContext {
 impl RunContext {
     /// Creates the context of a run that is neither measured nor collects its coverage.
     pub fn new(world: World, plan: Plan, components: Components, user_services: UserServices) -> RunContext {
-        let state = RunState { bursts: BurstProgress::new(&world, &plan), ..RunState::default() };
+        let mut state = RunState { bursts: BurstProgress::new(&world, &plan), ..RunState::default() };
+        state.programs.secrets = plan.secrets();
         state.contents.schemas.replace(formats::Registry::new(&plan));
         RunContext {
             world,
@@ -148,7 +149,7 @@ pub struct RunState {
     pub created_topics: RefCell<Set<String>>,
     /// The records on which consumers have failed, and their copies.
     pub(crate) failing_records: crate::failing::FailingRecords,
-    /// The number of requests that got an error status, by stub, fact and status.
+    /// The number of refused requests, by stub, fact and status.
     pub(crate) refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
     /// The keys and values that flows compare.
     pub contents: crate::flows::Contents,

@@ -6,7 +6,7 @@
 use std::fs::File;
 use std::io::{self, Seek};
 use std::path::Path;
-use std::sync::mpsc::{Receiver, sync_channel};
+use std::sync::mpsc::sync_channel;
 use std::thread::{self, JoinHandle};
 
 use scenario::Plan;
@@ -34,6 +34,11 @@ impl SpoolWriter {
     fn with_file(file: File, plan: &Plan) -> io::Result<SpoolWriter> {
         let header = Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), COMMIT);
         let (sink, chunks) = sync_channel(MAX_WAITING_CHUNKS);
+        let hide_secrets = sim::hide_secrets(plan);
+        let chunks = chunks.into_iter().map(move |mut chunk: Vec<Event>| {
+            hide_secrets(&mut chunk);
+            chunk
+        });
         let thread = thread::Builder::new().name("trace".into()).spawn(|| write_chunks(file, header, chunks))?;
         Ok(SpoolWriter { sink, thread })
     }
@@ -51,10 +56,10 @@ impl SpoolWriter {
     }
 }
 
-fn write_chunks(file: File, header: Header, chunks: Receiver<Vec<Event>>) -> io::Result<Spool> {
+fn write_chunks(file: File, header: Header, chunks: impl Iterator<Item = Vec<Event>>) -> io::Result<Spool> {
     let mut writer = TraceWriter::new(file, &header, true)?;
     let (mut events, mut violations) = (0, 0);
-    for chunk in chunks.into_iter().take_while(|chunk| !chunk.is_empty()) {
+    for chunk in chunks.take_while(|chunk| !chunk.is_empty()) {
         writer.lines(&trace::lines_of(&chunk))?;
         events += chunk.len() as u64;
         violations += chunk.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. })).count();

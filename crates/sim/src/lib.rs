@@ -51,8 +51,9 @@ pub use on_original::prepare_original;
 pub use oracle::Fate;
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
 pub use run::{
-    DetailedOutcome, RunError, run_plan, run_plan_detailed, run_plan_measured, run_plan_on, run_plan_on_sockets,
-    run_plan_on_sockets_streamed, run_plan_streamed, run_plan_with, run_plan_with_extras, run_plan_with_warnings,
+    DetailedOutcome, RunError, hide_secrets, run_plan, run_plan_detailed, run_plan_measured, run_plan_on,
+    run_plan_on_sockets, run_plan_on_sockets_streamed, run_plan_streamed, run_plan_with, run_plan_with_extras,
+    run_plan_with_warnings,
 };
 pub use scenario::Terms;
 pub use story::story;

@@ -255,7 +255,16 @@ fn simulate_once(
 }
 
 pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
-    harness::conclude::conclude(plan, &components(plan), options, run_data)
+    let mut outcome = harness::conclude::conclude(plan, &components(plan), options, run_data);
+    hide_secrets(plan)(&mut outcome.events);
+    outcome
+}
+
+/// Returns a function that hides the plan's secrets in events. Those of an [`Outcome`] have none, but a sink gets them unchanged.
+#[doc(hidden)]
+pub fn hide_secrets(plan: &Plan) -> impl Fn(&mut [trace::Event]) + Send + use<> {
+    let secrets = plan.secrets();
+    move |events| harness::secrets::hide_in_events(&secrets, events)
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a

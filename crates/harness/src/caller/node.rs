@@ -126,7 +126,7 @@ impl Process {
         run.state.contents.connected_attempts.borrow_mut().insert(*cause);
         *cause = connection.sender.send(*cause, request.bytes.clone()).await.map_err(describe_close)?;
         let mut parser = Parser::new(&client.caller.method);
-        let response = loop {
+        let mut response = loop {
             let frame = connection.receiver.next().await;
             *cause = frame.as_ref().map_or_else(|_| connection.receiver.last_event(), |frame| frame.cause);
             match frame {
@@ -139,6 +139,10 @@ impl Process {
             }
         };
         client.calls.borrow_mut().on_status(call, response.status);
+        // Verdicts quote the body of a refusal.
+        if !client.caller.accepts(response.status) {
+            response.body = run.state.programs.secrets.hide(String::from_utf8_lossy(&response.body).into()).into();
+        }
         Ok(response)
     }
 }

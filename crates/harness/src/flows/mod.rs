@@ -25,6 +25,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use oracle::{Finding, OracleReport};
+use plan::secrets::Secrets;
 use plan::{Flow, FlowEnd, Plan, Times};
 use sorted::Set;
 use trace::{EventId, Journey, Name};
@@ -43,6 +44,7 @@ pub use self::record::FlowRecord;
 pub(crate) use self::timeline::{Passage, Timeline};
 use self::unmatched::Unmatched;
 use crate::program::steps::Log;
+use crate::secrets::{hide_in, hide_in_journey};
 use crate::service_rows::service_of;
 
 const SLUG: &str = Flow::SLUG;
@@ -66,6 +68,16 @@ pub struct FlowResult {
     checks: u64,
     violations: u64,
     allowed: u64,
+}
+
+impl FlowResult {
+    /// Hides the secrets in the texts that quote items and steps.
+    fn without_secrets(mut self, secrets: &Secrets) -> FlowResult {
+        hide_in(secrets, self.findings.iter_mut().map(|finding| &mut finding.summary).chain(&mut self.vacuity));
+        hide_in(secrets, self.record.iter_mut().flat_map(|it| it.mistakes.values_mut()).map(|it| &mut it.text));
+        self.journeys.iter_mut().for_each(|(_, journey)| hide_in_journey(secrets, journey));
+        self
+    }
 }
 
 /// The parts of a run besides its items that decide a flow's result.
@@ -102,7 +114,8 @@ pub fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
 pub(crate) fn check_with_steps(sources: &Sources<'_>, log: &Log) -> Vec<FlowResult> {
     let check_flow =
         |flow| judge(flow, &sources.inputs(flow), &sources.outputs(flow), &circumstances(sources, flow, log));
-    sources.plan.flows.iter().map(check_flow).collect()
+    let secrets = sources.plan.secrets();
+    sources.plan.flows.iter().map(check_flow).map(|result| result.without_secrets(&secrets)).collect()
 }
 
 fn circumstances<'a>(sources: &Sources<'a>, flow: &'a Flow, log: &'a Log) -> Circumstances<'a> {

@@ -79,6 +79,7 @@ pub(crate) struct Programs {
     tls: tls::Server,
     pub disks: disk::Disks,
     pub steps: steps::Steps,
+    pub secrets: plan::secrets::Secrets,
     /// The first failure, with its node and its event.
     failure: SetOnce<(Name, EventId, Failure)>,
     pub log: RefCell<ProgramLog>,
@@ -137,7 +138,8 @@ impl Programs {
         let is_openwire = problem == "bad-protocol" && subject.starts_with(frames::OPENWIRE)
             || problem == "address-refused" && subject.ends_with(OPENWIRE_PORT);
         let problem = if is_openwire { "openwire" } else { problem };
-        let (node, subject) = (host.name().to_string(), lines::truncate(subject, MAX_SUBJECT_BYTES));
+        let (node, subject) =
+            (host.name().to_string(), lines::truncate(&self.secrets.hide(subject.into()), MAX_SUBJECT_BYTES));
         let warnings = &mut self.log.borrow_mut().warnings;
         let mut similar = warnings.iter().filter(|it| it.node == node && it.problem == problem);
         if similar.clone().count() >= MAX_WARNINGS || similar.any(|it| it.subject == subject) {

@@ -262,10 +262,12 @@ impl Node {
     }
 
     /// Ends the run, unless another failure has.
-    pub fn fail(&self, run: &RunContext, cause: EventId, failure: Failure) {
+    pub fn fail(&self, run: &RunContext, cause: EventId, mut failure: Failure) {
         if run.state.programs.has_failed() {
             return;
         }
+        let (Failure::Start(message) | Failure::Run { message, .. }) = &mut failure;
+        crate::secrets::hide_in(&run.state.programs.secrets, [message]);
         let event = match &failure {
             Failure::Start(_) => cause,
             Failure::Run { problem, message, .. } => {

@@ -65,3 +65,28 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
     let env = &plan.without_passwords().programs[0].env;
     assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
 }
+
+#[test]
+fn a_name_is_secret_by_its_words() {
+    for name in ["PGPASSWORD", "PAYMENT_KEY", "apiKey", "X-Api-Key", "Authorization", "SECRET_KEY_BASE", "MYSQL_PWD"] {
+        assert!(odradek_scenario::is_secret_name(name), "{name}");
+    }
+    for name in ["key", "PWD", "ROUTING_KEY", "Idempotency-Key", "TOKEN_URL", "password_encryption", "BYPASS", "author"]
+    {
+        assert!(!odradek_scenario::is_secret_name(name), "{name}");
+    }
+}
+
+#[test]
+fn the_password_of_a_server_is_hidden_in_its_urls_and_in_a_cut_quotation_but_not_as_a_name() {
+    let plan = |password| {
+        let server = format!("[[server]]\nname = 'db'\npreset = 'postgres'\npassword = '{password}'\n{SERVICE}");
+        parse("controllers = 1", &server).unwrap()
+    };
+    let own = plan("hunter/ä two");
+    let text =
+        own.hide_passwords(own.expand("{url:db} {jdbc:db} `hunter/ä...`", "")) + &own.to_toml_without_passwords();
+    assert!(!text.contains("hunter"), "{text}");
+    let usual = plan("postgres");
+    assert_eq!(usual.hide_passwords(usual.expand("{url:db}", "")), "postgresql://postgres:********@db:5432/postgres");
+}

@@ -361,7 +361,7 @@ impl<'a> Process<'a> {
             return;
         }
         // Facts come from the line itself, since an id that is changed would not match its message.
-        let shown = self.run.plan.hide_passwords(line.clone());
+        let shown = self.programs().secrets.hide(line.clone());
         let text = lines::recorded(&shown);
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =
@@ -373,6 +373,8 @@ impl<'a> Process<'a> {
             false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
         };
         match &self.node.owner {
+            // A server's password may be a word of the line with which it becomes ready.
+            Some(owner) if owner.as_original().is_none() => owner.on_line(self.host, printed, &line),
             Some(owner) => owner.on_line(self.host, printed, &shown),
             None => self.node.on_line(self.run, self.host, &shown, printed),
         }

@@ -42,7 +42,8 @@ pub fn judge(plan: &Plan, state: &RunState, findings: &mut Vec<Finding>) -> Opti
     let is_allowed = |it: &Finding| plan.expect.allow.iter().any(|entry| names(entry, it.oracle, &it.signature));
     let (allowed, violations): (Vec<_>, Vec<_>) = checks.into_iter().filter_map(|check| check.0).partition(is_allowed);
     let (allowed, count) = (allowed.len() as u64, violations.len() as u64);
-    findings.extend(violations);
+    findings
+        .extend(violations.into_iter().map(|it| Finding { summary: state.programs.secrets.hide(it.summary), ..it }));
     (facts > 0).then_some(OracleReport { slug: Query::SLUG, facts, vacuous: false, violations: count, allowed })
 }
 
