@@ -18,6 +18,7 @@ fn an_error_loop_after_a_fault_only_warns_and_a_missing_output_beside_it_fails_t
         node = "broker-1"
         for = "100ms"
         [expect]
+        allow = ["flow/idle"]
         flows = [{ from = "fact(taken)", to = "fact(done)", by = "id" }]"#;
     for (name, done, status, verdict) in [("loop-alone", "b", 0, "PASS"), ("loop-harm", "a", 1, "flow/missing")] {
         let script = format!(
@@ -71,7 +72,7 @@ fn a_missing_output_names_the_queue_whose_consumer_has_not_noticed_a_power_loss(
     let scenario = r#"
         cluster = { system = "rabbitmq", brokers = 1 }
         queue = [{ name = "mail" }]
-        phases = { warmup = "3s", chaos = "3s", settle = "8s" }
+        phases = { warmup = "3s", chaos = "3s", settle = "8s", extension = "0s" }
         producer = [{ name = "shop", queue = "mail", rate = "5/s" }]
         consumer = [{ name = "mailer", queues = ["mail"] }]
         service = [{ name = "app", command = ["sh", "app.sh"], facts = { took = 'took (.)', sent = 'sent (.)' } }]

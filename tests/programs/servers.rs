@@ -37,6 +37,7 @@ fn services_start_when_the_server_is_ready_and_queries_read_it_after_its_restart
     let rest = format!(
         r#"{CRASH}
         producer = [{{ name = "app", command = ["echo", "did start"], facts = {{ did = 'did (.+)' }} }}]
+        expect.allow = ["flow/idle"]
         expect.flows = [{{ from = "fact(did)", to = "fact(stored)", by = "id" }}]"#
     );
     let run = run("order", &format!("sleep 1; {SERVER}"), r#"queries = { stored = ["cat", "data/log"] }"#, &rest);
