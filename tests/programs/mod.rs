@@ -21,6 +21,7 @@ mod no_cluster;
 mod outdated;
 mod passwords;
 mod producers;
+mod recovery;
 mod refusals;
 mod sasl;
 mod script;
