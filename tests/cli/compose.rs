@@ -39,3 +39,17 @@ fn a_folder_stands_for_its_compose_file_and_override_in_any_encoding() {
     assert_eq!(status, Some(0), "{text}");
     assert!(fs::read_to_string(folder.0.join("scenarios/shop.toml")).unwrap().contains("{ A = \"é\" }"));
 }
+
+#[test]
+fn services_are_killed_before_the_broker_restarts_so_that_no_kill_repairs_a_lost_connection() {
+    let folder = Folder::new("compose-order");
+    fs::write(folder.0.join("compose.yml"), COMPOSE).unwrap();
+    assert_eq!(new(&folder, &["--from", "compose.yml", "--command", "api=sleep 9"]).0, Some(0));
+    let text = fs::read_to_string(folder.0.join("scenarios/shop.toml")).unwrap();
+    let plan = scenario::Scenario::parse("shop.toml", &text).unwrap().resolve(1, None).unwrap();
+    let time = |kind| match plan.faults.iter().rfind(|fault| fault.kind.name() == kind).unwrap().trigger {
+        scenario::Trigger::At(time) => time,
+        _ => panic!("{kind} has no time"),
+    };
+    assert!(time("kill-client") < time("shutdown"));
+}

@@ -102,7 +102,7 @@ impl<'a> SweepRuns<'a> {
             worker.recheck(&job, &mut report)?;
         }
         let can_show = |mark: &&String| !plan.original.is_selected() || original::support::can_show(plan, mark);
-        let (summary, installed) = report.programs.map(|it| (it.summary, it.installed)).unzip();
+        let (summary, installed) = report.programs.take().map(|it| (it.summary, it.installed)).unzip();
         let line = Line {
             key: Key::of_plan(plan.clone(), job.variant),
             commit: COMMIT.into(),

@@ -327,7 +327,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let Deployment { cluster, topics, queueing, producers, consumers } =
         dialect.deployment(reader, &mut table, seed.is_some());
     crate::original::read::topic_configs(reader, document, &topics);
-    let servers = crate::server::read::servers(reader, &mut table);
+    let servers = crate::server::read::servers(reader, &mut table, seed.is_some());
     let callers = crate::caller::read::callers(reader, &mut table);
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);

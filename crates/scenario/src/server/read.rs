@@ -21,7 +21,7 @@ pub(crate) fn declare(reader: &mut Reader, document: &Item) {
 }
 
 /// Reads the servers, after the services and stubs whose names they must not have.
-pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Server> {
+pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Vec<Server> {
     let tables = root.tables("server", &mut reader.report);
     let mut servers: Vec<Server> = Vec::new();
     for mut table in limit(reader, tables, "servers", limits::SERVERS) {
@@ -31,7 +31,7 @@ pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Server> 
             reader.record_location(format!("server.{value}"), span);
             value
         });
-        servers.push(server(reader, &mut table, name.unwrap_or_default()));
+        servers.push(server(reader, &mut table, name.unwrap_or_default(), is_plan));
         table.finish(&mut reader.report);
     }
     servers
@@ -57,7 +57,7 @@ fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<()
     }
 }
 
-fn server(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Server {
+fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: bool) -> Server {
     let preset = preset(reader, table);
     let port = endpoints::port(reader, table);
     if table.has("command") && !table.has("port") && !table.has("preset") {
@@ -71,7 +71,8 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Server {
     server.aliases = endpoints::aliases(reader, table, &server.name);
     server.ready = table.entry("ready").and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
     server.path = text(reader, table, "path");
-    server.settings = settings(reader, table, preset);
+    // A stored plan that names a data folder must still open, and changes only a copy of it.
+    server.settings = settings(reader, table, preset.filter(|_| !is_plan));
     account(reader, table, &mut server);
     server.init = init(reader, table);
     server.queries = queries(reader, table, "queries", preset);

@@ -70,3 +70,10 @@ fn a_key_that_cannot_apply_is_an_error() {
         assert!(error.contains(message), "{keys}: {error}");
     }
 }
+
+#[test]
+fn a_stored_plan_whose_preset_names_a_data_folder_opens_with_private_files() {
+    let text = "schema = 1\nname = 's'\nintent = 'i'\nseed = 1\nserver = [{ name = 'db', preset = 'redis', settings.dir = '/a' }]";
+    let plan = Plan::parse("plan.toml", text).unwrap();
+    assert_eq!(plan.servers[0].program.shared_folders, Some(Vec::new()));
+}
