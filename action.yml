@@ -26,6 +26,9 @@ inputs:
   original:
     description: The folder of a broker's release, or a version from `odradek install`, to run in place of the built-in broker. Such a run takes about a minute.
     default: ""
+  allow-incomplete:
+    description: With true, the step succeeds if no check failed, even if some were not made.
+    default: "false"
   artifact:
     description: The unique name of the artifact and of its folder in runs/. A shard appends -I-of-N, and a test appends -test.
     default: odradek
@@ -125,6 +128,7 @@ runs:
         SETTINGS: ${{ inputs.set }}
         VARIANT: ${{ inputs.variant }}
         ORIGINAL: ${{ inputs.original }}
+        ALLOW_INCOMPLETE: ${{ inputs.allow-incomplete }}
         ARTIFACT: ${{ inputs.artifact }}
         # On a pull request github.sha is a merge commit, which changes with the target branch.
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
@@ -148,6 +152,8 @@ runs:
           options+=("--shard=$SHARD")
           ARTIFACT=$ARTIFACT-${SHARD%/*}-of-${SHARD#*/}
         fi
+        verdict=()
+        [ "$ALLOW_INCOMPLETE" != true ] || verdict+=(--allow-incomplete)
         settings=()
         [ -z "$VARIANT" ] || settings+=("--variant=$VARIANT")
         [ -z "$ORIGINAL" ] || settings+=("--original=$ORIGINAL")
@@ -168,13 +174,13 @@ runs:
 
         if [ -n "$TEST" ]; then
           printf '%s\n' "results=runs" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
-          exec odradek test "${settings[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
+          exec odradek test "${settings[@]}" "${verdict[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
         fi
         out=runs/$ARTIFACT
         printf '%s\n' "seeds=$SEEDS" "results=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
         odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
         mkdir -p "$out"
-        odradek sweep "${options[@]}" "${settings[@]}" --out "$out" --junit "$out/junit.xml" --ledger "$out/ledger.jsonl" -- "${scenarios[@]}"
+        odradek sweep "${options[@]}" "${settings[@]}" "${verdict[@]}" --out "$out" --junit "$out/junit.xml" --ledger "$out/ledger.jsonl" -- "${scenarios[@]}"
 
     - name: Upload the results
       if: ${{ !cancelled() && steps.run.outputs.results != '' }}

@@ -47,6 +47,7 @@ app-0 was refused a connection to db:5432
 orders   lost none, duplicated none, out of order none
 group g        done twice: nothing
 reader reads orders: longest wait 1 to 4 s
+flow fact(a) to fact(b): without output some, repeated none
 PASS
 ";
 

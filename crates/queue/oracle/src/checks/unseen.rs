@@ -81,7 +81,7 @@ fn check_unfinished(ctx: &FinalContext, mut reported: Set<Name>, findings: &mut 
         violations.add(account.queue, kind, &|kind| {
             let mut draft = unfinished.draft(ctx.end, None, &life.label());
             draft.kind = kind.into();
-            draft
+            if let Hindrance::AwaitsRetry(queue) = unfinished.hindrance { draft.about(queue) } else { draft }
         });
     }
     violations.raise(findings);
