@@ -64,7 +64,7 @@ pub(crate) enum Role {
     Service,
     /// A job that prepares the data of the server with this name in the compose file.
     Init(String),
-    Server(Server),
+    Server(Box<Server>),
     Mail,
     Registry,
     /// The reason follows "because". With `matters`, the application may not work without the service.

@@ -73,7 +73,7 @@ impl Writer<'_> {
 
     fn servers(&self) -> impl Iterator<Item = (&Component, &Server)> {
         self.application.components.iter().filter_map(|component| match &component.role {
-            Role::Server(server) => Some((component, server)),
+            Role::Server(server) => Some((component, &**server)),
             _ => None,
         })
     }

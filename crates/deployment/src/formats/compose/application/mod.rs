@@ -156,7 +156,7 @@ fn component(inspected: &Inspected<'_>, all: &[Inspected<'_>], hosts: &mut Hosts
         Kind::Program => (Role::Service, hosts::port(inspected, all)),
         Kind::Server(preset) => {
             let (server, port) = servers::read(*preset, inspected, all, &mut warnings);
-            (Role::Server(server), Some(port))
+            (Role::Server(Box::new(server)), Some(port))
         }
         Kind::Mail(port) => (Role::Mail, Some(hosts::smtp_port(service, all, *port))),
         Kind::Registry => (Role::Registry, Some(roles::registry_port(service))),
