@@ -168,7 +168,7 @@ fn only_the_twin_passes_pytest() {
             match harm {
                 None => assert!(text.contains(&format!("{count} passed")), "{text}"),
                 Some(harm) => {
-                    assert_eq!(text.matches("E odradek._errors.ScenarioFailed:").count(), count, "{text}");
+                    assert_eq!(text.matches("E odradek.ScenarioFailed:").count(), count, "{text}");
                     assert!(text.contains(harm.text), "{text}");
                 }
             }
