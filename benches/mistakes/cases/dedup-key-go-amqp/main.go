@@ -41,7 +41,7 @@ func main() {
 	receiver := activemq.Receiver("orders")
 	for {
 		order := app.Must(receiver.Receive(ctx, nil))
-		book(db, app.OrderID(order.GetData()))
+		book(db, app.OrderID(activemq.Body(order)))
 		app.Check(receiver.AcceptMessage(ctx, order))
 	}
 }

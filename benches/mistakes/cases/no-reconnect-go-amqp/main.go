@@ -23,7 +23,7 @@ func main() {
 			}
 			continue
 		}
-		app.Retry(func() error { return app.Charge(order.GetData()) })
+		app.Retry(func() error { return app.Charge(activemq.Body(order)) })
 		if err := receiver.AcceptMessage(ctx, order); err != nil {
 			log.Print(err)
 		}

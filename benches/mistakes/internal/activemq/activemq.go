@@ -74,3 +74,11 @@ func (p *Publisher) Publish(body []byte) (err error) {
 	}
 	return err
 }
+
+// Body returns the content of a message. A JMS text arrives as a value, and not in a data section.
+func Body(message *amqp.Message) []byte {
+	if text, isText := message.Value.(string); isText {
+		return []byte(text)
+	}
+	return message.GetData()
+}
