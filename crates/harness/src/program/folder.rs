@@ -212,7 +212,7 @@ impl Folder {
     }
 
     /// Replaces the folder's path by `.`, both the one that the program sees and the real one, which differs between runs.
-    /// Its parents become `..`, `../..` and so on.
+    /// The parent folders become `..`, `../..` and so on.
     pub fn hide_path(&self, text: String) -> String {
         if !text.contains("/odradek-") {
             return text;

@@ -28,7 +28,7 @@ use crate::{Job, Report, interrupt};
 const MAX_RUNS_PER_PROCESS: u32 = 200;
 /// The time between SIGTERM and SIGKILL, in which a worker removes the temporary folders of its run.
 const GRACE: Duration = Duration::from_secs(5);
-/// How often a worker reports a run's progress.
+/// The time between two reports of a run's progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The fields of a [`Job`] that the process needs, with the plan as TOML.
