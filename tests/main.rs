@@ -12,7 +12,7 @@ mod kafka;
 mod programs;
 mod rabbitmq;
 // Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.
-#[path = "../crates/serve/tests/serve/kafka/load.rs"]
+#[path = "../crates/run/serve/tests/serve/kafka/load.rs"]
 mod load;
 mod structure;
 mod support;

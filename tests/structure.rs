@@ -8,7 +8,7 @@ use crate::support::{file, root};
 /// The folders and modules that belong to one broker.
 const BROKER_FOLDERS: &[&str] = &["kafka", "kafka.rs", "rdkafka", "rabbitmq", "rabbitmq.rs", "activemq", "activemq.rs"];
 /// The crates that assemble the brokers' harnesses and oracles.
-const ASSEMBLING: &[&str] = &["crates/sim", "crates/oracle"];
+const ASSEMBLING: &[&str] = &["crates/run/sim", "crates/check/oracle"];
 /// The most lines of shared code that may name or test the system. Each crate chooses a broker's table in one place.
 const MAX_BRANCHES: usize = 40;
 
@@ -30,13 +30,14 @@ fn paths(line: &str) -> impl Iterator<Item = &str> {
 /// Whether the code, outside comments, has a path that begins with `name::`.
 fn uses_crate(code: &str, name: &str) -> bool {
     let lines = code.lines().map(|line| line.split("//").next().unwrap_or(line));
-    lines.flat_map(paths).any(|path| path.split_once("::").is_some_and(|(first, _)| first == name))
+    code.contains(&format!("{name}::"))
+        && lines.flat_map(paths).any(|path| path.split_once("::").is_some_and(|(first, _)| first == name))
 }
 
-/// Asserts that only the `own_folders` use the crates in `crates/SYSTEM`, which code imports as `prefix` and the folder's name.
+/// Asserts that only the `own_folders` use the crates in `crates/brokers/SYSTEM`, which code imports as `prefix` and the folder's name.
 /// A harness and an oracle always have the system as their prefix.
 fn assert_only_own_folders_use_crates(system: &str, prefix: &str, own_folders: &[&str]) {
-    let crates = fs::read_dir(file(&format!("crates/{system}"))).unwrap();
+    let crates = fs::read_dir(file(&format!("crates/brokers/{system}"))).unwrap();
     let import_name = |folder: String| match folder.as_str() {
         "harness" | "oracle" => format!("{system}_{folder}"),
         _ => format!("{prefix}{folder}"),
@@ -138,4 +139,19 @@ fn variants_and_predicates_of_a_system_count_as_branches_but_comments_and_protoc
     assert!(branches_on_system("let item = if plan.has_queues() { a } else { b };"));
     assert!(!branches_on_system("let port = table.port; // not System::Kafka"));
     assert!(!branches_on_system("Protocol::Kafka => kafka::KafkaChanges::new(),"));
+}
+
+#[test]
+fn every_ignored_test_is_run_by_a_script_of_ci() {
+    let sources = ["crates", "tests", "examples/billing"].map(|folder| shared_sources(&file(folder), &[])).concat();
+    for path in sources {
+        let (code, is_unit_test) =
+            (fs::read_to_string(&path).unwrap(), path.strip_prefix(root()).unwrap().iter().any(|it| it == "src"));
+        for (line, next) in
+            code.lines().zip(code.lines().skip(1)).filter(|(line, _)| line.trim().starts_with("#[ignore"))
+        {
+            let is_known = line.trim().starts_with("#[ignore = \"slow\"]") || next.starts_with("fn nightly_");
+            assert!(is_known && !is_unit_test, "{}: see \"Slow tests\" in tests/README.md: {next}", path.display());
+        }
+    }
 }

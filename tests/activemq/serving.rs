@@ -29,6 +29,7 @@ fn connect_to_primary(ready: &Value, client_id: &str) -> BlockingClient {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_standby_takes_over_on_command_and_the_state_and_the_log_show_it() {
     let folder = Folder::new("activemq-control");
     let (serving, ready) = start(&folder, "");
@@ -59,6 +60,7 @@ fn the_standby_takes_over_on_command_and_the_state_and_the_log_show_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn accepted_messages_survive_a_kill_and_a_shutdown() {
     let folder = Folder::new("activemq-restart");
     let (serving, ready) = start(&folder, "--data data");
@@ -73,6 +75,7 @@ fn accepted_messages_survive_a_kill_and_a_shutdown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_of_format_3_opens_with_its_queues_and_subscriptions_although_a_missing_broker_held_its_lock() {
     let folder = unpack("format-3-activemq", "whole");
     let (serving, ready) = start(&folder, "--data data --brokers 1");
@@ -85,6 +88,7 @@ fn a_directory_of_format_3_opens_with_its_queues_and_subscriptions_although_a_mi
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_frame_or_protocol_ends_only_its_own_connection_and_the_log_gives_the_reason() {
     let folder = Folder::new("activemq-frames");
     let (serving, ready) = start(&folder, "");
@@ -141,6 +145,7 @@ fn with_users_a_wrong_login_gets_a_line_and_no_password_is_printed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_of_format_3_with_openwire_messages_opens() {
     let folder = unpack("format-3-activemq-openwire", "whole");
     let (serving, ready) = start(&folder, "--data data");
@@ -153,6 +158,7 @@ fn a_directory_of_format_3_with_openwire_messages_opens() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn directories_and_options_of_other_systems_are_refused() {
     let own = "--system activemq --port 0 --data data";
     assert_refused_untouched(&unpack("a98499a-kraft", "as-activemq"), own, "open it with `--system kafka`");

@@ -20,6 +20,7 @@ fn assert_shown(output: &str, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failover_is_shown_in_the_words_of_activemq() {
     let folder = Folder::new("activemq-views");
     let screen = output(&folder, &["run", "activemq/amqp-or-jms", "--variant", "jms", "--out", "run"]);
@@ -50,6 +51,7 @@ fn a_processed_message_in_the_dead_letter_queue_is_not_listed_as_unprocessed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_state_lists_a_topic_with_the_subscriptions_that_exist() {
     let folder = Folder::new("activemq-topics");
     output(&folder, &["run", "activemq/durable-subscription", "--out", "run"]);

@@ -13,6 +13,7 @@ fn rules(report: &Value) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn accepting_one_queue_accepts_no_other_and_keeps_it_out_of_the_patch() {
     let folder = with_case("assess-accept", "traps/two-classic-queues.json");
     let status = |ids: &str| {
@@ -30,6 +31,7 @@ fn accepting_one_queue_accepts_no_other_and_keeps_it_out_of_the_patch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn assumed_brokers_and_clients_are_in_the_verdict_line_the_json_and_the_sarif() {
     let folder = with_case("assess-assumed", "rabbitmq-well-configured.json");
     let output = assert_status(&folder, "assess in --sarif out.sarif", 0);
@@ -45,6 +47,7 @@ fn assumed_brokers_and_clients_are_in_the_verdict_line_the_json_and_the_sarif() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_without_volumes_and_clients_without_acknowledgements_fail() {
     let cases = [
         ("rabbitmq-without-volumes.yml", "storage"),

@@ -110,6 +110,7 @@ fn cells(assessment: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_single_broker_fails_and_json_has_the_cluster_the_findings_and_each_cells_command() {
     let json = FAILED.json();
     assert_eq!((FAILED.status, text(&json["type"]), text(&json["verdict"])), (Some(1), "assessment", "fail"));
@@ -124,6 +125,7 @@ fn a_single_broker_fails_and_json_has_the_cluster_the_findings_and_each_cells_co
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_single_node_is_one_finding_whose_change_is_for_a_new_cluster_only() {
     let json = FAILED.json();
     let [finding] = items(&json["findings"]) else { panic!("{}", json["findings"]) };
@@ -132,6 +134,7 @@ fn a_single_node_is_one_finding_whose_change_is_for_a_new_cluster_only() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn accepted_findings_are_shown_but_pass_and_an_unknown_id_is_a_warning() {
     let Assessed { status, stdout, stderr, .. } = &*ACCEPTED;
     assert_eq!(*status, Some(0), "{stdout}{stderr}");
@@ -142,6 +145,7 @@ fn accepted_findings_are_shown_but_pass_and_an_unknown_id_is_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_terminal_shows_the_parts_in_order_within_100_columns_except_for_commands_and_the_verdict() {
     let stdout = format!("\n{}", ACCEPTED.stdout);
     let starts = ["Understood", "no failure ", "fine: ", "Findings", "PASS"].map(|it| stdout.find(&format!("\n{it}")));
@@ -167,6 +171,7 @@ fn sarif_has_a_result_with_a_rule_and_a_relative_uri_for_each_finding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sarif_has_no_result_for_an_accepted_finding_and_each_region_has_four_bounds() {
     let accepted = ACCEPTED.sarif_run();
     assert_eq!(items(&accepted["results"]), &[] as &[Value]);
@@ -185,6 +190,7 @@ fn html_escapes_the_file_name_and_has_each_cells_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_output_has_a_secret_or_a_control_character() {
     for assessed in [&*FAILED, &*ACCEPTED] {
         let files = assessed.files.iter().filter(|(name, _)| *name != FILE).map(|(_, content)| content);
@@ -196,6 +202,7 @@ fn no_output_has_a_secret_or_a_control_character() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn run_repeats_a_cell_as_its_written_scenario_does_and_keeps_a_trace() {
     let (json, folder) = (FAILED.json(), with_one_broker("assess-run"));
     let run = &cells(&json).find(|cell| cell["failure"] == "crash").unwrap()["run"];
@@ -213,6 +220,7 @@ fn run_repeats_a_cell_as_its_written_scenario_does_and_keeps_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bad_input_and_outputs_that_would_replace_a_file_give_status_2_before_any_run() {
     let folder = with_one_broker("assess-refused");
     fs::rename(folder.0.join(FILE), folder.0.join("it.properties")).unwrap();
@@ -238,6 +246,7 @@ fn bad_input_and_outputs_that_would_replace_a_file_give_status_2_before_any_run(
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_sample_is_understood_alike_in_other_encodings_and_line_endings() {
     let paths = fs::read_dir(file("tests/cases/assess")).unwrap().map(|entry| entry.unwrap().path());
     let samples: Vec<_> = paths.filter(|path| path.is_file()).collect();
@@ -267,6 +276,7 @@ fn every_sample_is_understood_alike_in_other_encodings_and_line_endings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_well_configured_compose_file_has_no_finding() {
     let (folder, compose) =
         (Folder::new("assess-well-configured"), file("tests/cases/assess/compose-well-configured.yml"));

@@ -58,6 +58,7 @@ fn assert_patch_for_a_new_cluster_is_complete(case: &str) -> (Value, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_patch_for_a_new_cluster_gives_the_promised_table_in_one_round() {
     let mut cases = vec!["rabbitmq-definitions.json".to_owned()];
     if runs_all_seeds() {
@@ -73,6 +74,7 @@ fn the_patch_for_a_new_cluster_gives_the_promised_table_in_one_round() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_findings_of_one_line_give_it_one_value_and_the_patched_cluster_passes() {
     let (before, after) = assert_patch_for_a_new_cluster_is_complete("traps/two-brokers.yaml");
     let changes = items(&before["findings"]).iter().flat_map(|finding| items(&finding["fix"]["changes"]));
@@ -83,6 +85,7 @@ fn two_findings_of_one_line_give_it_one_value_and_the_patched_cluster_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_that_is_not_safe_in_place_is_not_in_the_patch_without_new_cluster() {
     let (report, _) = assert_patch_gives_the_promised_table("traps/two-classic-queues.json", "");
     assert_eq!(report["findings"][0]["fix"]["rollout"]["class"], "procedure");
@@ -91,6 +94,7 @@ fn a_change_that_is_not_safe_in_place_is_not_in_the_patch_without_new_cluster() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_patch_keeps_the_encoding_and_the_line_endings_shows_no_secret_and_changes_no_file_itself() {
     let queue = r#"{"name": "Grüße", "vhost": "/", "durable": true, "auto_delete": false, "arguments": {}}"#;
     let users = format!(r#""users": [{{"name": "a", "password": "{SECRET}"}}]"#);

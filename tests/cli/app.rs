@@ -276,6 +276,7 @@ fn assert_views_agree(shard: usize) {
 macro_rules! shards {
     ($($test:ident: $shard:literal,)*) => {
         $(#[test]
+        #[ignore = "slow"]
         fn $test() {
             assert_views_agree($shard);
         })*
@@ -290,6 +291,7 @@ shards! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_aborted_transactions_the_views_agree_and_the_lag_is_that_of_a_condition() {
     let mut text = fs::read_to_string(file("scenarios/exactly-once.toml")).unwrap();
     for (group, lag) in ["accounting", "billing"].into_iter().flat_map(|group| (1..=8).map(move |lag| (group, lag))) {

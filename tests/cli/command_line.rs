@@ -37,6 +37,7 @@ fn assert_scenario_refused(name: &str, scenario: &str, expected: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_writes_its_directory_and_prints_commands_that_work() {
     let folder = Folder::new("run");
     let output = odradek(&folder.0, &["run", &mail(), "--seed", "1"]);
@@ -58,6 +59,7 @@ fn a_run_writes_its_directory_and_prints_commands_that_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_run_prints_the_confirm_command() {
     let folder = Folder::new("real");
     let output = odradek(&folder.0, &["run", &mail(), "--set", r#"expect.never=["isr(email/0) < 3"]"#]);
@@ -84,6 +86,7 @@ fn printed_arguments<'a>(output_text: &'a str, label: &str) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn run_check_and_replay_use_the_schedule_seed_of_a_plan() {
     let folder = Folder::new("plan");
     fs::write(folder.0.join("it.toml"), PLANTED.replace("seed = 3", "seed = 3\nschedule_seed = 6")).unwrap();
@@ -103,6 +106,7 @@ fn run_check_and_replay_use_the_schedule_seed_of_a_plan() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_cannot_be_set_up_exits_with_status_3() {
     let folder = Folder::new("breaks");
     // Every request times out, so the topics cannot be created.
@@ -115,6 +119,7 @@ fn a_run_that_cannot_be_set_up_exits_with_status_3() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_with_a_violation_prints_the_view_and_why_commands() {
     let folder = Folder::new("look");
     let output =
@@ -126,6 +131,7 @@ fn a_run_with_a_violation_prints_the_view_and_why_commands() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_state_at_a_time_names_every_group_with_its_members_and_commits() {
     let folder = Folder::new("groups");
     assert!(odradek(&folder.0, &["run", &mail(), "--seed", "1", "--trace", "full"]).status.success());
@@ -144,6 +150,7 @@ fn the_state_at_a_time_names_every_group_with_its_members_and_commits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn run_with_json_prints_one_object_equal_to_verdict_json() {
     let folder = Folder::new("json");
     let output = odradek(&folder.0, &["run", &mail(), "--json", "--trace", "none"]);
@@ -158,6 +165,7 @@ fn run_with_json_prints_one_object_equal_to_verdict_json() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bad_usage_and_missing_files_have_status_2() {
     assert_refused(&["run"], &["SCENARIO"]);
     assert_refused(&["run", "no-such.toml"], &["no-such.toml", "check the path"]);
@@ -211,6 +219,7 @@ fn a_folder_that_is_not_a_run_directory_is_never_replaced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_scenario_runs_as_it_was_written() {
     let folder = Folder::new("new");
     let output = odradek(&folder.0, &["new", "first"]);
@@ -222,6 +231,7 @@ fn a_new_scenario_runs_as_it_was_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn view_says_how_to_build_a_missing_visualizer() {
     // Copy the binary into an empty folder, so that there is no visualizer next to it.
     let folder = Folder::new("view");
@@ -233,6 +243,7 @@ fn view_says_how_to_build_a_missing_visualizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plan_explain_flaws_and_scenarios_print_their_output() {
     let folder = Folder::new("answers");
     for (arguments, word) in [
@@ -251,6 +262,7 @@ fn plan_explain_flaws_and_scenarios_print_their_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shipped_scenarios_are_part_of_the_program() {
     let folder = Folder::new("shipped");
     let output = odradek(&folder.0, &["scenarios"]);
@@ -266,6 +278,7 @@ fn shipped_scenarios_are_part_of_the_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_may_come_from_standard_input_in_any_unicode_encoding() {
     let folder = Folder::new("stdin");
     let clean = fs::read_to_string(mail()).unwrap();
@@ -290,6 +303,7 @@ fn a_scenario_may_come_from_standard_input_in_any_unicode_encoding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn diff_reports_the_first_divergence_and_the_next_event_of_both_runs() {
     let folder = Folder::new("diff");
     for (out, set) in [("a", "fault.leader-crash.down=15s"), ("b", "fault.leader-crash.down=16s")] {

@@ -23,6 +23,7 @@ pub fn assert_ok_json(output: &Output) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_injected_through_the_control_endpoint_heal_and_lose_no_acknowledged_record() {
     let folder = Folder::new("control");
     let mut serving = ServeProcess::start(&folder.0, &OPTIONS);

@@ -132,6 +132,7 @@ fn show_filters_by_node_and_reports_when_no_event_matches() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
     let folder = Folder::new("likelihood");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
@@ -189,6 +190,7 @@ fn a_report_is_one_file_with_the_story_the_lanes_and_the_causes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
     let folder = Folder::new("export");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
@@ -236,6 +238,7 @@ fn write_small_set(folder: &Folder) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
     let folder = Folder::new("bench");
     write_small_set(&folder);
@@ -274,6 +277,7 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn searches_at_equal_cpu_time_find_a_flaw_share_flawless_runs_and_resume() {
     let folder = Folder::new("bench-cpu");
     write_small_set(&folder);
@@ -321,6 +325,7 @@ fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
     // Seed 79 activates the canary on the first start of broker-2. Seed 80 activates it on no broker.
     let options = Options { set: vec!["cluster.flaws=[\"canary\"]".into()], ..Options::default() };

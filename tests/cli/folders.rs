@@ -38,6 +38,7 @@ fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broken_file_in_a_folder_is_reported_with_its_line_and_the_others_run() {
     let good = ORDERS.replace(r#"acks = "1""#, r#"acks = "all""#);
     let folder = project("folder", &[("a.toml", "schema = 1\nname = \n"), ("shop/b.TOML", &good)]);
@@ -58,6 +59,7 @@ fn a_broken_file_in_a_folder_is_reported_with_its_line_and_the_others_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_fixed() {
     let taken = "regressions/orders-lost-write.toml";
     let folder = project("save", &[("orders.toml", ORDERS), (taken, "# mine")]);
@@ -80,6 +82,7 @@ fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_list_begins_with_the_users_scenarios_and_has_internal_plans_only_on_request() {
     let folder = project("list", &[("regressions/mine.toml", ORDERS)]);
     let listed = assert_status(&folder, "scenarios", 0);

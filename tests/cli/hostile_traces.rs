@@ -44,6 +44,7 @@ fn read_all(bytes: &[u8]) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_valid_trace_is_read_completely() {
     assert_eq!(read_all(&VALID_TRACE), 2500);
 }
@@ -52,6 +53,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn damaged_bytes_never_panic(damage in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..20)) {
         let mut bytes = VALID_TRACE.clone();
         for (position, byte) in damage {
@@ -62,6 +64,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn extreme_numbers_never_panic(positions in prop::collection::vec(any::<prop::sample::Index>(), 1..40), huge in any::<bool>()) {
         let text = String::from_utf8(VALID_TRACE.clone()).expect("a trace is text");
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

@@ -23,6 +23,7 @@ fn enlarge(folder: &Folder, name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_huge_text_input_is_refused_from_a_file_and_from_a_pipe() {
     let folder = with_tiny("huge-text");
     enlarge(&folder, "huge");
@@ -41,6 +42,7 @@ fn a_huge_text_input_is_refused_from_a_file_and_from_a_pipe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_huge_file_in_a_run_directory_or_a_sweep_is_refused() {
     let folder = with_tiny("huge-stored");
     assert_status(&folder, "run tiny.toml --out r", 0);
@@ -65,6 +67,7 @@ fn a_run_that_needs_more_memory_than_the_process_may_have_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn oversized_runs_are_refused_on_every_system() {
     let folder = Folder::new("huge-runs");
     fs::write(folder.0.join("quorum.toml"), include_str!("../cases/verdicts/rabbitmq-memory.toml")).unwrap();

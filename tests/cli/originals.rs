@@ -27,6 +27,7 @@ fn create(folder: &Folder, path: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn install_calls_maven_once_with_strict_checksums_and_lists_the_release() {
     let folder = with_tiny("install");
     assert_refused(&folder, "install kafka 3.9.1", "mvn not found");

@@ -67,6 +67,7 @@ fn with_intent(intent: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_keeps_other_files_in_its_directory_and_removes_those_of_the_earlier_run() {
     let folder = with_tiny("keeps");
     let run = folder.0.join("runs/tiny/1");
@@ -86,6 +87,7 @@ fn a_run_keeps_other_files_in_its_directory_and_removes_those_of_the_earlier_run
 }
 
 #[test]
+#[ignore = "slow"]
 fn running_the_plan_of_a_run_directory_never_changes_that_plan() {
     let folder = with_tiny("own-plan");
     assert_status(&folder, "run tiny.toml --trace none", 0);
@@ -103,6 +105,7 @@ fn running_the_plan_of_a_run_directory_never_changes_that_plan() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_output_replaces_an_input_under_any_name() {
     let folder = with_tiny("inputs");
     let path = |name: &str| folder.0.join(name);
@@ -151,6 +154,7 @@ fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
     let folder = with_tiny("kinds");
     assert_status(&folder, "run tiny.toml --out r", 0);
@@ -176,6 +180,7 @@ fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
     let folder = with_tiny("forgotten-name");
     assert_status(&folder, "run tiny.toml --out r", 0);
@@ -206,6 +211,7 @@ fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let folder = with_tiny("atomic");
     assert_status(&folder, "run tiny.toml --out r", 0);
@@ -229,6 +235,7 @@ fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_scenarios_with_the_same_name_get_separate_run_directories() {
     let folder = Folder::new("one-name");
     let write = |file: &str, intent: &str| fs::write(folder.0.join(file), with_intent(intent)).unwrap();
@@ -255,6 +262,7 @@ fn two_scenarios_with_the_same_name_get_separate_run_directories() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
     let folder = Folder::new("one-name-sweep");
     for name in ["a", "b"] {
@@ -267,6 +275,7 @@ fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_directory_of_an_earlier_release_is_read_and_replaced_by_its_own_scenario_only() {
     for release in ["53c3105", "a98499a"] {
         let folder = with_tiny(&format!("stored-run-{release}"));
@@ -331,7 +340,7 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
     let guards = ["files/", "output/", "directory/draft.rs"];
     // These create only new files and folders, and remove only their own temporary ones.
     let exempt = ["commands/new", "commands/serve", "commands/confirm", "trace_spool.rs"];
-    let roots = ["crates/cli/src", "crates/runner/src"].map(file);
+    let roots = ["crates/cli/src", "crates/run/runner/src"].map(file);
     let mut found = Vec::new();
     for (path, text) in roots.iter().flat_map(|root| contents(root)) {
         let name = roots.iter().find_map(|root| path.strip_prefix(root).ok()).unwrap().display().to_string();

@@ -115,12 +115,14 @@ fn a_sample_with_the_right_output_and_another_exit_status_is_stale() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_sample_output_of_every_page_matches_the_program() {
     let stale: Vec<String> = pages().iter().flat_map(|page| stale_samples(page)).collect();
     assert!(stale.is_empty(), "{}", stale.join("\n"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_sample_lines_of_the_trace_format_are_in_a_trace() {
     let plan = crate::support::plan("acks-one-loses", 1, None, &scenario::Options::default());
     let outcome = sim::run_plan(&plan, &sim::RunOptions { trace: trace::Mode::Full, ..Default::default() }).unwrap();

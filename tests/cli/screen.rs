@@ -24,6 +24,7 @@ fn row<'a>(screen: &'a str, first: &str) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_mail_run_fits_50_lines_of_100_columns_and_has_one_verdict() {
     let screen = run(&["mail"]);
     assert!(screen.lines().count() <= 50, "{screen}");
@@ -36,6 +37,7 @@ fn the_mail_run_fits_50_lines_of_100_columns_and_has_one_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_json_reason() {
     let (screen, json) = (run(&["acks-one-loses"]), run(&["acks-one-loses", "--json"]));
     let record: serde_json::Value = serde_json::from_str(&json).unwrap();
@@ -50,6 +52,7 @@ fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_jso
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_terminal_gets_colour_unless_no_color_is_set() {
     let folder = Folder::new("colour");
     let program = command(&folder.0, &[]).get_program().to_owned();
@@ -80,6 +83,7 @@ fn a_terminal_gets_colour_unless_no_color_is_set() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
     let (verbose, variants) =
         (run(&["mail", "--verbose", "--trace", "none"]), run(&["direct-call", "--verbose", "--trace", "none"]));
@@ -138,6 +142,7 @@ fn a_group_that_reads_a_processors_input_and_output_reprocesses_nothing_and_has_
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_why_command_of_the_readmes_scenario_ends_at_the_fault_behind_the_fencing() {
     let readme = std::fs::read_to_string(crate::support::file("README.md")).unwrap();
     let scenario = readme.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();

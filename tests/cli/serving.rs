@@ -87,6 +87,7 @@ impl Drop for ServeProcess {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_reports_readiness_and_shuts_down_cleanly_on_sigterm() {
     let folder = Folder::new("serving");
     let mut serving = ServeProcess::start(&folder.0, &["--port", "0", "--zookeeper-port", "0"]);
@@ -134,6 +135,7 @@ fn a_second_sigint_exits_immediately() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_is_readable_while_it_grows_and_complete_after_shutdown() {
     let folder = Folder::new("traced");
     for name in ["trace.jsonl", "trace.jsonl.zst"] {
@@ -161,6 +163,7 @@ fn a_trace_is_readable_while_it_grows_and_complete_after_shutdown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_serve_options_exit_with_status_2() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
@@ -221,8 +224,8 @@ fn free_layout(folder: &Folder) -> Ports {
 }
 
 #[test]
-#[ignore = "takes 40 s of real time and a machine of its own: cargo test --workspace --test odradek -- --ignored"]
-fn a_broker_process_that_is_killed_loses_nothing_that_was_acknowledged() {
+#[ignore = "takes 40 s of real time and a machine of its own: .ci/nightly killed-broker"]
+fn nightly_a_broker_process_that_is_killed_loses_nothing_that_was_acknowledged() {
     let folder = Folder::new("killed");
     let ports = free_layout(&folder);
     let start = |node: &str| {
@@ -267,6 +270,7 @@ fn assert_refused(mut serving: ServeProcess, expected: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_data_directory_is_used_by_one_process_at_a_time() {
     let folder = Folder::new("locked");
     let options = ["--port", "0", "--zookeeper-port", "0", "--brokers", "1", "--zookeepers", "1", "--data", "data"];

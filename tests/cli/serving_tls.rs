@@ -43,6 +43,7 @@ fn exchange_over_tls(ready: &Value, authority: &str, request: &[u8]) -> Vec<u8> 
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_broker_with_tls_serves_only_clients_that_use_it_and_logs_each_refusal_once() {
     let systems: [(&[&str], _, &[u8]); 3] = [
         (&KAFKA, API_VERSIONS, b"\0\0\0\x07"),

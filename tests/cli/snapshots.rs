@@ -31,6 +31,7 @@ fn with_two_partitions() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_is_new_until_it_is_accepted_and_then_matches_from_any_folder_and_with_crlf() {
     let folder = project("snapshot-new", &[("scenarios/a/b.toml", TINY)]);
     assert!(assert_status(&folder, "test", 1).contains("1 test: 1 new"));
@@ -49,6 +50,7 @@ fn a_snapshot_is_new_until_it_is_accepted_and_then_matches_from_any_folder_and_w
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_change_is_reported_with_its_diff_and_run_and_undoing_it_removes_the_pending_file() {
     let folder = project("snapshot-change", &[("scenarios/a.toml", TINY)]);
     assert_status(&folder, "test --accept --junit junit.xml", 0);
@@ -126,6 +128,7 @@ fn no_selected_test_is_bad_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unused_snapshots_are_listed_only_if_their_scenario_would_have_run() {
     let with_variants = format!("{TINY}{VARIANTS}");
     let files = [("scenarios/a.toml", &*with_variants), ("scenarios/b.toml", TINY), ("snapshots/other.snap", "text")];

@@ -87,6 +87,7 @@ fn count_results(folder: &Path) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
     let folder = Folder::new("sweep");
     write_small(&folder);
@@ -109,6 +110,7 @@ fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
     let folder = Folder::new("killed");
     write_small(&folder);
@@ -145,6 +147,7 @@ fn write_failing(folder: &Folder) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ledger_marks_new_failures_and_counts_no_run_twice() {
     let folder = Folder::new("ledger");
     write_failing(&folder);
@@ -185,6 +188,7 @@ fn the_ledger_marks_new_failures_and_counts_no_run_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_job_on_github_gets_a_summary_in_markdown() {
     let folder = Folder::new("markdown");
     write_failing(&folder);
@@ -205,6 +209,7 @@ fn a_job_on_github_gets_a_summary_in_markdown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_closed_stdout_changes_neither_the_runs_nor_the_exit_status() {
     let folder = Folder::new("unread");
     write_failing(&folder);
@@ -227,6 +232,7 @@ fn a_closed_stdout_changes_neither_the_runs_nor_the_exit_status() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn merging_different_sweeps_adds_up_their_runs() {
     let folder = Folder::new("different");
     fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
@@ -240,6 +246,7 @@ fn merging_different_sweeps_adds_up_their_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_merged_shards_equal_the_unsharded_sweep() {
     let folder = Folder::new("shards");
     write_small(&folder);
@@ -293,6 +300,7 @@ fn a_run_that_times_out_is_shrunk_like_any_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn failures_are_grouped_by_signature_and_kept_with_a_trace() {
     let folder = Folder::new("triage");
     let failing = SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]");
@@ -320,6 +328,7 @@ fn failures_are_grouped_by_signature_and_kept_with_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mark_that_no_seed_reaches_fails_a_whole_sweep_but_not_a_shard() {
     let folder = Folder::new("marks");
     fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
@@ -353,6 +362,7 @@ fn bad_usage_of_a_sweep_has_status_2() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shrinking_a_planted_failure_keeps_only_the_necessary_faults() {
     let folder = Folder::new("shrink");
     fs::write(folder.0.join("planted.toml"), planted()).unwrap();

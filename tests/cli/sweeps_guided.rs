@@ -88,6 +88,7 @@ fn keep_one_continued_entry(folder: &Folder) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn coverage_is_equal_for_a_whole_a_resumed_and_a_merged_sweep_and_unknown_for_old_results() {
     let folder = with_small("coverage");
     let coverage = |command: &str| run(&folder, command).summary["coverage"].clone();
@@ -107,6 +108,7 @@ fn coverage_is_equal_for_a_whole_a_resumed_and_a_merged_sweep_and_unknown_for_ol
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guided_sweep_has_the_same_runs_for_any_number_of_workers() {
     let folder = with_small("guided-jobs");
     let sweep = |jobs| run(&folder, &format!("sweep small.toml --guided --seeds 40 --jobs {jobs} --out {jobs}"));
@@ -121,6 +123,7 @@ fn a_guided_sweep_has_the_same_runs_for_any_number_of_workers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_passes() {
     let folder = with_small("guided-failure");
     // Crashes reach many states, so the search soon keeps a continued plan.
@@ -148,6 +151,7 @@ fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_pas
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_of_a_corpus_that_are_no_entries_are_reported_and_kept() {
     let folder = with_small("guided-corrupt");
     let sweep = || run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");

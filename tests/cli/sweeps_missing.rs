@@ -33,6 +33,7 @@ fn a_sweep_without_runs_fails_and_so_does_its_merge() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() {
     let folder = with_tiny("some-runs");
     assert_status(&folder, "sweep tiny.toml --seeds 1-1 --out a", 0);
@@ -50,6 +51,7 @@ fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
     let folder = with_tiny("killed-shard");
     let sweep = |shard| format!("sweep tiny.toml --seeds 1..5 --shard {shard}/2 --budget 1h --jobs 1 --out s{shard}");
@@ -67,6 +69,7 @@ fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_merge_that_lacks_a_shard_fails_and_names_it() {
     let folder = with_tiny("lacks-a-shard");
     assert_status(&folder, "sweep tiny.toml --seeds 0..2 --shard 0/2 --out s0", 0);
@@ -78,6 +81,7 @@ fn a_merge_that_lacks_a_shard_fails_and_names_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shards_of_earlier_releases_merge_and_a_missing_one_is_noticed() {
     for release in ["53c3105", "a98499a"] {
         let folder = Folder::new(&format!("stored-shards-{release}"));

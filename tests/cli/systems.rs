@@ -1,6 +1,6 @@
 //! Tests variants that differ in system on the command line: the table, its JSON, and default variants.
 //!
-//! `UPDATE_DOCS=1 ODRADEK_ALL_SEEDS=1 cargo test -p odradek-tests systems::` writes the tables of README.md and docs/guides/compare-brokers.md.
+//! `UPDATE_DOCS=1 ODRADEK_ALL_SEEDS=1 .ci/slow-tests systems::` writes the tables of README.md and docs/guides/compare-brokers.md.
 
 use serde_json::Value;
 
@@ -69,6 +69,7 @@ fn assert_table_fits(screen: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_failure_gives_the_same_measures_on_every_system_and_only_kafka_keeps_the_messages() {
     let folder = Folder::new("systems-run");
     let records = json(&run(&folder, SCENARIO, "run", &["--json", "--trace", "none"]));
@@ -91,6 +92,7 @@ fn the_same_failure_gives_the_same_measures_on_every_system_and_only_kafka_keeps
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_totals_the_measures_of_each_system_and_a_merge_repeats_its_table() {
     let folder = Folder::new("systems-sweep");
     let lines = json(&run(&folder, SCENARIO, "sweep", &["--seeds", "1..3", "--json", "--out", "out"]));
@@ -109,6 +111,7 @@ fn a_sweep_totals_the_measures_of_each_system_and_a_merge_repeats_its_table() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_default_variant_runs_as_a_file_without_variants_and_the_others_on_request() {
     let folder = Folder::new("systems-default");
     let text = SCENARIO.replace("name = \"rabbitmq\"\n", "name = \"rabbitmq\"\ndefault = true\n");
@@ -155,6 +158,7 @@ fn assert_table_on_pages(command: &str, pages: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_pages_show_the_current_table_of_three_brokers() {
     assert_table_on_pages("run mail-on-three-brokers", &["README.md", "docs/guides/compare-brokers.md"]);
     if runs_all_seeds() {

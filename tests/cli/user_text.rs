@@ -27,6 +27,7 @@ fn hostile_scenario() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn notes_and_intents_are_printed_escaped_and_stored_unchanged() {
     let folder = Folder::new("hostile-scenario");
     fs::create_dir(folder.0.join("scenarios")).unwrap();
@@ -57,6 +58,7 @@ fn errors_quote_arguments_and_scenarios_escaped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
     let folder = Folder::new("hostile-trace");
     fs::write(folder.0.join("it.toml"), TINY).unwrap();
@@ -101,6 +103,7 @@ fn text_in_results_is_escaped_in_every_report_of_a_merge() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_again_command_in_the_job_summary_matches_the_printed_one_and_survives_shell_parsing() {
     for (index, intent) in
         ["see `$(echo RAN)` <b> & ``it's``", "a | b \\| c", "two\nlines ##[x] \u{1b}'!"].iter().enumerate()

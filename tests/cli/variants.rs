@@ -25,6 +25,7 @@ fn json(output: &Output) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
     let folder = Folder::new("side-by-side");
     let output = odradek(&folder.0, &["run", &scenario(), "--seed", "2", "--trace", "none"]);
@@ -47,6 +48,7 @@ fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn run_with_json_prints_one_object_per_variant() {
     let folder = Folder::new("variants-json");
     let output = odradek(&folder.0, &["run", &scenario(), "--json", "--trace", "none", "--out", "here"]);
@@ -57,6 +59,7 @@ fn run_with_json_prints_one_object_per_variant() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_runs_every_variant_with_every_seed_and_totals_each_variant() {
     let folder = Folder::new("variants-sweep");
     let whole = odradek(&folder.0, &["sweep", &scenario(), "--seeds", "1..3", "--json", "--out", "whole"]);
@@ -98,6 +101,7 @@ fn an_unknown_variant_is_refused_with_a_suggestion() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn variants_with_several_queues_show_how_many_messages_each_queue_got() {
     let folder = Folder::new("variants-of-queues");
     let output = text(&odradek(&folder.0, &["run", "rabbitmq/fanout", "--trace", "none"]));

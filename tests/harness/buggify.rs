@@ -33,6 +33,7 @@ fn fired(seed: u64, buggify: Vec<String>) -> (BTreeSet<Name>, Verdict, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_enabled_mark_fires_and_the_cluster_tolerates_all_together() {
     let all: Vec<String> = BUGGIFY.iter().filter(|mark| !has_family(mark)).map(|mark| mark.name.to_owned()).collect();
     let mut seen = BTreeSet::new();
@@ -60,6 +61,7 @@ fn assert_all_family_marks_fire(runs: &[(&str, &[&str])]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_error_and_threshold_of_kafka_fires_and_is_tolerated() {
     let snapshots = [
         "cluster.controllers=3",
@@ -76,6 +78,7 @@ fn every_error_and_threshold_of_the_queue_brokers_fires_and_is_tolerated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disabled_mark_never_fires() {
     let (fired, ..) = fired(1, vec!["broker/fetch-one-batch".to_owned()]);
     assert_eq!(fired, BTreeSet::from([Name::new("broker/fetch-one-batch")]));

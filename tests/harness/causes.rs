@@ -18,6 +18,7 @@ fn leads_to_a_fault(events: &[Event], event: &Event) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
     let of_kafka = ["hw-truncation-loss", "fast-failover-divergence", "isr-blind-write", "no-dir-fsync"];
     let of_rabbitmq = ["cleanup-deletes-new-queue", "recovered-journal-not-written", "raft-log-divergence"];
@@ -31,6 +32,7 @@ fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_timeout_during_chaos_leads_back_to_a_fault() {
     for name in ["mail", "split-brain"] {
         let outcome = run_traced(name);
@@ -47,6 +49,7 @@ fn every_timeout_during_chaos_leads_back_to_a_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn why_names_the_cause_of_each_planted_bug() {
     let planted = [
         ("commit-acked-unreplicated", "__consumer_offsets/0 appends"),

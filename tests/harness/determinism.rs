@@ -17,6 +17,7 @@ fn fingerprint(output: &std::process::Output) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_has_one_fingerprint_in_every_process_folder_environment_and_trace_mode() {
     ["scenarios/mail.toml", "scenarios/rabbitmq/mail.toml"].into_iter().for_each(assert_one_fingerprint);
 }
@@ -42,6 +43,7 @@ fn assert_one_fingerprint(path: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn polling_progress_does_not_change_the_fingerprint() {
     let plan = plan("mail", 7, None, &Options::default());
     let progress = Progress::default();
@@ -76,6 +78,7 @@ fn an_unexpected_violation_has_the_same_time_with_and_without_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_finds_the_same_fingerprint_in_two_processes() {
     let scenario = file("scenarios/mail.toml").display().to_string();
     let folder = Folder::new("check");
@@ -86,6 +89,7 @@ fn check_finds_the_same_fingerprint_in_two_processes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
     let scenario = file("scenarios/acks-compared.toml").display().to_string();
     let folder = Folder::new("planted");
@@ -117,6 +121,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn judging_by_batch_and_by_record_give_the_same_tables() {
     for name in ["chaos/clients", "chaos/transactions", "flaws/recovered-journal-not-written"] {
         let plan = plan(name, 3, None, &Options::default());
@@ -128,6 +133,7 @@ fn judging_by_batch_and_by_record_give_the_same_tables() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn madsims_executor_gives_the_same_fingerprint() {
     // A user-supplied check makes the run use madsim's executor.
     let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };

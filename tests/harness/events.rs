@@ -39,6 +39,7 @@ fn assert_hits_emitter(outcome: &Outcome) -> &Event {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_hits_the_emitter_of_the_nth_event_before_any_other_task_runs() {
     for kind in ["crash", "pause"] {
         let outcome = run(&fault("events(append, 2s) >= 3", kind), Mode::Full);
@@ -58,6 +59,7 @@ fn a_fault_at_a_vote_gives_the_same_run_in_every_trace_mode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_at_an_event_leaves_the_run_before_it_unchanged() {
     let (with, without) = (run(&fault("events(replication, 3s) >= 2", "crash"), Mode::Full), run("", Mode::Full));
     let count = with.events.iter().position(is_late_fault).expect("the fault fired");

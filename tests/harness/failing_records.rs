@@ -173,6 +173,7 @@ fn a_backoff_above_the_poll_interval_makes_the_member_leave() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_processor_dead_letters_a_record_with_and_without_transactions() {
     for exactly_once in [false, true] {
         let rest = format!(

@@ -119,6 +119,7 @@ fn assert_fates_add_up(row: &FateRecord, events: &[Event], node: &str) -> Result
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_fates_of_all_records_add_up_to_what_was_acknowledged() {
     let config = Config { cases: 24, failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));

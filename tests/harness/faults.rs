@@ -81,6 +81,7 @@ fn longest_ack_gap(outcome: &Outcome) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lossy_link_delays_and_heals() {
     let outcome =
         assert_fault_passes("lossy-link", "from = \"broker-1\"\nto = \"other(brokers)\"\nloss = \"60%\"\nfor = \"8s\"");
@@ -88,6 +89,7 @@ fn a_lossy_link_delays_and_heals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flapping_link_causes_short_outages() {
     let flap = "from = \"broker-1\"\nto = \"other(brokers)\"\ndown = \"800ms\"\nup = \"800ms\"\nfor = \"8s\"";
     let outcome = assert_fault_passes("flap", flap);
@@ -95,6 +97,7 @@ fn a_flapping_link_causes_short_outages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_swizzle_isolates_nodes_one_by_one_and_heals_them_in_another_order() {
     let outcome = assert_fault_passes("swizzle", "nodes = \"brokers\"\ngap = \"1s\"\nfor = \"6s\"");
     let steps = |begins: bool| -> Vec<String> {
@@ -120,6 +123,7 @@ fn a_slow_disk_slows_acknowledgements() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stalled_disk_blocks_acknowledgements_until_it_heals() {
     let outcome = assert_fault_passes("stall-disk", "node = \"brokers\"\nfor = \"7s\"");
     assert!(longest_ack_gap(&outcome) > 6.0, "{}", longest_ack_gap(&outcome));
@@ -127,12 +131,14 @@ fn a_stalled_disk_blocks_acknowledgements_until_it_heals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_stops_its_broker_until_space_is_freed() {
     let outcome = assert_fault_passes("full-disk", "node = \"broker-2\"\nfor = \"8s\"");
     assert_eq!(stop_reasons(&outcome, "broker-2"), [StopReason::Exit]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_error_stops_its_broker_until_the_disk_heals() {
     let outcome = assert_fault_passes("disk-error", "node = \"leader(orders/0)\"\nfor = \"8s\"");
     assert_eq!(stop_reasons(&outcome, "broker-1"), [StopReason::Exit]);
@@ -140,6 +146,7 @@ fn a_disk_error_stops_its_broker_until_the_disk_heals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broker_survives_a_failed_log_directory_and_regains_it_after_a_restart() {
     let two = BASE
         .replace("partitions = 1\n", "partitions = 2\n")
@@ -182,6 +189,7 @@ fn a_broker_survives_a_failed_log_directory_and_regains_it_after_a_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replaced_disk_is_filled_again_from_the_leader() {
     let outcome = assert_fault_passes("replace-disk", "node = \"broker-3\"\ndown = \"9s\"");
     let refilled = |event: &trace::Event| {
@@ -191,6 +199,7 @@ fn a_replaced_disk_is_filled_again_from_the_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bit_rot_on_a_follower_is_detected_when_it_loads_its_log() {
     let rot = "[[fault]]\nid = \"rot\"\nat = \"1s\"\nkind = \"bit-rot\"\nnode = \"broker-3\"\npartition = \"orders/0\"\ncount = 5\nfor = \"12s\"\n";
     let crash = "[[fault]]\nid = \"it\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-3\"\ndown = \"6s\"\n";
@@ -207,12 +216,14 @@ fn bit_rot_on_a_follower_is_detected_when_it_loads_its_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clock_jump_with_drift_causes_no_violation_and_heals() {
     assert_fault_passes("clock", "node = \"brokers\"\njump = \"1h\"\ndrift = \"5%\"\nfor = \"8s\"");
     assert_fault_passes("clock", "node = \"zookeepers\"\njump = \"1h\"\ndrift = \"5%\"\nback = true\nfor = \"8s\"");
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_optional_fault_is_skipped_while_too_many_brokers_are_down() {
     let first = "[[fault]]\nid = \"first\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let second = "[[fault]]\nid = \"second\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-2\"\noptional = true\nmax_down = 1\n";
@@ -223,6 +234,7 @@ fn an_optional_fault_is_skipped_while_too_many_brokers_are_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_postponed_fault_begins_once_the_broker_is_back_in_every_isr() {
     let first = "[[fault]]\nid = \"first\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\ndown = \"6s\"\n";
     let second = "[[fault]]\nid = \"second\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-2\"\ndown = \"5s\"\noptional = true\nmax_down = 1\n";
@@ -237,6 +249,7 @@ fn a_postponed_fault_begins_once_the_broker_is_back_in_every_isr() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn overlapping_faults_never_start_a_node_that_another_holds_down() {
     let crash = "[[fault]]\nid = \"crash\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-2\"\ndown = \"9s\"\n";
     let disk = "[[fault]]\nid = \"disk\"\nat = \"2s\"\nkind = \"full-disk\"\nnode = \"broker-2\"\nfor = \"3s\"\noptional = true\n";
@@ -251,6 +264,7 @@ fn overlapping_faults_never_start_a_node_that_another_holds_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_disk_of_a_stopped_broker_can_be_replaced() {
     let crash = "[[fault]]\nid = \"crash\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-3\"\ndown = \"12s\"\n";
     let disk = "[[fault]]\nid = \"disk\"\nat = \"9s\"\nkind = \"replace-disk\"\nnode = \"broker-3\"\ndown = \"6s\"\n";
@@ -265,6 +279,7 @@ fn replacing_a_leaders_disk_causes_no_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_starts_once_a_fault_has_created_its_topic() {
     let service = r#"[[topic]]
 name = "later"

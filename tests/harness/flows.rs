@@ -49,6 +49,7 @@ fn assert_verdict(outcome: &Outcome, verdict: Verdict, text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_duplicate_names_the_kill_and_is_the_same_without_a_trace() {
     let plan = billing(&[EXACTLY_ONCE]);
     let [traced, untraced] = [Mode::Full, Mode::None]
@@ -103,6 +104,7 @@ fn records_of_aborted_transactions_are_no_inputs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn inputs_that_retention_deleted_make_the_flow_vacuous_and_their_outputs_are_not_unexpected() {
     let retention = r#"topic.orders.config={ retention.ms = "20s", segment.ms = "5s" }"#;
     let outcome = run(&billing(&[retention, "cluster.config.log.retention.check.interval.ms=1s"]));

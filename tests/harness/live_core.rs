@@ -81,6 +81,7 @@ fn a_leader_outside_the_core_that_keeps_its_session_is_reported_as_an_exemption(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_inside_the_core_is_healed() {
     let core = r#"["broker-1", "broker-2", "zk-1", "zk-2"]"#;
     let outcome = run(core, "kind = \"isolate\"\nnode = \"broker-1\"\nexcept = \"broker-3\"");

@@ -75,6 +75,7 @@ fn assert_passes_without_loss(outcome: &Outcome) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_scenario_passes_both_simulated_and_on_real_sockets() {
     let plan = plan();
     let simulated = run(&plan);

@@ -127,6 +127,7 @@ const NOT_RERUN_WITH_KRAFT: [&str; 13] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
     let of_kafka = PLAIN.iter().filter(|name| !name.starts_with("rabbitmq/") && !name.starts_with("activemq/"));
     for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
@@ -177,8 +178,9 @@ fn assert_control_runs_are_clean(name: &str) {
 }
 
 macro_rules! scenarios {
-    ($($test:ident: $name:literal,)*) => {
+    ($($(#[$attribute:meta])* $test:ident: $name:literal,)*) => {
         $(#[test]
+        $(#[$attribute])*
         fn $test() {
             assert_variants_match_snapshots($name);
         })*
@@ -190,8 +192,9 @@ macro_rules! scenarios {
 /// Defines tests for scenarios that expect a violation: the digest must match, and the control run must have no
 /// violation.
 macro_rules! caught {
-    ($($test:ident: $name:literal,)*) => {
+    ($($(#[$attribute:meta])* $test:ident: $name:literal,)*) => {
         $(#[test]
+        $(#[$attribute])*
         fn $test() {
             assert_variants_match_snapshots($name);
             assert_control_runs_are_clean($name);
@@ -203,6 +206,7 @@ macro_rules! caught {
 
 scenarios! {
     mail: "mail",
+    #[ignore = "slow"]
     mail_on_three_brokers: "mail-on-three-brokers",
     broker_outage_is_invisible: "broker-outage-is-invisible",
     broker_outage_outlasts_delivery_timeout: "broker-outage-outlasts-delivery-timeout",
@@ -228,6 +232,7 @@ scenarios! {
     compaction: "compaction",
     commit_modes: "commit-modes",
     nearest_replica: "nearest-replica",
+    #[ignore = "slow"]
     exactly_once: "exactly-once",
     flows: "flows",
     duplicates_after_restart: "duplicates-after-restart",
@@ -235,8 +240,11 @@ scenarios! {
     more_partitions: "more-partitions",
     new_address: "new-address",
     disk_fails: "disk-fails",
+    #[ignore = "slow"]
     rolling_update_with_reassignment: "rolling-update-with-reassignment",
+    #[ignore = "slow"]
     throttled_reassignment: "throttled-reassignment",
+    #[ignore = "slow"]
     client_libraries: "client-libraries",
     rabbitmq_mail: "rabbitmq/mail",
     rabbitmq_classic_or_quorum: "rabbitmq/classic-or-quorum",
@@ -266,6 +274,7 @@ caught! {
     fast_failover_divergence: "flaws/fast-failover-divergence",
     hw_truncation_divergence: "flaws/hw-truncation-divergence",
     same_leader_skip_truncate: "flaws/same-leader-skip-truncate",
+    #[ignore = "slow"]
     epoch_not_cached_on_election: "flaws/epoch-not-cached-on-election",
     unfenced_fetch: "flaws/unfenced-fetch",
     stale_epoch_response: "flaws/stale-epoch-response",
@@ -327,6 +336,7 @@ caught! {
     lso_off_by_one: "flaws/lso-off-by-one",
     eos_zombie_by_rebalance: "flaws/eos-zombie-by-rebalance",
     stale_generation_commit: "flaws/stale-generation-commit",
+    #[ignore = "slow"]
     aborted_list_misfilter: "flaws/aborted-list-misfilter",
     seq_reuse_across_abort: "flaws/seq-reuse-across-abort",
     late_produce_joins_next_txn: "flaws/late-produce-joins-next-txn",
@@ -402,6 +412,7 @@ fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {
 
 /// Runs only a few seeds of each scenario; sweeps run thousands.
 #[test]
+#[ignore = "slow"]
 fn every_chaos_scenario_passes_on_its_first_seeds() {
     let mut names = BTreeSet::new();
     collect(&file("scenarios/chaos"), "chaos/", &mut names);
@@ -417,6 +428,7 @@ fn every_chaos_scenario_passes_on_its_first_seeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_regression_plan_passes() {
     let folder = file("scenarios/regressions");
     let entries = std::fs::read_dir(&folder).into_iter().flatten();

@@ -53,6 +53,7 @@ fn the_story_of_a_rolling_restart_has_the_time_of_each_stop_and_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_digest_of_many_restarts_is_short_and_does_not_depend_on_the_schedule() {
     let digest = run("rolling-restart", None).digest.render(false);
     assert!(digest.lines().count() <= 12, "{digest}");
@@ -62,6 +63,7 @@ fn a_digest_of_many_restarts_is_short_and_does_not_depend_on_the_schedule() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_story_summarises_an_internal_topic_after_the_user_topics() {
     let outcome = run("flapping-coordinator", None);
     // The digest shows only net changes, and every partition may be back on its first leader.

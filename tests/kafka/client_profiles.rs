@@ -18,6 +18,7 @@ fn violates(outcome: &Outcome, oracle: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_kafka_4_a_late_end_of_transaction_tears_only_the_transactions_of_version_1_clients() {
     for (library, is_torn) in [("librdkafka", true), ("java-3", true), ("java-4", false)] {
         let client = format!("producer.shop.client='{library}'");
@@ -49,6 +50,7 @@ fn javas_producer_continues_after_a_lost_sequence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_records_within_the_poll_interval_cause_no_redelivery_with_librdkafka() {
     let set = ["consumer.mail-service.client='librdkafka'", "expect.violation=[]"];
     let outcome = outcome("scenarios/hazards/slow-poll.toml", &set);

@@ -39,6 +39,7 @@ fn assert_fails(outcome: &Outcome, expected_reason: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_idempotence_a_rolling_restart_leaves_more_records_than_were_sent() {
     let outcome = run_case("retries-store-twice", &[]);
     assert_passes(&outcome);
@@ -50,6 +51,7 @@ fn without_idempotence_a_rolling_restart_leaves_more_records_than_were_sent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_oracle_listed_by_name_reports_even_what_the_configuration_permits() {
     assert_fails(&run_case("retries-store-twice", &[r#"expect.always=["duplicate"]"#]), "duplicate: orders/");
     // Nothing is deleted in this scenario, so the retention oracle is vacuous.
@@ -57,6 +59,7 @@ fn an_oracle_listed_by_name_reports_even_what_the_configuration_permits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_whose_buffer_is_full_is_blocked_at_every_partition() {
     let outcome = run_case("one-dead-partition", &[]);
     assert_fails(&outcome, "blocked(single/");
@@ -65,6 +68,7 @@ fn a_producer_whose_buffer_is_full_is_blocked_at_every_partition() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_sites_with_a_witness_keep_their_leaders_and_lose_nothing() {
     let outcome = run_case("two-sites-and-a-witness", &[]);
     assert_passes(&outcome);
@@ -92,6 +96,7 @@ fn a_group_reads_nothing_when_one_broker_cannot_hold_the_offsets_topic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_that_retention_deletes_unread_fail_the_run_unless_allowed() {
     let outcome = run_case("retention-overtakes-a-group", &[]);
     assert_fails(&outcome, "deleted unread: retention.ms=20s");

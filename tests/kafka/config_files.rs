@@ -242,6 +242,7 @@ fn serve_warns_of_other_nodes_and_of_settings_that_it_does_not_apply() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
     let cases = Cases::new("harmless");
     let planned =
@@ -324,6 +325,7 @@ fn a_replication_factor_that_was_raised_later_does_not_change_the_offsets_topic(
 }
 
 #[test]
+#[ignore = "slow"]
 fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
     let base = fs::read_to_string(file("tests/cases/input/base.toml")).unwrap();
     for metadata in ["controllers = 1", "zookeepers = 1"] {

@@ -116,11 +116,13 @@ fn contains(bytes: &[u8], part: &[u8]) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kraft_directory_of_a98499a_opens_with_its_records_offsets_and_transactions() {
     assert_opens_with_all_data("a98499a-kraft", KRAFT);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_group_of_a98499a_keeps_its_offsets_when_it_converts_to_the_consumer_protocol() {
     let folder = unpack("a98499a-kraft", "conversion");
     let (serving, bootstrap) = start(&folder, &format!("{KRAFT} --brokers 2"));
@@ -147,11 +149,13 @@ fn a_group_of_a98499a_keeps_its_offsets_when_it_converts_to_the_consumer_protoco
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_zookeeper_directory_of_a98499a_opens_with_its_records_offsets_and_transactions() {
     assert_opens_with_all_data("a98499a-zookeeper", ZOOKEEPER);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_of_53c3105_opens_with_its_records_and_offsets() {
     let folder = unpack("53c3105-zookeeper", "whole");
     let (serving, bootstrap) = start(&folder, &format!("{ZOOKEEPER} --brokers 2"));
@@ -161,6 +165,7 @@ fn a_directory_of_53c3105_opens_with_its_records_and_offsets() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn options_that_do_not_fit_a_directory_without_manifest_are_refused() {
     for (archive, own, other) in [
         ("53c3105-zookeeper", ZOOKEEPER, KRAFT),
@@ -177,6 +182,7 @@ fn options_that_do_not_fit_a_directory_without_manifest_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn added_brokers_and_log_directories_keep_the_data_and_are_required_afterwards() {
     for (archive, kind) in [("a98499a-zookeeper", ZOOKEEPER), ("a98499a-kraft", KRAFT)] {
         let folder = unpack(archive, "grown");
@@ -209,6 +215,7 @@ fn foreign_files_and_unknown_manifests_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_replaces_only_a_trace_that_no_process_is_writing() {
     let folder = unpack("a98499a-kraft", "trace");
     fs::write(folder.0.join("server.properties"), "num.partitions=2\n").unwrap();
@@ -246,12 +253,14 @@ fn assert_readable_when_ready_after_a_kill(name: &str, options: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_kraft_cluster_is_ready_only_when_all_records_can_be_read() {
     let sessions = "--set broker.session.timeout.ms=3000 --set broker.heartbeat.interval.ms=500";
     assert_readable_when_ready_after_a_kill("killed-kraft", &format!("--controller-port 0 --controllers 1 {sessions}"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_zookeeper_cluster_is_ready_only_when_all_records_can_be_read() {
     let sessions = "--set zookeeper.session.timeout.ms=3000";
     assert_readable_when_ready_after_a_kill(

@@ -7,6 +7,7 @@ use trace::{EventKind, Mode, Name};
 use crate::support::plan;
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_reads_everything_without_naming_its_idle_partitions() {
     let plan = plan("../tests/cases/many-idle-partitions", 1, None, &Options::default());
     let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();

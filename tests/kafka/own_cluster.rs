@@ -81,6 +81,7 @@ Topic:audit\tPartitionCount:1\tReplicationFactor:1\tConfigs:
 ";
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
     let folder = Folder::new("topics");
     // Pasting on Windows or from a document changes the line endings and the column separators.
@@ -113,6 +114,7 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_with_files_can_be_repeated_as_printed() {
     let folder = Folder::new("properties-again");
     let output = with_files(&folder, "run", &["--trace", "none"]);
@@ -152,6 +154,7 @@ fn an_invalid_properties_line_is_reported_with_file_and_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_thousand_new_partitions_have_their_leaders_within_a_second() {
     for metadata in ["zookeepers = 1", "controllers = 3"] {
         let text = format!(

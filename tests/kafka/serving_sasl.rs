@@ -54,6 +54,7 @@ fn is_served(mut stream: TcpStream) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_users_only_a_client_that_has_logged_in_to_a_broker_is_served() {
     let zookeeper = ["--zookeepers", "1", "--zookeeper-port", "0"];
     let mut challenges = Vec::new();
@@ -77,6 +78,7 @@ fn with_users_only_a_client_that_has_logged_in_to_a_broker_is_served() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_size_limit_before_a_login_applies_to_the_declared_length_and_ends_with_the_login() {
     let folder = Folder::new("serving-sasl-limit");
     let (serving, ready) = start(&folder, &[&KRAFT, &USER]);
@@ -90,6 +92,7 @@ fn the_size_limit_before_a_login_applies_to_the_declared_length_and_ends_with_th
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_users_a_login_and_a_request_that_is_not_served_each_get_a_line_with_the_remedy() {
     let folder = Folder::new("serving-sasl-without");
     let (serving, ready) = start(&folder, &[&KRAFT]);

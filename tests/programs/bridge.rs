@@ -18,6 +18,7 @@ routes = [{ method = "POST", path = "/charge/*", status = 201, body = "done", la
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_that_exits_with_status_0_has_finished_and_its_run_repeats() {
     let script = Script::new("finished", "./client produce a b c; od -N8 -x /dev/urandom; pwd; ls -A", PRODUCER);
     let first = script.run();
@@ -28,6 +29,7 @@ fn a_producer_that_exits_with_status_0_has_finished_and_its_run_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_become_plain_text_and_facts() {
     let script = r"./client produce a; printf 'paid 1\r\n\033[32mpaid\033[0m 2\n\377\n'; printf '%03000d paid 3\n' 0 >&2; printf 'paid 4'";
     let run = run("lines", script, &format!("{PRODUCER}facts = {{ paid = 'paid (\\d)$' }}"));
@@ -36,6 +38,7 @@ fn lines_become_plain_text_and_facts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_gets_its_env_and_changes_only_copies_of_its_files() {
     let text =
         "./client produce a; echo $B $TZ ${SECRET-unset} $TMPDIR; echo more >> app.sh.db; cat app.sh.db $UP; : >> $1";
@@ -50,6 +53,7 @@ fn a_program_gets_its_env_and_changes_only_copies_of_its_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_addresses_and_protocols_cost_the_connection_and_are_named_once() {
     let script = r"for i in 1 2; do ./client ping db 5432; done; ./client ping broker-1 9094
         printf '\026\003\001\002' | ./client send broker-1 9092
@@ -66,6 +70,7 @@ fn other_addresses_and_protocols_cost_the_connection_and_are_named_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stub_responds_by_its_routes_and_each_request_is_a_fact() {
     let script = r"./client produce a
         printf 'POST /charge/1 HTTP/1.1\r\nContent-Length: 2\r\n\r\nhiPOST /charge/2 HTTP/1.1\r\n\r\nGET /x HTTP/1.1\r\n\r\nx y z\r\n' > requests
@@ -78,6 +83,7 @@ fn a_stub_responds_by_its_routes_and_each_request_is_a_fact() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_waits_while_its_peer_does_not_read_and_loses_nothing() {
     let script = r"./client produce a; sleep 4
         { printf 'POST /charge/1 HTTP/1.1\r\nContent-Length: 6000000\r\n\r\n'; head -c 6000000 /dev/zero | tr '\0' x; echo written >&2; } |
@@ -94,6 +100,7 @@ fn a_write_waits_while_its_peer_does_not_read_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_cannot_be_started_is_bad_input() {
     let with_command = |command: &str| PRODUCER.replace("\"sh\", \"app.sh\"", command);
     run("missing", "", &with_command("'no-such-program'"))
@@ -106,6 +113,7 @@ fn a_program_that_cannot_be_started_is_bad_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_that_forbids_ptrace_gets_advice() {
     let script = Script::new("forbidden", "", PRODUCER);
     let inner = script.command();
@@ -116,6 +124,7 @@ fn a_machine_that_forbids_ptrace_gets_advice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_spins_or_blocks_is_an_error() {
     let run = |name, text| {
         let script = Script::new(name, text, PRODUCER);
@@ -127,6 +136,7 @@ fn a_program_that_spins_or_blocks_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_a_program_ends_early_counts_no_record_as_lost() {
     let script = Script::new("early", "./client produce a; exit 1", PRODUCER);
     script.run().assert_ends(1, &["is in a crash loop"]);
@@ -136,6 +146,7 @@ fn a_run_that_a_program_ends_early_counts_no_record_as_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_never_reaches_a_broker_proves_nothing() {
     let run = run("never", "while :; do ./client ping kafka 9092; sleep 5; done", PRODUCER);
     run.assert_ends(
@@ -158,6 +169,7 @@ fn a_plan_with_a_program_is_refused_on_real_sockets_and_beside_a_rust_service() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_signal_to_odradek_ends_the_program_and_leaves_no_temporary_folder() {
     let script = Script::new("orphan", "./client spin & wait", PRODUCER);
     let processes = || {
@@ -177,10 +189,11 @@ fn a_signal_to_odradek_ends_the_program_and_leaves_no_temporary_folder() {
         let mut command = crate::support::command(&script.path("service"), &[name, "s.toml"]);
         command.args(if name == "sweep" { &["--seeds", "1"][..] } else { &[] });
         command.env("TMPDIR", script.path("tmp")).env("ODRADEK_SPIN_SECONDS", "60").process_group(0);
-        let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        let child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         wait_for(2);
         assert!(Command::new("sh").args(["-c", &format!("kill {signal}{}", child.id())]).status().unwrap().success());
-        child.wait().unwrap();
+        // The worker removes the folders, and may outlive both the command and the program. Its exit closes the pipe.
+        child.wait_with_output().unwrap();
         wait_for(0);
         assert_eq!(fs::read_dir(script.path("tmp")).unwrap().count(), 0, "{name} {signal}");
     }

@@ -73,6 +73,7 @@ fn retries_repeat_the_same_request_until_a_partition_heals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_open_requests_of_a_killed_caller_are_uncertain() {
     let kill = fault("kind = 'kill-client'\nnode = 'browser-0'\ndown = '1s'");
     let run = run("caller-killed", "", &format!("{SCENARIO}{kill}"));
@@ -80,6 +81,7 @@ fn the_open_requests_of_a_killed_caller_are_uncertain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_beyond_the_bound_are_left_out_and_those_open_at_the_end_are_uncertain() {
     let scenario = SCENARIO.replace("500ms", "60s").replace("5/s", "30/s") + "timeout = '60s'";
     let run = run("caller-bound", "", &scenario);
@@ -88,6 +90,7 @@ fn requests_beyond_the_bound_are_left_out_and_those_open_at_the_end_are_uncertai
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_caller_without_a_2xx_response_proves_nothing() {
     let run = run("caller-refused", "", &SCENARIO.replace("}/orders", "}/closed"));
     run.assert_ends(1, &["50 with 403", "proved nothing: caller browser", "50 got status 403 with `Log in first`"]);

@@ -31,6 +31,7 @@ fn read(script: &Script, path: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story() {
     let script = Script::new("cli-output", WORKS, &format!("{PRODUCER}{PAUSE}"));
     let screen = assert_status(&script, "run service/s.toml --trace none", 0);
@@ -51,6 +52,7 @@ fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_users_file_with_the_name_of_the_output_is_kept() {
     let script = Script::new("cli-own-file", "./client produce a", PRODUCER);
     assert_status(&script, "run service/s.toml", 0);
@@ -60,6 +62,7 @@ fn a_users_file_with_the_name_of_the_output_is_kept() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_replays_from_another_folder_and_names_a_changed_file() {
     let script = Script::new("cli-replay", WORKS, PRODUCER);
     script.run().assert_ends(0, &[]);
@@ -71,6 +74,7 @@ fn a_run_replays_from_another_folder_and_names_a_changed_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_resumes_only_over_results_of_the_same_program() {
     let script = Script::new("cli-resume", WORKS, PRODUCER);
     let sweep = |status| assert_status(&script, "sweep service/s.toml --seeds 1..3 --jobs 1", status);
@@ -98,6 +102,7 @@ fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_program_is_bad_input_and_leaves_no_results() {
     let script = Script::new("cli-missing", "", &PRODUCER.replace("\"sh\"", "\"./missing\""));
     fs::write(script.path("service/plan.toml"), format!("seed = 1\n{}", read(&script, "service/s.toml"))).unwrap();
@@ -114,6 +119,7 @@ fn a_missing_program_is_bad_input_and_leaves_no_results() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_explains_a_program_that_prints_the_real_inode_of_a_pipe() {
     let script = Script::new("cli-check", "./client produce a; readlink /proc/self/fd/1", PRODUCER);
     let text = assert_status(&script, "check service/s.toml --seeds 1..2", 1);

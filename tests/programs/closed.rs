@@ -10,6 +10,7 @@ producer = [{ name = "app", queue = "mail", command = ["sh", "app.sh"] }]
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn missed_heartbeats_and_an_incomplete_handshake_are_named() {
     // The header, Connection.StartOk, Connection.TuneOk with a heartbeat of 1 s, and Connection.Open.
     let script = r"

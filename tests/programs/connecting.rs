@@ -17,3 +17,12 @@ fn a_connect_without_a_timeout_fails_after_127_seconds_or_succeeds_at_a_later_sy
         assert_eq!(run.lines(), [seconds], "{}", run.text);
     }
 }
+
+#[test]
+fn beside_kafka_a_request_to_a_stub_survives_a_partition_of_half_a_minute() {
+    let script = r"./client produce a; sleep 4; printf 'GET /a HTTP/1.1\r\n\r\n' | ./client send api 80 | grep -c 200";
+    let rest = "[[stub]]\nname = 'api'\nroutes = [{}]
+        [[fault]]\nstep = { service = 'app', before = 'GET /a to api' }\nkind = 'partition'\nfrom = 'app'\nto = 'api'\nfor = '30s'";
+    let scenario = super::script::PRODUCER.replace("12s", "40s") + rest;
+    assert_eq!(run("long-partition", script, &scenario).lines(), ["1"]);
+}

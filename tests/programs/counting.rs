@@ -17,6 +17,7 @@ fn scenario(callers: &str, status: u16, flow_keys: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_request_of_two_callers_is_one_input_unless_something_distinguishes_them() {
     let twice = |name, keys: &str, flow_keys| {
         run(name, "", &scenario(&format!("{{ name = 'a', {keys} }}, {{ name = 'b', {keys} }}"), 200, flow_keys))
@@ -38,6 +39,7 @@ fn a_redirect_is_accepted_only_if_the_caller_lists_its_status() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_row_of_init_is_no_output_and_reading_it_changes_no_data() {
     let scenario = "phases = { warmup = '2s', chaos = '1s', settle = '2s' }
         producer = [{ name = 'app', command = ['echo', 'did start'], facts = { did = 'did (.+)' } }]

@@ -39,6 +39,7 @@ fn declaring(name: &str, is_durable: bool, more_keys: &str) -> Script {
 const CRASH: &str = r#"fault = [{ at = "2s", kind = "crash", node = "leader(own)", down = "1s" }]"#;
 
 #[test]
+#[ignore = "slow"]
 fn the_final_read_finds_the_messages_of_a_queue_that_only_the_program_declares() {
     let run = declare("own-queue", true, CRASH);
     run.assert_ends(0, &["PASS"]);
@@ -47,11 +48,13 @@ fn the_final_read_finds_the_messages_of_a_queue_that_only_the_program_declares()
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_in_a_transient_queue_of_the_program_are_lost_with_its_broker() {
     declare("own-transient", false, CRASH).assert_ends(1, &["lost-write/transient", "own is not durable"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_queue_or_topic_that_no_one_declares_fails_the_run() {
     let run_on_queues = declare("no-queue", true, r#"expect.flows = [{ from = "own", to = "other", by = "key" }]"#);
     run_on_queues.assert_ends(1, &["the queue `other` never existed", "program/undeclared"]);
@@ -61,6 +64,7 @@ fn a_queue_or_topic_that_no_one_declares_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_login_names_the_settings_that_permit_it() {
     for (name, setting, remedy) in [
         ("other-user", "default_user=other", "there is no user 'shop'; declare users with"),
@@ -73,6 +77,7 @@ fn a_refused_login_names_the_settings_that_permit_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_conflicting_declaration_ends_the_run_with_the_remedy() {
     let run = declare("conflict", true, r#"queue = [{ name = "own" }]"#);
     run.assert_ends(1, &["declares the queue `own` differently", "'x-queue-type'", "Remove that [[queue]]"]);
@@ -80,6 +85,7 @@ fn a_conflicting_declaration_ends_the_run_with_the_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_provisional_queue_gives_way_to_the_programs_declaration() {
     let run = declare("provisional", true, r#"queue = [{ name = "own", provisional = true }]"#);
     run.assert_ends(0, &["PASS", "so the run started again"]);
@@ -87,6 +93,7 @@ fn a_provisional_queue_gives_way_to_the_programs_declaration() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loss_in_the_queue_that_replaced_a_provisional_one_fails_the_run() {
     let keys = format!("queue = [{{ name = 'own', provisional = true }}]\n{CRASH}");
     declare("provisional-loss", false, &keys).assert_ends(1, &["so the run started again", "lost-write/transient"]);

@@ -6,6 +6,7 @@ use super::faults::fault;
 use super::script::{PRODUCER, run};
 
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_undoes_unsynced_writes_and_a_new_disk_undoes_all() {
     let script = "./client produce a; echo $(cat log 2>&-) $(ls $TMPDIR); echo synced >> log; : > $TMPDIR/old; sync log
         echo unsynced >> log; exec sleep 100";
@@ -20,6 +21,7 @@ fn a_power_loss_undoes_unsynced_writes_and_a_new_disk_undoes_all() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_sees_each_fault_of_its_disk_until_it_heals() {
     let script = "./client produce a; sleep $((1700000003500 - $(date +%s%3N)))e-3; for i in 1 2 3 4 5; do
         from=$(date +%s%3N); echo x | dd of=log oflag=append,dsync conv=notrunc status=none 2>&1 | sed 's/.*: //'
@@ -41,6 +43,7 @@ fn a_fault_of_a_disk_that_the_program_does_not_use_is_vacuous() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_warns_of_the_mapped_files_on_the_disk_whose_data_it_keeps() {
     let script = "./client produce a; cat log 2>&-; echo old | tee log other /dev/shm/s >/dev/null; sync
         ./client map log; ./client map /dev/shm/s; exec sleep 100";

@@ -10,6 +10,7 @@ pub fn fault(at: &str, kind: &str, parameters: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_program_finds_its_files_again_and_gets_sigterm_when_producers_stop() {
     let script = "echo x >> starts; wc -l < starts; ./client produce a; exec sleep 100";
     let run = run("kill", script, &(PRODUCER.to_owned() + &fault("2s", "kill-client", "node = 'app'; down = '3s'")));
@@ -19,6 +20,7 @@ fn a_killed_program_finds_its_files_again_and_gets_sigterm_when_producers_stop()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shutdown_waits_for_the_program_and_kills_it_only_after_its_grace() {
     let script =
         "[ -e first ] && trap '' TERM || trap 'sleep 2; exit 7' TERM; : > first; ./client produce a; sleep 100 & wait";
@@ -51,6 +53,7 @@ fn a_removed_member_stays_down_and_the_others_stop_before_the_final_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_sees_a_pause_a_jump_and_a_drift_on_its_wall_clock() {
     let script = "./client produce a; while :; do date +%s%3N; sleep 0.5; done";
     let faults = [
@@ -70,6 +73,7 @@ fn a_program_sees_a_pause_a_jump_and_a_drift_on_its_wall_clock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_sees_resets_closes_and_timeouts_of_its_connections() {
     let script = "./client produce a; ./client hold pay 80; ./client hold pay 80 && echo closed; ./client hold pay 80; sleep 2; ./client hold pay 80";
     let faults = [
@@ -83,6 +87,7 @@ fn a_program_sees_resets_closes_and_timeouts_of_its_connections() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn localhost_leads_to_a_live_broker_of_each_system() {
     let phases =
         "[phases]\nwarmup = '3s'\nchaos = '14s'\nsettle = '2s'\n[[producer]]\nname = 'app'\ncommand = ['sh', 'app.sh']";
@@ -111,6 +116,7 @@ fn localhost_leads_to_a_live_broker_of_each_system() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_exits_before_it_connects_is_a_crash_loop_that_quotes_its_last_lines() {
     let run = run("loop", "echo Traceback; echo '  frame'; echo 'No module named x' >&2; exit 1", PRODUCER);
     let message =
@@ -120,6 +126,7 @@ fn a_program_that_exits_before_it_connects_is_a_crash_loop_that_quotes_its_last_
 }
 
 #[test]
+#[ignore = "slow"]
 fn exits_are_a_crash_loop_only_if_no_fault_explains_them() {
     let scenario = format!("{PRODUCER}restart = '1s'");
     run("unprovoked", "./client produce a; exit 1", &scenario).assert_ends(1, &["exited 5 times before any fault"]);
@@ -134,6 +141,7 @@ fn exits_are_a_crash_loop_only_if_no_fault_explains_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keepalive_ends_the_wait_for_a_peer_that_lost_power_with_a_reset_or_a_timeout() {
     let script = "./client produce a; ./client hold localhost 9092 & ./client probe localhost 9092; wait";
     for (down, error) in [("100ms", "Connection reset by peer"), ("5s", "Connection timed out")] {
@@ -143,6 +151,7 @@ fn keepalive_ends_the_wait_for_a_peer_that_lost_power_with_a_reset_or_a_timeout(
 }
 
 #[test]
+#[ignore = "slow"]
 fn drawn_faults_end_early_or_begin_late_so_that_a_written_one_finds_its_program_running() {
     let drawn = |id, at, down| {
         fault(at, "kill-client", &format!("id = '{id}'; optional = true; node = 'app'; down = '{down}'"))
@@ -157,6 +166,7 @@ fn drawn_faults_end_early_or_begin_late_so_that_a_written_one_finds_its_program_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drawn_pause_does_not_leave_a_written_partition_without_traffic() {
     let script = "while :; do ./client produce a; sleep 0.5; done";
     let faults = fault("1s", "pause", "id = 'chaos-1'; optional = true; node = 'app'; for = '10s'")

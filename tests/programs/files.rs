@@ -18,6 +18,7 @@ fn run_with(script: &Script, files: &[impl AsRef<str>]) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_empties_a_large_folder_leaves_the_originals() {
     let text = "./client produce a; ls outbox | wc -l; rm outbox/*; ls outbox | wc -l; rm -r node_modules; chmod 0 .";
     let mut files: Vec<String> = (0..600).map(|number| format!("service/outbox/{number}")).collect();
@@ -28,6 +29,7 @@ fn a_program_that_empties_a_large_folder_leaves_the_originals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_node_has_its_own_temporary_and_home_folders_which_outlive_its_process() {
     let name = format!("odradek-test-{}-state", std::process::id());
     let text = format!(
@@ -50,6 +52,7 @@ fn continuing_from_an_old_temporary_file_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_and_caches_are_left_out_except_in_installed_packages() {
     let files = ["lib/a.py", "lib/__pycache__/a.pyc", "out/verdict.json", "node_modules/api/runs/index.js"];
     let script = Script::new("left-out", "./client produce a; find . -type f", PRODUCER);

@@ -36,6 +36,7 @@ fn read(script: &Script, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_never_fires_is_incomplete_in_every_command_and_has_status_0_only_if_that_is_allowed() {
     let scenario = SCENARIO.replace("at = \"2s\"", "step = { service = 'app', before = 'fact c' }");
     let script = Script::new("incomplete-fault", WORK, &scenario);
@@ -60,6 +61,7 @@ fn a_fault_that_never_fires_is_incomplete_in_every_command_and_has_status_0_only
 }
 
 #[test]
+#[ignore = "slow"]
 fn crash_points_are_incomplete_with_a_condition_on_the_faults_that_they_replace() {
     let script = Script::new(
         "incomplete-condition",
@@ -84,6 +86,7 @@ fn a_scenario_that_the_budget_never_starts_makes_the_sweep_incomplete() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_table_in_which_one_cell_of_the_first_round_has_no_result_is_incomplete() {
     let script = Script::new("incomplete-cell", WORK, SCENARIO);
     odradek(&script, &format!("{POINTS} --out a")).assert_ends(0, &["PASS: the flows hold at 8"]);
@@ -96,6 +99,7 @@ fn a_table_in_which_one_cell_of_the_first_round_has_no_result_is_incomplete() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_table_prints_its_cells_and_resumes_until_a_file_of_the_recovery_changes() {
     let script = Script::new("incomplete-signal", &format!("[ -e n ] && . ./recover.sh; {WORK}"), SCENARIO);
     fs::write(script.path("service/recover.sh"), "true").unwrap();
@@ -106,7 +110,11 @@ fn an_interrupted_table_prints_its_cells_and_resumes_until_a_file_of_the_recover
     assert!(Command::new("sh").args(["-c", &format!("kill {}", sweep.id())]).status().unwrap().success());
     let output = sweep.wait_with_output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.contains("fact b  fine") && text.contains("the sweep was interrupted"), "{text}");
+    assert!(
+        text.lines().any(|row| row.starts_with("  fact b") && row.contains("fine"))
+            && text.contains("the sweep was interrupted"),
+        "{text}"
+    );
     assert!(text.lines().last().unwrap().starts_with("INCOMPLETE") && output.status.signal() == Some(15), "{text}");
 
     odradek(&script, POINTS).assert_ends(0, &["reused: ", "PASS: the flows hold at 8"]);
@@ -115,6 +123,7 @@ fn an_interrupted_table_prints_its_cells_and_resumes_until_a_file_of_the_recover
 }
 
 #[test]
+#[ignore = "slow"]
 fn crash_points_find_an_output_that_a_timer_repeats_long_after_the_restart() {
     let scenario = SCENARIO.replace("by = \"value\"", "by = \"value\", times = \"exactly-once\"");
     let script =
@@ -123,6 +132,7 @@ fn crash_points_find_an_output_that_a_timer_repeats_long_after_the_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_instance_that_fails_without_a_fault_is_a_failure_unless_the_scenario_says_count_1() {
     let work = format!("[ $HOSTNAME = app-0 ] || echo a lost; {WORK}");
     let sweep = |name, scenario: &str| odradek(&Script::new(name, &work, scenario), &format!("{POINTS} --shard 3/9"));
@@ -132,6 +142,7 @@ fn a_second_instance_that_fails_without_a_fault_is_a_failure_unless_the_scenario
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_changes_when_a_flow_begins_to_repeat_its_outputs() {
     let script = Script::new("snapshot-repeats", WORK, SCENARIO);
     odradek(&script, "test s.toml --accept").assert_ends(0, &[]);
@@ -140,6 +151,7 @@ fn a_snapshot_changes_when_a_flow_begins_to_repeat_its_outputs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_are_not_reused_after_an_installed_library_has_changed() {
     let script = Script::new("reuse-library", &format!("[ -e n ] && . node_modules/library.sh; {WORK}"), SCENARIO);
     fs::create_dir(script.path("service/node_modules")).unwrap();

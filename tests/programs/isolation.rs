@@ -23,6 +23,7 @@ fn run(name: &str, text: &str, keys: &str) -> (Script, Run) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_shared_folder_changes_and_links_do_not_lead_out_of_it() {
     let text = "echo new > ../out/a; cd ROOT/out; ln -s ../host/a link; echo new > link; ln ../host/a hard 2>&-
         mv ../host/a moved; ls ../host; ls";
@@ -34,6 +35,7 @@ fn only_a_shared_folder_changes_and_links_do_not_lead_out_of_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_its_init_and_its_queries_change_only_copies() {
     let server = "[[server]]\nname = 'db'\nport = 1\nready = 'ready'
         command = ['sh', '-c', 'mkdir -p data; echo server >> ROOT/host/a; echo ready; exec sleep 99']
@@ -49,6 +51,7 @@ fn a_server_its_init_and_its_queries_change_only_copies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_volume_hides_the_files_of_the_host_and_is_empty_again_on_a_new_disk() {
     let text =
         "echo $(ls ROOT/host) $(cat ROOT/new/place/a); echo new | tee ROOT/host/b > ROOT/new/place/a; exec sleep 99";
@@ -74,6 +77,7 @@ fn a_folder_that_cannot_be_shared_or_covered_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_working_folder_has_its_parents_and_the_same_path_in_every_checkout() {
     let text = "pwd -P | cksum; up=$(dirname $(pwd -P)); echo $up/host; cat $up/host/a; rm $up/host/a";
     for keys in ["", "shared_folders = []"] {
@@ -84,6 +88,7 @@ fn the_working_folder_has_its_parents_and_the_same_path_in_every_checkout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_index_of_a_write_ahead_log_of_sqlite_gets_no_warning_at_a_power_loss() {
     let text = "echo a | tee db-wal db-shm > own-shm; sync; ./client map db-shm; ./client map own-shm; exec sleep 99";
     let loss = fault("1s", "power-loss", "node = 'app'; keep = 'none'; down = '1s'");

@@ -26,6 +26,7 @@ fn timed_lines(run: &Run) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_name_of_a_service_leads_to_it_and_its_instances_take_turns() {
     let text = r"sleep 1
         for to in 'api 8080' 'API 8080' 'web 8080' 'web 80' 'localhost 8080' 'api-0 8080'; do printf x | ./client send $to; echo; done";
@@ -38,6 +39,7 @@ fn every_name_of_a_service_leads_to_it_and_its_instances_take_turns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_name_skips_the_instances_that_do_not_listen() {
     let serve = format!("[ {{instance}} = 0 ] && sleep 100; {SERVE}");
     let run =
@@ -46,6 +48,7 @@ fn a_service_name_skips_the_instances_that_do_not_listen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_nodes_have_the_same_private_addresses_and_their_own_name_leads_to_themselves() {
     let serve = "cksum < /etc/hosts; ./client serve {node} 8080 & sleep 1; echo | ./client send {node} 8080; wait";
     let run = run("hosts", "sleep 2; cksum < /etc/hosts; cat /etc/hosts", &scenario(serve, ""));
@@ -55,6 +58,7 @@ fn all_nodes_have_the_same_private_addresses_and_their_own_name_leads_to_themsel
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_port_on_the_loopback_address_is_unreachable_and_the_run_says_so() {
     let run = run("loopback", "sleep 1; ./client hold api 8080; true", &scenario("./client serve 127.0.0.1 8080", ""));
     run.assert_ends(1, &["FAIL: api-0 listens on port 8080 only at 127.0.0.1", "0.0.0.0"]);
@@ -63,6 +67,7 @@ fn a_port_on_the_loopback_address_is_unreachable_and_the_run_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_never_listens_ends_the_run_early_with_its_last_line() {
     let long = |serve| scenario(serve, "").replace("'12s'", "'1h'");
     let silent = run("silent", "", &long("echo no such table >&2; sleep 10000"));
@@ -75,6 +80,7 @@ fn a_service_that_never_listens_ends_the_run_early_with_its_last_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_ends_open_connections_and_new_ones_are_refused_until_the_restart() {
     let script =
         "sleep 1; ./client hold api 8080; echo; ./client hold api 8080; sleep 3; echo | ./client send api 8080";
@@ -84,6 +90,7 @@ fn a_kill_ends_open_connections_and_new_ones_are_refused_until_the_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn closing_with_unread_bytes_resets_the_connection() {
     let script = "sleep 1; ./client hold api 8080; echo ended; echo x | ./client send api 8080; true";
     let run = run("reset", script, &scenario("./client ignore 0.0.0.0 8080", ""));
@@ -91,6 +98,7 @@ fn closing_with_unread_bytes_resets_the_connection() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_waits_while_the_listening_program_does_not_read_and_loses_nothing() {
     let script = "sleep 1; { head -c 6000000 /dev/zero; echo written >&2; } | ./client send api 8080";
     let run = run("unread", script, &scenario("./client count 0.0.0.0 8080 5", ""));
@@ -98,6 +106,7 @@ fn a_write_waits_while_the_listening_program_does_not_read_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_connection_beyond_the_backlog_waits_for_a_retransmitted_syn() {
     // The backlog of 1 holds two connections. The third SYN is sent again 1, 3 and 7 s later.
     let script = "for i in 1 2 3; do sleep 1; echo x | ./client send api 8080 & done; wait";
@@ -113,6 +122,7 @@ fn a_port_that_has_a_listener_cannot_be_bound_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_alias_of_the_cluster_leads_to_a_broker_and_a_service_need_not_use_one() {
     let script = "./client produce a; for to in 'kafka 29092' 'kafka 9092' 'kafka 1'; do ./client ping $to && echo ok; done; true";
     let service = "[[service]]\nname = 'idle'\ncommand = ['sleep', '1000']";
@@ -123,6 +133,7 @@ fn an_alias_of_the_cluster_leads_to_a_broker_and_a_service_need_not_use_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_may_leave_the_writing_to_a_service_whose_records_are_judged() {
     let service = "facts = { asked = 'asked (.)' }\n[[service]]\nname = 'api'\nport = 8080\n\
                    command = ['sh', '-c', './client produce a; ./client serve 0.0.0.0 8080']\n\

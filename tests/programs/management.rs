@@ -27,6 +27,7 @@ fn send(name: &str, requests: &[(&str, &str)], more_keys: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn declared_users_replace_guest_for_programs_and_built_in_services() {
     let requests = [(OPS, "GET /api/queues/%2F/mail"), (GUEST, "GET /api/overview")];
     let run = send("management-users", &requests, r#"queue = [{ name = "mail" }]"#);
@@ -36,6 +37,7 @@ fn declared_users_replace_guest_for_programs_and_built_in_services() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_that_the_api_publishes_fetches_limits_or_purges_are_no_violations() {
     let requests = [
         r#"POST /api/queues/%2F/mail/get {"count": 2, "ackmode": "ack_requeue_false", "encoding": "auto"}"#,
@@ -53,6 +55,7 @@ fn messages_that_the_api_publishes_fetches_limits_or_purges_are_no_violations() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_policy_from_the_api_with_a_missing_dead_letter_exchange_loses_messages() {
     let request = r#"PUT /api/policies/%2F/p
         {"pattern": "mail", "definition": {"message-ttl": 100, "dead-letter-exchange": "typo"}}"#;

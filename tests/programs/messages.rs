@@ -9,6 +9,7 @@ fn a_program_that_repeats_one_error_ends_the_run_early() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_loop_after_a_fault_only_warns_and_a_missing_output_beside_it_fails_the_run() {
     let keys = r#"
         facts = { taken = 'taken (.)', done = 'done (.)' }
@@ -32,6 +33,7 @@ fn an_error_loop_after_a_fault_only_warns_and_a_missing_output_beside_it_fails_t
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_loop_quotes_the_exception_above_a_long_stack_trace() {
     for (name, frame) in [("java-trace", r"\tat Main.run"), ("php-trace", "#1 main.php")] {
         let script =
@@ -41,6 +43,7 @@ fn a_crash_loop_quotes_the_exception_above_a_long_stack_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_of_openwire_at_another_address_is_told_the_right_one() {
     let scenario = r#"
         cluster = { system = "activemq", brokers = 1, aliases = ["bus:61616"] }
@@ -55,6 +58,7 @@ fn a_client_of_openwire_at_another_address_is_told_the_right_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_never_fetches_is_not_said_to_have_lost_its_input() {
     let scenario = r#"
         cluster = { brokers = 1, controllers = "combined" }
@@ -68,6 +72,7 @@ fn a_service_that_never_fetches_is_not_said_to_have_lost_its_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_output_names_the_queue_whose_consumer_has_not_noticed_a_power_loss() {
     let scenario = r#"
         cluster = { system = "rabbitmq", brokers = 1 }

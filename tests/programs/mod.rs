@@ -23,6 +23,7 @@ mod passwords;
 mod producers;
 mod recovery;
 mod refusals;
+mod requests;
 mod sasl;
 mod script;
 mod servers;

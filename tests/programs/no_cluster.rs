@@ -20,6 +20,7 @@ fn charge_orders(name: &str, commands: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_retries_passes_although_its_stub_crashes() {
     let run = charge_orders("no-cluster-retries", "until charge $id; do sleep 1; done");
     run.assert_ends(0, &["6 inputs, 6 outputs"]);

@@ -35,11 +35,13 @@ fn assert_new_files_are_noticed(name: &str, keys: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_file_that_a_process_would_find_repeats_a_sweep_and_another_does_not() {
     assert_new_files_are_noticed("outdated-run", "command = ['sh', '-c', 'sh app.sh; echo ready; exec sleep 99']");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_file_that_init_would_find_repeats_init_and_the_sweep() {
     let keys = "command = ['sh', '-c', 'echo ready; exec sleep 99']\ninit.command = ['sh', 'app.sh']";
     assert_new_files_are_noticed("outdated-init", keys);

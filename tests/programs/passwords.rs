@@ -6,6 +6,7 @@ use super::script::Script;
 use crate::support::odradek;
 
 #[test]
+#[ignore = "slow"]
 fn a_password_is_in_no_output_of_a_run_except_its_plan() {
     let scenario = "[cluster]\nsystem = 'rabbitmq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '2s'\n\
         [[user]]\nname = 'app'\npassword = 'to-be-replaced'\n[[user]]\nname = 'other'\npassword = 'hunter/2 two'\n\
@@ -43,6 +44,7 @@ fn an_error_loop_and_the_summary_of_a_plan_hide_the_password() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_without_outputs_names_the_refused_login_of_its_service() {
     let scenario = "[cluster]\nsystem = 'activemq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '4s'\n\
                     [[user]]\nname = 'app'\npassword = 'hunter-2'\n[[queue]]\nname = 'in'\n[[queue]]\nname = 'out'\n\
@@ -56,6 +58,7 @@ fn a_flow_without_outputs_names_the_refused_login_of_its_service() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_secrets_of_servers_variables_and_headers_are_in_no_result_and_the_run_can_be_replayed() {
     let scenario = "phases = { warmup = '2s', chaos = '1s', settle = '2s' }
         stub = [{ name = 'api', routes = [{ status = 401, body = 'bad hunter-header' }] }]

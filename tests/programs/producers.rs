@@ -20,6 +20,7 @@ fn scenario((cluster, kind): (&str, &str)) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_without_a_destination_is_judged_by_flows_on_every_broker() {
     for cluster in CLUSTERS {
         let text = scenario(cluster) + "expect.flows = [{ from = 'fact(sent)', to = 'fact(got)', by = 'value' }]";

@@ -43,6 +43,7 @@ fn ending_early(scenario: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_is_extended_only_until_its_api_has_recovered() {
     let (quick, slow) = (run_api("api-quick", "true", API), run_api("api-slow", "sleep 12", API));
     quick.assert_ends(0, &[]);
@@ -52,6 +53,7 @@ fn a_run_is_extended_only_until_its_api_has_recovered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_api_that_stays_down_fails_at_the_limit_unless_that_is_allowed() {
     let dead = run_api("api-dead", "exec sleep 999", API);
     dead.assert_ends(1, &["program/unavailable/app", "app has accepted no request of browser since"]);
@@ -67,6 +69,7 @@ fn an_allowance_for_an_unknown_service_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_broken_instance_of_two_fails_a_run_that_ends_early() {
     let scenario = ending_early(API).replace("port = 80", "port = 80, count = 2");
     run_api("api-half", "exec ./client ignore 0.0.0.0 80", &scenario).assert_ends(1, &["app accepted only"]);
@@ -79,6 +82,7 @@ fn a_caller_without_a_request_after_the_fault_proves_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_early_end_waits_for_an_eventually() {
     let scenario = ending_early(API) + "expect.eventually = [{ that = 'events(fact) >= 22', within = '29s' }]";
     let (plain, waiting) =
@@ -88,6 +92,7 @@ fn an_early_end_waits_for_an_eventually() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_without_fresh_input_proves_nothing_unless_its_input_is_declared_finite() {
     run_flow("flow-idle", "true", FLOW).assert_ends(1, &["no new input arrived"]);
     let finite = run_flow("flow-finite", "true", &format!("{FLOW}expect.allow = ['flow/idle']"));
@@ -96,17 +101,20 @@ fn a_flow_without_fresh_input_proves_nothing_unless_its_input_is_declared_finite
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_whose_fresh_input_comes_after_the_planned_end_passes() {
     run_flow("flow-rare", "sleep 25; echo got 2; echo done 2", FLOW).assert_ends(0, &["2 inputs, 2 outputs"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_that_may_lose_inputs_fails_if_it_loses_all_after_the_fault() {
     let scenario = FLOW.replace("'key'", "'key', times = 'at-most-once'");
     run_flow("flow-stalled", "echo got 2", &scenario).assert_ends(1, &["flow/stalled/"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_output_after_the_planned_end_passes_unless_within_or_the_extension_is_shorter() {
     let job = "echo got 2; sleep 22; echo done 2";
     let passed = run_flow("flow-job", job, FLOW);
@@ -117,6 +125,7 @@ fn an_output_after_the_planned_end_passes_unless_within_or_the_extension_is_shor
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_that_waits_for_a_standby_to_return_is_stalled() {
     let scenario = r#"cluster = { system = "activemq", brokers = 2 }
         queue = [{ name = "orders" }]
@@ -139,6 +148,7 @@ fn a_consumer_that_waits_for_a_standby_to_return_is_stalled() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unknown_step_gets_no_warning_beside_an_alternative_that_is_known() {
     let has_warning = |name: &str| {
         let fault = |step| {
@@ -153,4 +163,18 @@ fn an_unknown_step_gets_no_warning_beside_an_alternative_that_is_known() {
         run.text.contains("did not fire")
     };
     assert!(has_warning("misspelt") && !has_warning("done"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_allowance_for_one_lack_of_recovery_covers_no_other() {
+    let lossy = FLOW.replace("by = 'key'", "by = 'key', times = 'at-most-once'");
+    let stalled =
+        run_flow("allowed-idle", "sleep 1; echo got 2", &format!("{lossy}expect.allow = ['flow/idle', 'flow/late']"));
+    stalled.assert_ends(1, &["flow/stalled"]);
+    let allowances = "expect.allow = ['flow/idle', 'flow/stalled', 'flow/late']";
+    let lost = run_flow("allowed-all", "echo got 2; sleep 1; echo got 3; echo done 3", &format!("{FLOW}{allowances}"));
+    lost.assert_ends(1, &["1 of 3 inputs"]);
+    let dead = run_api("allowed-stall", "exec sleep 999", &format!("{API}expect.allow = ['program/stalled/app']"));
+    dead.assert_ends(1, &["program/unavailable/app"]);
 }

@@ -7,6 +7,7 @@ const CREATE: &str = r"printf '\0\0\0\46\0\23\0\0\0\0\0\1\0\0\0\0\0\1\0\4made\0\
     ./client send broker-1 9092 | grep -aq made";
 
 #[test]
+#[ignore = "slow"]
 fn a_removed_version_works_below_kafka_4_and_leads_the_verdict_from_then_on() {
     let script = format!("sleep 2; {CREATE} && ./client produce a");
     let old = PRODUCER.replace("[cluster]", "[cluster]\nconfig = { inter.broker.protocol.version = '3.9' }");

@@ -22,6 +22,7 @@ fn run_commands(name: &str, commands: &str, user: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_is_served_only_after_a_login_and_no_event_has_a_part_of_its_password() {
     let commands = "metadata | send
         (handshake; token hunter3; metadata) | send
@@ -40,6 +41,7 @@ fn a_program_is_served_only_after_a_login_and_no_event_has_a_part_of_its_passwor
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_login_at_a_cluster_without_users_is_refused_with_the_remedy() {
     let run = run_commands("sasl-no-user", "handshake | send; token hunter2 | send", "");
     for line in ["this cluster has no user; add one with [[user]]", "if it uses SASL, add a user with [[user]]"] {

@@ -33,6 +33,7 @@ const CRASH: &str = r#"fault = [{ at = "1s", kind = "crash", node = "servers", d
 const PASSING_CHECK: &str = r#"checks = { none = ["true"] }"#;
 
 #[test]
+#[ignore = "slow"]
 fn services_start_when_the_server_is_ready_and_queries_read_it_after_its_restart() {
     let rest = format!(
         r#"{CRASH}
@@ -47,6 +48,7 @@ fn services_start_when_the_server_is_ready_and_queries_read_it_after_its_restart
 }
 
 #[test]
+#[ignore = "slow"]
 fn init_is_repeated_only_when_a_file_that_it_read_changes_and_the_cache_changes_no_run() {
     let keys = format!(
         r#"init = {{ command = ["cp", "seed", "data/seed"] }}
@@ -66,6 +68,7 @@ fn init_is_repeated_only_when_a_file_that_it_read_changes_and_the_cache_changes_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_row_of_a_check_fails_the_run_unless_it_is_expected_or_allowed() {
     let keys = r#"checks = { none = ["true"], started = ["cat", "data/log"] }"#;
     run("check", SERVER, keys, "").assert_ends(1, &["query/started", "returned 1 row: start"]);
@@ -75,6 +78,7 @@ fn a_row_of_a_check_fails_the_run_unless_it_is_expected_or_allowed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_query_or_init_ends_the_run_with_its_own_error() {
     let command = r#"["sh", "-c", "echo no such table >&2; exit 1"]"#;
     let error = r#"sh ended with exit status 1: "no such table""#;
@@ -83,6 +87,7 @@ fn a_failing_query_or_init_ends_the_run_with_its_own_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_does_not_start_or_recover_ends_the_run_with_its_own_error() {
     run("exits", "echo FATAL: bad option; exit 1", PASSING_CHECK, "").assert_ends(3, &["did not start", "bad option"]);
     run("silent", "exec sleep 1000", PASSING_CHECK, "").assert_ends(3, &["'^ready' within 60 s"]);

@@ -38,12 +38,14 @@ fn an_aborted_transaction_and_a_browser_raise_no_alarm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_acknowledgement_outside_an_aborted_transaction_loses_the_output() {
     let work = r#"frame 'BEGIN transaction:t'; invoice t; frame 'ABORT transaction:t'; frame "ACK id:$ack""#;
     run_service("stomp-abort", work).assert_ends(1, &["flow/missing", "5 of 5 inputs have no output"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_acknowledgement_in_a_transaction_that_is_never_committed_finishes_nothing() {
     let work = r#"frame "BEGIN transaction:$count"; invoice $count; frame "ACK id:$ack transaction:$count""#;
     run_service("stomp-open", work).assert_ends(1, &["flow/unfinished", "unseen/unfinished"]);

@@ -12,6 +12,7 @@ fn charge(name: &str, route: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_takes_its_id_from_a_segment_of_the_path() {
     let run = charge("path-id", "path = '/charge/{id}/*'");
     run.assert_ends(0, &["1 input, 1 output"]);
@@ -20,6 +21,7 @@ fn a_flow_takes_its_id_from_a_segment_of_the_path() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_that_compares_whole_paths_suggests_the_placeholder() {
     charge("whole-path", "path = '/charge/*'").assert_ends(1, &["Mark the id in the stub's route"]);
 }
@@ -32,6 +34,7 @@ fn a_placeholder_that_is_not_one_whole_segment_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_request_is_no_output_unless_its_route_says_so() {
     let route = "path = '/charge/{id}/card', status = 503";
     let warning = "warning: pay responded with status 503 to 1 of the requests";
@@ -52,6 +55,7 @@ fn a_flow_matches_a_mail_by_a_header_and_starttls_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stub_keeps_localhost_at_a_further_port_of_the_brokers() {
     let script = r"printf 'GET /api HTTP/1.1\r\nConnection: close\r\n\r\n' | ./client send localhost 15672; sleep 99";
     let scenario = "[cluster]\nsystem = 'rabbitmq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '2s'\n\

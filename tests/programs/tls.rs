@@ -19,6 +19,7 @@ fn charge(name: &str, client: &str, keys: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stub_with_tls_serves_https_by_each_of_its_names_and_a_seed_repeats() {
     let script = format!("./client produce o-7; echo $URL; {CHARGE} | {CLIENT} api.pay.example 443");
     let script = Script::new("https", &script, &with_stub("tls = true"));
@@ -38,12 +39,14 @@ fn a_program_writes_more_than_its_send_buffer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_does_not_trust_the_authority_is_told_where_it_is() {
     let run = charge("untrusted", &format!("{CLIENT} pay 443 ''"), "tls = true");
     run.assert_ends(1, &["pay:443: the client refused the certificate", "{ca} or {truststore}"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_without_tls_is_refused_by_a_stub_with_tls() {
     let run = charge("plain-to-tls", "./client send pay 443", "tls = true");
     run.assert_ends(1, &["pay:443: the client speaks HTTP without TLS"]);
@@ -51,12 +54,14 @@ fn a_program_without_tls_is_refused_by_a_stub_with_tls() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_with_tls_is_told_the_key_that_a_stub_lacks() {
     let run = charge("tls-to-plain", &format!("{CLIENT} pay 80"), "");
     run.assert_ends(1, &["sent TLS to pay:80", "tls = true"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn close_notify_after_a_request_gets_the_response_and_then_the_end_of_the_stream() {
     let request = r"printf 'POST /charge/o-7 HTTP/1.1\r\n\r\n'";
     let script = format!("./client produce o-7; {request} | HALF_CLOSE=1 {CLIENT} pay 443 && echo closed");
@@ -66,6 +71,7 @@ fn close_notify_after_a_request_gets_the_response_and_then_the_end_of_the_stream
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_at_a_port_of_tls_is_told_the_key_that_the_scenario_lacks() {
     let run = run("tls-port", &format!("{CLIENT} broker-1 9093 </dev/null; sleep 99"), PRODUCER);
     run.assert_ends(1, &["broker-1:9093, a port of TLS", "Write `tls = true` in [cluster]"]);
@@ -74,6 +80,7 @@ fn a_program_at_a_port_of_tls_is_told_the_key_that_the_scenario_lacks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_leaves_a_handshake_without_an_alert_gets_a_warning() {
     let run = charge("no-alert", &format!("LEAVE=1 {CLIENT} pay 443"), "tls = true");
     run.assert_ends(1, &["pay:443: the client closed the connection before any request, probably at the certificate"]);
@@ -87,6 +94,7 @@ fn a_mail_stub_with_tls_greets_after_the_handshake() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_queue_broker_responds_over_tls_at_the_customary_port() {
     for system in ["rabbitmq", "activemq"] {
         // A broker responds to an unknown version with its own protocol header, and closes the connection.

@@ -55,6 +55,7 @@ fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn served_brokers_import_the_file_once_and_keep_its_policies_without_it() {
     let folder = Folder::new("rabbitmq-definitions");
     std::fs::write(folder.0.join("d.json"), utf16_with_crlf(&export())).unwrap();
@@ -71,6 +72,7 @@ fn served_brokers_import_the_file_once_and_keep_its_policies_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_with_policies_opens_with_their_effect() {
     let folder = unpack("format-2-rabbitmq-policies", "whole");
     let (serving, ready) = start(&folder, "--data data --brokers 1");

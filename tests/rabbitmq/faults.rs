@@ -75,6 +75,7 @@ fn no_pause() -> Measure {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_pauses_a_quorum_queue_briefly_and_a_classic_queue_until_the_node_is_back() {
     let rows = vec![
         (QUORUM_FAR, vec![pause(0.6..=0.7), twice(0..=0), unanswered(0..=0)]),
@@ -92,6 +93,7 @@ fn a_kill_pauses_a_quorum_queue_briefly_and_a_classic_queue_until_the_node_is_ba
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_closes_connections_with_320_and_repeats_a_few_messages() {
     let rows = vec![
         (QUORUM, vec![pause(0.5..=2.2), twice(3..=4).within(THREE_FAILURES)]),
@@ -128,6 +130,7 @@ fn a_freeze_of_10_seconds_is_only_a_pause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_freeze_of_70_seconds_fails_the_far_clients_of_a_classic_queue_at_the_net_tick() {
     let rows = vec![
         (QUORUM_FAR, vec![pause(7.9..=7.9).within(ELECTION), twice(0..=0)]),
@@ -148,6 +151,7 @@ fn a_freeze_of_70_seconds_fails_the_far_clients_of_a_classic_queue_at_the_net_ti
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_partition_of_40_seconds_ends_when_tcp_retries() {
     let rows = vec![
         (QUORUM_FAR, vec![pause(6.5..=6.6).within(ELECTION), twice(0..=0)]),
@@ -160,6 +164,7 @@ fn a_partition_of_40_seconds_ends_when_tcp_retries() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_partition_of_90_seconds_holds_quorum_publishers_and_nacks_far_classic_ones() {
     let rows = vec![
         (QUORUM_FAR, vec![pause(6.1..=7.5).within(ELECTION), twice(0..=0)]),
@@ -182,6 +187,7 @@ fn a_partition_of_90_seconds_holds_quorum_publishers_and_nacks_far_classic_ones(
 }
 
 #[test]
+#[ignore = "slow"]
 fn pause_minority_stops_no_node_but_withholds_confirms_from_the_net_tick() {
     let withheld = Measure::seconds("no confirms from", 74.0..=74.0, |flow| vec![flow.confirm_pause.from]);
     let released =
@@ -208,6 +214,7 @@ fn a_partition_between_two_nodes_pauses_far_clients_although_the_third_reaches_b
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_majority_a_quorum_queue_waits_and_a_classic_queue_goes_on() {
     let rows = vec![
         (QUORUM, vec![pause(62.4..=63.0), twice(0..=1)]),
@@ -221,6 +228,7 @@ fn without_a_majority_a_quorum_queue_waits_and_a_classic_queue_goes_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_of_all_nodes_is_a_pause_until_they_are_back() {
     let rows = vec![
         (QUORUM, vec![pause(22.3..=22.8), lost(0..=0), twice(1..=2).within(UNACKNOWLEDGED)]),

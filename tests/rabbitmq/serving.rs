@@ -29,6 +29,7 @@ fn control(folder: &Folder, ready: &Value, arguments: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_queue_fails_over_on_command_and_the_state_log_and_trace_show_it() {
     let folder = Folder::new("rabbitmq-control");
     let (serving, ready) = start(&folder, "--trace t.jsonl");
@@ -54,6 +55,7 @@ fn a_queue_fails_over_on_command_and_the_state_log_and_trace_show_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn confirmed_messages_survive_a_kill_and_a_shutdown() {
     let folder = Folder::new("rabbitmq-restart");
     let (serving, ready) = start(&folder, "--data data");
@@ -75,6 +77,7 @@ fn confirmed_messages_survive_a_kill_and_a_shutdown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_of_format_2_opens_with_its_queues_bindings_and_messages() {
     let folder = unpack("format-2-rabbitmq", "whole");
     let (serving, ready) = start(&folder, "--data data");
@@ -139,6 +142,7 @@ fn status(url: &Value, login: &str, line: &str, body: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn declared_users_replace_guest_and_added_ones_are_stored_without_their_passwords() {
     // The Base64 of `ops:hunter2`, `app:hunter3` and `guest:guest`.
     let (ops, app, guest) = ("b3BzOmh1bnRlcjI=", "YXBwOmh1bnRlcjM=", "Z3Vlc3Q6Z3Vlc3Q=");

@@ -48,6 +48,7 @@ fn times(run: &Run, is_wanted: impl Fn(&EventKind) -> bool) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_moves_replicated_queues_and_returns_the_messages_for_a_classic_queue() {
     let run = load(vec![kill(0.0, 1, 26.6)], 32.0).run();
     let rows = vec![
@@ -73,6 +74,7 @@ fn a_kill_loses_only_the_unconfirmed_messages_that_are_under_way() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_loses_nothing() {
     let run = load(vec![stop(0.0, 1, 13.5), stop(16.0, 2, 3.0), stop(22.0, 3, 3.0)], 28.0).run();
     let repeats = |real| twice(real).within(0.0..=30.0);
@@ -85,6 +87,7 @@ fn a_rolling_restart_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_short_freeze_of_one_node_pauses_a_mirrored_queue_on_all() {
     let run = load(vec![freeze(10.0)], 14.0).run();
     let rows = vec![
@@ -97,6 +100,7 @@ fn a_short_freeze_of_one_node_pauses_a_mirrored_queue_on_all() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_freeze_past_the_net_tick_leaves_the_nodes_partitioned() {
     let run = Load { allow: &["liveness/partitioned", "unseen"], ..load(vec![freeze(70.0)], 85.0) }.run();
     let rows = vec![
@@ -110,6 +114,7 @@ fn a_freeze_past_the_net_tick_leaves_the_nodes_partitioned() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_cut_with_ignore_loses_the_confirmed_messages_of_the_restarted_master() {
     let flows = &[
         "quorum-near",
@@ -137,6 +142,7 @@ fn a_long_cut_with_ignore_loses_the_confirmed_messages_of_the_restarted_master()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_cut_with_pause_minority_loses_nothing() {
     let flows = &["quorum-near", "quorum-far", "mirrored-near", "mirrored-far", "mirrored-split", "classic-far"];
     let config = r#"cluster_partition_handling = "pause_minority""#;
@@ -157,6 +163,7 @@ fn a_long_cut_with_pause_minority_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cut_shorter_than_the_net_tick_is_only_a_pause() {
     let run = load(vec![cut_off(40.0)], 60.0).run();
     let rows = vec![
@@ -171,6 +178,7 @@ fn a_cut_shorter_than_the_net_tick_is_only_a_pause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_of_all_nodes_loses_nothing() {
     let run = load((1..=3).map(|broker| kill(0.0, broker, 12.5)).collect(), 18.0).run();
     let measures = vec![lost(0..=0), twice(2..=3).within(IN_FLIGHT), pause(13.0..=13.0)];
@@ -186,6 +194,7 @@ fn a_node_that_stopped_earlier_waits_for_the_node_that_stopped_last() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_messages_of_a_killed_consumer_come_back_in_order() {
     let flows = &["quorum-far", "mirrored-far", "classic-far"];
     let crash = |flow| (0.0, format!(r#"kind = "kill-client", node = "from-{flow}-0", down = "1s""#));

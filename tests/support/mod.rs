@@ -52,7 +52,7 @@ pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
         let is_listed = plan.system.signatures().contains(signature);
         assert!(
             is_listed || !is_of_oracle,
-            "add `{signature}` to crates/plan/src/kafka/signatures.rs or queue/signatures.rs"
+            "add `{signature}` to crates/model/plan/src/kafka/signatures.rs or queue/signatures.rs"
         );
     }
 }

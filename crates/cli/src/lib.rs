@@ -66,6 +66,7 @@ pub fn main() -> ExitCode {
         }
         Err(help) => help.exit(),
     };
+    note_slow_build(&arguments.command);
     let result = dispatch(arguments.command);
     runner::interrupt::end_if_requested();
     match result {
@@ -78,6 +79,18 @@ pub fn main() -> ExitCode {
             }
             ExitCode::from(error.status() as u8)
         }
+    }
+}
+
+/// Names the fast build, if `cargo run` has started an unoptimised one for a command that simulates.
+fn note_slow_build(command: &Command) {
+    let is_cargo_run = std::env::var("CARGO_PKG_NAME").is_ok_and(|package| package == env!("CARGO_PKG_NAME"));
+    let simulates = matches!(
+        command,
+        Command::Run(_) | Command::Sweep(_) | Command::Test(_) | Command::Shrink(_) | Command::Assess(_)
+    );
+    if cfg!(debug_assertions) && is_cargo_run && simulates {
+        errln!("note: this build is not optimised; `cargo run --release` gives the same results ten times as fast");
     }
 }
 

@@ -112,6 +112,12 @@ impl BatchProgress {
         (self.label, self.done, self.total) = (label.to_owned(), 0, total);
     }
 
+    /// Prints a line above the progress bar.
+    pub fn print(&self, line: &str) {
+        let print = || errln!("{}", state::one_line(line));
+        self.bar.as_ref().map_or_else(print, |bar| bar.suspend(print));
+    }
+
     /// Counts one finished run.
     pub fn step(&mut self) {
         self.done += 1;
@@ -159,11 +165,17 @@ impl RunProgress {
 
     /// Updates the display to the run's current time.
     pub fn reached(&mut self, time: Duration) {
-        // Reading the records back after the last phase takes the clock past the planned end.
-        let reached = time.as_secs().min(self.end);
+        // An extension of settle and the final read take the clock past the planned end.
+        let reached = time.as_secs();
         let (label, end, clock_label) = (&self.label, self.end, self.clock_label);
         match &self.bar {
-            Some(bar) => bar.set_position(reached),
+            Some(bar) => {
+                bar.set_length(end.max(reached));
+                bar.set_position(reached);
+            }
+            None if reached > end => {
+                self.throttle.print(|| format!("{label}: {reached} s {clock_label}, {end} s planned"))
+            }
             None => self.throttle.print(|| format!("{label}: {reached} s of {end} s {clock_label}")),
         }
     }

@@ -90,7 +90,7 @@ fn respond(server: &mut Connection) {
 
 /// The frames of the conversation with RabbitMQ, each with its sender: `C` or `S`.
 fn recorded() -> impl Iterator<Item = (&'static str, Bytes)> {
-    include_str!("../../amqp/tests/data/v10/rabbitmq.txt").lines().map(|line| {
+    include_str!("../../brokers/amqp/tests/data/v10/rabbitmq.txt").lines().map(|line| {
         let hex = line.split(' ').nth(1).unwrap_or_default();
         let byte = |start| u8::from_str_radix(&hex[start..start + 2], 16).expect("a sample is not hexadecimal");
         (&line[..1], (0..hex.len()).step_by(2).map(byte).collect())

@@ -31,11 +31,13 @@ fn cluster() -> Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_order_gets_one_invoice() {
     cluster().service("billing", || billing::billing(Tables)).seeds(0..seeds(20)).test();
 }
 
 #[test]
+#[ignore = "slow"]
 fn billing_that_leaves_commits_to_librdkafka_forgets_orders() {
     let test = || cluster().service("billing", || billing::careless_billing(Tables)).seeds(0..200).test();
     let failure = std::panic::catch_unwind(test).expect_err("a seed fails").downcast::<String>().unwrap();

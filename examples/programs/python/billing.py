@@ -29,7 +29,6 @@ while True:
     if order is None:
         continue
     if order.error():
-        print("cannot read orders:", order.error())
-        continue
+        raise KafkaException(order.error())  # after some errors, only a new consumer fetches again
     invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
     producer.produce("invoices", invoice, order.key(), on_delivery=check_delivery)

@@ -3,7 +3,7 @@ import json
 from collections.abc import Callable
 from dataclasses import asdict
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaException, Producer
 
 from mail import Mail
 
@@ -42,6 +42,9 @@ class Kafka:
         try:
             while True:
                 record = consumer.poll(1)
+                # librdkafka does not ask for its offsets again after this error, and then never fetches.
+                if record is not None and record.error() and record.error().name() == "NOT_COORDINATOR":
+                    raise KafkaException(record.error())
                 if record is not None and not record.error():
                     handle(Mail(**json.loads(record.value())))
                     consumer.store_offsets(record)

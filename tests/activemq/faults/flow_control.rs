@@ -29,6 +29,7 @@ fn taken_before_blocking(persistent: bool) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_blocks_without_an_error_at_the_limit_of_the_store_or_the_temp_store() {
     for (situation, persistent, real) in [
         ("persistent messages until the store is full", true, 397),

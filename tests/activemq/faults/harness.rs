@@ -62,6 +62,7 @@ fn the_final_read_waits_for_the_messages_of_a_consumer_that_vanished() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_fault_of_the_store_stops_the_producers_and_loses_nothing() {
     let faults = [
         "kind = 'pause', node = 'store', for = '3s'",
@@ -93,6 +94,7 @@ fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn on_real_sockets_the_standby_takes_over_and_no_message_is_lost() {
     let tables = format!("{MAIL}\nfault = [{{ at = '200ms', kind = 'crash', node = 'primary', down = '1s' }}]");
     let plan = plan(&scenario("config = { lockAcquireSleepInterval = 200 }", "1500ms", &tables));

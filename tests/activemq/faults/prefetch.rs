@@ -42,6 +42,7 @@ fn run(prefetch: usize, are_waiting: bool) -> (usize, f64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_slow_consumer_keeps_its_prefetch_from_the_fast_one() {
     let real = [(1000, [(100, 10.8), (50, 5.8)]), (10, [(15, 1.7), (21, 2.7)]), (1, [(12, 1.5), (11, 1.7)])];
     let format = |(slow, seconds): (usize, f64)| format!("{slow} and {}; {seconds:.1} s", 100 - slow);

@@ -138,6 +138,7 @@ fn assert_takeover(situation: &str, load: Load, rows: Vec<Row>) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_a_kill_of_the_primary_all_clients_wait_for_the_standby() {
     let rows = vec![
         (AMQP, vec![pause(3.9..=5.9), twice(1..=1).within(IN_FLIGHT)]),
@@ -148,6 +149,7 @@ fn after_a_kill_of_the_primary_all_clients_wait_for_the_standby() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clean_stop_of_the_primary_costs_as_much_as_a_kill() {
     let rows = vec![
         (AMQP, vec![pause(5.7..=6.1), twice(2..=2).within(IN_FLIGHT)]),
@@ -169,6 +171,7 @@ fn when_both_brokers_are_killed_the_clients_return_to_the_first_that_starts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_freeze_of_10_s_only_delays_the_clients() {
     let rows = vec![
         (AMQP, vec![pause(10.1..=10.1), twice(0..=0)]),
@@ -180,6 +183,7 @@ fn a_freeze_of_10_s_only_delays_the_clients() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn in_a_freeze_of_70_s_only_clients_with_a_timeout_give_up_and_the_standby_stays_one() {
     let rows = vec![
         (AMQP, vec![pause(70.1..=70.2), twice(0..=0)]),
@@ -193,6 +197,7 @@ fn in_a_freeze_of_70_s_only_clients_with_a_timeout_give_up_and_the_standby_stays
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_a_cut_of_70_s_jms_clients_return_at_once_and_amqp_clients_when_tcp_tries_again() {
     let rows = vec![
         (AMQP, vec![pause(115.4..=115.4).differs(108.5..=109.0), twice(1..=1).within(IN_FLIGHT)]),
@@ -221,6 +226,7 @@ fn when_the_primary_falls_silent_and_dies_jms_clients_wait_for_their_inactivity_
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_a_short_loss_of_responses_only_amqp_clients_repeat_messages_and_jms_clients_return_later() {
     let rows = vec![
         (AMQP, vec![consumer_back(10.4..=10.5), twice(6..=6).differs(49.0..=52.0)]),

@@ -131,7 +131,8 @@ fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String>
     let text = format!("`{}` has no effect", key.name);
     let is_warned = plan.warnings().iter().any(|warning| warning.message.contains(&text));
     require(is_warned == expected, || match expected {
-        true => "not applied, and the parser does not warn: see crates/scenario/src/kafka/warnings/unapplied.rs".into(),
+        true => "not applied, and the parser does not warn: see crates/model/scenario/src/kafka/warnings/unapplied.rs"
+            .into(),
         false => "the case names an effect, but the parser warns that there is none".into(),
     })
 }

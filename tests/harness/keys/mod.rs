@@ -17,7 +17,7 @@
 //! in a request. So a case names the events that become more or less frequent, or occur sooner or later. A control run,
 //! in which only the schedule changes, must not show that effect.
 //!
-//! `ODRADEK_KEYS=retention cargo test -p odradek-tests keys::` runs the cases whose `SECTION/KEY` contains that text.
+//! `ODRADEK_KEYS=retention .ci/slow-tests keys::` runs the cases whose `SECTION/KEY` contains that text.
 //! Separate several texts with commas.
 
 mod case;
@@ -60,21 +60,25 @@ fn assert_cases_match_keys(system: System) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_key_of_a_table_has_its_effect() {
     assert_effects(System::Kafka, |group| group == Group::Table);
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_parameter_of_a_fault_has_its_effect() {
     assert_effects(System::Kafka, |group| group == Group::Fault);
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_setting_of_brokers_and_zookeeper_has_its_effect() {
     assert_effects(System::Kafka, |group| matches!(group, Group::Setting(Scope::Broker | Scope::ZooKeeper)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_setting_of_topics_clients_and_groups_has_its_effect() {
     assert_effects(System::Kafka, |group| {
         matches!(group, Group::Setting(Scope::Topic | Scope::Producer | Scope::Consumer | Scope::Group))
@@ -82,21 +86,25 @@ fn every_setting_of_topics_clients_and_groups_has_its_effect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_key_of_a_rabbitmq_scenario_has_its_effect() {
     assert_effects(System::RabbitMq, |group| matches!(group, Group::Table | Group::Fault));
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_setting_and_queue_argument_of_rabbitmq_has_its_effect() {
     assert_effects(System::RabbitMq, |group| matches!(group, Group::Setting(_) | Group::QueueArgument));
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_key_of_an_activemq_scenario_has_its_effect() {
     assert_effects(System::ActiveMq, |group| matches!(group, Group::Table | Group::Fault));
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_setting_of_activemq_has_its_effect() {
     assert_effects(System::ActiveMq, |group| matches!(group, Group::Setting(_)));
 }
@@ -118,6 +126,7 @@ fn activemq_starts_with_the_least_and_with_the_largest_values_that_a_scenario_ac
 
 /// Retention of 100 or 200 days cannot matter in a run of seconds, but the cluster stores the value.
 #[test]
+#[ignore = "slow"]
 fn a_value_that_is_only_stored_changes_the_fingerprint_but_does_not_count_as_an_effect() {
     let (cases, key) = (Cases::load(System::Kafka), catalogue::find("topic-config/retention.ms"));
     let case = |effect: &str| Case::parse(&format!("from = \"100d\"\nto = \"200d\"\n{effect}"));
@@ -133,6 +142,7 @@ fn a_value_that_is_only_stored_changes_the_fingerprint_but_does_not_count_as_an_
 
 /// The cases show that the parser accepts every key of the catalogue. This test shows that it accepts no other.
 #[test]
+#[ignore = "slow"]
 fn every_table_refuses_the_keys_that_the_catalogue_lists_only_elsewhere() {
     System::ALL.iter().copied().for_each(assert_foreign_keys_are_refused);
 }
@@ -203,6 +213,7 @@ fn a_setting_of_one_broker_does_not_reach_the_controllers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn more_network_loss_makes_records_slower_until_the_run_does_not_pass() {
     let text = std::fs::read_to_string(file("tests/cases/verdict/network-loss.toml")).expect("the scenario exists");
     let [none, some, most] = ["0%", "20%", "99%"].map(|loss| {

@@ -59,6 +59,7 @@ fn wrong_results(plan: &Plan, harms: &[Harm]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_allowance_of_every_system_has_a_row() {
     for system in System::ALL {
         let allowed: Vec<String> = rows(*system).into_iter().flat_map(|(_, plan)| plan.expect.allow).collect();
@@ -69,6 +70,7 @@ fn every_allowance_of_every_system_has_a_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unrelated_harm_beside_an_allowance_fails_the_run_and_is_named() {
     let rows: Vec<(String, Plan)> = System::ALL.iter().copied().flat_map(rows).collect();
     assert!(SAMPLE.iter().all(|(name, _)| rows.iter().any(|(row, _)| row == name)), "the sample names a missing row");

@@ -24,6 +24,7 @@ fn wrong_results(Generated { label, text }: &Generated, seed: u64, harms: &[Harm
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_harm_fails_the_run_and_is_named_on_every_system() {
     let mut wrong = Vec::new();
     for seed in take(1..=8, 1) {

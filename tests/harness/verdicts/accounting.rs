@@ -78,6 +78,7 @@ fn lost_disks() -> impl Strategy<Value = String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_lost_disks_the_lost_records_are_those_acknowledged_and_not_read_at_the_end() {
     let config = Config { cases: 32, failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
@@ -108,6 +109,7 @@ fn records_of_a_topic_that_the_controllers_forgot_are_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_of_a_topic_that_a_fault_deletes_are_counted_as_deleted() {
     let delete = "[[fault]]\nat = '20s'\nkind = 'delete-topic'\ntopic = 't'\nrecreate = '2s'\n";
     for set in [&[][..], &["cluster.controllers=3"]] {
@@ -119,6 +121,7 @@ fn records_of_a_topic_that_a_fault_deletes_are_counted_as_deleted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn retention_counts_as_loss_only_when_a_clock_jump_triggers_it_early() {
     let set = [
         "topic.t.config={ retention.ms = '30s', segment.ms = '5s' }",
@@ -142,6 +145,7 @@ fn records_unreadable_at_the_end_are_lost_even_without_the_liveness_oracle() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn aborted_records_are_counted_with_their_reason() {
     let requested = outcome("all-aborted", "", &["producer.p.aborts='30%'"]);
     let aborted = requested.record.records.aborted;
@@ -158,6 +162,7 @@ fn aborted_records_are_counted_with_their_reason() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn readers_after_the_64th_are_judged_record_by_record() {
     let mut readers = "[phases]\nwarmup = '5s'\nchaos = '15s'\nsettle = '20s'\n\
                        [[consumer]]\nname = 'early'\ncount = 64\ntopics = ['t']\nconfig = { auto.offset.reset = 'earliest' }\n"

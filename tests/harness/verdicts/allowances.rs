@@ -60,11 +60,13 @@ fn a_stray_log_does_not_hide_a_flaw_that_loses_committed_records() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_update_metadata_request_does_not_hide_a_stuck_consumer() {
     assert_fails_with(&case("stuck-consumer-after-late-metadata", &[]), "liveness/poison-record");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clock_that_went_back_delays_an_assignment_only_from_kafka_4_3() {
     for earlier in ["4.0", "4.1", "4.2"] {
         assert_verdict(&run(&case("clock-on-kafka-4-1", &[&version(earlier)])), Verdict::Pass, &[]);
@@ -73,12 +75,14 @@ fn a_clock_that_went_back_delays_an_assignment_only_from_kafka_4_3() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clock_that_went_back_delays_the_assignment_of_a_share_group() {
     let violations = run(&row("clock-went-back", &[])).record.violations;
     assert!(violations.iter().any(|it| it.summary.contains("group jobs waits for the wall-clock")), "{violations:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_marker_ends_the_next_transaction_only_before_kafka_4_2_or_with_transactions_version_1() {
     let repeated = "transaction-atomicity/marker/undecided/repeated";
     assert_fails_with(&row("late-marker", &[&version("4.1")]), repeated);

@@ -133,6 +133,7 @@ fn a_scenario_may_select_with_regex_and_converted_strings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rate_above_that_of_one_connection_is_named_before_and_after_the_run_and_the_suggested_count_passes() {
     let name = "rate-above-one-connection";
     let warning = warnings(name, &[]);

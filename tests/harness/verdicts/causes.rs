@@ -5,6 +5,7 @@ use sim::Verdict;
 use super::{assert_verdict, outcome};
 
 #[test]
+#[ignore = "slow"]
 fn a_transaction_timeout_above_the_brokers_limit_is_named_even_if_another_producer_works() {
     let timeout = "transaction = 5\nconfig = { transaction.timeout.ms = '20m' }\n";
     let second = format!("[[producer]]\nname = 'q'\ntopic = 't'\nrate = '1/s'\nvalue = '1B'\n{timeout}");
@@ -21,6 +22,7 @@ fn transactions_on_one_broker_name_the_replication_factor_of_their_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_without_an_offset_names_auto_offset_reset() {
     for group in ["", "group = 'g'\n"] {
         let consumer =
@@ -31,12 +33,14 @@ fn a_consumer_without_an_offset_names_auto_offset_reset() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_that_is_stuck_at_a_corrupt_batch_names_the_checksum() {
     let parts = ["reader-0 cannot read orders/0 at offset", "CORRUPT_MESSAGE", "checksum"];
     assert_verdict(&outcome("corrupt-record", "", &[]), Verdict::Fail, &parts);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_session_timeout_that_the_coordinator_refuses_names_its_bounds() {
     let consumer = "[[consumer]]\nname = 'c'\ngroup = 'g'\ntopics = ['t']\n\
                     config = { session.timeout.ms = '2s', heartbeat.interval.ms = '500ms' }\n";

@@ -7,6 +7,7 @@ use super::{assert_verdict, outcome};
 const CASE: &str = "flow-with-dead-letter-topic";
 
 #[test]
+#[ignore = "slow"]
 fn an_input_in_the_dead_letter_topic_is_dead_lettered() {
     assert_verdict(&outcome(CASE, "", &[]), Pass, &["1 dead-lettered as `allow` permits"]);
     assert_verdict(&outcome(CASE, "", &["expect.allow=[]"]), Fail, &["`o-5`", "c dead-lettered it to d"]);

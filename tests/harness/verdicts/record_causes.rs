@@ -30,6 +30,7 @@ fn auto_commit_loses_the_record_in_progress_with_librdkafka_and_not_with_java() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeats_after_fencing_name_the_instance_id_and_not_idempotence() {
     let scenario = Scenario::parse("fenced", include_str!("../../cases/verdicts/members-fence-each-other.toml"));
     let plan = scenario.and_then(|it| it.resolve(7, None)).expect("the case is valid");
@@ -37,6 +38,7 @@ fn repeats_after_fencing_name_the_instance_id_and_not_idempotence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn record_that_waits_in_a_retry_topic_at_the_end_fails_the_run_with_its_delay() {
     let case = "retry-topic-with-a-long-delay";
     for fails in ["consumer.mailer.fails=[5]", "consumer.mailer.fails=[5, 50, 51, 90]"] {
@@ -88,6 +90,7 @@ fn repeat_in_a_share_group_names_the_expired_lock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_with_old_timestamps_are_lost_by_retention_unless_the_broker_sets_the_time() {
     let old = "producer.shop.timestamp_age='10d'";
     for lost in [outcome("producer-clock-ten-days-back", "", &[]), outcome("one-topic", "", &[old])] {

@@ -12,6 +12,7 @@ fn warnings(plan: &scenario::Plan) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn always_with_only_exclusions_keeps_the_other_oracles() {
     let outcome = outcome("always-minus", "", &[]);
     assert_verdict(&outcome, Verdict::Fail, &["lost-write"]);
@@ -27,6 +28,7 @@ fn always_without_an_oracle_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_in_which_no_transaction_is_committed_fails() {
     let outcome = outcome("all-aborted", "", &[]);
     assert_verdict(&outcome, Verdict::Fail, &[NOTHING, "no transaction was committed"]);
@@ -41,6 +43,7 @@ fn a_fault_that_is_over_before_the_load_fails_the_run_unless_it_is_optional() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn conditions_about_a_topic_that_no_one_writes_give_warnings_and_fail_the_run() {
     let plan = plan("unwritten-topic", "", &[]);
     let warnings = warnings(&plan);
@@ -54,6 +57,7 @@ fn conditions_about_a_topic_that_no_one_writes_give_warnings_and_fail_the_run() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_condition_that_can_fail_by_another_part_or_without_records_is_not_vacuous() {
     let set = [
         "expect.never=['leaderless(u) > 30s', 'blocked(u) > 30s or blocked(t) > 30s']",
@@ -98,6 +102,7 @@ fn a_bound_that_some_value_meets_is_not_vacuous() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn never_with_an_isr_bound_ignores_topic_creation_and_fails_when_the_isr_shrinks() {
     for set in [&[][..], &["cluster.controllers=3"]] {
         assert_verdict(&outcome("base", "[expect]\nnever = ['isr(t/*) < 2']\n", set), Verdict::Pass, &[]);
@@ -113,6 +118,7 @@ fn a_batch_that_only_javas_producer_would_split_gives_a_warning_for_librdkafka()
 }
 
 #[test]
+#[ignore = "slow"]
 fn in_never_a_star_means_any_partition_also_under_not() {
     let parts = ["never", "leaderless(t/*) > 3s", "t/0"];
     assert_verdict(&outcome("never-star", "", &[]), Verdict::Fail, &parts);

@@ -25,6 +25,7 @@ fn with_case(name: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rate_that_is_not_reached_gets_a_warning_unless_a_fault_explains_it() {
     let (case, crash) = ("rate-not-reached", "fault = [{ at = '0s', kind = 'crash', node = 'brokers' }]");
     assert_warnings(case, "", &[], &["shop did not reach its rate of 1000/s"]);
@@ -55,6 +56,7 @@ fn drawn_faults_that_hit_nothing_get_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chaos_without_a_fault_is_reported_by_run_sweep_and_merge() {
     let folder = with_case("chaos-without-faults");
     assert!(assert_status(&folder, "run s.toml --out r", 0).contains("warning: no fault of [chaos] fired"));
@@ -66,6 +68,7 @@ fn chaos_without_a_fault_is_reported_by_run_sweep_and_merge() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_merge_says_that_a_failure_is_of_an_earlier_version_of_the_file() {
     let folder = with_case("merge-after-fix");
     assert_status(&folder, "sweep s.toml --seeds 6 --out o", 1);

@@ -69,6 +69,7 @@ fn a_backlog_that_ends_with_its_consumers_connection_is_unfinished() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_that_crashes_on_a_message_fails_whether_or_not_it_restarts() {
     for set in [&[][..], &["consumer.mailer.fails_for='ever'"]] {
         assert_verdict(&outcome("queue-crash-loop", "", set), Verdict::Fail, &["crash loop", "shop-0's message 5"]);

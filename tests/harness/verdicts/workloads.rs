@@ -50,6 +50,7 @@ fn burst_that_a_blocking_producer_cannot_finish_counts_against_its_rate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_without_a_key_pass_unless_the_topic_is_compacted() {
     for client in ["producer.shop.client='java'", "producer.shop.client='librdkafka'"] {
         let set = [client, "producer.shop.keys=0", "topic.mail.config.cleanup.policy='compact'"];
@@ -103,6 +104,7 @@ fn retry_that_reorders_a_key_gets_a_warning_and_fails_if_the_scenario_names_the_
 }
 
 #[test]
+#[ignore = "slow"]
 fn services_that_share_a_group_or_a_queue_get_a_warning() {
     let case = ("two-services-in-one-group", &[][..]);
     assert_warning(&run(case, "", &[]).1, "shared-group/app", &["billing and shipping", "only a part of orders"]);

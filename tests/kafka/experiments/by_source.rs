@@ -49,6 +49,7 @@ fn eligible_leaders(version: Option<&str>, level: Option<i64>) -> Result<Plan, S
 }
 
 #[test]
+#[ignore = "slow"]
 fn eligible_leader_replicas_prevent_the_loss_only_where_kafka_has_them() {
     for (version, level, loses) in [
         (Some("3.9"), None, true),
@@ -82,6 +83,7 @@ fn a_stored_plan_for_4_0_has_eligible_leader_replicas_unless_it_states_the_level
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clean_shutdown_stays_clean_while_the_broker_waits_for_controllers() {
     let snapshots = "cluster.config.metadata.log.max.record.bytes.between.snapshots=500";
     for set in [&[][..], &[snapshots]] {
@@ -137,6 +139,7 @@ fn a_leader_without_fetches_from_a_majority_sends_end_quorum_epoch_to_both_voter
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_held_marker_does_not_delay_those_of_other_leaders() {
     let outcome = case("markers", &[]);
     assert_passes_without_loss(&outcome);
@@ -161,6 +164,7 @@ fn a_held_marker_does_not_delay_those_of_other_leaders() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_transaction_that_waits_for_the_markers_of_the_last_one_is_not_aborted() {
     let outcome = case("markers", &[]);
     assert!(

@@ -5,6 +5,7 @@ use sim::Verdict;
 use super::{assert_blocked, outcome};
 
 #[test]
+#[ignore = "slow"]
 fn reprocessing_after_a_join_depends_on_the_commit_mode_and_the_assignor() {
     let reprocessed = |set: &[&str]| {
         let outcome = outcome("join-under-load", set);
@@ -18,6 +19,7 @@ fn reprocessing_after_a_join_depends_on_the_commit_mode_and_the_assignor() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deleted_topic_blocks_an_eager_member_for_its_poll_interval() {
     let eager = outcome("delete-one-of-two-topics", &[]);
     let waited = eager.record.send_to_poll_ms.max;
@@ -32,6 +34,7 @@ fn a_deleted_topic_blocks_an_eager_member_for_its_poll_interval() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_busy_consumer_skips_the_first_records_of_a_recreated_topic() {
     let outcome = outcome("recreate-while-busy", &[]);
     assert_eq!(outcome.record.verdict, Verdict::Fail, "{}", outcome.record.reason);
@@ -40,6 +43,7 @@ fn a_busy_consumer_skips_the_first_records_of_a_recreated_topic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_that_know_one_broker_do_not_look_for_others_before_kafka_4() {
     assert_blocked(&outcome("two-brokers", &[]), "email", 29.0..=43.0);
     let rebootstraps = [
@@ -50,12 +54,14 @@ fn clients_that_know_one_broker_do_not_look_for_others_before_kafka_4() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_of_two_brokers_barely_interrupts_writes() {
     let rolling = r#"fault=[{ at = "5s", kind = "rolling-restart", nodes = "brokers", down = "3s", gap = "10s" }]"#;
     assert_blocked(&outcome("two-brokers", &[rolling]), "email", 0.0..=1.6);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_producer_that_starts_during_an_election_stores_everything_once() {
     let faults = r#"fault=[
         { at = "10s", kind = "crash", node = "broker-1", down = "30s" },
@@ -68,6 +74,7 @@ fn a_producer_that_starts_during_an_election_stores_everything_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_batch_above_the_limit_is_split_until_its_parts_fit() {
     let outcome = outcome("batch-larger-than-limit", &[]);
     let errors = &outcome.record.errors["orders"];
@@ -81,6 +88,7 @@ fn a_producer_may_have_a_million_requests_in_flight() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_running_member_resumes_at_the_end_of_a_recreated_topic() {
     let outcome = outcome("recreate", &[]);
     let skipped = outcome.record.violations.iter().filter(|it| it.signature.ends_with("/topic-created-again")).count();
@@ -95,6 +103,7 @@ fn a_running_member_resumes_at_the_end_of_a_recreated_topic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_hangs_beyond_the_delivery_timeout_fails_the_sends_in_between() {
     let outcome = outcome("leader-hangs", &[]);
     assert_blocked(&outcome, "d", 29.0..=31.5);
@@ -105,6 +114,7 @@ fn a_leader_that_hangs_beyond_the_delivery_timeout_fails_the_sends_in_between() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_that_stall_crash_or_restart_leave_partitions_unowned_as_long_as_in_java() {
     let outcome = outcome("members-die", &[]);
     let unowned = |group: &str| outcome.record.groups[group].unowned_seconds;

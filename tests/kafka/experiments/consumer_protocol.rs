@@ -143,6 +143,7 @@ fn assert_times(times: &[f64], count: usize, seconds: RangeInclusive<f64>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_joins_and_closes_pauses_only_the_partitions_that_move() {
     for setting in [BOTH_COMMIT_MODES[0], COMMIT_SYNC, LIBRDKAFKA] {
         let run = run(20, &[(2.5, ADD), (11.5, REMOVE)], &[setting]);
@@ -153,6 +154,7 @@ fn a_member_that_joins_and_closes_pauses_only_the_partitions_that_move() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_revocation_under_a_backlog_takes_three_polls_and_repeats_nothing() {
     for commit in BOTH_COMMIT_MODES {
         let backlog = [commit, r#"consumer.m.process="5ms""#, r#"producer.p.rate="600/s""#, r#"phases.settle="25s""#];
@@ -167,6 +169,7 @@ fn a_revocation_under_a_backlog_takes_three_polls_and_repeats_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_joiner_does_not_wait_for_a_member_that_does_not_poll() {
     let stall = r#"kind = "slow-consumer", consumer = "s", process = "30s", for = "300ms""#;
     let run = run(40, &[(0.5, stall), (3.0, ADD)], &[&consumers(&[("m", 1, NEW), ("s", 1, NEW)])]);
@@ -176,6 +179,7 @@ fn a_joiner_does_not_wait_for_a_member_that_does_not_poll() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_partitions_of_a_killed_member_pause_for_its_session() {
     for (setting, repeats) in [(BOTH_COMMIT_MODES[0], 1..=90), (COMMIT_SYNC, 0..=2), (LIBRDKAFKA, 1..=90)] {
         let run = run(62, &[(2.5, ADD), (15.0, r#"kind = "kill-client", node = "m-2""#)], &[setting]);
@@ -186,6 +190,7 @@ fn the_partitions_of_a_killed_member_pause_for_its_session() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_paused_member_loses_its_partitions_and_rejoins_with_its_member_id() {
     let run = run(80, &[(2.5, ADD), (15.0, r#"kind = "pause", node = "m-2", for = "59s""#)], &[]);
     run.assert_passes().assert_pauses(15.0..70.0, 2, 44.7..=44.9).assert_pauses(70.0..90.0, 2, MIN_PAUSE..=5.2);
@@ -199,6 +204,7 @@ fn a_paused_member_loses_its_partitions_and_rejoins_with_its_member_id() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_exceeds_its_poll_interval_leaves_and_cannot_commit() {
     let members = consumers(&[("m", 2, NEW), ("s", 1, r#"group.protocol = "consumer", max.poll.interval.ms = "10s""#)]);
     let faults = [
@@ -215,6 +221,7 @@ fn a_member_that_exceeds_its_poll_interval_leaves_and_cannot_commit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_coordinator_changes_no_epoch_and_pauses_only_synchronous_commits() {
     let elsewhere = ["topic.t.replication=2", "topic.t.assignment=[[1, 2], [2, 1], [1, 2], [2, 1], [1, 2], [2, 1]]"];
     let faults = [(1.0, r#"kind = "crash", node = "broker-3", down = "15s""#)];
@@ -238,6 +245,7 @@ fn a_new_coordinator_changes_no_epoch_and_pauses_only_synchronous_commits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_static_member_that_closes_keeps_its_partitions_for_its_session() {
     let in_time = run(15, &[(1.0, REMOVE), (11.3, ADD)], &[STATIC]);
     in_time.assert_passes().assert_pauses(0.0..25.0, 3, 10.7..=10.7);
@@ -249,6 +257,7 @@ fn a_static_member_that_closes_keeps_its_partitions_for_its_session() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_static_member_that_was_killed_cannot_return_before_its_session_ends() {
     let faults = [(0.0, REMOVE), (2.5, ADD), (10.0, r#"kind = "kill-client", node = "m-1", down = "10s""#)];
     for library in [r#"consumer.m.client="java""#, LIBRDKAFKA] {
@@ -263,6 +272,7 @@ fn a_static_member_that_was_killed_cannot_return_before_its_session_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_partitions_are_assigned_at_the_next_heartbeats_and_no_other_moves() {
     let add = [(2.0, r#"kind = "add-partitions", topic = "t", partitions = 8"#)];
     let refresh = r#"producer.p.config.metadata.max.age.ms="200ms""#;
@@ -281,6 +291,7 @@ const TWO_TOPICS: &str = r#"topic=[
 ]"#;
 
 #[test]
+#[ignore = "slow"]
 fn a_new_topic_is_found_within_two_heartbeats_only_if_the_broker_matches_the_expression() {
     let run = |key: &str| {
         let consumer = format!(
@@ -295,6 +306,7 @@ fn a_new_topic_is_found_within_two_heartbeats_only_if_the_broker_matches_the_exp
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_range_assignor_moves_equal_partition_numbers_together() {
     let range = r#"consumer.m.config.group.remote.assignor="range""#;
     let run = run(15, &[(2.5, ADD)], &[TWO_TOPICS, range, "consumer.m.count=3", r#"consumer.m.topics=["t", "t2"]"#]);
@@ -305,6 +317,7 @@ fn the_range_assignor_moves_equal_partition_numbers_together() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_running_group_migrates_to_the_consumer_protocol_and_back_without_repeating_records() {
     let (add_old, remove_old) =
         (r#"kind = "add-member", consumer = "old""#, r#"kind = "remove-member", consumer = "old""#);

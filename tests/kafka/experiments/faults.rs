@@ -54,6 +54,7 @@ impl FaultRun {
 const UNTIL_SESSION_EXPIRES: std::ops::RangeInclusive<f64> = 12.0..=20.9;
 
 #[test]
+#[ignore = "slow"]
 fn a_crashed_brokers_partitions_move_when_its_session_expires() {
     for (node, leaders) in [("broker-3", [1, 2, 1]), ("controller", [2, 2, 3])] {
         let seen =
@@ -64,6 +65,7 @@ fn a_crashed_brokers_partitions_move_when_its_session_expires() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broker_restarted_right_after_a_crash_is_unavailable_until_its_old_session_expires() {
     for at in ["4s", "8s"] {
         let seen = run_with_faults(
@@ -77,12 +79,14 @@ fn a_broker_restarted_right_after_a_crash_is_unavailable_until_its_old_session_e
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_barely_interrupts_writes() {
     let rolling = r#"{ at = "8s", kind = "rolling-restart", nodes = "brokers", down = "3s", gap = "15s" }"#;
     run_with_faults("75s", rolling, &[]).assert_no_loss_and_outages([0.0..=1.3, 0.0..=1.3, 0.0..=1.3]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_paused_broker_loses_its_partitions_only_when_its_session_expires() {
     let pause = |node: &str, lasts: &str| {
         run_with_faults("70s", &format!(r#"{{ at = "8s", kind = "pause", node = "{node}", for = "{lasts}" }}"#), &[])
@@ -101,6 +105,7 @@ fn a_paused_broker_loses_its_partitions_only_when_its_session_expires() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_cut_off_from_zookeeper_keeps_leading_until_the_network_heals() {
     let cut = |node: &str, also: &[&str]| {
         let cut = format!(r#"{{ at = "8s", kind = "partition", from = "{node}", to = "zookeepers", for = "40s" }}"#);
@@ -114,6 +119,7 @@ fn a_leader_cut_off_from_zookeeper_keeps_leading_until_the_network_heals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_without_followers_acknowledges_nothing_and_keeps_its_isr() {
     let cut = r#"{ at = "8s", kind = "partition", from = "broker-3", to = "other(brokers)", for = "60s" }"#;
     let seen = run_with_faults("90s", cut, &[]);
@@ -123,6 +129,7 @@ fn a_leader_without_followers_acknowledges_nothing_and_keeps_its_isr() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_reaches_one_follower_but_not_the_controller_blocks_writes() {
     let four = ["cluster.brokers=4", "topic.t.assignment=[[2, 3, 4], [3, 4, 2], [4, 2, 3]]"];
     let cut = r#"{ at = "8s", kind = "partition", from = "broker-2", to = ["broker-1", "broker-4"], for = "70s" }"#;
@@ -132,12 +139,14 @@ fn a_leader_that_reaches_one_follower_but_not_the_controller_blocks_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_all_brokers_crash_writes_resume_when_their_sessions_expire() {
     let seen = run_with_faults("60s", r#"{ at = "8s", kind = "crash", node = "brokers", down = "5s" }"#, &[]);
     seen.assert_no_loss_and_outages([12.0..=27.0, 12.0..=27.0, 12.0..=27.0]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn writes_continue_without_a_zookeeper_quorum() {
     let seen = run_with_faults("80s", r#"{ at = "8s", kind = "crash", node = ["zk-1", "zk-2"], down = "60s" }"#, &[]);
     seen.assert_no_loss_and_outages([0.0..=1.0, 0.0..=1.0, 0.0..=1.0]);
@@ -145,6 +154,7 @@ fn writes_continue_without_a_zookeeper_quorum() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_cannot_reach_the_controller_keeps_its_isr_and_writes_wait() {
     let outcome = outcome("cut-off-from-controller", &[]);
     assert_blocked(&outcome, "t", 145.0..=160.0);
@@ -156,6 +166,7 @@ fn a_leader_that_cannot_reach_the_controller_keeps_its_isr_and_writes_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_follower_leads_when_a_leader_that_was_cut_off_dies() {
     let outcome = outcome("cut-off-then-dies", &[]);
     assert_blocked(&outcome, "t", 70.0..=78.0);
@@ -163,6 +174,7 @@ fn a_follower_leads_when_a_leader_that_was_cut_off_dies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_min_insync_replicas_above_the_replication_refuses_every_write_until_kafka_3_7() {
     let refused = outcome("min-insync-above-replicas", &[]);
     assert_eq!((refused.record.verdict, refused.record.records.acked), (Verdict::Fail, 0));
@@ -172,6 +184,7 @@ fn a_min_insync_replicas_above_the_replication_refuses_every_write_until_kafka_3
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flipped_bit_in_an_old_segment_costs_no_other_record() {
     // With these seeds, the flipped bit is in a batch header.
     for seed in crate::support::take([11, 13, 15], 1) {
@@ -183,6 +196,7 @@ fn a_flipped_bit_in_an_old_segment_costs_no_other_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_preferred_leader_returns_five_seconds_after_an_election() {
     let outcome = outcome("controller-restart", &[]);
     let after = story_time(&outcome, "leader 2 -> 1") - story_time(&outcome, "controller 1 -> 2");
@@ -190,6 +204,7 @@ fn the_preferred_leader_returns_five_seconds_after_an_election() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_supervisor_a_broker_that_starts_before_zookeeper_stays_down() {
     let alone = outcome("start-without-quorum", &[r#"cluster.restart="never""#]);
     story_time(&alone, "broker-3 stopped");
@@ -213,6 +228,7 @@ fn a_leader_that_restarts_remembers_one_batch_of_a_producer_and_stores_the_other
 }
 
 #[test]
+#[ignore = "slow"]
 fn flush_ms_bounds_the_loss_only_with_a_short_flush_scheduler_interval() {
     let lost = |scheduler: &str| {
         let set = format!("cluster.config.log.flush.scheduler.interval.ms={scheduler}");
@@ -226,6 +242,7 @@ fn flush_ms_bounds_the_loss_only_with_a_short_flush_scheduler_interval() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rack_failure_loses_nothing_because_replicas_are_spread_over_racks() {
     let brokers: Vec<String> =
         (1..=6).map(|id| format!(r#"{{ id = {id}, rack = "rack-{}" }}"#, (id - 1) / 2)).collect();

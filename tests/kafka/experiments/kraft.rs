@@ -40,6 +40,7 @@ fn registrations(seen: &FaultRun, broker: &str) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_partitions_of_a_crashed_broker_are_blocked_until_it_is_fenced() {
     let seen = kraft("60s", r#"{ at = "8s", kind = "crash", node = "broker-1", down = "30s" }"#);
     seen.assert_no_loss_and_outages([UNTIL_FENCED; 3]);
@@ -47,6 +48,7 @@ fn the_partitions_of_a_crashed_broker_are_blocked_until_it_is_fenced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_barely_interrupts_writes() {
     let rolling = r#"{ at = "8s", kind = "rolling-restart", nodes = "brokers", down = "2s", gap = "25s" }"#;
     let seen = kraft("95s", rolling);
@@ -60,6 +62,7 @@ fn a_rolling_restart_barely_interrupts_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_paused_broker_is_fenced_after_its_session_and_keeps_its_epoch() {
     let pause =
         |lasts: &str| kraft("70s", &format!(r#"{{ at = "8s", kind = "pause", node = "broker-1", for = "{lasts}" }}"#));
@@ -76,6 +79,7 @@ fn a_paused_broker_is_fenced_after_its_session_and_keeps_its_epoch() {
 
 /// Not compared with Kafka, whose metadata log grows for days before it is trimmed.
 #[test]
+#[ignore = "slow"]
 fn a_node_that_was_down_while_the_metadata_log_was_trimmed_loads_a_snapshot() {
     let faults = r#"
         { at = "5s", kind = "crash", node = ["controller-1", "broker-2"], down = "50s" },
@@ -93,6 +97,7 @@ fn a_node_that_was_down_while_the_metadata_log_was_trimmed_loads_a_snapshot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_controller_takes_over_within_seconds_and_no_client_notices() {
     let elected = |name: Name, kind: &EventKind| {
         name.as_str().starts_with("controller-") && matches!(kind, EventKind::ControllerElected { .. })
@@ -111,6 +116,7 @@ fn a_new_controller_takes_over_within_seconds_and_no_client_notices() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_quorum_writes_continue_until_a_broker_crashes() {
     let faults = r#"{ at = "5s", kind = "crash", node = ["controller-1", "controller-2"], down = "60s" },
         { at = "30s", kind = "crash", node = "broker-1", down = "50s" }"#;
@@ -121,6 +127,7 @@ fn without_a_quorum_writes_continue_until_a_broker_crashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_cut_off_from_the_controller_is_replaced_without_noticing() {
     for to in ["controller", "controllers"] {
         let cut = format!(r#"{{ at = "8s", kind = "partition", from = "broker-1", to = "{to}", for = "40s" }}"#);
@@ -131,6 +138,7 @@ fn a_leader_cut_off_from_the_controller_is_replaced_without_noticing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn brokers_that_cannot_reach_each_other_shrink_their_isrs_and_keep_their_leaderships() {
     let cut = r#"{ at = "8s", kind = "partition", from = "broker-1", to = "other(brokers)", for = "55s" }"#;
     let seen = kraft("90s", cut);
@@ -139,6 +147,7 @@ fn brokers_that_cannot_reach_each_other_shrink_their_isrs_and_keep_their_leaders
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_quick_restart_does_not_shorten_the_outage_of_the_brokers_partitions() {
     let seen = kraft("60s", r#"{ at = "8s", kind = "crash", node = "broker-2", down = "1s" }"#);
     seen.assert_no_loss_and_outages([0.0..=4.0, UNTIL_FENCED, 0.0..=4.0]);
@@ -146,6 +155,7 @@ fn a_quick_restart_does_not_shorten_the_outage_of_the_brokers_partitions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_brokers_crash_one_by_one_partitions_wait_for_the_last_leader() {
     let faults = r#"{ at = "5s", kind = "crash", node = "broker-1", down = "45s" },
         { at = "18s", kind = "crash", node = "broker-2", down = "47s" },
@@ -157,6 +167,7 @@ fn after_brokers_crash_one_by_one_partitions_wait_for_the_last_leader() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_clean_shutdowns_the_first_eligible_replica_leads_again() {
     let faults = r#"{ at = "5s", kind = "shutdown", node = "broker-1", down = "45s" },
         { at = "18s", kind = "shutdown", node = "broker-2", down = "47s" },
@@ -168,6 +179,7 @@ fn after_clean_shutdowns_the_first_eligible_replica_leads_again() {
 
 /// KIP-903: with ZooKeeper the same run loses all records.
 #[test]
+#[ignore = "slow"]
 fn a_broker_that_returns_with_an_empty_disk_does_not_join_the_isr_under_its_old_epoch() {
     let set = ["cluster.controllers=3", "expect.violation=[]", "expect.allow=[]"].map(str::to_owned).to_vec();
     let outcome = run(&plan("hazards/stale-broker-epoch-isr", 1, None, &Options { set, ..Options::default() }));

@@ -1,6 +1,6 @@
 //! Compares the flows of a run with the real measurements, and checks that a page shows both.
 //!
-//! `UPDATE_DOCS=1 cargo test -p odradek-tests rabbitmq::` writes the rows of RabbitMQ's pages, and `activemq::` those of ActiveMQ's.
+//! `UPDATE_DOCS=1 .ci/slow-tests rabbitmq::` writes the rows of RabbitMQ's pages, and `activemq::` those of ActiveMQ's.
 
 use std::ops::RangeInclusive;
 use std::sync::Mutex;

@@ -28,7 +28,8 @@ def next_order(timeout: float) -> Message | None:
     message = consumer.poll(timeout)
     if message is None or (error := message.error()) is None:
         return message
-    if error.fatal():
+    # librdkafka does not ask for its offsets again after NOT_COORDINATOR, and then never fetches.
+    if error.fatal() or error.name() == "NOT_COORDINATOR":
         raise KafkaException(error)
     print(error)
     return None

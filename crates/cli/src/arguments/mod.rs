@@ -5,6 +5,7 @@ mod help;
 mod original;
 mod real;
 mod search_kind;
+mod sweep;
 mod test;
 mod values;
 
@@ -19,8 +20,9 @@ pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
 pub use search_kind::SearchKind;
+pub use sweep::{Merge, Sweep};
 pub use test::Test;
-use values::{duration, seed, seeds, shard, time};
+use values::{duration, seed, seeds, time};
 
 use crate::kafka::settings_file::SettingsFile;
 
@@ -188,84 +190,6 @@ impl From<TraceMode> for trace::Mode {
             TraceMode::Full => trace::Mode::Full,
         }
     }
-}
-
-/// `odradek sweep`
-#[derive(Args)]
-#[command(group = clap::ArgGroup::new("work").multiple(true))]
-pub struct Sweep {
-    /// Scenario files, folders of them, or names of built-in scenarios.
-    #[arg(required = true, value_name = "SCENARIO")]
-    pub scenarios: Vec<PathBuf>,
-    /// The seeds: a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it.
-    #[arg(long, value_name = "SEEDS", value_parser = seeds, required_unless_present_any = ["guided", "crash_points"], group = "work")]
-    pub seeds: Option<Range<u64>>,
-    /// Try each failure at each step of your programs, in place of the scenario's faults; with --budget also during recoveries.
-    #[arg(long, conflicts_with_all = ["guided", "ledger"], group = "work")]
-    pub crash_points: bool,
-    /// Spend half of the runs on further faults at rare states; needs --seeds or --budget.
-    #[arg(long)]
-    pub guided: bool,
-    /// The folder from which a guided sweep continues, and to which it adds the plans that it keeps.
-    #[arg(long, value_name = "DIR", requires = "guided")]
-    pub corpus: Option<PathBuf>,
-    #[command(flatten)]
-    pub variants: Variants,
-    /// The number of worker processes; default: one per core.
-    #[arg(long, value_name = "N")]
-    pub jobs: Option<usize>,
-    /// Run only part I of N, I from 0.
-    #[arg(long, value_name = "I/N", value_parser = shard, requires = "work")]
-    pub shard: Option<(usize, usize)>,
-    /// Start no further run after this time, such as 10m.
-    #[arg(long, value_name = "TIME", value_parser = duration)]
-    pub budget: Option<Duration>,
-    /// Stop a run after this wall time and report it as hung; default: 300s, and more on an original.
-    #[arg(long, value_name = "TIME", value_parser = duration)]
-    pub timeout: Option<Duration>,
-    /// Stop after the first failure.
-    #[arg(long)]
-    pub fail_fast: bool,
-    /// Write a report as JUnit XML.
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
-    /// The file that records when each failure was first and last seen.
-    #[arg(long, value_name = "FILE", default_value = "runs/ledger.jsonl")]
-    pub ledger: PathBuf,
-    /// Where results and failing runs go, instead of runs/sweep or runs/crash-points.
-    #[arg(long, value_name = "DIR")]
-    pub out: Option<PathBuf>,
-    #[command(flatten)]
-    pub changes: Changes,
-    /// Exit with status 0 if no check failed, even if some were not made.
-    #[arg(long)]
-    pub allow_incomplete: bool,
-    /// Print one JSON object a run, and a summary at the end, instead of text.
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// `odradek merge`
-#[derive(Args)]
-pub struct Merge {
-    /// Folders of sweeps, or their results.jsonl.
-    #[arg(required = true, value_name = "DIR|FILE")]
-    pub results: Vec<PathBuf>,
-    /// Add the plans that guided sweeps kept to this corpus.
-    #[arg(long, value_name = "DIR")]
-    pub corpus: Option<PathBuf>,
-    /// Write a report as JUnit XML.
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
-    /// The file that records when each failure was first and last seen.
-    #[arg(long, value_name = "FILE", default_value = "runs/ledger.jsonl")]
-    pub ledger: PathBuf,
-    /// Exit with status 0 if no check failed, even if some were not made.
-    #[arg(long)]
-    pub allow_incomplete: bool,
-    /// Print the summary as one JSON object.
-    #[arg(long)]
-    pub json: bool,
 }
 
 /// `odradek shrink`
@@ -508,6 +432,9 @@ pub struct New {
     /// With --port: the path of the POST requests, such as /orders; default: /.
     #[arg(long, value_name = "PATH", requires = "port")]
     pub path: Option<String>,
+    /// Let inputs share a few keys, and require that the outputs keep their order within each key.
+    #[arg(long, requires = "reads", conflicts_with = "port")]
+    pub ordered: bool,
 }
 
 fn system(name: &str) -> Result<scenario::System, String> {

@@ -135,10 +135,7 @@ fn line_length(file: &str, line: usize) -> usize {
 fn uri(path: &Path) -> String {
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let path = std::env::current_dir().ok().and_then(|current| path.strip_prefix(current).ok()).unwrap_or(&path);
-    let encode = |byte: &u8| match byte.is_ascii_alphanumeric() || b"/-._~".contains(byte) {
-        true => char::from(*byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    let encoded: String = path.as_os_str().as_encoded_bytes().iter().map(encode).collect();
+    let segments = path.as_os_str().as_encoded_bytes().split(|byte| *byte == b'/');
+    let encoded = segments.map(strings::percent_encode).collect::<Vec<_>>().join("/");
     if path.is_absolute() { format!("file://{encoded}") } else { encoded }
 }

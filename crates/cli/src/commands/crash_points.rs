@@ -36,6 +36,15 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     if scenarios.is_empty() {
         return Err(CliError::input("error: no scenario has a service with a `command`, so there are no crash points"));
     }
+    if let Some(name) =
+        arguments.filter.service.iter().find(|name| plans.iter().all(|plan| plan.program(name).is_none()))
+    {
+        let known: Vec<&str> = plans.iter().flat_map(|plan| &plan.programs).map(|it| it.service.as_str()).collect();
+        return Err(CliError::input(format!(
+            "error: --service {name}: the services with a `command` are {}",
+            known.join(", ")
+        )));
+    }
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("crash-points"));
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     output::check(&out.join(store::FILE), output::Kind::CrashPoints)?;
@@ -44,6 +53,8 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let options = Options {
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         limits: Limits::new(arguments.budget, arguments.fail_fast),
+        filter: arguments.filter.clone(),
+        is_verbose: true,
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
     };
@@ -88,7 +99,7 @@ fn fill_tables(
             }
         }
     }
-    if arguments.budget.is_some() {
+    if arguments.budget.is_some() && options.limits.may_start() {
         store(&searches)?;
         searches.iter_mut().try_for_each(|search| search.second_round(pool, &mut journal))?;
     }

@@ -34,7 +34,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),
     };
     // The settings of an imported cluster stay as they are, including its defaults.
-    create(&path, &(text.clone() + &arguments.system.search_variant(arguments.topics.is_some())))?;
+    create(&path, &(text.clone() + &search_variant(arguments.system, &text, arguments.topics.is_some())))?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     if arguments.command.is_empty() {
@@ -48,6 +48,14 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     }
     writeln!(out, "then:  {} sweep {} --variant search --seeds 200", program(), path.display())?;
     Ok(Status::Good)
+}
+
+/// The variants that follow the text of a new scenario.
+pub(super) fn search_variant(system: scenario::System, text: &str, keeps_cluster: bool) -> String {
+    match Scenario::parse("", text).and_then(|scenario| scenario.resolve(1, None)) {
+        Ok(plan) if !plan.programs.is_empty() => scenario::search_variant_for_programs(&plan, keeps_cluster),
+        _ => system.search_variant(keeps_cluster),
+    }
 }
 
 /// Writes a scenario to a path in [`FOLDER`] that does not exist yet.
@@ -71,7 +79,11 @@ fn program_scenario(arguments: &New, command: &str) -> Result<String, CliError> 
     // The file is in scenarios/, below the folder in which the command works.
     let template = ProgramTemplate { system, name, command, dir: "..".into(), reads, writes };
     let path = arguments.path.as_deref().unwrap_or_default();
-    let text = arguments.port.map_or_else(|| template.render(), |port| template.render_for_requests(port, path));
+    let text = match arguments.port {
+        Some(port) => template.render_for_requests(port, path),
+        None if arguments.ordered => template.render_ordered(),
+        None => template.render(),
+    };
     match Scenario::parse("", &text) {
         Ok(_) => Ok(text),
         Err(error) => Err(CliError::input(format!("error: {}", error.diagnostics[0].message))),

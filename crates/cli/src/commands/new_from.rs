@@ -47,8 +47,9 @@ pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError>
         return Err(CliError::problem(&arguments.from[0], &problem));
     }
     // The file is in scenarios/, below the current folder.
-    let variant = application.system().map(|system| system.search_variant(true));
-    let text = application.scenario(&arguments.name, Path::new("..")) + variant.as_deref().unwrap_or("\n# [chaos]\n");
+    let text = application.scenario(&arguments.name, Path::new(".."));
+    let variant = application.system().map(|system| super::new::search_variant(system, &text, true));
+    let text = text + variant.as_deref().unwrap_or("\n# [chaos]\n");
     if let Err(error) = Scenario::parse("", &text) {
         let first = &error.diagnostics[0];
         let line =

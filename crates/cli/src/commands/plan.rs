@@ -102,7 +102,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
     };
     writeln!(out, "{:>10}  settle: {healed}", phases.settle_starts().to_string())?;
     let latest = if plan.ends_early { " at the latest" } else { "" };
-    writeln!(out, "{:>10}  producers stop{latest}", phases.producers_stop().to_string())?;
+    writeln!(out, "{:>10}  producers stop{latest}", plan.end_of_inputs().to_string())?;
     writeln!(out, "{:>10}  end{latest}", phases.end().to_string())?;
     if plan.latest_end() > phases.end() {
         writeln!(

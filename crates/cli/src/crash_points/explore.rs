@@ -1,40 +1,46 @@
 //! Fills the table of one scenario and seed: tries each failure at each step, and then at the steps of recoveries.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use figures::text::counted;
 use runner::warnings::AllWarnings;
 use runner::{Pool, Worker, resume};
 use scenario::{Plan, Scenario};
 use sim::{Checks, Conclusion};
 
+use super::failure::Failure;
 use super::journal::{CellResult, Journal, Recovery};
+use super::recording::Recording;
 use super::recordings::Recordings;
 use super::runs::{Options, Runs, Trials};
 use super::table::{Cell, Obstacle, Row, Table, name_of};
-use super::trials::{Failure, Recording};
 use crate::error::CliError;
 use crate::progress::BatchProgress;
 
 /// The crash points of one scenario and seed.
 pub struct Search<'a> {
     pub(super) scenario: &'a Scenario,
-    /// The scenario's own plan.
-    pub(super) plan: Plan,
     pub(super) runs: Runs<'a>,
     pub(super) table: Table,
     pub(super) warnings: AllWarnings,
     /// The rows of the second round, each with the first trial that has shown its step.
     recovery_rows: Vec<(Row, Recording)>,
+    /// See [`Recordings::cost`].
+    cost: (f64, f64),
 }
 
 impl<'a> Search<'a> {
     /// Prepares the search of a plan that [`super::check`] has accepted.
     pub fn new(file: &'a Path, scenario: &'a Scenario, plan: Plan, options: &'a Options<'a>) -> Search<'a> {
-        let runs = Runs { options, file, variant: scenario.variant(), count: AtomicU64::new(0) };
-        let table = Table::new(name_of(&plan.name, runs.variant), plan.seed);
-        Search { scenario, plan, runs, table, warnings: AllWarnings::default(), recovery_rows: Vec::new() }
+        let runs = Runs { options, file, plan, variant: scenario.variant(), count: AtomicU64::new(0) };
+        let table = Table {
+            filter: options.filter.describe(),
+            ..Table::new(name_of(&runs.plan.name, runs.variant), runs.plan.seed)
+        };
+        Search { scenario, runs, table, warnings: AllWarnings::default(), recovery_rows: Vec::new(), cost: (0.0, 1.0) }
     }
 
     /// The result so far.
@@ -44,7 +50,7 @@ impl<'a> Search<'a> {
         let limits = &self.runs.options.limits;
         let reason = if limits.may_start() { "a sweep ended before this table" } else { limits.reason() };
         if table.checks.is_empty() {
-            table.checks = Checks::none_made(&self.plan, reason);
+            table.checks = Checks::none_made(&self.runs.plan, reason);
             table.obstacle = Some(Obstacle::new(Conclusion::Incomplete, reason, Vec::new()));
         }
         table.conclude(reason);
@@ -60,13 +66,15 @@ impl<'a> Search<'a> {
         let (trials, (shard, shards)) = (self.add_rows(&recordings), self.runs.options.shard);
         let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
         self.table.left_to_other_shards = self.table.cells().count() - trials.len();
+        self.cost = recordings.cost;
         for (earlier, recovery) in self.fill(pool, journal, "failures at each step", &trials)? {
-            for kind in recovery.rows() {
+            for (kind, position) in recovery.rows() {
                 let label = format!("{}: {}", kind.service, kind.name);
                 let is_known = recordings.as_written.iter().any(|it| it.kind(&kind.service, &kind.name).is_some());
-                if !is_known && !self.table.recovery_steps.contains(&label) {
+                let row = Row::new(kind, position, Some(earlier.clone()));
+                if !is_known && self.runs.options.filter.has_row(&row) && !self.table.recovery_steps.contains(&label) {
                     self.table.recovery_steps.push(label);
-                    self.recovery_rows.push((Row::new(kind, Some(earlier.clone())), recovery.clone()));
+                    self.recovery_rows.push((row, recovery.clone()));
                 }
             }
         }
@@ -78,7 +86,11 @@ impl<'a> Search<'a> {
         let (rows, mut trials) = (std::mem::take(&mut self.recovery_rows), Vec::new());
         for (row, recovery) in &rows {
             let (index, bases) = (self.table.rows.len(), std::slice::from_ref(recovery));
-            trials.extend(Failure::ALL.into_iter().filter_map(|failure| Trials::new(index, row, failure, bases)));
+            let is_wanted = |it: &Failure| {
+                self.runs.options.filter.has_failure(*it) && *it != Failure::Rebalance && !it.is_once_for_each_peer()
+            };
+            trials
+                .extend(Failure::ALL.into_iter().filter(is_wanted).filter_map(|it| Trials::new(index, row, it, bases)));
             self.table.rows.push(row.clone());
         }
         self.fill(pool, journal, "failures during a recovery", &trials).map(drop)
@@ -86,24 +98,16 @@ impl<'a> Search<'a> {
 
     /// Adds the rows of the first round, and returns the trials of their cells.
     fn add_rows<'r>(&mut self, recordings: &'r Recordings) -> Vec<Trials<'r>> {
-        let rows = &mut self.table.rows;
-        for kind in recordings.as_written.iter().flat_map(Recording::rows) {
-            if !rows.iter().any(|row| row.service == kind.service && row.step == kind.name) {
-                rows.push(Row::new(kind, None));
-            }
+        let (filter, rows) = (&self.runs.options.filter, &mut self.table.rows);
+        *rows = recordings.rows();
+        if let Some(text) = filter.unknown_step(rows) {
+            let names = rows.drain(..).map(|row| format!("{}: {}", row.service, row.name()));
+            let details = std::iter::once("The steps are:".to_owned()).chain(names).collect();
+            self.table.obstacle =
+                Some(Obstacle::new(Conclusion::Incomplete, &format!("no step contains `{text}`"), details));
         }
-        rows.sort_by_key(|row| self.plan.programs.iter().position(|it| it.service == row.service));
-        let mut trials = Vec::new();
-        for (index, row) in rows.iter().enumerate() {
-            let with_two = recordings.with_second_instance.iter().find(|(service, _)| *service == row.service);
-            trials.extend(Failure::ALL.into_iter().filter_map(|failure| {
-                let takeover = with_two
-                    .filter(|_| failure == Failure::Pause)
-                    .and_then(|it| Trials::new(index, row, failure, &it.1));
-                let takeover = takeover.map(|trials| Trials { adds_instance: true, ..trials });
-                takeover.or_else(|| Trials::new(index, row, failure, &recordings.as_written))
-            }));
-        }
+        rows.retain(|row| filter.has_row(row));
+        let trials = recordings.cells(rows, filter);
         trials.iter().for_each(|it| _ = rows[it.row].cells.insert(it.failure, Cell::NOT_TRIED));
         trials
     }
@@ -140,7 +144,7 @@ impl<'a> Search<'a> {
         title: &str,
         trials: &[Trials<'_>],
     ) -> Result<Vec<Option<CellResult>>, CliError> {
-        let Search { runs, table, .. } = self;
+        let Search { runs, table, cost, .. } = self;
         let keys: Vec<_> = trials.iter().map(|it| it.key(runs.variant, &table.fingerprint)).collect();
         let mut changed = Vec::new();
         let mut results: Vec<_> =
@@ -151,14 +155,46 @@ impl<'a> Search<'a> {
         }
         let open: Vec<usize> = (0..trials.len()).filter(|index| results[*index].is_none()).collect();
         table.reused += (trials.len() - open.len()) as u64;
-        let mut progress = BatchProgress::new();
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
+            errln!("{}: {}", table.scenario, describe_cost(open.iter().map(|index| &trials[*index]), *cost));
+        }
+        let (mut progress, mut signatures) = (BatchProgress::new(), BTreeSet::new());
         progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
         let run = |worker: &mut Worker, index: usize| runs.run_cell(worker, &trials[open[index]], keys[open[index]]);
         let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {
             progress.step();
+            let Trials { row, failure, .. } = trials[open[index]];
+            if let Some(trial) = result
+                .cell
+                .failed
+                .as_ref()
+                .filter(|it| runs.options.is_verbose && signatures.insert(it.signature.clone()))
+            {
+                let (label, title) = (result.cell.label(), table.rows[row].describe(failure));
+                progress.print(&format!("found: {label} {title}; the run is in {}", trial.directory.display()));
+            }
             journal.add(results[open[index]].insert(result))
         });
         progress.finish();
         ended.map(|()| results)
     }
+}
+
+/// Estimates the CPU time of these cells from that of one run, of which about half is the start of its programs. Most trials
+/// start a program twice.
+fn describe_cost<'a>(cells: impl ExactSizeIterator<Item = &'a Trials<'a>>, (cpu, simulated): (f64, f64)) -> String {
+    /// The usual length of a trial's recovery, in seconds.
+    const RECOVERY: f64 = 30.0;
+    let (points, need) = (counted(cells.len() as u64, "crash point"), if cells.len() == 1 { "needs" } else { "need" });
+    let length = |plan: &Plan| plan.phases.settle_starts().millis() as f64 / 1e3 + RECOVERY;
+    let costs: Vec<f64> =
+        cells.flat_map(|it| &it.plans).map(|(plan, _)| cpu * (1.0 + length(plan) / simulated / 2.0)).collect();
+    let time = match costs.iter().sum::<f64>() {
+        seconds @ ..90.0 => format!("{} s", seconds.ceil()),
+        seconds => format!("{:.0} min", seconds / 60.0),
+    };
+    format!(
+        "{points} {need} {} and about {time} of CPU time; the likeliest come first",
+        counted(costs.len() as u64, "run")
+    )
 }

@@ -1,6 +1,6 @@
 //! Derives the plans without faults, whose runs record the steps.
 
-use scenario::{Argument, Burst, Condition, Core, Duration, Plan, Rate};
+use scenario::{Argument, Burst, Condition, Core, Duration, Fault, FaultKind, Plan, Program, Rate, Selector, Trigger};
 use serde::{Deserialize, Serialize};
 use sim::{CheckKind, CheckRecord, Checks};
 
@@ -10,6 +10,8 @@ const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
 const BACKLOG: u32 = 20;
 /// The time for which steps are recorded. Kafka Streams commits only every 30 s.
 const RECORDING: Duration = Duration::from_secs(35);
+/// The time after which a killed or stopped service starts again.
+pub const RESTART: Duration = Duration::from_secs(1);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
 /// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
@@ -23,6 +25,8 @@ const HEALTH: [&str; 3] = ["in-sync", "isr", "sessions"];
 pub enum Load {
     Single,
     Backlog,
+    /// A backlog that no input follows, so that nothing repairs the state before the checks of servers.
+    LastBacklog,
 }
 
 /// Refuses a plan in which crash points could find nothing.
@@ -53,6 +57,7 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     (plan.faults, plan.fault_steps, plan.reseeds, plan.notes, plan.buggify) = Default::default();
     plan.original.upgrades.clear();
+    (plan.programs_start, plan.inputs_start, plan.inputs_stop) = (None, None, None);
     (plan.bursts, plan.control, plan.core, plan.ends_early) = (Default::default(), Default::default(), Core::All, true);
     (plan.expect.sometimes, plan.expect.violation) = Default::default();
     plan.expect
@@ -90,9 +95,7 @@ fn functions(condition: &Condition) -> impl Iterator<Item = &'static str> {
 
 /// Adds a burst of inputs at the start of chaos. `None` if only programs produce the inputs.
 pub fn with_backlog(plan: &Plan) -> Option<Plan> {
-    let producers = plan.producers.iter().map(|it| &it.name).filter(|name| plan.program(name).is_none());
-    let sources = producers.chain(plan.callers.iter().map(|caller| &caller.name));
-    let bursts = sources.map(|name| (name.clone(), vec![Burst::new(Duration::ZERO, BACKLOG)])).collect();
+    let bursts = plan.input_sources().map(|name| (name.clone(), vec![Burst::new(Duration::ZERO, BACKLOG)])).collect();
     Some(Plan { bursts, ..plan.clone() }).filter(|plan| !plan.bursts.is_empty())
 }
 
@@ -103,4 +106,21 @@ pub fn with_second_instance(plan: &Plan, service: &str) -> Option<Plan> {
     let mut counts = consumers.chain(plan.services.iter_mut().map(|it| (&it.name, &mut it.count)));
     *counts.find(|(name, count)| *name == service && **count == 1)?.1 = 2;
     Some(plan)
+}
+
+/// Stops the inputs of a plan with a backlog after its burst. `None` unless a server has checks, which see only the final state.
+pub fn with_last_backlog(backlog: &Plan) -> Option<Plan> {
+    let mut plan = Plan { inputs_stop: Some(RESTART), ..backlog.clone() };
+    // The trials with the other loads show the recovery.
+    plan.expect.allow.extend(["flow/idle", Program::UNAVAILABLE].map(String::from));
+    plan.servers.iter().any(|server| !server.checks.is_empty()).then_some(plan)
+}
+
+/// Restarts a service, so that its run has the steps with which it joins or subscribes.
+pub fn with_restart(plan: &Plan, service: &str, at: Duration) -> Plan {
+    let (mut plan, kind) =
+        (plan.clone(), FaultKind::Shutdown { node: Selector::Group(service.into()), down: Some(RESTART) });
+    plan.faults.push(Fault { id: "restart".into(), trigger: Trigger::At(at), kind, optional: false, max_down: None });
+    plan.phases.chaos = at.plus(RESTART);
+    plan
 }

@@ -4,17 +4,20 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use runner::resume::{Key, fnv};
+use runner::resume::Key;
 use runner::warnings::AllWarnings;
 use runner::{Job, Limits, Report, Worker};
 use scenario::Plan;
-use sim::{Conclusion, RunRecord, StepRole};
+use sim::{Conclusion, RunRecord};
+use strings::fnv;
 
+use super::failure::Failure;
+use super::filter::Filter;
 use super::journal::{CellResult, Recovery};
 use super::outcome::Outcome;
 use super::plans::Load;
+use super::recording::{Position, Recording};
 use super::table::{Cell, FailedTrial, Row};
-use super::trials::{Failure, Recording};
 use crate::commands::shell_quote;
 use crate::directory::{Draft, Location, source_of};
 use crate::error::CliError;
@@ -27,6 +30,9 @@ pub struct Options<'a> {
     /// The maximum wall time of one run.
     pub timeout: Duration,
     pub limits: Limits,
+    pub filter: Filter,
+    /// Whether the expected cost and each new failure are printed while the trials run.
+    pub is_verbose: bool,
     /// I and N of `--shard I/N`.
     pub shard: (usize, usize),
     /// The folder for the directories of failing runs.
@@ -47,17 +53,27 @@ pub struct Trials<'a> {
     /// The end of the name of a saved run's folder.
     pub label: String,
     pub plans: Vec<(Plan, &'a Recording)>,
-    /// Whether the plans have an instance that the scenario lacks.
-    pub adds_instance: bool,
+    /// The service of the row.
+    pub service: String,
 }
 
 impl<'a> Trials<'a> {
     /// `None` if the failure does not apply to the row.
-    pub fn new(index: usize, row: &Row, failure: Failure, bases: &'a [Recording]) -> Option<Trials<'a>> {
-        let of_base =
-            |base: &'a Recording| base.trials(&row.service, &row.step, failure).into_iter().map(move |it| (it, base));
-        let (label, plans) = (folder_label(row, failure), bases.iter().flat_map(of_base).collect());
-        Some(Trials { row: index, failure, label, plans, adds_instance: false }).filter(|it| !it.plans.is_empty())
+    pub fn new(
+        index: usize,
+        row: &Row,
+        failure: Failure,
+        bases: impl IntoIterator<Item = &'a Recording>,
+    ) -> Option<Trials<'a>> {
+        let position = Position { index: row.position, repeats: row.repeats };
+        let of_base = |base: &'a Recording| {
+            let kind = base.kind(&row.service, &row.step).into_iter();
+            kind.flat_map(move |kind| super::faults::trials(base, kind, position, failure))
+                .map(move |plan| (plan, base))
+        };
+        let (label, plans) = (folder_label(row, failure), bases.into_iter().flat_map(of_base).collect());
+        Some(Trials { row: index, failure, label, plans, service: row.service.clone() })
+            .filter(|it| !it.plans.is_empty())
     }
 
     /// Identifies the cell by its plans, and by the fingerprint of the run without faults.
@@ -71,6 +87,8 @@ impl<'a> Trials<'a> {
 pub struct Runs<'a> {
     pub options: &'a Options<'a>,
     pub file: &'a Path,
+    /// The scenario's own plan.
+    pub plan: Plan,
     pub variant: Option<&'a str>,
     pub count: AtomicU64,
 }
@@ -115,11 +133,9 @@ impl Runs<'_> {
             let outcome = Outcome::of(&record, &base.flows);
             match directory {
                 None => {
-                    // A second round needs the new steps, and the time of each service's first input.
-                    for kind in steps.iter_mut().filter(|kind| base.kind(&kind.service, &kind.name).is_some()) {
-                        kind.occurrences.truncate(usize::from(kind.role == StepRole::Input));
-                    }
-                    steps.retain(|kind| !kind.occurrences.is_empty());
+                    // A second round needs only the new steps. Its faults could delay a first start beyond that of the inputs.
+                    steps
+                        .retain(|kind| plan.programs_start.is_none() && base.kind(&kind.service, &kind.name).is_none());
                     result.recoveries.push(Recovery { trial, steps, flows: record.flows });
                     if result.cell.was_tried() {
                         result.cell.outcome = result.cell.outcome.max(outcome);
@@ -132,7 +148,8 @@ impl Runs<'_> {
                 Some(directory) => {
                     self.options.limits.on_failure();
                     let failed = FailedTrial {
-                        adds_instance: trials.adds_instance,
+                        adds_instance: self.plan.first_nodes(&trials.service).len() == 1
+                            && plan.group(&trials.service).is_some_and(|nodes| nodes.len() > 1),
                         ..failed_trial(&record, outcome, base.load, directory)
                     };
                     result.cell = Cell { outcome, failed: Some(failed), reason: None };
@@ -160,9 +177,9 @@ fn failed_trial(record: &RunRecord, outcome: Outcome, load: Load, directory: Pat
 
 /// Names the folder of a cell's run, such as `billing-produce-to-invoices-1c0e-kill-before`. The hash keeps similar steps apart.
 fn folder_label(row: &Row, failure: Failure) -> String {
-    let text = format!("{} {}", row.service, row.step);
+    let text = format!("{} {}", row.service, row.name());
     let words: Vec<&str> = text.split(|it: char| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
     let slug: String = words.join("-").to_ascii_lowercase().chars().take(MAX_SLUG_LENGTH).collect();
-    let hash = fnv(0xcbf2_9ce4_8422_2325, text.bytes()) as u16;
+    let hash = fnv::hash64(text.bytes()) as u16;
     format!("{}-{hash:04x}-{}", slug.trim_end_matches('-'), failure.slug())
 }

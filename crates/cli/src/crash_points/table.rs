@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use sim::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, StepKind};
 
+use super::failure::Failure;
 use super::outcome::Outcome;
 use super::plans::Load;
-use super::trials::Failure;
+use super::recording::Position;
 use crate::programs::files::{Hashes, is_listing};
 
 /// The kind and the subject of the check of a table's cells.
@@ -31,6 +32,9 @@ pub struct Table {
     /// The reason why no trial was run.
     pub obstacle: Option<Obstacle>,
     pub rows: Vec<Row>,
+    /// The options that have selected the cells. Empty for a whole table.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub filter: String,
     /// The things that were not tried and have no cell, one sentence each.
     pub not_tried: Vec<String>,
     /// The steps that only a recovery has shown, each as `SERVICE: STEP`.
@@ -71,6 +75,12 @@ pub struct Obstacle {
 pub struct Row {
     pub service: String,
     pub step: String,
+    /// The step's place among those of its name for one input, from 0.
+    #[serde(default)]
+    pub position: usize,
+    /// See [`Position::repeats`].
+    #[serde(skip)]
+    pub repeats: usize,
     /// For a step of a recovery, the earlier failure that leads to it.
     pub after: Option<String>,
     /// A failure that does not apply to the step has no cell.
@@ -131,14 +141,31 @@ impl Obstacle {
 }
 
 impl Row {
-    pub fn new(kind: &StepKind, after: Option<String>) -> Row {
-        Row { service: kind.service.clone(), step: kind.name.clone(), after, cells: BTreeMap::new() }
+    pub fn new(kind: &StepKind, Position { index, repeats }: Position, after: Option<String>) -> Row {
+        Row {
+            service: kind.service.clone(),
+            step: kind.name.clone(),
+            position: index,
+            repeats,
+            after,
+            cells: BTreeMap::new(),
+        }
+    }
+
+    /// The step, with its number if the same step came before for the same input.
+    pub fn name(&self) -> String {
+        if self.position == 0 { self.step.clone() } else { format!("{} #{}", self.step, self.position + 1) }
+    }
+
+    pub fn is_same(&self, other: &Row) -> bool {
+        (&self.service, &self.step, self.position, &self.after)
+            == (&other.service, &other.step, other.position, &other.after)
     }
 
     /// Describes the trial of one cell.
     pub fn describe(&self, failure: Failure) -> String {
         let earlier = self.after.as_ref().map(|earlier| format!("{earlier}, then ")).unwrap_or_default();
-        format!("{earlier}{}: {}", self.service, failure.describe(&self.step))
+        format!("{earlier}{}: {}", self.service, failure.describe(&self.name()))
     }
 }
 
@@ -169,7 +196,9 @@ impl Table {
     /// Counts the cells that have a result, as in `6 of 12 crash points`.
     pub fn describe_tried(&self) -> String {
         let (tried, all) = (self.cells().filter(|(.., cell)| cell.was_tried()).count(), self.cells().count());
-        if tried < all { format!("{tried} of {all} crash points") } else { format!("{tried} crash points") }
+        let noun = if self.filter.is_empty() { "crash point" } else { "selected crash point" };
+        let total = figures::text::counted(all as u64, noun);
+        if tried < all { format!("{tried} of {total}") } else { total }
     }
 
     /// Puts the check of the cells before those of the runs. `reason` says why cells may not have been tried.
@@ -199,6 +228,7 @@ impl Table {
                 check.not_checked(format!("only {tried} were tried: {reason}"))
             }
             None if in_first_round(Outcome::NotReached) > 0 => check.not_checked(format!("only {tried} have a result")),
+            None if self.cells().count() == 0 => check.not_checked(format!("no crash point matches {}", self.filter)),
             None if self.cells().count() == self.left_to_other_shards => {
                 check.not_checked("no crash point was tried; use fewer shards")
             }
@@ -235,11 +265,17 @@ impl Table {
         if self.fingerprint != other.fingerprint {
             return Err("the runs without faults differ, so the scenario, the build or the machine does");
         }
+        if self.filter != other.filter {
+            return Err("--service, --step or --failure differ");
+        }
         for row in other.rows {
-            let same = |it: &&mut Row| (&it.service, &it.step, &it.after) == (&row.service, &row.step, &row.after);
-            match self.rows.iter_mut().find(same) {
+            match self.rows.iter_mut().find(|it| it.is_same(&row)) {
                 Some(ours) => {
-                    ours.cells.extend(row.cells.into_iter().filter(|(_, it)| it.outcome != Outcome::NotTried))
+                    for (failure, cell) in row.cells {
+                        if cell.outcome != Outcome::NotTried || !ours.cells.contains_key(&failure) {
+                            ours.cells.insert(failure, cell);
+                        }
+                    }
                 }
                 None => self.rows.push(row),
             }

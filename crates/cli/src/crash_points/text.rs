@@ -6,11 +6,11 @@ use runner::resume::describe_reuse;
 use sim::{CheckKind, CheckResult, Conclusion};
 use state::one_line;
 
+use super::failure::{COLUMNS, Column, Failure};
 use super::outcome::Outcome;
 use super::plans::Load;
 use super::recordings::single_instance_help;
 use super::table::{CELLS, Cell, FailedTrial, Obstacle, Row, Table};
-use super::trials::Failure;
 use crate::commands::shell_quote;
 use crate::journey::mistake_lines;
 use crate::output::Screen;
@@ -18,7 +18,7 @@ use crate::result::describe_check;
 use crate::snapshot::text::missing_checks;
 
 /// The width beyond which a step's name gets a line of its own, so that the table fits the screen.
-const MAX_STEP_WIDTH: usize = 35;
+const MAX_STEP_WIDTH: usize = 32;
 
 impl Table {
     /// The whole result. `program` begins the suggested commands.
@@ -95,40 +95,45 @@ impl Table {
 
     /// Adds the steps by failures.
     fn add_grid(&self, screen: &mut Screen) {
-        let names = self.rows.iter().map(|row| width(&row.step) + 2).filter(|width| *width <= MAX_STEP_WIDTH);
+        let names = self.rows.iter().map(|row| width(&row.name()) + 2).filter(|width| *width <= MAX_STEP_WIDTH);
         let step_width = names.max().unwrap_or(0);
-        let line = |name: &str, cells: [(Style, String); Failure::ALL.len()]| {
-            let padded = cells.into_iter().zip(Failure::ALL).map(|((style, text), failure)| {
-                let width = failure.header().map(str::len).into_iter().max().unwrap_or(0).max("STUCK".len());
-                (style, if failure == Failure::Pause { format!("  {text}") } else { format!("  {text:width$}") })
+        let line = |name: &str, cells: [(Style, String); COLUMNS.len()]| {
+            let padded = cells.into_iter().zip(&COLUMNS).enumerate().map(|(index, ((style, text), column))| {
+                let width = column.header.map(str::len).into_iter().max().unwrap_or(0).max("STUCK".len());
+                (style, if index + 1 == COLUMNS.len() { format!("  {text}") } else { format!("  {text:width$}") })
             });
             let padding = " ".repeat(step_width.saturating_sub(width(name)));
             std::iter::once((Style::new(), format!("{name}{padding}"))).chain(padded).collect::<Vec<_>>()
         };
         for index in 0..2 {
-            screen.spans(line("", Failure::ALL.map(|it| (Style::new().bold(), it.header()[index].to_owned()))));
+            screen.spans(line("", COLUMNS.map(|it| (Style::new().bold(), it.header[index].to_owned()))));
         }
         for rows in self.rows.chunk_by(|one, next| (&one.service, &one.after) == (&next.service, &next.after)) {
             let after =
                 rows[0].after.as_ref().map(|earlier| format!(", recovering from {earlier}")).unwrap_or_default();
             screen.paragraph(Style::new().bold(), "", &format!("{}{after}", rows[0].service));
             for row in rows {
-                let name = format!("  {}", row.step);
+                let name = format!("  {}", row.name());
                 let fits = width(&name) <= step_width;
                 if !fits {
                     screen.line(Style::new(), &name);
                 }
-                screen.spans(line(if fits { &name } else { "" }, Failure::ALL.map(|it| styled(row.cells.get(&it)))));
+                screen.spans(line(if fits { &name } else { "" }, COLUMNS.map(|it| styled(worst(row, &it)))));
             }
         }
     }
 
     fn add_legend(&self, screen: &mut Screen) {
         let is_permitted = |outcome| self.cells().any(|(.., cell)| cell.outcome == outcome && cell.failed.is_none());
+        let dash = if self.filter.is_empty() {
+            "-: does not apply to this step."
+        } else {
+            "-: not selected, or does not apply."
+        };
         let meanings = [
             (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
             (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
-            (self.rows.iter().any(|row| row.cells.len() < Failure::ALL.len()), "-: does not apply to this step."),
+            (self.rows.iter().any(|row| COLUMNS.iter().any(|it| worst(row, it).is_none())), dash),
         ];
         let legend: Vec<&str> = meanings.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect();
         if !legend.is_empty() {
@@ -141,13 +146,15 @@ impl Table {
     /// Describes the gaps of the table, one sentence each.
     pub fn describe_not_tried(&self) -> Vec<String> {
         let count = self.count(Outcome::NotTried) as u64;
-        let left = (count > 0)
-            .then(|| format!("{} with `?`: left to other shards, or out by an early end", counted(count, "cell")));
+        let left = (count > 0).then(|| {
+            format!("{} with `?`: left to other shards, or out by an early end", counted(count, "crash point"))
+        });
         let incomplete =
             self.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
                 format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
             });
-        left.into_iter().chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
+        let filtered = (!self.filter.is_empty()).then(|| format!("the crash points outside {}", self.filter));
+        left.into_iter().chain(filtered).chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
     }
 
     /// Lists the steps that a second round would try.
@@ -165,7 +172,11 @@ impl Table {
         failures.sort_by_key(|(.., cell, trial)| (std::cmp::Reverse(cell.outcome), trial.group()));
         for same in failures.chunk_by(|one, next| one.3.group() == next.3.group()) {
             let (row, failure, cell, trial) = same[0];
-            let load = if trial.load == Load::Backlog { ", with a backlog" } else { "" };
+            let load = match trial.load {
+                Load::Single => "",
+                Load::Backlog => ", with a backlog",
+                Load::LastBacklog => ", with a backlog and no later input",
+            };
             let more = if same.len() > 1 { format!(" (and {} more)", same.len() - 1) } else { String::new() };
             screen.blank();
             let title = format!("{}{load}{more}", row.describe(failure));
@@ -208,6 +219,12 @@ fn add_obstacle(screen: &mut Screen, obstacle: &Obstacle, program: &str) {
         screen.line(Style::new(), &format!("again: {program} replay {directory}"));
         screen.line(Style::new(), &format!("logs:  {program} show {directory} --output"));
     }
+}
+
+/// The cell that a column shows: one that failed, else one without a result, else the worst.
+fn worst<'a>(row: &'a Row, column: &Column) -> Option<&'a Cell> {
+    let cells = column.failures.iter().filter_map(|failure| row.cells.get(failure));
+    cells.max_by_key(|cell| (cell.failed.is_some(), !cell.was_tried(), cell.outcome))
 }
 
 fn styled(cell: Option<&Cell>) -> (Style, String) {

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use search::{Lineage, Observation};
 use serde::{Deserialize, Serialize};
 use state::one_line;
+use strings::fnv;
 
 use super::Key;
-use super::line::fnv;
 use crate::error::CliError;
 use crate::input::file::{TEXT_LIMIT, peek};
 use crate::output;
@@ -33,7 +33,7 @@ pub struct Entry {
 impl Entry {
     fn file_name(&self) -> String {
         let identity = format!("{} {}", self.scenario, String::from(self.lineage.clone()));
-        format!("{:016x}.json", fnv(0xcbf2_9ce4_8422_2325, identity.bytes()))
+        format!("{:016x}.json", fnv::hash64(identity.bytes()))
     }
 
     fn read(path: &Path) -> Result<Entry, String> {

@@ -1,7 +1,7 @@
 //! Defines a line of `results.jsonl`, the stored result of one run. Sweeps resume and shards are merged from these
 //! lines.
 
-pub use runner::resume::{Key, fnv};
+pub use runner::resume::Key;
 use scenario::System;
 use serde::{Deserialize, Serialize};
 use sim::{Measures, RunRecord, RunWarning};

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
-
-use super::line::fnv;
+use strings::fnv;
 
 /// Shortened ids of states, by area.
 pub type StateIds = Map<String, Vec<u32>>;
@@ -18,7 +17,7 @@ const PARTS: usize = 4;
 
 /// Shortens a state's id. Among 10,000 states of an area, two collide with a probability of about 1 %.
 pub fn shorten(id: u64) -> u32 {
-    let hash = fnv(0xcbf2_9ce4_8422_2325, id.to_le_bytes().into_iter());
+    let hash = fnv::hash64(id.to_le_bytes());
     (hash ^ hash >> 32) as u32
 }
 

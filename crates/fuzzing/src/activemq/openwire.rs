@@ -33,5 +33,5 @@ pub fn seeds() -> Vec<(String, Bytes)> {
         let frame: Bytes = (0..hex.len()).step_by(2).map(byte).collect();
         (format!("{index:02}-{}", frame_label(&frame)), frame)
     };
-    include_str!("../../../activemq/openwire/tests/data/frames.txt").lines().enumerate().map(seed).collect()
+    include_str!("../../../brokers/activemq/openwire/tests/data/frames.txt").lines().enumerate().map(seed).collect()
 }

@@ -54,10 +54,11 @@ const SWEEP: &[&str] = &["sweep s.toml --seeds 1..2"];
 const SHARDS: &[&str] =
     &["sweep s.toml --seeds 1..3 --shard 0/2 --out a", "sweep s.toml --seeds 1..3 --shard 1/2 --out b", "merge a b"];
 const TEST: &[&str] = &["test s.toml --accept"];
-const CRASH_POINTS: &[&str] = &["sweep s.toml --crash-points --fail-fast --jobs 1"];
+// Each harm begins with a restart. The nightly test with pytest tries all failures.
+const CRASH_POINTS: &[&str] = &["sweep s.toml --crash-points --failure kill-before,sigterm --fail-fast --jobs 1"];
 const CRASH_POINT_SHARDS: &[&str] = &[
-    "sweep s.toml --crash-points --fail-fast --jobs 1 --shard 0/2 --out a",
-    "sweep s.toml --crash-points --fail-fast --jobs 1 --shard 1/2 --out b",
+    "sweep s.toml --crash-points --failure kill-before,sigterm --fail-fast --jobs 1 --shard 0/2 --out a",
+    "sweep s.toml --crash-points --failure kill-before,sigterm --fail-fast --jobs 1 --shard 1/2 --out b",
     "merge a b",
 ];
 const SEED_WAYS: [&[&str]; 5] = [RUN, REPLAY, SWEEP, SHARDS, TEST];
@@ -132,6 +133,7 @@ fn assert_verdict(folder: &Path, way: &[&str], harm: Option<&Harm>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_twin_passes_run_replay_sweep_merge_and_test() {
     for subject in &SUBJECTS {
         subject.for_each_case(|folder, harm| SEED_WAYS.iter().for_each(|way| assert_verdict(folder, way, harm)));
@@ -139,6 +141,7 @@ fn only_the_twin_passes_run_replay_sweep_merge_and_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_twin_passes_crash_points_and_their_shards() {
     for subject in SUBJECTS.iter().filter(|subject| subject.has_program) {
         subject.for_each_case(|folder, harm| {
@@ -156,8 +159,29 @@ fn only_the_twin_passes_crash_points_and_their_shards() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_setup_that_only_the_first_start_makes_fails_while_its_peer_is_down() {
+    const HARM: Harm = Harm { name: "failed-setup", check: ("service", "app"), text: "500", components: &[] };
+    let way = ["sweep s.toml --crash-points --failure down-at-start --jobs 1"];
+    Subject { harms: &[HARM], ..SUBJECTS[0] }.for_each_case(|folder, harm| assert_verdict(folder, &way, harm));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_row_that_later_inputs_repair_fails_in_the_trial_without_them() {
+    const HARM: Harm = Harm {
+        name: "stale-row",
+        check: ("query", "bad-rows"),
+        text: "with a backlog and no later input",
+        components: &[],
+    };
+    let way = ["sweep s.toml --crash-points --failure kill-before --step ACK --jobs 1"];
+    Subject { harms: &[HARM], ..SUBJECTS[0] }.for_each_case(|folder, harm| assert_verdict(folder, &way, harm));
+}
+
+#[test]
 #[ignore = "needs pytest: .ci/nightly sabotage"]
-fn only_the_twin_passes_pytest() {
+fn nightly_only_the_twin_passes_pytest() {
     for subject in &SUBJECTS {
         subject.for_each_case(|folder, harm| {
             fs::write(folder.join("test_way.py"), include_str!("test_way.py")).unwrap();
@@ -178,7 +202,7 @@ fn only_the_twin_passes_pytest() {
 
 #[test]
 #[ignore = "needs the original brokers: .ci/nightly sabotage"]
-fn only_the_twin_passes_on_the_original() {
+fn nightly_only_the_twin_passes_on_the_original() {
     for subject in &SUBJECTS {
         let run = format!("run s.toml --set phases.warmup=15s --original {}", subject.original);
         subject.for_each_case(|folder, harm| assert_verdict(folder, &[&run], harm));
@@ -195,6 +219,7 @@ fn every_command_is_a_way_to_a_verdict_or_has_a_reason_not_to_be() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_kind_of_component_has_a_harm() {
     let (mut paths, mut components) = (vec![root().join("crates")], BTreeSet::new());
     while let Some(path) = paths.pop() {

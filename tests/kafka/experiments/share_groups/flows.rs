@@ -85,6 +85,7 @@ fn the_first_records_come_with_the_second_heartbeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_share_partitions_only_if_they_outnumber_them() {
     let two_partitions = ["topic.t.partitions=2", "topic.t.assignment=[[1,2,3],[2,3,1]]"];
     let six = run(&[&two_partitions, &[SHORT, "consumer.m.count=6", "consumer.m.process='120ms'"]]);
@@ -93,6 +94,7 @@ fn members_share_partitions_only_if_they_outnumber_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_busy_member_that_shuts_down_repeats_its_last_batch_unless_it_commits() {
     let leave = format!("fault=[{BUSY}, {{ at = '2s', kind = 'remove-member', consumer = 'm' }}]");
     let set = [SHORT, "consumer.m.count=2", &leave];
@@ -102,6 +104,7 @@ fn a_busy_member_that_shuts_down_repeats_its_last_batch_unless_it_commits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_partitions_of_a_killed_or_stopped_member_pause_until_its_session_expires() {
     for fault in ["kind = 'kill-client', down = '58s'", "kind = 'pause', for = '58s'"] {
         let fault = format!("fault=[{{ at = '0s', node = 'm-1', {fault} }}]");
@@ -117,6 +120,7 @@ fn kill(broker: u32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_leader_pauses_the_group_as_long_as_the_producer_and_its_last_batch_comes_again_as_a_first_delivery() {
     for commit in ["consumer.m.commit='auto'", COMMIT_SYNC] {
         let faults = format!("fault=[{BUSY}, {{ at = '1s', kind = 'crash', node = 'broker-1', down = '25s' }}]");
@@ -128,6 +132,7 @@ fn a_killed_leader_pauses_the_group_as_long_as_the_producer_and_its_last_batch_c
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_killed_coordinator_pauses_the_group_but_not_the_producer_and_repeats_nothing() {
     // Broker 2 coordinates the group and follows the state topic, and broker 3 is the share coordinator.
     for (broker, other, seconds) in [(2, 3, 8.0..=12.4), (3, 2, 8.0..=15.2)] {
@@ -140,6 +145,7 @@ fn a_killed_coordinator_pauses_the_group_but_not_the_producer_and_repeats_nothin
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_renews_its_locks_gets_no_record_twice() {
     let slow = "fault=[{ at = '0s', kind = 'slow-consumer', consumer = 'm', process = '35s', for = '1s' }]";
     assert!(!repeated(&run(&[&[slow]])).is_empty());

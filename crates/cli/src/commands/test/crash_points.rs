@@ -21,7 +21,14 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
     result.snapshot = case.snapshot.as_deref().map(shorten);
     result.again = Some(format!("{} {}", program(), crash_points_command(&case.file, &arguments.changes(), &variant)));
     let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&without_faults(&case.plan)]);
-    let options = Options { timeout, limits: Limits::default(), shard: (0, 1), out: Path::new(RUNS) };
+    let options = Options {
+        timeout,
+        limits: Limits::default(),
+        filter: Default::default(),
+        is_verbose: false,
+        shard: (0, 1),
+        out: Path::new(RUNS),
+    };
     let mut search = Search::new(&case.file, &case.scenario, case.plan.clone(), &options);
     let judged = search.first_round(pool, &mut Journal::default()).and_then(|()| {
         let table = search.table();

@@ -187,7 +187,7 @@ pub fn another_fault(
 fn show_kinds(scene: &Scene, ui: &mut Ui, fault: &mut ForkDialog) {
     let (plan, focus) = (scene.model.plan(), scene.view.focus);
     let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
-        let kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system.catalogue().faults().collect());
+        let kinds = crate::run::offered_faults(plan);
         for form in kinds.into_iter().map(FaultType::form) {
             if ui.selectable_label(fault.kind == form.name, form.name).on_hover_text(form.meaning).clicked() {
                 let text = fault_targets(focus, scene.model).template(form);

@@ -9,6 +9,7 @@ mod process;
 mod scenarios;
 mod template;
 
+pub(crate) use self::template::offered_faults;
 pub(crate) use folder::{RUNS_DIR, writable_runs_dir};
 pub use fork::{QuickFault, fork};
 pub(crate) use fork::{added_faults, fork_time};

@@ -123,6 +123,13 @@ impl Targets {
     }
 }
 
+/// The kinds that have a template. Those of applications need a step or a source of inputs, which cannot be selected.
+pub(crate) fn offered_faults(plan: Option<&Plan>) -> Vec<FaultType> {
+    let mut kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system.catalogue().faults().collect());
+    kinds.retain(|kind| kind.group() != FaultGroup::Application);
+    kinds
+}
+
 /// Writes the TOML for a fault of this kind that targets the selected node or partition.
 pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<Partition>) -> String {
     Targets::new(node, partition).template(form)
@@ -146,7 +153,7 @@ mod tests {
             for node in [None, Some("auditor"), Some("leader(mail)"), Some(client.as_str())] {
                 let targets = Targets::of(Some(&plan), node.map(Name::new), Some(Partition::new("gone", 0)));
                 // A topic can be created only if the plan leaves it out at the start.
-                for fault_type in plan.system.catalogue().faults().filter(|it| *it != FaultType::CreateTopic) {
+                for fault_type in offered_faults(Some(&plan)).into_iter().filter(|it| *it != FaultType::CreateTopic) {
                     let fault = targets.template(fault_type.form());
                     let parsed = Plan::parse("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
                     problems.extend(parsed.err().map(|error| format!("{}: {error}", plan.name)));

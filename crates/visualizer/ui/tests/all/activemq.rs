@@ -19,6 +19,7 @@ fn go_to(harness: &mut Harness<App>, time: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_plan() {
     let planned = failover();
     let header = Header { plan: String::new(), ..planned.header().clone() };

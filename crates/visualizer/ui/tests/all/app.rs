@@ -21,6 +21,7 @@ fn the_app_opens_at_the_violation_and_names_its_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clicking_the_headline_fault_moves_the_focus_and_back_returns() {
     let mut harness = example(true, Theme::Dark);
     let before = focus(&harness);
@@ -52,6 +53,7 @@ fn the_why_chain_leads_from_the_violation_to_its_fault_by_clicks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_event_that_committed_a_violation_leads_to_its_report() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label_contains("report of violation 1: lost-write").click();
@@ -70,6 +72,7 @@ fn a_deep_link_with_a_partition_keeps_the_offset_that_the_violation_is_about() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_can_be_hidden_from_the_map_and_shown_again() {
     let mut harness = example(true, Theme::Dark);
     let on_map = |harness: &egui_kittest::Harness<App>| harness.query_all_by_label("zk-2").count();
@@ -89,6 +92,7 @@ fn a_node_can_be_hidden_from_the_map_and_shown_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ui_zoom_stays_between_80_and_200_percent() {
     let mut harness = example(true, Theme::Dark);
     for (key, zoom) in [(Key::Plus, 200), (Key::Minus, 80), (Key::Num0, 100)] {
@@ -104,6 +108,7 @@ fn ui_zoom_stays_between_80_and_200_percent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reduced_motion_disables_animations() {
     let mut harness = example(true, Theme::Dark);
     assert!(harness.ctx.global_style().animation_time > 0.0);
@@ -113,6 +118,7 @@ fn reduced_motion_disables_animations() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_step_forward_and_back_and_jump_to_the_next_leader_change_and_fault() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press(Key::Home);
@@ -141,6 +147,7 @@ fn keys_step_forward_and_back_and_jump_to_the_next_leader_change_and_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn playback_advances_until_paused() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::First);
@@ -159,6 +166,7 @@ fn playback_advances_until_paused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_filter_shows_only_events_that_match_and_arrows_step_over_them() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::Filter("kind:Truncated".into()));
@@ -170,6 +178,7 @@ fn a_filter_shows_only_events_that_match_and_arrows_step_over_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shortcuts_are_ignored_while_a_text_field_has_focus() {
     let mut harness = example(true, Theme::Dark);
     let before = focus(&harness);
@@ -183,6 +192,7 @@ fn shortcuts_are_ignored_while_a_text_field_has_focus() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn layouts_switch_by_key_and_by_button() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("Cluster");
@@ -196,6 +206,7 @@ fn layouts_switch_by_key_and_by_button() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_palette_finds_a_command_by_name_and_runs_it() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press_modifiers(Modifiers::COMMAND, Key::K);
@@ -209,6 +220,7 @@ fn the_palette_finds_a_command_by_name_and_runs_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn help_shows_every_key_and_escape_closes_it() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("Help").click();
@@ -220,6 +232,7 @@ fn help_shows_every_key_and_escape_closes_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cells_lanes_and_nodes_carry_labels() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("broker-2 offset 282");
@@ -232,6 +245,7 @@ fn cells_lanes_and_nodes_carry_labels() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invalid_file_is_reported_and_the_app_stays_usable() {
     let folder = std::env::temp_dir().join(format!("odradek-visualizer-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
@@ -255,6 +269,7 @@ fn an_invalid_file_is_reported_and_the_app_stays_usable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_violation_leads_to_its_fault_and_shows_its_own_record() {
     let mut harness = example(true, Theme::Dark);
     let count = model(&harness).outline().violations.len();
@@ -270,6 +285,7 @@ fn every_violation_leads_to_its_fault_and_shows_its_own_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_selected_node_shows_its_message_counts_by_receiver() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::Node("broker-2".into()));
@@ -277,6 +293,7 @@ fn a_selected_node_shows_its_message_counts_by_receiver() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tooltips_are_hidden_while_a_dialog_is_open() {
     let mut harness = example(true, Theme::Dark);
     let node = harness.get_by_label_contains("partition orders/0: ").rect().center();

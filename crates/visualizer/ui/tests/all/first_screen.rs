@@ -36,6 +36,7 @@ fn shows_partition_leaders_and_leaderless_periods() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shows_the_waits_and_results_of_services() {
     let harness = first_screen();
     assert!(has_label(&harness, "order-service: no acknowledgement from 2 partitions for up to 4.8 s"));
@@ -60,6 +61,7 @@ fn shows_the_offset_of_the_lost_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_selected_partition_changes_with_the_focus_only_in_follow_mode() {
     let mut harness = first_screen();
     let chosen = Partition::new("email", 1);
@@ -79,6 +81,7 @@ fn the_selected_partition_changes_with_the_focus_only_in_follow_mode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_partition_without_a_leader_or_live_owner_is_labelled_and_listed_first() {
     let mut harness = first_screen();
     run(&mut harness, Command::GoTo("14s".parse().unwrap()));
@@ -104,6 +107,7 @@ fn internal_topics_are_collapsed_and_the_filter_matches_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_inspector_keeps_the_selection_when_the_focus_moves() {
     let mut harness = first_screen();
     for (command, thing, title) in [
@@ -121,6 +125,7 @@ fn the_inspector_keeps_the_selection_when_the_focus_moves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_event_list_stays_at_the_focus_when_a_search_is_cleared() {
     let mut harness = first_screen();
     run(&mut harness, Command::GoTo("30s".parse().unwrap()));

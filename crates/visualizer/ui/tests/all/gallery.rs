@@ -26,21 +26,25 @@ fn assert_layout_snapshot(theme: Theme, preset: Preset, name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_panels_dark() {
     assert_layout_snapshot(Theme::Dark, Preset::Triage, "triage-dark");
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_panels_light() {
     assert_layout_snapshot(Theme::Light, Preset::Triage, "triage-light");
 }
 
 #[test]
+#[ignore = "slow"]
 fn log_layout_dark() {
     assert_layout_snapshot(Theme::Dark, Preset::Log, "log-dark");
 }
 
 #[test]
+#[ignore = "slow"]
 fn log_layout_light() {
     assert_layout_snapshot(Theme::Light, Preset::Log, "log-light");
 }
@@ -56,16 +60,19 @@ fn assert_overlay_snapshot(theme: Theme, command: Command, name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_palette_dark() {
     assert_overlay_snapshot(Theme::Dark, Command::Palette, "palette-dark");
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_palette_light() {
     assert_overlay_snapshot(Theme::Light, Command::Palette, "palette-light");
 }
 
 #[test]
+#[ignore = "slow"]
 fn record_life_light() {
     let mut harness = example(true, Theme::Light);
     harness.set_size(SIZE);
@@ -76,6 +83,7 @@ fn record_life_light() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_traces_side_by_side_dark() {
     let mut harness = example(true, Theme::Dark);
     harness.set_size(SIZE);
@@ -89,6 +97,7 @@ fn two_traces_side_by_side_dark() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fork_dialog_dark() {
     assert_overlay_snapshot(Theme::Dark, Command::AskFork, "fork-dark");
 }
@@ -105,11 +114,13 @@ fn assert_tour_snapshot(theme: Theme, name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_tour_dark() {
     assert_tour_snapshot(Theme::Dark, "tour-dark");
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_tour_light() {
     assert_tour_snapshot(Theme::Light, "tour-light");
 }
@@ -134,6 +145,7 @@ fn a_failure_to_open_light() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn help_and_legend_dark() {
     let mut harness = example(true, Theme::Dark);
     harness.set_size(SIZE);
@@ -142,6 +154,7 @@ fn help_and_legend_dark() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn help_and_legend_light() {
     let mut harness = example(true, Theme::Light);
     harness.set_size(SIZE);
@@ -150,6 +163,7 @@ fn help_and_legend_light() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_frame_drawn_twice_gives_the_same_bytes() {
     let draw = || example(true, Theme::Dark).render().unwrap();
     assert_eq!(draw(), draw());

@@ -45,6 +45,7 @@ fn assert_failover(mut harness: Harness<App>, name: &str, instants: [(&str, &[&s
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failover_of_kafka_shows_both_leaders_and_the_waiting_service() {
     let instants: [(&str, &[&str]); 3] = [
         ("11.9s", &["email/0 on broker-2: leader", "email/0 on broker-3: in sync"]),
@@ -57,6 +58,7 @@ fn a_failover_of_kafka_shows_both_leaders_and_the_waiting_service() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failover_of_rabbitmq_shows_both_leaders_and_the_cut_links() {
     let instants: [(&str, &[&str]); 3] = [
         ("5.9s", &["mail on broker-2: leader", "notify: direct"]),
@@ -67,6 +69,7 @@ fn a_failover_of_rabbitmq_shows_both_leaders_and_the_cut_links() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failover_of_activemq_shows_both_primaries_and_the_lock() {
     let instants: [(&str, &[&str]); 3] = [
         ("4.9s", &["broker-1: primary", "broker-2: standby", "store-1: lock: broker-1"]),

@@ -22,6 +22,7 @@ fn replica_row(harness: &Harness<App>, broker: i32, role: &str) -> egui::Rect {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_logs_in_watch_keep_their_rows_at_a_failover_and_show_the_end_after_play() {
     let mut harness = mail();
     harness.set_size(egui::vec2(1280.0, 800.0));

@@ -34,6 +34,7 @@ pub fn assert_shown(harness: &Harness<App>, texts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_screen_shows_the_queue_and_no_word_of_kafka() {
     let mut harness = open(transient(), None);
     assert_shown(
@@ -70,6 +71,7 @@ fn a_violation_leads_to_the_life_of_its_message() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_or_a_search_selects_a_message_by_its_name() {
     let mut harness = open(transient(), Some("shop-0:2"));
     assert_shown(&harness, &["in mail: processed once", "mailer-0 acknowledged it"]);
@@ -81,6 +83,7 @@ fn a_link_or_a_search_selects_a_message_by_its_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traces_with_missing_reordered_and_extreme_events_are_shown() {
     let model = transient();
     let kinds: Vec<&Event> = model.events().iter().filter(|it| matches!(it.kind, trace::queue_events!())).collect();

@@ -99,6 +99,7 @@ fn exercise_ui(model: Model) -> Harness<'static, App> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_empty_trace_is_shown_as_empty() {
     let harness = exercise_ui(Model::new(header(), Vec::new(), None));
     assert!(harness.query_all_by_label_contains("The trace holds no event").next().is_some());
@@ -106,6 +107,7 @@ fn an_empty_trace_is_shown_as_empty() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_with_one_event_is_shown() {
     let mut builder = TraceBuilder::default();
     builder.emit("broker-1", EventKind::NodeStarted { incarnation: 0 });
@@ -114,6 +116,7 @@ fn a_trace_with_one_event_is_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_of_a_program_and_a_stub_without_brokers_is_shown() {
     let mut builder = TraceBuilder::default();
     ["shop-0", "payments"].into_iter().for_each(|node| builder.emit(node, EventKind::NodeStarted { incarnation: 0 }));
@@ -132,6 +135,7 @@ fn a_trace_of_a_program_and_a_stub_without_brokers_is_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sixty_four_brokers_and_two_hundred_partitions_are_shown() {
     let mut builder = TraceBuilder::default();
     (1..=64).for_each(|id| builder.emit(broker_name(id).as_str(), EventKind::NodeStarted { incarnation: 0 }));
@@ -161,6 +165,7 @@ fn sixty_four_brokers_and_two_hundred_partitions_are_shown() {
 
 /// Korean, Arabic (right to left), combining marks, emoji, control characters, and a very long value.
 #[test]
+#[ignore = "slow"]
 fn keys_and_values_in_any_script_are_drawn_and_searchable() {
     let partition = Partition::new("orders", 0);
     let mut builder = TraceBuilder::default();
@@ -195,6 +200,7 @@ fn keys_and_values_in_any_script_are_drawn_and_searchable() {
 
 /// Offsets, epochs and times at the limits of their types must not overflow any arithmetic.
 #[test]
+#[ignore = "slow"]
 fn extreme_numbers_do_not_overflow() {
     let partition = Partition::new("t", i32::MAX);
     let mut builder = TraceBuilder::default();

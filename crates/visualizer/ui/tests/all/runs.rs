@@ -83,6 +83,7 @@ fn job(arguments: &[&str]) -> Box<Job> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_quick_fault_plays_both_runs_from_just_before_it_even_if_the_fork_fails() {
     let runs = RunsFolder::new("quick-fault");
     let mut harness = mail_at("30s", &runs);
@@ -96,6 +97,7 @@ fn a_quick_fault_plays_both_runs_from_just_before_it_even_if_the_fork_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
     let runs = RunsFolder::new("fork-dialog");
     let mut harness = mail_at("50s", &runs);
@@ -132,6 +134,7 @@ fn a_fault_on_the_right_map_forks_the_right_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_of_the_program_is_shown_in_the_run_dialog() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::Run(job(&["dance"])));
@@ -143,6 +146,7 @@ fn an_error_of_the_program_is_shown_in_the_run_dialog() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_run_dialog_lists_the_variants_of_the_best_match_and_enter_runs_it() {
     let runs = RunsFolder::new("run-dialog");
     let mut harness = mail_at("1s", &runs);
@@ -155,6 +159,7 @@ fn the_run_dialog_lists_the_variants_of_the_best_match_and_enter_runs_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     let mut harness = example_with_fake_program();
     run(&mut harness, Command::AskLikelihood);

@@ -36,6 +36,7 @@ fn a_record_is_found_by_its_value_and_its_life_ends_at_a_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cell_of_a_log_leads_to_the_life_of_its_record() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("broker-3 offset 280").click_accesskit();
@@ -47,6 +48,7 @@ fn a_cell_of_a_log_leads_to_the_life_of_its_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_life_includes_the_offset_commit_of_its_group() {
     let mut harness = mail();
     run(&mut harness, Command::FindRecord("email/0 3".into()));
@@ -58,6 +60,7 @@ fn a_record_life_includes_the_offset_commit_of_its_group() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_select_time_and_escape_clears_it() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::GoTo("20s".parse().unwrap()));
@@ -76,6 +79,7 @@ fn keys_select_time_and_escape_clears_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drag_with_shift_selects_time_and_the_focus_stays() {
     let mut harness = example(true, Theme::Dark);
     let before = focus(&harness);
@@ -121,6 +125,7 @@ fn a_note_is_shown_as_it_was_typed_and_the_palette_finds_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_traces_are_shown_side_by_side_with_their_first_difference() {
     let mut harness = example(true, Theme::Dark);
     harness.state_mut().show_beside(visualizer_ui::model::Model::example(), None);

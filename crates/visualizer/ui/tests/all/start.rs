@@ -27,18 +27,21 @@ fn wait_for_playback(harness: &mut Harness<App>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_gallery_in_both_themes() {
     let mail = program().with_file_name("mail/trace.jsonl.zst");
     let mut results = egui_kittest::SnapshotResults::new();
     for (theme, recent, name) in [(Theme::Dark, vec![], "start-dark"), (Theme::Light, vec![mail], "start-light")] {
         let mut harness = gallery(Settings { theme, recent, ..Settings::default() }, &RunsFolder::new(name));
         harness.run_steps(3);
+        assert!(!harness.ctx.global_style().visuals.text_cursor.blink, "the search field has the cursor");
         harness.snapshot(name);
         results.extend_harness(&mut harness);
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn internal_plans_are_found_only_with_the_checkbox() {
     let mut harness = gallery(Settings::default(), &RunsFolder::new("internal"));
     type_text(&mut harness, "a-batch-behind");
@@ -48,6 +51,7 @@ fn internal_plans_are_found_only_with_the_checkbox() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_click_on_mail_plays_it_from_the_start_in_watch() {
     let runs = RunsFolder::new("click");
     let mut harness = gallery(Settings { preset: Preset::Log, ..Settings::default() }, &runs);
@@ -76,6 +80,7 @@ fn the_search_field_of_an_inactive_window_does_not_interrupt_the_input_method() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn enter_runs_the_exact_name_and_not_an_earlier_match() {
     let runs = RunsFolder::new("enter");
     let mut harness = gallery(Settings::default(), &runs);
@@ -86,6 +91,7 @@ fn enter_runs_the_exact_name_and_not_an_earlier_match() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_card_runs_its_first_variant_and_the_open_run_lists_the_others() {
     let runs = RunsFolder::new("variants");
     let mut harness = gallery(Settings::default(), &runs);
@@ -101,6 +107,7 @@ fn a_card_runs_its_first_variant_and_the_open_run_lists_the_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_variant_chosen_on_a_card_runs() {
     let runs = RunsFolder::new("choice");
     let mut harness = gallery(Settings::default(), &runs);

@@ -53,6 +53,8 @@ pub fn harness(app: App) -> Harness<'static, App> {
     let builder = builder.with_context_setup(visualizer_ui::app::fonts::install_builtin);
     let builder = builder.renderer(Renderer(Rasteriser::new()));
     let mut harness = builder.build_ui_state(|ui, app: &mut App| app.ui(ui), app);
+    // The theme has switched blinking on again, which would make a picture depend on the frames that a test has waited.
+    harness.ctx.all_styles_mut(|style| style.visuals.text_cursor.blink = false);
     harness.run_ok();
     harness
 }

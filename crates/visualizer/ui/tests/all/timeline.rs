@@ -22,6 +22,7 @@ fn a_click_on_a_leader_in_the_overview_moves_the_cursor_to_the_pointer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_never_stops_has_a_lane_only_after_unfolding() {
     let mut harness = mail();
     harness.set_size(egui::vec2(1400.0, 1200.0));

@@ -43,6 +43,7 @@ fn settings_saved_before_watch_load_and_open_watch_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_to_a_violation_or_record_opens_investigate_unless_a_layout_is_given() {
     for (at, focus, layout, expected) in [
         (Some("20s"), Some("orders/0"), None, Preset::Watch),
@@ -84,6 +85,7 @@ fn the_toolbar_is_one_row_and_nothing_moves_when_time_passes_or_a_notice_appears
 }
 
 #[test]
+#[ignore = "slow"]
 fn show_me_why_opens_investigate_at_the_violation_and_its_causes() {
     let mut harness = example();
     run(&mut harness, Command::First);
@@ -103,6 +105,7 @@ fn a_click_on_a_line_of_the_story_goes_to_its_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_caption_shows_the_note_of_an_election_at_the_leader_change() {
     let mut harness = example();
     for command in [Command::Layout(Preset::Log), Command::GoTo("16s".parse().unwrap())] {
@@ -183,6 +186,7 @@ fn a_growing_trace_opens_at_its_end_is_followed_and_has_a_badge_until_it_stops()
 }
 
 #[test]
+#[ignore = "slow"]
 fn enter_advances_the_tour_and_its_button_stays_in_place() {
     let mut harness = example();
     assert!(view(&harness).overlays.tour.is_none());

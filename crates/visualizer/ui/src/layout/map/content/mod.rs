@@ -16,14 +16,13 @@ use std::collections::BTreeMap;
 use state::ClusterState;
 use trace::Name;
 
+use crate::model::Model;
+use chips::ChipPlan;
 pub(crate) use faults::{Effect, Faults};
+use nodes::Roster;
 pub(crate) use nodes::describe_node;
 pub(crate) use parts::{PartKind, Parts, parts};
 pub use types::*;
-
-use crate::model::Model;
-use chips::ChipPlan;
-use nodes::Roster;
 
 /// The inputs from which each part of the content is built.
 struct Context<'a> {
@@ -84,5 +83,5 @@ fn moves(model: &Model, index: usize) -> Vec<LeaderMove> {
 
 /// Formats a count with its noun, such as `1 queue` or `1,200 queues`.
 fn counted(count: usize, noun: &str) -> String {
-    format!("{} {noun}{}", crate::layout::grouped(count as u64), if count == 1 { "" } else { "s" })
+    figures::text::counted(count as u64, noun)
 }

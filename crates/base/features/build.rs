@@ -1,0 +1,3 @@
+//! Exists because Cargo ignores the build dependencies of a package without a build script.
+
+fn main() {}

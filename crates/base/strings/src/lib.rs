@@ -1,0 +1,12 @@
+//! Small functions on text that many crates need. This crate is internal.
+
+pub mod fnv;
+mod percent;
+
+pub use percent::{percent_decode, percent_encode};
+
+/// A count with its noun, such as `1 record` or `2 records`.
+pub fn counted(count: impl ToString, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
+}

@@ -1,0 +1,92 @@
+//! Keeps the history of a queue broker that conditions, flows and the verdict need, and `ClusterState` does not hold.
+
+use harness::component::{Fold, FoldResults};
+use harness::flows::{End, Side, Sources};
+use harness::marks::Marks;
+use harness::view::View;
+use plan::{Comparison, Flow, Function, Plan, Target};
+use state::{ClusterState, Obstacle};
+use trace::{Event, EventKind, Name};
+
+use crate::client_errors::QueueClientErrors;
+use crate::flows::QueueHistory;
+use crate::marks::MarkDetector;
+use crate::reached_limits::ReachedLimits;
+use crate::takeovers::Takeovers;
+use crate::{event_kinds, metrics, obstacle};
+
+/// The fold of a queue broker. The detector is a parameter, so that an event costs only one dynamic call.
+pub struct QueueFold<D> {
+    detector: D,
+    takeovers: Takeovers,
+    client_errors: QueueClientErrors,
+    reached_limits: ReachedLimits,
+    /// `None` unless the plan has flows.
+    flows: Option<QueueHistory>,
+}
+
+impl<D> QueueFold<D> {
+    /// Creates the fold for a run of `plan`.
+    pub fn new(plan: &Plan, detector: D) -> QueueFold<D> {
+        let (takeovers, client_errors, reached_limits) = Default::default();
+        let flows = (!plan.flows.is_empty()).then(|| QueueHistory::new(plan));
+        QueueFold { detector, takeovers, client_errors, reached_limits, flows }
+    }
+}
+
+impl<D: MarkDetector> Fold for QueueFold<D> {
+    fn observe(&mut self, event: &Event, before: &ClusterState, marks: &mut Marks) {
+        if !matches!(event.kind, trace::queue_events!()) {
+            if let (EventKind::PhaseBegan { .. } | EventKind::NodeStopped { .. }, Some(flows)) =
+                (&event.kind, &mut self.flows)
+            {
+                flows.observe(event, before);
+            }
+            return;
+        }
+        if let Some(mark) = self.detector.mark(event, before) {
+            marks.reach(mark, event.id);
+        }
+        self.takeovers.observe(event, before);
+        self.client_errors.observe(event, before);
+        self.reached_limits.observe(&event.kind, before.phase.map(|(phase, _)| phase));
+        if let Some(flows) = &mut self.flows {
+            flows.observe(event, before);
+        }
+    }
+
+    fn kind_of(&self, event: &Event) -> Option<&'static str> {
+        event_kinds::kind_of(&event.kind)
+    }
+
+    fn value(&self, view: &View<'_>, function: &Function, target: &Target) -> Option<i64> {
+        metrics::value(view, &self.takeovers, function, target)
+    }
+
+    fn has_backlog(&self, view: &View<'_>) -> bool {
+        crate::flows::largest_backlog(view.state).is_some()
+    }
+
+    fn served_readers(&self, view: &View<'_>) -> Vec<(Name, Name)> {
+        obstacle::served_readers(view)
+    }
+
+    fn obstacle(&self, view: &View<'_>, _: &Comparison, target: &Target) -> Option<Obstacle> {
+        obstacle::find(target, view)
+    }
+
+    fn flow_end(&self, sources: &Sources<'_>, queue: Name, flow: &Flow, side: Side) -> Option<End> {
+        Some(self.flows.as_ref()?.end(sources, queue, flow, side))
+    }
+
+    fn backlog(&self) -> Option<String> {
+        let (depth, queue) = self.flows.as_ref()?.backlog?;
+        Some(format!("{depth} {} still waited in {queue}", if depth == 1 { "message" } else { "messages" }))
+    }
+
+    fn finish(&self, View { plan, state, .. }: &View<'_>, results: &mut FoldResults) {
+        let clients = plan.group("clients").unwrap_or_default();
+        results.client_error = self.client_errors.unresolved(&clients, state, &plan.cluster).into_iter().next();
+        results.reached_limits = self.reached_limits.describe();
+    }
+}

@@ -1,0 +1,95 @@
+//! Checks a flow's `order`: inputs with one key get their first outputs in their own order.
+//!
+//! Later outputs of an input do not count, since a service that resumes after a failure repeats some.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use plan::matching::{Field, Part};
+
+use crate::compare::{Anomaly, Case, Comparison};
+use crate::item::{Item, Location, Progress, Stamp};
+use crate::part::IdReader;
+
+/// An input with its first output.
+#[derive(Clone, Copy)]
+pub struct Pair<'a> {
+    pub id: &'a Bytes,
+    pub input: &'a Item,
+    pub output: &'a Item,
+}
+
+/// An input whose output came after that of a later input.
+pub struct Inversion<'a> {
+    pub key: Bytes,
+    pub earlier: Pair<'a>,
+    pub later: Pair<'a>,
+}
+
+impl<'a> Inversion<'a> {
+    pub fn case(&self) -> Case<'a> {
+        Case { anomaly: Anomaly::Reordered, id: self.earlier.id.clone(), item: self.earlier.input }
+    }
+}
+
+/// The records of one batch share their stamp.
+fn position(item: &Item) -> (Stamp, i64) {
+    (item.stored, if let Location::Record(_, offset) = item.location { offset } else { 0 })
+}
+
+/// Finds the inversions, in the order of their earlier inputs.
+///
+/// # Errors
+/// The reason why the order cannot be checked.
+pub fn find_inversions<'a>(comparison: &'a Comparison<'a>, order: &Field) -> Result<Vec<Inversion<'a>>, String> {
+    let mut inversions = Vec::new();
+    let by_key =
+        pairs_by_key(comparison, order).map_err(|reason| format!("`order` cannot be checked, since {reason}"))?;
+    for (key, mut pairs) in by_key {
+        sorted::sort_by_key(&mut pairs, |pair| (position(pair.input), position(pair.output)));
+        // Among the inputs after the current one, that with the first output.
+        let mut later = pairs.pop().expect("each key has a pair");
+        for earlier in pairs.into_iter().rev() {
+            match position(later.output) < position(earlier.output) {
+                true => inversions.push(Inversion { key: key.clone(), earlier, later }),
+                false => later = earlier,
+            }
+        }
+    }
+    sorted::sort_by_key(&mut inversions, |it| position(it.earlier.input));
+    Ok(inversions)
+}
+
+fn pairs_by_key<'a>(comparison: &'a Comparison<'a>, order: &Field) -> Result<BTreeMap<Bytes, Vec<Pair<'a>>>, String> {
+    let (reader, mut by_key) =
+        (IdReader::new(Part { field: order.clone(), pattern: None }), BTreeMap::<_, Vec<_>>::new());
+    for (id, group) in &comparison.groups {
+        if group.required().count() > 1 {
+            return Err("several inputs have one id. Set `by` to an id of its own for each input".into());
+        }
+        // An input that its producer has repeated has no single position.
+        let ([input], Some(output)) = (&group.inputs[..], group.outputs.iter().min_by_key(|it| position(it))) else {
+            continue;
+        };
+        if input.location.is_row() || output.location.is_row() {
+            return Err(
+                "rows do not show when they were written. Compare their versions in a check of the server".into()
+            );
+        }
+        if matches!(input.location, Location::Request(_)) {
+            return Err(
+                "the requests of a caller overlap. Set it on a flow from a topic, a queue or a printed fact".into()
+            );
+        }
+        let keys = reader.ids(input).map_err(|_| format!("an input has no `{order}`"))?;
+        for key in keys.into_iter().filter(|_| input.progress != Progress::Optional) {
+            by_key.entry(key).or_default().push(Pair { id, input, output });
+        }
+    }
+    match by_key.values().any(|pairs| pairs.len() > 1) {
+        true => Ok(by_key),
+        false => {
+            Err(format!("no two inputs with an output agree in `{order}`. Give the producer few `keys`, such as 3"))
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! The interfaces that the judge and the tally of every kind of cluster have.
+//!
+//! A judge gets the events of a run through a method of its own type, so that no event is dispatched dynamically.
+
+use std::any::Any;
+use std::panic::{RefUnwindSafe, UnwindSafe};
+
+use plan::Plan;
+use sorted::Set;
+use trace::{Event, Name, Partition};
+
+use crate::{Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, OracleStats, Summary};
+
+/// The oracles of any system that check only what a built-in client reports, or what a program may never do.
+const DEPEND_ON_CLIENTS: [&str; 16] = [
+    "idempotence",
+    "transaction-atomicity",
+    "last-stable-offset",
+    "producer-fencing",
+    "assignment",
+    "group-offsets",
+    "exactly-once",
+    "duplicate",
+    "aborted-read",
+    "precommitted-read",
+    "unseen",
+    "redelivery",
+    "unprocessed",
+    "never-read",
+    "out-of-order",
+    "prefetch",
+];
+
+/// The oracles of one cluster in one run.
+pub trait ClusterJudge {
+    /// The configuration and expectations of the run.
+    fn context(&self) -> &Context;
+
+    /// Ends an allowance, and any known cause of that name, because the cluster's release does not have its anomaly.
+    fn withdraw_allowance(&mut self, slug: &'static str);
+
+    /// Adds the deadlines that follow from the slowest rates which the plan's settings allow.
+    fn add_timing_of(&mut self, _plan: &Plan) {}
+
+    /// Sets [`Context::input_time_ns`].
+    fn set_input_time(&mut self, _ns: u64) {}
+
+    /// Runs the end-of-run checks, and appends their violations to `findings`.
+    fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>);
+
+    /// Takes the tally of the events so far. The judge cannot be used afterwards.
+    fn take_tally(&mut self) -> Box<dyn ClusterTally>;
+
+    /// The fate of every acknowledged record. Call after [`ClusterJudge::finish`].
+    fn fates(&self) -> &[FateRow];
+
+    /// The counts of each oracle that runs, in the order of reports.
+    fn stats(&self) -> Vec<&OracleStats>;
+
+    /// The result of every oracle, without those in [`ClusterJudge::not_applicable`].
+    fn report(&self) -> Vec<OracleReport> {
+        self.stats().into_iter().map(OracleStats::report).filter(|it| is_applicable(it, self.context())).collect()
+    }
+
+    /// The slugs of the oracles that had nothing to check in a run with programs.
+    fn not_applicable(&self) -> Vec<&'static str> {
+        let reports = self.stats().into_iter().map(OracleStats::report);
+        reports.filter(|it| !is_applicable(it, self.context())).map(|it| it.slug).collect()
+    }
+
+    /// The liveness exemptions granted so far.
+    fn exemptions(&self) -> Vec<&LivenessExemption> {
+        self.stats().into_iter().flat_map(|stats| &stats.exemptions).collect()
+    }
+}
+
+fn is_applicable(report: &OracleReport, context: &Context) -> bool {
+    let is_optional = || DEPEND_ON_CLIENTS.contains(&report.slug) && !context.is_requested(report.slug);
+    context.programs.is_empty() || !report.vacuous || report.violations > 0 || !is_optional()
+}
+
+/// The counts, outages and latencies of one cluster's records. Times are in nanoseconds.
+///
+/// The supertraits are the auto traits of the stable type `Tally`, which holds this one.
+pub trait ClusterTally: Any + Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// Counts the next event of the run.
+    fn observe(&mut self, event: &Event);
+
+    /// Adds the counts that depend on the final read.
+    fn finish(&mut self, end: &EndOfRun);
+
+    /// The time at which the first record was sent.
+    fn first_sent_at(&self) -> Option<u64>;
+
+    /// The partitions to which records were sent.
+    fn written_partitions(&self) -> Set<Partition>;
+
+    /// The longest time from sending a record of the topic to its first poll by one of these consumers.
+    fn longest_delivery(&self, topic: Name, is_consumer: &dyn Fn(Name) -> bool) -> u64;
+
+    /// The rows of the report; call after [`ClusterTally::finish`].
+    fn summary(&self) -> Summary;
+
+    /// The longest time from sending a record of the row until one of these consumers began to process it, or until the
+    /// end of settle if it is still unread.
+    fn longest_wait(&self, row: &FateRow, is_consumer: &dyn Fn(Name) -> bool) -> u64;
+
+    /// The age, at the end of settle, of the oldest record of the topic for whose outcome the producer still waited then.
+    fn pending_wait(&self, _producer: Name, _topic: Name) -> u64 {
+        0
+    }
+
+    /// One sentence, with its topic, for each reader that processed records late because they waited for a retry.
+    fn describe_retry_order(&self) -> Vec<(Name, String)>;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_oracle_that_depends_on_clients_is_implemented() {
+        assert!(DEPEND_ON_CLIENTS.iter().all(|slug| crate::describe(slug).is_some()));
+    }
+}

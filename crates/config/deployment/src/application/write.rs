@@ -1,0 +1,219 @@
+//! Writes an application as a commented scenario.
+
+use std::path::Path;
+
+use plan::write::{key, string_array, text};
+use scenario::ServerPreset;
+
+use super::{Application, Component, Process, Role, Server, Table};
+use crate::formats::compose::application::join;
+
+const USAGE: &str = "\
+# One run:     odradek run THIS-FILE
+# Every step:  odradek sweep THIS-FILE --crash-points
+# Many seeds:  odradek sweep THIS-FILE --seeds 50
+# Any word:    odradek explain WORD       (service, server, caller, flows, faults, ...)
+";
+const NOTHING_SHARED: &str = "[]    # outside these, it changes only copies of your files";
+
+pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> String {
+    let writer = Writer { application, base };
+    let mut out =
+        comment(&format!("Runs the services of {} in simulated time, without containers.", application.start.file));
+    out += USAGE;
+    out += &writer.remarks();
+    out += &format!("\nschema = 1\nname   = {}\n", text(name));
+    out += "intent = \"No accepted request is lost, whichever service, server or broker fails.\"\n";
+    let of_cluster = application.cluster.iter().flat_map(|cluster| &cluster.tables);
+    out.extend(of_cluster.map(Table::render));
+    out.extend(writer.servers().map(|(component, server)| writer.server(component, server).render()));
+    out.extend(application.components.iter().filter_map(stub).map(|table| table.render()));
+    out.extend(writer.services().map(|component| writer.service(component).render()));
+    out += &writer.examples();
+    out += "\n[phases]\nwarmup = \"15s\"\n";
+    let chaos = writer.resumed_at() + 15;
+    out += &format!("chaos  = \"{chaos}s\"                      # fault times count from its start\n");
+    out += "settle = \"70s\"\n";
+    out.extend(writer.faults().iter().map(Table::render));
+    out + &writer.flows()
+}
+
+fn comment(line: &str) -> String {
+    format!("# {}\n", line.replace(char::is_control, " "))
+}
+
+/// A table in which every line is a comment.
+fn commented_out(table: &Table) -> String {
+    format!("\n{}", table.render().lines().skip(1).map(comment).collect::<String>())
+}
+
+fn texts(entries: &[(String, String)]) -> Vec<(String, String)> {
+    entries.iter().map(|(name, value)| (key(name), text(value))).collect()
+}
+
+fn stub(component: &Component) -> Option<Table> {
+    let (preset, fact) = match component.role {
+        Role::Mail => ("smtp", Some(text("mailed"))),
+        Role::Registry => ("schema-registry", None),
+        _ => return None,
+    };
+    let table = Table::new("[[stub]]", "").text("name", &component.name).text("preset", preset);
+    Some(table.optional("port", component.port).list("aliases", &component.aliases).optional("fact", fact))
+}
+
+struct Writer<'a> {
+    application: &'a Application,
+    base: &'a Path,
+}
+
+impl Writer<'_> {
+    fn services(&self) -> impl Iterator<Item = &Component> {
+        self.application.components.iter().filter(|it| matches!(it.role, Role::Service))
+    }
+
+    fn servers(&self) -> impl Iterator<Item = (&Component, &Server)> {
+        self.application.components.iter().filter_map(|component| match &component.role {
+            Role::Server(server) => Some((component, &**server)),
+            _ => None,
+        })
+    }
+
+    /// The server that gets the example of a query: a database rather than a cache.
+    fn queried_server(&self) -> Option<&Component> {
+        self.servers().min_by_key(|(_, server)| server.preset == ServerPreset::Redis).map(|(component, _)| component)
+    }
+
+    fn path(&self, path: &Path) -> String {
+        join(self.base, path).display().to_string()
+    }
+
+    fn remarks(&self) -> String {
+        let left_out = self.application.components.iter().filter_map(|component| match &component.role {
+            Role::LeftOut { reason, matters: false } => {
+                Some(format!("`{}` is left out, because {reason}.", component.service))
+            }
+            _ => None,
+        });
+        let warnings = self.application.warnings().into_iter().map(|warning| {
+            let help = warning.help.map(|help| format!("; {help}")).unwrap_or_default();
+            format!("Warning: {}: {}{help}.", warning.location, warning.text)
+        });
+        let lines: String = left_out.chain(warnings).map(|line| comment(&line)).collect();
+        if lines.is_empty() { lines } else { format!("#\n{lines}") }
+    }
+
+    fn server(&self, component: &Component, server: &Server) -> Table {
+        let table = Table::new("[[server]]", &format!("this machine's installation, in place of {}", server.image));
+        let table = table.text("name", &component.name).text("preset", &server.preset.to_string());
+        let table = table.optional("port", component.port.filter(|port| *port != server.preset.port()));
+        let table = table.list("aliases", &component.aliases);
+        let table = server.account.iter().fold(table, |table, (key, value)| table.text(key, value));
+        let table = table.map("settings", &texts(&server.settings));
+        let is_job = |job: &&Component| matches!(&job.role, Role::Init(name) if *name == component.service);
+        let job = self.application.components.iter().find(is_job).map(|job| &job.process);
+        let table = match job.or(server.init_script.as_ref()) {
+            Some(Process { command, dir, env, volumes, .. }) => {
+                let table = table.text("dir", &self.path(dir)).list("volumes", volumes);
+                table.list("init.command", command.as_deref().unwrap_or_default()).map("init.env", &texts(env))
+            }
+            None => table.list("init", &server.init_files.iter().map(|file| self.path(file)).collect::<Vec<_>>()),
+        };
+        let query = match server.preset {
+            ServerPreset::Redis => "SMEMBERS orders",
+            ServerPreset::MongoDb => r#"{"find": "orders"}"#,
+            _ => "select id from orders",
+        };
+        let is_queried = self.queried_server().is_some_and(|it| it.name == component.name);
+        let example = format!("{{ stored = {} }}    # to fill in: at the end, each row is a fact", text(query));
+        table.optional("# queries", is_queried.then_some(example))
+    }
+
+    fn service(&self, Component { name, aliases, port, process, .. }: &Component) -> Table {
+        let table = Table::new("[[service]]", "").text("name", name);
+        let table = table.optional("count", (process.count > 1).then_some(process.count));
+        let table = table.list("command", process.command.as_deref().unwrap_or_default());
+        let table = table.text("dir", &self.path(&process.dir)).optional("port", *port);
+        let table = table.value("shared_folders", NOTHING_SHARED).list("volumes", &process.volumes);
+        table.list("aliases", aliases).map("env", &texts(&process.env))
+    }
+
+    /// The tables that the compose file cannot give, as comments.
+    fn examples(&self) -> String {
+        let service = Table::new("[[service]]", "to fill in: the compose file starts no program of yours")
+            .text("name", "api")
+            .value("command", r#"["python", "api.py"]"#)
+            .text("dir", &self.path(Path::new("")))
+            .value("shared_folders", NOTHING_SHARED)
+            .value("port", 8080);
+        let called = self.services().min_by_key(|it| it.port.is_none());
+        let help = match called {
+            Some(Component { port: None, .. }) => "to fill in, after giving the service a `port`",
+            _ => "to fill in: the requests that start the work",
+        };
+        let caller = Table::new("[[caller]]", help)
+            .text("name", "browser")
+            .text("url", &format!("{{url:{}}}/orders", called.map_or("api", |it| &it.name)))
+            .text("method", "POST")
+            .text("rate", "5/s")
+            .text("delay", "10s")
+            .value("fields", r#"{ id = "o-{n}" }"#)
+            .text("fact", "accepted");
+        called.map_or(commented_out(&service), |_| String::new()) + &commented_out(&caller)
+    }
+
+    /// The second of chaos at which the killed services work again. A consumer of Kafka waits 45 s for its old session to expire.
+    fn resumed_at(&self) -> u32 {
+        if self.application.cluster.as_ref().is_some_and(|it| it.system == scenario::System::Kafka) { 65 } else { 20 }
+    }
+
+    /// A new process would repair a service that an earlier fault has left stuck. So the kill comes first, and then the restart of
+    /// the broker, at which many services exit. A consumer that has lost its broker does not use its database, so that fails last.
+    fn faults(&self) -> Vec<Table> {
+        let fault =
+            |comment, at: u32, kind| Table::new("[[fault]]", comment).text("at", &format!("{at}s")).text("kind", kind);
+        let names: Vec<String> = self.services().map(|it| it.name.clone()).collect();
+        let services = if let [only] = &names[..] { text(only) } else { string_array(&names) };
+        let link = |table: Table| table.value("from", &services).text("to", "brokers");
+        let (has_services, has_cluster) = (!names.is_empty(), self.application.cluster.is_some());
+        let faults = [
+            (has_services && has_cluster)
+                .then(|| link(fault("messages have to wait", 2, "partition")).text("for", "10s")),
+            has_services.then(|| {
+                let table = fault("work that is only in memory is lost", 9, "kill-client");
+                table.value("node", &services).text("down", "3s")
+            }),
+            // The kernel would deliver the dead process's last requests after the partition.
+            (has_services && has_cluster).then(|| {
+                link(fault("so are the requests on their way", 10, "reset-connections")).value("optional", true)
+            }),
+            has_cluster.then(|| {
+                fault("the services must connect again", self.resumed_at(), "shutdown")
+                    .text("node", "broker-1")
+                    .text("down", "3s")
+            }),
+            self.servers().next().map(|_| {
+                let table =
+                    fault("\"power-loss\" would also drop what they have not synced", self.resumed_at() + 10, "crash");
+                table.text("node", "servers").text("down", "4s")
+            }),
+        ];
+        faults.into_iter().flatten().collect()
+    }
+
+    fn flows(&self) -> String {
+        let has_mail = self.application.components.iter().any(|it| matches!(it.role, Role::Mail));
+        let destination = self.application.cluster.as_ref().map(|cluster| {
+            let placeholder = || scenario::Terms::of(cluster.system).topic.to_uppercase();
+            cluster.destination.clone().unwrap_or_else(placeholder)
+        });
+        let stored = self.queried_server().map(|_| "fact(stored)".to_owned());
+        let mut ends: Vec<String> = stored.into_iter().chain(destination).collect();
+        ends.extend(has_mail.then(|| "fact(mailed)".to_owned()));
+        let flow =
+            |to: &String| comment(&format!("  {{ from = \"fact(accepted)\", to = {}, by = \"id\" }},", text(to)));
+        let flows: String = ends.iter().map(flow).collect();
+        format!(
+            "\n[expect]\n# To fill in. Without flows, nothing checks the services' work.\n# flows = [\n{flows}# ]\n"
+        )
+    }
+}

@@ -1,0 +1,99 @@
+//! Reads compose files: [`project`] merges them into services, [`container`] finds the program of each, and [`kafka`]
+//! builds the cluster. [`editor`] and [`growth`] give its values the operations that change them.
+
+mod activemq;
+pub(crate) mod application;
+mod broker;
+mod choice;
+mod commands;
+mod container;
+mod declaration;
+mod editor;
+mod environment;
+mod evidence;
+mod growth;
+mod kafka;
+mod locator;
+mod member;
+mod membership;
+mod mounts;
+mod policies;
+mod ports;
+mod project;
+mod quorum;
+mod rabbitmq;
+mod service;
+mod source;
+mod storage;
+mod topics;
+mod variable;
+mod variables;
+mod volumes;
+mod zookeeper;
+
+use std::rc::Rc;
+
+use self::choice::Choice;
+use self::container::{Container, Program};
+use self::declaration::Document;
+use self::editor::Editor;
+use self::project::Project;
+use super::{File, Format};
+use crate::Message;
+use crate::reader::{Broker, Reader};
+
+pub(super) const FORMAT: Format = Format { name: "compose file", recognises: choice::recognises, read };
+
+fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
+    let Choice { files: chosen, doubt } = choice::choose(files)?;
+    let document = |file: &&File<'_>| Document::parse(Rc::new(file.input.clone())).map(Rc::new);
+    let mut project = Project::load(chosen.iter().map(document).collect::<Result<_, Message>>()?, reader)?;
+    let containers = std::mem::take(&mut project.services).into_iter().map(|service| Container::new(service, reader));
+    let containers: Vec<Container> = containers.collect::<Result<_, _>>()?;
+    if let Some(error) = doubt.filter(|_| choice::are_alternatives(&containers)) {
+        return Err(error);
+    }
+    let broker = read_cluster(&containers, &project, reader)?;
+    evidence::check_services(&containers, broker, reader);
+    if broker.is_none() {
+        evidence::check_inactive(&project.inactive, reader);
+        let help = "a broker has an image of Kafka, RabbitMQ or ActiveMQ, or variables such as KAFKA_PROCESS_ROLES";
+        reader.warnings.push(Message::new(chosen[0].input.at(1), "this compose file starts no broker").help(help));
+    }
+    for file in files.iter().filter(|file| !project.has_file(&file.input.path)) {
+        let message = Message::new(file.input.at(1), "this compose file is read only where another refers to it");
+        reader.skipped.push(message.help("name it on the command line to merge it"));
+        if broker.is_none() {
+            evidence::check_file(file, reader);
+        }
+    }
+    Ok(())
+}
+
+/// Reads the brokers among the containers, and returns their kind.
+fn read_cluster(
+    containers: &[Container],
+    project: &Project,
+    reader: &mut Reader<'_>,
+) -> Result<Option<Broker>, Message> {
+    let editor = Editor::new(project, containers.iter().map(|container| &container.service));
+    let has_kafka = containers.iter().any(|container| matches!(container.program, Program::Kafka(_)));
+    let is_rabbitmq_chosen = reader.options.cluster.as_deref().and_then(Broker::named) == Some(Broker::RabbitMq);
+    let rabbits: Vec<_> = containers.iter().map(|it| &it.service).filter(|it| rabbitmq::is_node(it)).collect();
+    if activemq::read(containers.iter().map(|it| &it.service), has_kafka || !rabbits.is_empty(), &editor, reader)? {
+        return Ok(Some(Broker::ActiveMq));
+    }
+    match rabbits.first() {
+        Some(first) if !has_kafka || is_rabbitmq_chosen => {
+            let policies = policies::read(containers, project, reader);
+            rabbitmq::read(first, &rabbits, policies, &editor, reader)?;
+            Ok(Some(Broker::RabbitMq))
+        }
+        _ if has_kafka => {
+            let part = kafka::read(containers, &editor, reader)?;
+            reader.kafka.push(part);
+            Ok(Some(Broker::Kafka))
+        }
+        _ => Ok(None),
+    }
+}

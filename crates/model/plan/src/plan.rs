@@ -1,0 +1,252 @@
+//! Defines the plan: a scenario that is resolved for one seed.
+
+use std::collections::BTreeMap;
+
+use crate::diagnostic::{Diagnostic, ScenarioError};
+use crate::link::reader;
+use crate::location::Location;
+use crate::{
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Queueing,
+    Reseed, System, Topic,
+};
+
+/// Seeds are below 2^53, so that every JSON parser represents them exactly.
+pub const SEED_LIMIT: u64 = 1 << 53;
+
+/// A resolved scenario: what the simulator runs. Same grammar as a scenario, with `seed`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Plan {
+    /// The scenario's name.
+    pub name: String,
+    /// The purpose of the scenario, in one sentence.
+    pub intent: String,
+    /// The seed of all randomness in the simulated world.
+    pub seed: u64,
+    /// The seed for the order in which ready tasks run.
+    pub schedule_seed: u64,
+    /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
+    pub buggify: Vec<String>,
+    /// The kind of broker.
+    pub system: System,
+    /// The machines and their settings.
+    pub cluster: Cluster,
+    /// The original broker that runs in place of the built-in one, if any.
+    pub original: crate::Original,
+    /// The users and the encryption with which programs connect.
+    pub security: crate::Security,
+    /// The declared topics, in file order.
+    pub topics: Vec<Topic>,
+    /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
+    pub queueing: Queueing,
+    /// RabbitMQ's further virtual hosts, its policies and the content of its definitions file.
+    pub definitions: crate::rabbitmq::PlanDefinitions,
+    /// The services that write.
+    pub producers: Vec<Producer>,
+    /// The `delay` of each producer that has one, by its name.
+    pub producer_delays: BTreeMap<String, crate::Duration>,
+    /// The `bursts` of each producer or caller that has some, by its name; see [`Plan::bursts_of`].
+    pub bursts: BTreeMap<String, Vec<crate::Burst>>,
+    /// The `timestamp_age` of each producer that has one, by its name.
+    pub timestamp_ages: BTreeMap<String, crate::Duration>,
+    /// The content of each producer that has typed fields, samples, formats or properties, by its name.
+    pub inputs: BTreeMap<String, crate::input::Input>,
+    /// The services that read, including processors.
+    pub consumers: Vec<Consumer>,
+    /// The `tombstones` of each producer that has some, by its name.
+    pub tombstones: BTreeMap<String, crate::Ratio>,
+    /// The options of each Kafka consumer that has any, by its name; see [`Plan::options_of`].
+    pub consumer_options: BTreeMap<String, crate::ConsumerOptions>,
+    /// The policy of each consumer that fails on records, unless its `Subscriber` says all; see [`Plan::failure_policy`].
+    pub failure_policies: BTreeMap<String, crate::FailurePolicy>,
+    /// The groups that have settings, in file order.
+    pub groups: Vec<crate::Group>,
+    /// The user's programs that run in place of some of the producers and consumers.
+    pub programs: Vec<crate::Program>,
+    /// The programs that are neither producers nor consumers. Each has an entry in `programs`.
+    pub services: Vec<crate::Service>,
+    /// The host names that lead to the brokers as `localhost` does.
+    pub cluster_aliases: Vec<crate::Alias>,
+    /// The HTTP servers that programs can call.
+    pub stubs: Vec<crate::Stub>,
+    /// The real servers that programs can use, such as databases.
+    pub servers: Vec<crate::Server>,
+    /// The built-in clients that send HTTP requests.
+    pub callers: Vec<crate::Caller>,
+    /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
+    pub undeclared: Vec<String>,
+    /// The queues that have `provisional = true`.
+    pub provisional_queues: Vec<String>,
+    /// The entries of `expect.flows`.
+    pub flows: Vec<crate::Flow>,
+    /// The default properties of links.
+    pub network: Network,
+    /// The default properties of disks.
+    pub disk: Disk,
+    /// The duration of each phase.
+    pub phases: Phases,
+    /// Whether settle ends as soon as the services are idle.
+    pub ends_early: bool,
+    /// The time from the start of chaos at which producers and callers stop, if that is not the middle of settle.
+    pub inputs_stop: Option<crate::Duration>,
+    /// The time from the start of chaos at which built-in producers and callers begin. With `None` they begin in the warm-up.
+    pub inputs_start: Option<crate::Duration>,
+    /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
+    pub programs_start: Option<crate::Duration>,
+    /// The value of `phases.extension`; see [`Plan::max_extension`].
+    pub extension: Option<crate::Duration>,
+    /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
+    pub core: Core,
+    /// The faults, in file order.
+    pub faults: Vec<Fault>,
+    /// The `step` of each fault that has one, by the fault's id.
+    pub fault_steps: BTreeMap<String, crate::AtStep>,
+    /// The points at which random streams restart from another seed, in time order.
+    pub reseeds: Vec<Reseed>,
+    /// The author's comments for the story.
+    pub notes: Vec<Note>,
+    /// The expectations by which the run passes or fails.
+    pub expect: Expect,
+    /// The changes that `--without-flaws` applies: path to value, as TOML.
+    pub control: BTreeMap<String, String>,
+    #[doc(hidden)]
+    pub origin: Origin,
+}
+
+/// The source locations of a scenario's parts. Ignored by equality.
+#[derive(Clone, Debug, Default)]
+pub struct Origin {
+    /// The file's name.
+    pub file: String,
+    /// The location of each part, by its path, such as `fault.cut`.
+    pub locations: BTreeMap<String, Location>,
+}
+
+impl PartialEq for Origin {
+    fn eq(&self, _: &Origin) -> bool {
+        true
+    }
+}
+
+impl Plan {
+    /// Whether the plan has programs or callers, which must show that they work again after the faults.
+    #[doc(hidden)]
+    pub fn has_application(&self) -> bool {
+        !self.programs.is_empty() || !self.callers.is_empty()
+    }
+
+    /// The names of the callers and the built-in producers.
+    #[doc(hidden)]
+    pub fn input_sources(&self) -> impl Iterator<Item = &String> {
+        let producers = self.producers.iter().map(|it| &it.name).filter(|name| self.program(name).is_none());
+        producers.chain(self.callers.iter().map(|caller| &caller.name))
+    }
+
+    /// The time from the start of the run at which producers and callers are planned to stop.
+    pub fn end_of_inputs(&self) -> crate::Duration {
+        self.inputs_stop.map_or(self.phases.producers_stop(), |at| self.phases.chaos_starts().plus(at))
+    }
+
+    /// The time from the start of the run before which no built-in producer or caller sends.
+    #[doc(hidden)]
+    pub fn start_of_inputs(&self) -> crate::Duration {
+        self.inputs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+    }
+
+    /// The time from the start of the run before which no service's program starts.
+    #[doc(hidden)]
+    pub fn start_of_programs(&self) -> crate::Duration {
+        self.programs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+    }
+
+    /// The time by which each half of settle may get longer, if an application has not recovered yet.
+    pub fn max_extension(&self) -> crate::Duration {
+        const DEFAULT: crate::Duration = crate::Duration::from_secs(120);
+        if self.has_application() { self.extension.unwrap_or(DEFAULT) } else { crate::Duration::ZERO }
+    }
+
+    /// The total duration of the run if both halves of settle are extended.
+    pub fn latest_end(&self) -> crate::Duration {
+        self.phases.end().plus(self.max_extension()).plus(self.max_extension())
+    }
+
+    /// Parses a plan.
+    ///
+    /// # Errors
+    /// If the text is not a valid scenario, or has no `seed`.
+    #[inline]
+    pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
+        Plan::parse_with(file, text, &Options::default())
+    }
+
+    /// Parses a plan with overrides from the command line.
+    ///
+    /// # Errors
+    /// As [`Plan::parse`], and if an override is invalid.
+    #[inline]
+    pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Plan, ScenarioError> {
+        reader().parse_plan(file, text, options)
+    }
+
+    /// Whether a fault creates this topic, which then does not exist at the start.
+    pub fn is_created_by_a_fault(&self, topic: &str) -> bool {
+        self.faults
+            .iter()
+            .any(|fault| matches!(&fault.kind, FaultKind::CreateTopic { topic: created } if created == topic))
+    }
+
+    /// The topic as declared, followed by its state after each `set-config` or `reassign` fault on it.
+    pub fn versions<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = Topic> + 'a {
+        let topic_faults = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
+        let changed = topic_faults.filter_map(|fault| match &fault.kind {
+            FaultKind::SetConfig { config, .. } => Some(Topic { config: config.over(&topic.config), ..topic.clone() }),
+            FaultKind::Reassign { replicas, .. } => Some(Topic { replication: replicas.len() as u32, ..topic.clone() }),
+            _ => None,
+        });
+        std::iter::once(topic.clone()).chain(changed)
+    }
+
+    /// The topic's final number of partitions if every `add-partitions` fault succeeds.
+    pub fn max_partitions(&self, topic: &Topic) -> u32 {
+        let partition_counts = self.faults.iter().filter_map(|fault| match &fault.kind {
+            FaultKind::AddPartitions { topic: target, partitions } if *target == topic.name => Some(*partitions),
+            _ => None,
+        });
+        partition_counts.fold(topic.partitions, u32::max)
+    }
+
+    /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
+    pub fn has_cluster(&self) -> bool {
+        self.cluster.brokers > 0
+    }
+
+    /// The slugs of the oracles that judge the run, in the order of the system's catalogue. Every oracle judges a
+    /// cluster, so a plan without one has none.
+    pub fn oracles(&self) -> Vec<&'static str> {
+        self.expect.oracles_among(if self.has_cluster() { self.system.catalogue().oracles } else { &[] })
+    }
+
+    /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
+    #[inline]
+    pub fn warnings(&self) -> Vec<Diagnostic> {
+        reader().warnings(self)
+    }
+
+    /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.
+    /// `traced` means that the run keeps a full trace in memory.
+    #[inline]
+    pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        reader().exceeds_memory(self, limit, traced)
+    }
+
+    /// Returns an error message if the run's estimated resident memory exceeds `limit` bytes. `traced` is as in
+    /// [`Plan::exceeds_memory`].
+    #[inline]
+    pub fn exceeds_resident_memory(&self, limit: u64, traced: bool) -> Option<String> {
+        reader().exceeds_resident_memory(self, limit, traced)
+    }
+
+    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan.
+    pub fn to_toml(&self) -> String {
+        crate::write::plan(self)
+    }
+}

@@ -1,0 +1,83 @@
+//! The parts of a plan that every queue broker has.
+
+pub(crate) mod allowances;
+pub(crate) mod bounds;
+pub(crate) mod catalogue;
+mod clients;
+pub mod events;
+pub mod routing;
+pub(crate) mod signatures;
+mod topology;
+pub(crate) mod write;
+
+use std::collections::BTreeMap;
+
+pub use self::clients::{Ack, Failures, OnFailure, Publisher, Subscriber};
+pub use self::topology::{Binding, Exchange, ExchangeType, Queue, QueueType};
+use crate::{ClientKind, Plan, Receiver, Subscription};
+
+/// The argument that names the exchange for a queue's dead letters.
+pub const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
+/// The argument that replaces the routing key of a queue's dead letters.
+pub const DEAD_LETTER_ROUTING_KEY: &str = "x-dead-letter-routing-key";
+
+/// The queues of a plan, the routes to them, and the way in which its services use them. Empty in a plan for Kafka.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Queueing {
+    /// The version of the broker that the cluster behaves like, such as `4.2`.
+    pub version: String,
+    /// The queues, in file order. On ActiveMQ they are followed by the subscriptions and `ActiveMQ.DLQ`.
+    pub queues: Vec<Queue>,
+    /// The declared exchanges, in file order. The broker's own are not listed. ActiveMQ's topics are fanout exchanges.
+    pub exchanges: Vec<Exchange>,
+    /// The bindings, in file order.
+    pub bindings: Vec<Binding>,
+    /// One entry for each of [`Plan::producers`].
+    pub publishers: Vec<Publisher>,
+    /// One entry for each of [`Plan::consumers`].
+    pub subscribers: Vec<Subscriber>,
+    /// On ActiveMQ: the client library of each producer and consumer, by its name.
+    pub client_kinds: BTreeMap<String, ClientKind>,
+    /// On ActiveMQ: one entry for each of [`Plan::consumers`].
+    pub receivers: Vec<Receiver>,
+    /// On ActiveMQ: the subscriptions, by the name of their queue. [`Plan::derive_routes`] computes them.
+    pub subscriptions: BTreeMap<String, Subscription>,
+}
+
+impl Queueing {
+    /// The queue with this name.
+    pub fn queue(&self, name: &str) -> Option<&Queue> {
+        self.queues.iter().find(|queue| queue.name == name)
+    }
+
+    /// The declared exchange with this name.
+    pub fn exchange(&self, name: &str) -> Option<&Exchange> {
+        self.exchanges.iter().find(|exchange| exchange.name == name)
+    }
+
+    /// The options of the producer with this name.
+    pub fn publisher(&self, producer: &str) -> Option<&Publisher> {
+        self.publishers.iter().find(|publisher| publisher.name == producer)
+    }
+
+    /// The options of the consumer with this name.
+    pub fn subscriber(&self, consumer: &str) -> Option<&Subscriber> {
+        self.subscribers.iter().find(|subscriber| subscriber.name == consumer)
+    }
+}
+
+impl Plan {
+    /// The ids of the brokers that node `index` of a producer or consumer connects to, in the order in which it tries them.
+    ///
+    /// Without `brokers` in the scenario, services and their nodes start at successive brokers, as behind a load balancer.
+    pub fn broker_order(&self, client: &str, index: u32) -> Vec<u32> {
+        let of_publisher = self.queueing.publisher(client).map(|it| &it.brokers);
+        let given = of_publisher.or_else(|| self.queueing.subscriber(client).map(|it| &it.brokers));
+        if let Some(given) = given.filter(|given| !given.is_empty()) {
+            return given.clone();
+        }
+        let first = self.clients().position(|(name, _)| name == client).unwrap_or(0) as u32 + index;
+        let brokers = self.cluster.brokers;
+        (0..brokers).map(|step| (first + step) % brokers + 1).collect()
+    }
+}

@@ -1,0 +1,262 @@
+//! Writes the commented scenario of `odradek new --command`.
+
+use std::fmt::Write;
+
+use indexmap::IndexSet;
+
+use crate::write::{string_array, text};
+use crate::{System, Terms, dialect};
+
+/// Describes a user's service, for which [`ProgramTemplate::render`] writes a scenario.
+#[derive(Clone, Debug, Default)]
+pub struct ProgramTemplate {
+    /// The kind of broker.
+    pub system: System,
+    /// The name of the scenario and of the service.
+    pub name: String,
+    /// The program and its arguments.
+    pub command: Vec<String>,
+    /// The folder with the program's files, relative to the scenario's file.
+    pub dir: String,
+    /// The topics or queues that the service reads.
+    pub reads: Vec<String>,
+    /// The topics or queues that the service writes.
+    pub writes: Vec<String>,
+}
+
+/// The parts of the scenario that depend on the kind of broker, in the order of the file.
+pub(crate) struct TemplateParts {
+    /// The table `[cluster]`.
+    pub(crate) cluster: &'static str,
+    /// Writes the tables of the topics or queues.
+    pub(crate) destinations: fn(&ProgramTemplate, &mut Lines),
+    /// Writes the keys that give each record of the input with this name an id, and with `true` a key that others share.
+    pub(crate) input_fields: fn(&str, bool, &mut Lines),
+    /// The header of the table of a service that reads, and the keys with its input and output.
+    pub(crate) reading_service: fn(&ProgramTemplate) -> (&'static str, String),
+    /// The entry of `env` with the address of the cluster.
+    pub(crate) variable: &'static str,
+    /// Writes the further keys that the service may have, as comments.
+    pub(crate) optional_keys: fn(&ProgramTemplate, &mut Lines),
+    /// Writes `chaos` and `settle` of `[phases]`, and then the faults.
+    pub(crate) phases_and_faults: fn(&ProgramTemplate, &mut Lines),
+    /// The comment on the flow from the input to the output.
+    pub(crate) flow_comment: &'static str,
+    /// The value of `by` in that flow.
+    pub(crate) flow_key: &'static str,
+    /// The value of `order` in an ordered flow.
+    pub(crate) order_key: &'static str,
+}
+
+/// The column at which the comment of a line begins.
+const COMMENT_COLUMN: usize = 36;
+
+const ORDERED_FLOW_COMMENT: &str =
+    "# Each input needs an output with the same JSON field `id`, in the order of its key.";
+
+pub(crate) const INPUT_RESTARTS: &str = "the leader of the input restarts";
+pub(crate) const OUTPUT_WAITS: &str = "the output has to wait";
+pub(crate) const SERVICE_DIES: &str = "work that is only in memory is lost";
+
+/// The text of a scenario.
+#[derive(Default)]
+pub(crate) struct Lines(String);
+
+impl Lines {
+    pub(crate) fn add(&mut self, lines: impl AsRef<str>) {
+        self.0.extend([lines.as_ref(), "\n"]);
+    }
+
+    pub(crate) fn commented(&mut self, line: impl AsRef<str>, comment: &str) {
+        writeln!(self.0, "{:1$} # {comment}", line.as_ref(), COMMENT_COLUMN - 1).expect("a String accepts any text");
+    }
+
+    pub(crate) fn chaos(&mut self, seconds: u32) {
+        self.commented(format!("chaos  = \"{seconds}s\""), "fault times count from its start");
+    }
+
+    pub(crate) fn fault(&mut self, comment: &str, at_seconds: u32, kind: &str, parameters: &str) {
+        self.add("");
+        self.commented("[[fault]]", comment);
+        self.add(format!("at   = \"{at_seconds}s\"\nkind = \"{kind}\"\n{parameters}"));
+    }
+
+    pub(crate) fn stop(&mut self, comment: &str, at_seconds: u32, kind: &str, node: &str, down_seconds: u32) {
+        self.fault(comment, at_seconds, kind, &format!("node = {}\ndown = \"{down_seconds}s\"", text(node)));
+    }
+
+    /// Adds a kill right after the service has acknowledged an input, if it makes a step with this name.
+    pub(crate) fn kill_after(&mut self, at_seconds: u32, service: &str, step: &str) {
+        let keys =
+            format!("step = {{ service = {}, after = \"{step}\" }}\nnode = \"emitter\"\ndown = \"1s\"", text(service));
+        self.fault(
+            "an input must be finished before it is acknowledged",
+            at_seconds,
+            "kill-client",
+            &(keys + "\noptional = true"),
+        );
+    }
+
+    /// Adds a pause before a kill, so that the kill finds deliveries that the service has not read.
+    pub(crate) fn pause(&mut self, at_seconds: u32, service: &str) {
+        let keys = format!("node = {}\nfor  = \"2s\"", text(service));
+        self.fault("deliveries gather in the service's socket", at_seconds, "pause", &keys);
+    }
+}
+
+impl ProgramTemplate {
+    /// Returns a scenario with input for the service, a flow through it, and faults that kill it while its output is
+    /// not yet safe. The scenario is invalid if a name is.
+    pub fn render(&self) -> String {
+        self.render_with(None, false)
+    }
+
+    /// Like [`ProgramTemplate::render`], with inputs that share their keys, and a flow that keeps the order within each key.
+    pub fn render_ordered(&self) -> String {
+        self.render_with(None, true)
+    }
+
+    /// Like [`ProgramTemplate::render`], for a service that reads no topic or queue, and takes POST requests at this port and path.
+    pub fn render_for_requests(&self, port: u16, path: &str) -> String {
+        self.render_with(Some((port, path)), false)
+    }
+
+    fn render_with(&self, address: Option<(u16, &str)>, is_ordered: bool) -> String {
+        let mut out = Lines::default();
+        self.head(&mut out);
+        (self.parts().destinations)(self, &mut out);
+        self.inputs(is_ordered, &mut out);
+        address.iter().for_each(|(_, path)| self.caller(path, &mut out));
+        self.service(address.map(|(port, _)| port), &mut out);
+        self.faults(&mut out);
+        self.flows(address.is_some(), is_ordered, &mut out);
+        out.0
+    }
+
+    fn parts(&self) -> &'static TemplateParts {
+        dialect::of_system(self.system).program_template()
+    }
+
+    /// The key and the name of the table for a topic or a queue.
+    fn destination(&self) -> &'static str {
+        Terms::of(self.system).topic
+    }
+
+    fn item(&self) -> &'static str {
+        Terms::of(self.system).record
+    }
+
+    /// The topics or queues that the service reads or writes, each once.
+    pub(crate) fn destinations(&self) -> IndexSet<&String> {
+        self.reads.iter().chain(&self.writes).collect()
+    }
+
+    /// The header of the service's table, and the keys with its input, if it is described as a consumer.
+    pub(crate) fn as_consumer(&self) -> (&'static str, String) {
+        ("[[consumer]]", format!("\n{}s  = {}", self.destination(), string_array(&self.reads)))
+    }
+
+    /// The first output that is not the first input.
+    pub(crate) fn output(&self) -> Option<&String> {
+        self.writes.iter().find(|name| Some(*name) != self.reads.first())
+    }
+
+    fn head(&self, out: &mut Lines) {
+        let (name, item) = (&self.name, self.item());
+        out.add(format!("# Runs {name}, unmodified, against a simulated {} cluster.", self.system.title()));
+        out.add("# Every step:  odradek sweep THIS-FILE --crash-points");
+        out.add("# One run:     odradek run THIS-FILE\n# Many seeds:  odradek sweep THIS-FILE --seeds 50");
+        out.add("# Any word:    odradek explain WORD       (program, flows, stub, faults, ...)\n");
+        out.add(format!("schema = 1\nname   = {}", text(name)));
+        out.add(format!("intent = \"{name} loses no {item}, even if it is killed while its output has to wait.\"\n"));
+        out.add(self.parts().cluster);
+    }
+
+    fn inputs(&self, is_ordered: bool, out: &mut Lines) {
+        for name in self.reads.iter().collect::<IndexSet<_>>() {
+            out.add("");
+            out.commented("[[producer]]", "the input; give `fields` what your service expects");
+            out.add(format!("name   = {}", text(&format!("{name}-source"))));
+            out.add(format!("{}  = {}\nrate   = \"5/s\"", self.destination(), text(name)));
+            (self.parts().input_fields)(name, is_ordered, out);
+        }
+    }
+
+    fn caller(&self, path: &str, out: &mut Lines) {
+        out.add("");
+        out.commented("[[caller]]", "the input; give `fields` what your service expects");
+        out.add(format!("name   = {}", text(&format!("{}-caller", self.name))));
+        out.add(format!("url    = {}", text(&format!("{{url:{}}}/{}", self.name, path.trim_start_matches('/')))));
+        out.add("rate   = \"5/s\"\nfields = { id = \"request-{n}\" }");
+        out.commented("fact   = \"accepted\"", "each request that got a 2xx response");
+        out.commented("# retries = 3", "if your clients repeat a request that failed");
+    }
+
+    fn service(&self, port: Option<u16>, out: &mut Lines) {
+        let (header, description) = match (self.reads.is_empty(), self.writes.first()) {
+            _ if let Some(port) = port => ("[[service]]", format!("\nport    = {port}")),
+            (true, None) => ("[[consumer]]", String::new()),
+            (true, Some(output)) => ("[[producer]]", format!("\n{}   = {}", self.destination(), text(output))),
+            (false, _) => (self.parts().reading_service)(self),
+        };
+        out.add("");
+        out.commented(header, "your service");
+        out.add(format!("name    = {}{description}\ncommand = {}", text(&self.name), string_array(&self.command)));
+        out.commented(format!("dir     = {}", text(&self.dir)), "its files, relative to this file");
+        out.commented("shared_folders = []", "outside these, it changes only copies of your files");
+        let comment = format!("localhost:{} leads to the cluster too", self.system.client_port());
+        out.commented(format!("env     = {{ {} }}", self.parts().variable), &comment);
+        (self.parts().optional_keys)(self, out);
+        if self.reads.is_empty() && port.is_none() || self.output().is_none() {
+            out.commented(
+                "# facts = { done = 'done (\\S+)' }",
+                "each matching line of its output is a fact with that id",
+            );
+        }
+    }
+
+    /// The service is killed while its output is blocked. A service that has committed or acknowledged the input by
+    /// then loses it.
+    fn faults(&self, out: &mut Lines) {
+        out.add("\n[phases]\nwarmup = \"15s\"");
+        (self.parts().phases_and_faults)(self, out);
+        out.add("");
+        out.commented("# [chaos]", "with this line, each seed also draws faults of its own");
+    }
+
+    fn flows(&self, has_caller: bool, is_ordered: bool, out: &mut Lines) {
+        let (item, by) = (self.item(), if is_ordered { "id" } else { self.parts().flow_key });
+        let order = if is_ordered { format!(", order = {}", text(self.parts().order_key)) } else { String::new() };
+        let flow = |from: &str, to: &str, by: &str| {
+            format!(
+                "flows = [{{ from = {}, to = {}, by = \"{by}\", times = \"at-least-once\"{order} }}]",
+                text(from),
+                text(to)
+            )
+        };
+        out.add("\n[expect]");
+        let accepted = "fact(accepted)".to_owned();
+        match (self.reads.first().or(has_caller.then_some(&accepted)), self.output()) {
+            (Some(input), Some(output)) if has_caller => {
+                out.add("# Each accepted request needs an output with the same JSON field `id`.");
+                out.add(flow(input, output, "id"));
+            }
+            (Some(input), Some(output)) => {
+                out.add(if is_ordered { ORDERED_FLOW_COMMENT } else { self.parts().flow_comment });
+                if self.reads.len() + self.writes.len() > 2 {
+                    out.add("# Only this pair is compared: add a flow for each further one.");
+                }
+                out.add(flow(input, output, by));
+            }
+            (input, output) => {
+                out.add(format!(
+                    "# Nothing checks the service's work yet. Let it print the id of each {item} that it has"
+                ));
+                out.add("# finished, adapt `facts` above to that line, and switch on `facts` and this flow:");
+                let from = input.map_or(if output.is_some() { "fact(done)" } else { "INPUT" }, String::as_str);
+                out.add(format!("# {}", flow(from, output.map_or("fact(done)", String::as_str), "id")));
+            }
+        }
+        out.commented("# crash_points = true", "`odradek test` then keeps their table as a snapshot");
+    }
+}

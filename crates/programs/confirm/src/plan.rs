@@ -1,0 +1,283 @@
+//! Reduces a plan to the part that a real broker can run, and lists everything that is left out.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use scenario::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector};
+use sim::Skipped;
+use sorted::{Map, Set};
+use trace::{Event, Name};
+
+use crate::installation::Installation;
+use crate::kafka::topics::InternalTopic;
+use crate::system::system_of;
+use crate::{MEMORY_FOLDER, disk, simulation};
+
+/// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
+const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
+const LOCAL_DISK: Latency = Latency { p50: Duration::from_millis(2), p99: Duration::from_millis(20) };
+
+/// A part of the plan that the two runs did not share, and that may decide the result.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Obstacle {
+    /// The part, such as `fault cut` or `flaw canary`.
+    pub what: String,
+    /// The reason why the runs did not share it.
+    pub reason: String,
+}
+
+impl Obstacle {
+    pub(crate) fn new(what: impl Into<String>, reason: impl Into<String>) -> Obstacle {
+        Obstacle { what: what.into(), reason: reason.into() }
+    }
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.what, self.reason)
+    }
+}
+
+/// A plan as a real broker runs it.
+#[derive(Clone, Debug)]
+pub struct RealPlan {
+    /// The plan without the parts that are left out.
+    pub plan: Plan,
+    /// Everything that is left out and may decide the result.
+    pub left_out: Vec<Obstacle>,
+    pub(crate) skipped: Vec<Skipped>,
+    pub(crate) version_note: Option<String>,
+    pub(crate) fsync_shim: Option<PathBuf>,
+    pub(crate) internal_topics: Vec<InternalTopic>,
+    pub(crate) clean_exits: Set<(Name, u32)>,
+    pub(crate) first_starts: Map<Name, u64>,
+}
+
+impl RealPlan {
+    /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
+    /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
+    pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
+        let is_supported = |fault: &&Fault| system_of(plan).unsupported_reason(plan, fault).is_none();
+        let needs_shim = plan.faults.iter().filter(is_supported).any(drops_unsynced_data);
+        let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
+        RealPlan::with_shim(plan, simulated, installation, shim)
+    }
+
+    /// Like [`RealPlan::for_installation`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
+    /// compiled.
+    pub(crate) fn with_shim(
+        full_plan: &Plan,
+        simulated: &[Event],
+        installation: &Installation,
+        shim: Result<Option<PathBuf>, String>,
+    ) -> RealPlan {
+        let unsupported_faults = sim::for_external_nodes(full_plan).1;
+        let (plan, skipped) = sim::without_faults(full_plan, |fault| {
+            let kind_reason = unsupported_faults.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
+            let shim_reason = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
+            let system_reason = || system_of(full_plan).unsupported_reason(full_plan, fault);
+            kind_reason.or_else(system_reason).or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
+        });
+        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
+        let mut left_out: Vec<Obstacle> = faults.collect();
+        left_out.extend(simulator_only(full_plan));
+        let mut real = RealPlan {
+            plan,
+            left_out,
+            skipped,
+            version_note: None,
+            fsync_shim: shim.ok().flatten(),
+            internal_topics: Vec::new(),
+            clean_exits: simulation::clean_exits(simulated),
+            first_starts: simulation::first_starts(simulated),
+        };
+        let unobservable = keep_real_time_checks(&mut real.plan);
+        installation.release().adapt(&mut real, full_plan, simulated);
+        real.left_out.extend(unobservable);
+        real.left_out.extend(system_of(full_plan).unobservable_effects(simulated));
+        real.plan.cluster.flaws.clear();
+        real
+    }
+}
+
+/// A remedy for a real broker that was too slow. In real time, the machine's load may be the cause too.
+pub(crate) fn remedy_for_slowness(plan: &Plan, remedy: &str) -> String {
+    if plan.original.is_selected() { remedy.to_owned() } else { format!("{remedy}, or use an idle machine") }
+}
+
+fn drops_unsynced_data(fault: &Fault) -> bool {
+    matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::None | Keep::Random, .. })
+}
+
+/// The reason why a fault is left out although a real run supports its kind, if any.
+fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
+    if let Some(reason) = original::conditions_of(fault).find_map(|it| system_of(plan).unobservable_reason(plan, it)) {
+        return Some(reason);
+    }
+    match &fault.kind {
+        FaultKind::PowerLoss { node, .. } | FaultKind::ReplaceDisk { node, .. }
+            if may_select(plan, node, "clients") =>
+        {
+            Some("a client has no machine of its own in the real run".to_owned())
+        }
+        _ => None,
+    }
+}
+
+/// Whether the selector can resolve to a node of `group`, which is `clients`, or on ActiveMQ also `brokers` or `store`.
+pub(crate) fn may_select(plan: &Plan, selector: &Selector, group: &str) -> bool {
+    let members = plan.group(group).unwrap_or_default();
+    let mut found = false;
+    selector.walk(&mut |part| match part {
+        Selector::Node(node) => found |= members.contains(node),
+        Selector::Group(group) => found |= plan.group(group).iter().flatten().any(|node| members.contains(node)),
+        Selector::Primary | Selector::Standby | Selector::QueueLeader(_) => found |= group == "brokers",
+        _ => {}
+    });
+    found
+}
+
+/// The flaws and buggify marks of a plan, which exist only in the built-in brokers.
+pub(crate) fn built_in_only(plan: &Plan) -> Vec<Obstacle> {
+    let product = plan.system.title();
+    let flaw = |flaw: &String| {
+        Obstacle::new(format!("flaw {flaw}"), format!("real {product} cannot be given it: add --without-flaws"))
+    };
+    let mut obstacles: Vec<Obstacle> = plan.cluster.flaws.iter().map(flaw).collect();
+    if !plan.buggify.is_empty() {
+        let what = format!("buggify {}", plan.buggify.join(", "));
+        obstacles.push(Obstacle::new(what, format!("real {product} cannot be made to take rare paths")));
+    }
+    obstacles
+}
+
+/// The parts of a plan, other than faults, that exist only in the simulator.
+fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
+    let mut obstacles = built_in_only(plan);
+    let is_slower = |given: Latency, local: Latency| given.p50 > local.p50 || given.p99 > local.p99;
+    let network = "the real run has the machine's own network";
+    for (is_given, what, reason) in [
+        (!plan.reseeds.is_empty(), "reseed", "a real run has no seed"),
+        (is_slower(plan.network.latency, LOCAL_NETWORK), "network.latency", network),
+        (plan.network.bandwidth.is_some(), "network.bandwidth", network),
+        (plan.network.loss.0 > 0, "network.loss", network),
+        (is_slower(plan.disk.sync, LOCAL_DISK), "disk.sync", "the real run has the machine's own disk"),
+    ] {
+        obstacles.extend(is_given.then(|| Obstacle::new(what, reason)));
+    }
+    obstacles
+}
+
+/// Removes the checks that cannot be made in real time, and returns those that the scenario names explicitly.
+fn keep_real_time_checks(plan: &mut Plan) -> Vec<Obstacle> {
+    let (full_plan, system) = (plan.clone(), system_of(plan));
+    let conditions = original::remove_unobservable_conditions(plan, &|it| system.unobservable_reason(&full_plan, it));
+    let mut obstacles: Vec<_> = conditions.into_iter().map(|(what, reason)| Obstacle { what, reason }).collect();
+    let expect = &mut plan.expect;
+    let selected = full_plan.oracles();
+    let is_judged = |slug: &str| selected.contains(&slug) && system.can_judge(&full_plan, slug);
+    for named in expect.always.iter().filter(|slug| selected.contains(&slug.as_str()) && !is_judged(slug)) {
+        obstacles.push(Obstacle::new(format!("oracle {named}"), "it needs events from inside the brokers"));
+    }
+    // Selects oracles by exclusion, because an oracle that `always` names fails a run in which it is vacuous.
+    let excluded = full_plan
+        .system
+        .catalogue()
+        .oracles
+        .iter()
+        .filter(|oracle| !is_judged(oracle.slug))
+        .map(|oracle| format!("-{}", oracle.slug));
+    expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
+    expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
+    expect.sometimes.clear();
+    expect.allow.retain(|entry| entry.split('/').next() != Some(Flow::SLUG));
+    obstacles.extend(
+        plan.flows
+            .drain(..)
+            .map(|flow| Obstacle::new(format!("flow {}", flow.name()), "it needs events from inside the brokers")),
+    );
+    plan.notes.clear();
+    obstacles
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{kafka, plan};
+
+    fn real_plan(cluster: &str, rest: &str, shim: Result<Option<PathBuf>, String>) -> RealPlan {
+        RealPlan::with_shim(
+            &plan(&format!("controllers = 3\n{cluster}"), rest),
+            &[],
+            &Installation::Kafka(kafka("4.3.2")),
+            shim,
+        )
+    }
+
+    fn left_out(real: &RealPlan) -> Vec<&str> {
+        real.left_out.iter().map(|obstacle| obstacle.what.as_str()).collect()
+    }
+
+    fn fault(id: &str, keys: &str) -> String {
+        format!("[[fault]]\nid = '{id}'\n{}\n", keys.replace("; ", "\n"))
+    }
+
+    #[test]
+    fn nothing_is_left_out_of_a_fully_supported_plan() {
+        let rest = [
+            fault("power", "at = '1s'; kind = 'power-loss'; node = 'controller'; down = '1s'"),
+            fault("roll", "when = 'hw(orders/0) > 5'; kind = 'rolling-restart'; nodes = 'brokers'; wait_for = 'in-sync()'"),
+            "[expect]\nnever = ['send-failed']\neventually = [{ that = 'in-sync() and lag(mail) == 0', within = '2s' }]".into(),
+        ];
+        let real = real_plan("", &rest.concat(), Ok(Some("shim.so".into())));
+        assert_eq!(real.left_out, []);
+        assert_eq!(
+            (real.plan.faults.len(), real.plan.expect.never.len(), real.plan.expect.eventually.len()),
+            (2, 1, 1)
+        );
+        assert!(
+            real.plan.expect.oracles().contains(&"lost-write") && !real.plan.expect.oracles().contains(&"liveness")
+        );
+    }
+
+    #[test]
+    fn without_a_compiler_a_power_loss_and_the_fault_that_waits_for_it_are_left_out() {
+        let faults = [
+            fault("power", "at = '1s'; kind = 'power-loss'; node = 'broker-1'; down = '1s'"),
+            fault("next", "when = 'done(power)'; kind = 'crash'; node = 'broker-2'"),
+            fault("harmless", "at = '1s'; kind = 'power-loss'; node = 'broker-3'; keep = 'all'"),
+        ];
+        let real = real_plan("", &faults.concat(), Err("no cc".into()));
+        assert_eq!(left_out(&real), ["fault power (power-loss)", "fault next (crash)"]);
+        assert_eq!((real.left_out[0].reason.as_str(), real.plan.faults.len()), ("no cc", 1));
+    }
+
+    #[test]
+    fn each_unsupported_part_of_a_plan_is_reported() {
+        for (rest, named) in [
+            (fault("f", "at = '1s'; kind = 'stall-disk'; node = 'broker-1'"), "fault f (stall-disk)"),
+            (fault("f", "when = 'leo(orders/0) > 5'; kind = 'crash'; node = 'broker-1'"), "fault f (crash)"),
+            (
+                fault("f", "at = '1s'; kind = 'rolling-restart'; nodes = 'brokers'; wait_for = 'not log-truncated'"),
+                "fault f (rolling-restart)",
+            ),
+            ("[expect]\nnever = ['refused(orders) > 0']".into(), "never refused(orders) > 0"),
+            (
+                "[expect]\neventually = [{ that = 'generations(mail) > 1', within = '1s' }]".into(),
+                "eventually generations(mail) > 1",
+            ),
+            ("[expect]\nalways = ['default', 'high-watermark']".into(), "oracle high-watermark"),
+            ("[network]\nlatency = { p50 = '80ms', p99 = '90ms' }".into(), "network.latency"),
+            (
+                "[expect]\nflows = [{ from = 'orders', to = 'fact(sent)', by = 'key' }]".into(),
+                "flow orders to fact(sent)",
+            ),
+            ("[network]\nloss = '5%'".into(), "network.loss"),
+            ("[disk]\nsync = { p50 = '1s', p99 = '2s' }".into(), "disk.sync"),
+        ] {
+            assert_eq!(left_out(&real_plan("", &rest, Ok(None))), [named]);
+        }
+        let flawed = real_plan("flaws = ['canary']", "", Ok(None));
+        assert_eq!((left_out(&flawed), flawed.plan.cluster.flaws.len()), (vec!["flaw canary"], 0));
+    }
+}

@@ -1,0 +1,67 @@
+//! Builds plans and runs for the tests.
+
+use std::sync::LazyLock;
+
+pub use original::testing::{kafka, plan, resolve};
+use scenario::Plan;
+use sim::Outcome;
+
+use crate::{ActiveMq, Installation, RabbitMq};
+
+/// A plan in which the fault `roll` restarts broker-2, and its simulated run, which passes.
+pub fn simulated() -> (Plan, Outcome) {
+    static RUN: LazyLock<(Plan, Outcome)> = LazyLock::new(|| {
+        let rest = "[[fault]]\nid = 'roll'\nat = '1s'\nkind = 'rolling-restart'\nnodes = 'broker-2'\ndown = '2s'\ngap = '1s'\n\
+            [expect]\nnever = ['failed(orders) > 0']";
+        let mut plan = plan("zookeepers = 1\nconfig = { offsets.topic.num.partitions = 2 }", rest);
+        let outcome = crate::simulate(&mut plan).expect("the simulated run failed");
+        (plan, outcome)
+    });
+    RUN.clone()
+}
+
+/// An installation of RabbitMQ without files.
+pub fn rabbitmq(version: &str) -> Installation {
+    Installation::RabbitMq(RabbitMq::without_files(version))
+}
+
+/// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.
+pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
+    mail_plan(&format!("system = 'rabbitmq'\nbrokers = 3\n{cluster}"), rest)
+}
+
+/// A release of ActiveMQ without jars.
+pub fn activemq(version: &str) -> ActiveMq {
+    original::activemq::release::unchecked(version, "lib".into())
+}
+
+/// Like [`queue_plan`], with two ActiveMQ brokers.
+pub fn activemq_plan(cluster: &str, rest: &str) -> Plan {
+    mail_plan(&format!("system = 'activemq'\nbrokers = 2\n{cluster}"), rest)
+}
+
+fn mail_plan(cluster: &str, rest: &str) -> Plan {
+    resolve(&format!(
+        r#"
+        schema = 1
+        name = "compared"
+        intent = "A producer and a consumer."
+        [cluster]
+        {cluster}
+        [[queue]]
+        name = "mail"
+        [[producer]]
+        name = "shop"
+        queue = "mail"
+        rate = "5/s"
+        [[consumer]]
+        name = "mailer"
+        queues = ["mail"]
+        [phases]
+        warmup = "5s"
+        chaos = "30s"
+        settle = "20s"
+        {rest}
+    "#
+    ))
+}

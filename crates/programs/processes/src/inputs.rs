@@ -1,0 +1,171 @@
+//! Names the host's files on which a program's run depends, and describes their state, so that a change is noticed.
+
+// Programs use real files, outside the simulation.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Component, Path, PathBuf};
+
+use plan::Program;
+use tracer::Access;
+
+use crate::environment::INHERITED;
+use crate::folder::{SHARED_TEMPORARY, has_dependencies, is_left_out, is_volatile};
+
+/// The end of a name that stands for the listing of a folder.
+const LISTING: char = '/';
+/// The end of a name that stands for the existence, the type and the size of a path.
+pub const STATUS: char = '?';
+/// The number of absent paths in a folder above which its listing stands for them. Each new file was absent before.
+const MAX_ABSENT: usize = 50;
+
+/// One use of a host's path.
+pub struct Input {
+    /// The path, absolute or relative to the program's `dir`. With a state, it ends with [`LISTING`] or [`STATUS`].
+    pub name: String,
+    /// The result of [`path_state`]. `None` for a file whose content was read.
+    pub state: Option<String>,
+    /// Whether the path is a part of the user's project, and not of installed software.
+    pub is_own: bool,
+}
+
+/// The folders and files of a user's project: a program's `dir`, and those to which it or the scenario leads.
+pub struct Project {
+    dir: PathBuf,
+    /// The canonical path of each part, and the path by which it is found from `dir` in any checkout.
+    parts: Vec<(PathBuf, PathBuf)>,
+    /// The number of absent paths that were looked up in each folder.
+    absent: BTreeMap<PathBuf, usize>,
+}
+
+impl Project {
+    pub fn new(dir: &Path) -> Project {
+        Project { dir: dir.to_owned(), parts: vec![(dir.to_owned(), PathBuf::new())], absent: BTreeMap::new() }
+    }
+
+    /// Adds the paths in a program's arguments, variables and volumes.
+    pub fn add_named(&mut self, program: &Program) {
+        let is_runtime = |name: &str, value: &str| INHERITED.contains(&name) && value.starts_with('/');
+        let values = program.env.iter().filter(|(name, value)| !is_runtime(name, value)).map(|(_, value)| value);
+        let words = program.command.iter().skip(1).chain(values).chain(program.volumes.values().flatten());
+        for word in words.map(|word| word.split_once('=').map_or(word.as_str(), |(_, value)| value)) {
+            if word.starts_with("..") || word.starts_with('/') && !is_installed(word.as_ref()) {
+                self.add_part(word.into());
+            }
+        }
+    }
+
+    fn add_part(&mut self, name: PathBuf) {
+        let path = self.dir.join(&name);
+        let path = path.canonicalize().unwrap_or(path);
+        let is_general = path.parent().is_none() || SHARED_TEMPORARY.iter().any(|folder| path == Path::new(folder));
+        if !is_general && self.parts.iter().all(|(known, _)| *known != path) {
+            // The last part that holds a path names it, so a parent of `dir` comes first.
+            let index = if self.dir.starts_with(&path) { 0 } else { self.parts.len() };
+            self.parts.insert(index, (path, name));
+        }
+    }
+
+    /// The name of a canonical path in the project, and whether it is outside installed packages.
+    pub fn find(&self, path: &Path) -> Option<(PathBuf, bool)> {
+        let (part, name) = self.parts.iter().rfind(|(part, _)| path.starts_with(part))?;
+        let mut folders = path.ancestors().take_while(|folder| folder.starts_with(part) && *folder != self.dir);
+        let name = name.components().chain(path.strip_prefix(part).ok()?.components()).collect();
+        Some((name, !folders.any(has_dependencies)))
+    }
+
+    /// The path that leads from `dir` to a canonical one.
+    fn relative(&self, path: &Path) -> PathBuf {
+        let up = self.dir.ancestors().take_while(|parent| !path.starts_with(parent)).count();
+        let down = path.components().skip(self.dir.components().count() - up);
+        std::iter::repeat_n(Component::ParentDir, up).chain(down).collect()
+    }
+
+    /// Describes an access to a canonical path. Paths outside the project are described only with `wants_all`.
+    pub fn input(&mut self, path: &Path, access: Access, wants_all: bool) -> Option<Input> {
+        let found = match access {
+            Access::Neighbour => {
+                self.parts.push((path.to_owned(), self.relative(path)));
+                return None;
+            }
+            Access::Status if self.dir.starts_with(path) => return None,
+            Access::Listing if self.dir.starts_with(path) => Some((self.relative(path), true)),
+            _ => self.find(path),
+        };
+        let (name, is_own) = found.unwrap_or_else(|| (path.to_owned(), false));
+        let is_ignored = || path.iter().any(|it| it == "__pycache__") || is_left_out(&self.dir, path, path.is_dir());
+        if !is_own && !wants_all || is_ignored() {
+            return None;
+        }
+        let text = if name == Path::new("") { ".".to_owned() } else { name.display().to_string() };
+        let (end, state) = match access {
+            Access::Content => return Some(Input { name: text, state: None, is_own }),
+            Access::Listing => (LISTING, listing(&self.dir.join(&name))),
+            _ => (STATUS, status(&self.dir.join(&name))),
+        };
+        if is_own && path.is_symlink() {
+            self.add_part(name);
+        } else if let Some(parent) = path.parent().filter(|_| is_own && !path.exists()) {
+            let count = self.absent.entry(parent.to_owned()).or_default();
+            *count += 1;
+            if *count >= MAX_ABSENT {
+                return if *count == MAX_ABSENT { self.input(parent, Access::Listing, wants_all) } else { None };
+            }
+        }
+        Some(Input { name: format!("{text}{end}"), state: Some(state), is_own })
+    }
+}
+
+/// The SHA-1 hash in hexadecimal.
+pub fn hash(bytes: &[u8]) -> String {
+    sha1_smol::Sha1::from(bytes).digest().to_string()
+}
+
+/// The current state for a name in [`ProgramLog::paths`](super::ProgramLog::paths) that starts at `dir`. `None` for a
+/// name of another form.
+#[doc(hidden)]
+pub fn path_state(dir: &Path, name: &str) -> Option<String> {
+    let of_folder = name.ends_with(LISTING).then(|| listing(&dir.join(name)));
+    of_folder.or_else(|| Some(status(&dir.join(name.strip_suffix(STATUS)?))))
+}
+
+/// The path in the name of an [`Input`] with a state.
+pub fn path_of(name: &str) -> &str {
+    name.strip_suffix([LISTING, STATUS]).unwrap_or(name)
+}
+
+fn listing(folder: &Path) -> String {
+    let Ok(entries) = folder.read_dir() else { return status(folder) };
+    let entries = entries.flatten().map(|entry| (entry.file_name(), entry.path().is_dir()));
+    let names: BTreeSet<_> = entries.filter(|(name, is_folder)| !is_volatile(&folder.join(name), *is_folder)).collect();
+    format!("listing {}", &hash(format!("{names:?}").as_bytes())[..16])
+}
+
+/// Times and the absolute targets of links are left out, because they differ between checkouts.
+fn status(path: &Path) -> String {
+    let kind = match path.metadata() {
+        Err(_) => "absent".to_owned(),
+        Ok(metadata) if metadata.is_dir() => "folder".to_owned(),
+        Ok(metadata) if is_executable(path) => format!("{} bytes, executable", metadata.len()),
+        Ok(metadata) => format!("{} bytes", metadata.len()),
+    };
+    match path.read_link() {
+        Ok(target) if target.is_relative() => format!("link to {}, {kind}", target.display()),
+        _ => kind,
+    }
+}
+
+/// Whether an absolute path is a tool, or the prefix of an installation as in `--basedir=/usr`.
+fn is_installed(path: &Path) -> bool {
+    is_executable(path) || ["bin", "lib", "share"].iter().all(|folder| path.join(folder).is_dir())
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && std::os::unix::fs::MetadataExt::mode(&file) & 0o100 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    false
+}

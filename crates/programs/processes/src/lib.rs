@@ -1,0 +1,26 @@
+//! Keeps the state around one process of a program: its folder, connections, output and exits. Knows no run.
+//!
+//! This crate is internal.
+
+mod bit_rot;
+mod connections;
+pub mod environment;
+mod exits;
+mod failure;
+mod folder;
+pub mod frames;
+mod inputs;
+pub mod lines;
+mod log;
+mod observer;
+mod repeats;
+
+pub use self::bit_rot::BitRot;
+pub use self::connections::{CloseKind, Connections, Peer, is_arrival_on};
+pub use self::exits::Exits;
+pub use self::failure::{Failure, ORACLE, Severity, describe_obstacles};
+pub use self::folder::{Folder, Root, TEMPORARY, remove_folders_and_exit};
+pub use self::inputs::{Input, hash, path_state};
+pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
+pub use self::observer::Observer;
+pub use self::repeats::Repeats;

@@ -1,0 +1,94 @@
+//! Defines the knowledge that Odradek has of a kind of server. Each preset is one module.
+
+mod mongodb;
+mod mysql;
+mod postgres;
+mod redis;
+
+use host::BoxFuture;
+use indexmap::IndexMap;
+use plan::{Server, ServerPreset};
+
+use crate::client::Client;
+use crate::installation::{Installation, Product};
+
+/// The name of a preset's data folder in its working folder. MySQL does not look for its files in a hidden one.
+pub const DATA: &str = "odradek-data";
+
+/// A step that may fail with the server's or the client's own error.
+pub type Step<'a, T> = BoxFuture<'a, Result<T, String>>;
+
+/// One installed server. The methods are listed in the order in which they are called.
+pub trait Preset {
+    /// Creates the folder [`DATA`], before the server has ever run.
+    fn create<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()>;
+
+    /// The server's command line, in which nothing is a placeholder.
+    fn command(&self) -> Vec<String>;
+
+    /// The regular expression for the line of output with which the server reports that it is ready.
+    fn ready(&self) -> &'static str;
+
+    /// Creates the account and the database in the running server, as far as [`Preset::create`] has not.
+    fn configure<'a>(&'a self, _client: &'a dyn Client) -> Step<'a, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Runs a file of `init`. The file at `path` has the content `text`, in UTF-8 and with LF.
+    fn run_file<'a>(&'a self, client: &'a dyn Client, path: &'a str, text: &'a str) -> Step<'a, ()>;
+
+    /// Stores the results of `init` that a shutdown would not.
+    fn save<'a>(&'a self, _client: &'a dyn Client) -> Step<'a, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Returns the rows of a query, each as the id of a fact.
+    fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>>;
+
+    /// The signal at which the server shuts down without waiting for its clients.
+    fn stop_signal(&self) -> tracer::Input {
+        tracer::Input::Terminate
+    }
+}
+
+/// The names by which the installation of a preset is found.
+pub fn product(preset: ServerPreset) -> &'static Product {
+    match preset {
+        ServerPreset::Postgres => &postgres::PRODUCT,
+        ServerPreset::MySql => &mysql::PRODUCT,
+        ServerPreset::Redis => &redis::PRODUCT,
+        ServerPreset::MongoDb => &mongodb::PRODUCT,
+        other => unreachable!("the preset {other} has no module"),
+    }
+}
+
+/// Creates the preset for one server.
+pub fn new(preset: ServerPreset, server: Server, installation: Installation) -> Box<dyn Preset> {
+    match preset {
+        ServerPreset::Postgres => Box::new(postgres::Postgres { server, installation }),
+        ServerPreset::MySql => Box::new(mysql::MySql { server, installation }),
+        ServerPreset::Redis => Box::new(redis::Redis { server, installation }),
+        ServerPreset::MongoDb => Box::new(mongodb::MongoDb { server, installation }),
+        other => unreachable!("the preset {other} has no module"),
+    }
+}
+
+/// The path of [`DATA`] as the server sees it.
+fn data_path() -> String {
+    format!("{}/{DATA}", tracer::WORKING_DIRECTORY)
+}
+
+/// The preset's own settings, followed or replaced by the scenario's.
+fn settings<'a>(defaults: &[(&'a str, &'a str)], server: &'a Server) -> IndexMap<&'a str, &'a str> {
+    let given = server.settings.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    defaults.iter().copied().chain(given).collect()
+}
+
+fn words(words: &[&str]) -> Vec<String> {
+    words.iter().map(|word| (*word).to_owned()).collect()
+}
+
+/// An SQL statement as the table `odradek_query`. The line break ends a comment.
+fn subquery(statement: &str) -> String {
+    format!("({}\n) as odradek_query", statement.trim().trim_end_matches(';'))
+}

@@ -1,0 +1,105 @@
+//! Runs PostgreSQL, with `initdb` and `psql`.
+
+use plan::Server;
+
+use super::{Client, DATA, Installation, Preset, Product, Step, data_path, settings, subquery, words};
+
+pub static PRODUCT: Product = Product {
+    title: "PostgreSQL",
+    executables: &["postgres"],
+    versions: Some("/usr/lib/postgresql"),
+    debian: Some("postgresql"),
+    conda: "postgresql",
+};
+
+/// The database that `initdb` creates.
+const FIRST_DATABASE: &str = "postgres";
+/// Segments of 1 MiB keep the image small. `initdb` scales the WAL's sizes with them, so these are set to their defaults.
+const DEFAULTS: [(&str, &str); 5] = [
+    ("listen_addresses", "0.0.0.0"),
+    ("unix_socket_directories", ""),
+    ("shared_buffers", "16MB"),
+    ("min_wal_size", "80MB"),
+    ("max_wal_size", "1GB"),
+];
+
+pub struct Postgres {
+    pub server: Server,
+    pub installation: Installation,
+}
+
+impl Postgres {
+    async fn psql(&self, client: &dyn Client, database: &str, input: [&str; 2]) -> Result<String, String> {
+        let Server { name, port, user, password, .. } = &self.server;
+        let (psql, port) = (self.installation.tool(&["psql"])?, port.to_string());
+        let options =
+            ["--no-psqlrc", "--no-password", "--quiet", "--no-align", "--tuples-only", "--set=ON_ERROR_STOP=1"];
+        let env = [
+            ("PGHOST", name.as_str()),
+            ("PGPORT", &port),
+            ("PGUSER", user),
+            ("PGPASSWORD", password),
+            ("PGDATABASE", database),
+            ("PGCLIENTENCODING", "UTF8"),
+            ("PGGSSENCMODE", "disable"),
+        ];
+        client.run([vec![psql], words(&options), words(&input)].concat(), &env).await
+    }
+}
+
+impl Preset for Postgres {
+    fn create<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()> {
+        Box::pin(async move {
+            let Server { user, password, .. } = &self.server;
+            let method = if password.is_empty() { "trust" } else { "scram-sha-256" };
+            let mut command = vec![self.installation.tool(&["initdb"])?, format!("--pgdata={}", data_path())];
+            command.extend([format!("--username={user}"), format!("--auth={method}")]);
+            command.extend(words(&["--encoding=UTF8", "--locale=C.UTF-8", "--wal-segsize=1", "--no-sync"]));
+            if !password.is_empty() {
+                command.push(format!("--pwfile={}", client.write_temporary("password", password)?));
+            }
+            client.run(command, &[]).await?;
+            let rules = format!("host all all all {method}\nhost replication all all {method}\n");
+            client.write(&format!("{DATA}/pg_hba.conf"), &rules)
+        })
+    }
+
+    fn command(&self) -> Vec<String> {
+        let options = settings(&DEFAULTS, &self.server).into_iter().map(|(name, value)| format!("--{name}={value}"));
+        let port = format!("--port={}", self.server.port);
+        [self.installation.executable(), "-D".into(), data_path(), port].into_iter().chain(options).collect()
+    }
+
+    fn ready(&self) -> &'static str {
+        "database system is ready to accept"
+    }
+
+    fn configure<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()> {
+        Box::pin(async move {
+            if self.server.database != FIRST_DATABASE {
+                let statement = format!("create database \"{}\"", self.server.database.replace('"', "\"\""));
+                self.psql(client, FIRST_DATABASE, ["--command", &statement]).await?;
+            }
+            Ok(())
+        })
+    }
+
+    fn run_file<'a>(&'a self, client: &'a dyn Client, path: &'a str, _: &'a str) -> Step<'a, ()> {
+        Box::pin(async move { self.psql(client, &self.server.database, ["--file", path]).await.map(drop) })
+    }
+
+    fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
+        Box::pin(async move {
+            // A column of the type `json` keeps the line breaks between its tokens.
+            let row = "translate(row_to_json(odradek_query)::text, chr(10) || chr(13), '  ')";
+            let statement = format!("select {row} from\n{}", subquery(text));
+            let output = self.psql(client, database, ["--command", &statement]).await?;
+            Ok(output.lines().map(str::to_owned).collect())
+        })
+    }
+
+    /// At SIGTERM, PostgreSQL waits until all clients have left. Its container image is stopped with SIGINT too.
+    fn stop_signal(&self) -> tracer::Input {
+        tracer::Input::Interrupt
+    }
+}

@@ -1,0 +1,20 @@
+//! Finds the steps of the user's programs in the bytes of their connections.
+//!
+//! A step is a request that a program sends, a message or response that it receives, a sync or a fact. `reader.rs` has the
+//! interface that finds them in the bytes of one connection, and `protocols/` its implementations for all peers but brokers.
+//!
+//! This crate is internal.
+
+mod counts;
+pub mod labels;
+mod log;
+mod loops;
+pub mod protocols;
+mod reader;
+mod triggers;
+
+pub use self::counts::{Counts, Occurrence, StepKind};
+pub use self::log::{Log, LoggedStep};
+pub use self::loops::ErrorSeries;
+pub use self::reader::{Cover, Item, NewStepReader, Role, Step, StepReader, Stream, without_ids};
+pub use self::triggers::{Reached, Triggers};

@@ -1,0 +1,68 @@
+//! Keeps the steps of a run in the order of time, for the journeys of messages.
+
+use sorted::Map;
+use trace::{EventId, Name};
+use tracer::ConnectionId;
+
+use crate::Step;
+
+/// The size from which further steps are not kept, in bytes.
+const MAX_BYTES: usize = 32 << 20;
+
+/// A step that has taken effect.
+#[derive(Clone, Debug)]
+pub struct LoggedStep {
+    /// The step.
+    pub step: Step,
+    /// In nanoseconds.
+    pub at: u64,
+    /// The run's latest event at the time of the step.
+    pub event: EventId,
+    /// The program's node.
+    pub node: Name,
+    /// The `NodeStarted` of the node's process.
+    pub process: EventId,
+    /// The connection, and the node at its other end. `None` for a sync or a fact.
+    pub connection: Option<(ConnectionId, Name)>,
+    /// Whether the program received the bytes, and did not send them.
+    pub is_received: bool,
+}
+
+/// The steps of all programs, up to a limit.
+#[derive(Default)]
+pub struct Log {
+    /// The steps in the order of time.
+    pub steps: Vec<LoggedStep>,
+    /// The number of steps that the log had when a program closed a connection, by its process and the connection.
+    closes: Map<(EventId, ConnectionId), usize>,
+    bytes: usize,
+}
+
+impl Log {
+    /// Whether later steps are missing.
+    pub fn is_full(&self) -> bool {
+        self.bytes >= MAX_BYTES
+    }
+
+    /// Notes that a process has closed a connection, and so waits for no further response on it.
+    pub fn add_close(&mut self, process: EventId, connection: ConnectionId) {
+        if !self.is_full() {
+            self.closes.insert((process, connection), self.steps.len());
+        }
+    }
+
+    /// Whether the program closed the connection of a step before the step with this index.
+    pub fn is_closed_before(&self, step: &LoggedStep, index: usize) -> bool {
+        step.connection.and_then(|(id, _)| self.closes.get(&(step.process, id))).is_some_and(|close| *close <= index)
+    }
+
+    /// Adds a step, unless the log is full.
+    pub fn add(&mut self, logged: LoggedStep) {
+        if self.is_full() {
+            return;
+        }
+        self.bytes += logged.step.items.iter().map(|item| size_of_val(item) + item.content.len()).sum::<usize>();
+        self.bytes += size_of::<LoggedStep>() + logged.step.name.len();
+        self.steps.push(logged);
+    }
+}

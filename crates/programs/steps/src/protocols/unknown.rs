@@ -1,0 +1,39 @@
+//! Reads a connection whose protocol is unknown: each write and each arrival is a step.
+
+use crate::{Item, Role, Step, Stream};
+
+const STREAM: Stream = Stream::Connection(u64::MAX);
+
+pub struct Unknown {
+    pub peer: String,
+    pub is_accepted: bool,
+    last_index: i64,
+    /// The index of the first write since the last arrival, on a connection that the program has opened.
+    unanswered: Option<i64>,
+}
+
+impl Unknown {
+    pub fn new(peer: &str, is_accepted: bool) -> Unknown {
+        Unknown { peer: peer.to_owned(), is_accepted, last_index: 0, unanswered: None }
+    }
+
+    /// Whether this reader's steps can have the name.
+    pub fn has_step(&self, name: &str) -> bool {
+        let write = format!("data to {}", self.peer);
+        [Step::response_name(&write), write, format!("data from {}", self.peer)].iter().any(|it| it == name)
+    }
+
+    pub fn step(&mut self, bytes: &[u8], is_sent: bool) -> Step {
+        let write = format!("data to {}", self.peer);
+        if let Some(first) = self.unanswered.take_if(|_| !is_sent) {
+            return Step::new(Step::response_name(&write), Role::Response).covering(STREAM, first..=self.last_index);
+        }
+        self.last_index += 1;
+        if is_sent && !self.is_accepted {
+            self.unanswered.get_or_insert(self.last_index);
+        }
+        let (name, role) =
+            if is_sent { (write, Role::Write) } else { (format!("data from {}", self.peer), Role::Input) };
+        Step::new(name, role).with_item(Item::new(STREAM, self.last_index, &[bytes]))
+    }
+}

@@ -1,0 +1,74 @@
+//! Starts a program with its command and environment.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use host::Host;
+use indexmap::IndexMap;
+use processes::environment::{DEFAULTS, INHERITED, SPIN_LIMIT, SPIN_VARIABLE};
+use processes::{Failure, Folder};
+
+use super::node::Node;
+use crate::run_state::RunContext;
+
+/// Starts the node's program in its working folder.
+pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
+    let of_original = node.original().map(|original| original.program());
+    let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
+    let argument = |text: &String| {
+        let text = if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) };
+        if program.shared_folders.is_some() { text.into() } else { locate(folder, text) }
+    };
+    let mut env: IndexMap<&str, OsString> = inherited().collect();
+    env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
+    env.insert("TMPDIR", Folder::shown_temporary().into());
+    env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
+    if plan.uses_tls() && node.original().is_none() {
+        run.state.programs.tls.write_authority(run, folder).map_err(|error| Failure::of_folder(program, &error))?;
+        let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
+        env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
+    }
+    let options = tracer::Options {
+        command: program.command.iter().map(argument).collect(),
+        env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
+        dir: folder.source.clone(),
+        host_name: node.name.to_string(),
+        hosts: run.state.programs.directory(run).hosts.clone(),
+        seed: host.entropy("program").below(u64::MAX),
+        spin_limit: spin_limit()?,
+    };
+    if node.original().is_none() {
+        folder.project.borrow_mut().add_named(program);
+        folder.overlay.show_parents();
+    }
+    // The files in the working folder are listed when the program opens them.
+    for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
+        if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
+            run.state.programs.log.borrow_mut().add_input(&program.service, word.clone(), None);
+        }
+    }
+    let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
+    start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+}
+
+/// The variables of `INHERITED` that are set.
+pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
+    INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
+}
+
+/// Makes a path that leaves `dir` absolute, so that a program without `shared_folders` changes the real files there.
+fn locate(folder: &Folder, text: String) -> OsString {
+    let path = folder.source.join(&text);
+    if text.starts_with("../") && path.exists() { path.into() } else { text.into() }
+}
+
+fn spin_limit() -> Result<Duration, Failure> {
+    let Some(value) = std::env::var_os(SPIN_VARIABLE) else { return Ok(SPIN_LIMIT) };
+    let seconds = value.to_str().and_then(|text| text.parse().ok()).filter(|seconds| *seconds > 0.0);
+    seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).ok_or_else(|| {
+        Failure::Start(format!(
+            "{SPIN_VARIABLE} is `{}`\nhelp: set it to a positive number of seconds",
+            value.display()
+        ))
+    })
+}

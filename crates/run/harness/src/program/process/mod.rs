@@ -1,0 +1,402 @@
+//! Runs one process of a program's node: lets the tracer run the program, and carries out its outputs.
+
+mod at_steps;
+mod encryption;
+
+use std::future::poll_fn;
+use std::path::Path;
+use std::pin::pin;
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Duration;
+
+use host::{Framing, Host, Time};
+use processes::lines::{self, LineBuffer};
+use processes::{CloseKind, Connections, Failure, Folder, OutputLine};
+use sorted::Map;
+use trace::{EventId, EventKind};
+use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
+
+use self::at_steps::Interruption;
+use super::listeners::{Listeners, tcp_framing};
+use super::node::Node;
+use super::original::{self, LocalSockets, OriginalNode};
+use super::routes::Route;
+use super::steps::ProcessSteps;
+use super::{Programs, launch, tls};
+use crate::run_state::RunContext;
+
+/// The interval at which a node checks whether the topics or queues exist.
+const SETUP_INTERVAL: Duration = Duration::from_millis(50);
+/// The time for which the frames that a program wrote before its exit may still be sent.
+const LINGER: Duration = Duration::from_secs(1);
+
+/// The main function of a program's node.
+pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
+    node.on_started(&host);
+    run.state.programs.directory(&run).set_ports(node.name, Vec::new());
+    let is_due =
+        || run.state.topics_ready.get().is_some() && run.world.now_ns() >= run.plan.start_of_programs().nanos();
+    while !is_due() && !node.is_stopping() {
+        host.sleep(SETUP_INTERVAL).await;
+    }
+    // The end of a fault may start a node that is not needed any more.
+    if node.is_stopping() || node.is_done(&run.state) {
+        return;
+    }
+    let result = match node.folder(&run.state.programs) {
+        Ok(folder) => execute(&host, &run, &node, folder).await,
+        Err(failure) => Err((host.started(), failure)),
+    };
+    match result {
+        Ok((exit, exited)) => {
+            node.on_exited(&run, &host, exit, exited);
+            host.exit(exited);
+        }
+        Err((cause, failure)) => node.fail(&run, cause, failure),
+    }
+}
+
+/// Runs the node's program until it exits, and returns the exit with its event, or a failure with its cause.
+pub async fn execute(
+    host: &Host,
+    run: &RunContext,
+    node: &Node,
+    folder: &Folder,
+) -> Result<(Exit, EventId), (EventId, Failure)> {
+    let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
+    folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
+    host.use_linux_connect_timeout();
+    let local = node.original().map(OriginalNode::local_sockets);
+    let connections = match node.original() {
+        Some(node) => {
+            Connections::of_original(run.listeners.len(), node.original.clone().on_started(run, host), host.started())
+        }
+        None => {
+            let observers = run.listeners.iter().map(|listener| listener.observer.as_ref().map(|new| new(run, host)));
+            Connections::new(observers.collect(), host.started())
+        }
+    };
+    let ((listeners, ports, lines, interruptions, has_sigterm), steps) =
+        (Default::default(), ProcessSteps::new(host, run, node));
+    let mut process = Process {
+        host,
+        run,
+        node,
+        folder,
+        connections,
+        sessions: Map::new(),
+        has_used_tls: false,
+        local,
+        listeners,
+        ports,
+        lines,
+        steps,
+        interruptions,
+        has_sigterm,
+    };
+    node.launched_at.set(run.world.now_ns());
+    let result = process.drive(program).await;
+    process.finish_lines();
+    if !process.has_sigterm {
+        let open: Vec<ConnectionId> = process.sessions.keys().copied().collect();
+        open.into_iter().for_each(|id| process.end_tls(id));
+    }
+    let cause = process.connections.cause();
+    let exit = result
+        .map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.state.programs.log.borrow())))?;
+    let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
+    // A client of a server has a name of its own on the server's node, which goes on without it.
+    let is_main = node.name == host.name();
+    let exited = if is_main { host.emit(cause, EventKind::ProgramExited { status, was_requested }) } else { cause };
+    process.linger().await;
+    Ok((exit, exited))
+}
+
+struct Process<'a> {
+    host: &'a Host,
+    run: &'a RunContext,
+    node: &'a Node,
+    folder: &'a Folder,
+    connections: Connections,
+    /// The connections that have TLS.
+    sessions: Map<ConnectionId, encryption::Session>,
+    /// Whether the program has sent application data over TLS.
+    has_used_tls: bool,
+    /// `None` unless the process is an original broker's.
+    local: Option<Rc<LocalSockets>>,
+    listeners: Listeners,
+    /// The program's ports when one was last opened or closed.
+    ports: Vec<ListeningPort>,
+    /// Standard output and standard error.
+    lines: [LineBuffer; 2],
+    steps: ProcessSteps<'a>,
+    /// The faults at steps that fire when the tracer returns.
+    interruptions: Vec<Interruption>,
+    has_sigterm: bool,
+}
+
+impl<'a> Process<'a> {
+    fn programs(&self) -> &'a Programs {
+        &self.run.state.programs
+    }
+
+    /// Runs the program until it exits.
+    ///
+    /// The outputs of a step take effect at its start, which is at most 1 ms early. The program's files have changed by then, so a
+    /// kill before the end of the step would leave them ahead of its frames and facts.
+    async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
+        let mut offset_ms = None;
+        loop {
+            for (port, connection) in std::mem::take(&mut self.listeners.arrived) {
+                if let Some(id) = program.connect_from(connection.peer.as_str(), port) {
+                    self.connections.add_accepted(id, connection, self.framing_of(port));
+                }
+            }
+            self.local.iter().for_each(|local| local.pass_inputs(&mut program, self.node.name.as_str()));
+            self.pass_inputs(&mut program).await;
+            let now = self.host.now();
+            let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
+            let clock = Clock { now_ns: now.as_nanos(), wall_offset_ns };
+            let step = match self.node.owner {
+                Some(_) => program.run(clock),
+                None => program.run_watched(clock, &mut |action| self.on_action(action)),
+            };
+            self.record_inputs();
+            let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
+            self.interrupt().await;
+            self.apply_all(step.outputs);
+            if let Some(node) = self.node.original() {
+                let modified = self.folder.overlay.take_modified();
+                node.original.on_step(self.run, self.host, &modified, self.connections.cause());
+            }
+            for file in program.take_unseeded_files() {
+                self.warn("unseeded-random", file.display().to_string());
+            }
+            if let Some(child) = program.take_unsignalled_child() {
+                self.warn("sigterm-not-forwarded", child);
+            }
+            let mut report = program.report_sockets();
+            self.connections.update(&mut report);
+            self.listen(report.listening);
+            let deadline = match step.next {
+                Next::Exited(exit) => return Ok(exit),
+                Next::At(deadline) => Some(Time::from_nanos(deadline)),
+                Next::Input => None,
+            };
+            let earliest = Time::from_nanos(step.until_ns);
+            self.wait(deadline).await;
+            if self.host.now() < earliest {
+                self.host.sleep_until(earliest).await;
+            }
+        }
+    }
+
+    /// The framing of the connections that the program accepts on a port.
+    fn framing_of(&self, port: u16) -> Framing {
+        if self.local.is_some() { original::framing(self.run, self.node.name, port) } else { tcp_framing() }
+    }
+
+    /// Lets other nodes reach exactly these ports.
+    fn listen(&mut self, ports: Vec<ListeningPort>) {
+        let mut listeners = std::mem::take(&mut self.listeners);
+        let opened = listeners.update(self.host, &ports, |port| self.framing_of(port));
+        self.listeners = listeners;
+        // The story of an original has its roles, and not its ports.
+        for port in opened.into_iter().filter(|_| self.local.is_none()) {
+            self.host.emit(self.connections.cause(), EventKind::ProgramListening { port });
+        }
+        let address = |it: &ListeningPort| (it.port, it.is_reachable);
+        if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
+            self.node.on_listening(&ports);
+            self.programs().directory(self.run).set_ports(self.node.name, ports.clone());
+            self.node.owner.iter().for_each(|owner| owner.on_listening(self.host, self.connections.cause(), &ports));
+            self.ports = ports;
+        }
+    }
+
+    /// Moves frames until the deadline passes or the program has an input.
+    async fn wait(&mut self, deadline: Option<Time>) {
+        let (host, node) = (self.host, self.node);
+        let mut timer = pin!(deadline.map(|deadline| host.sleep_until(deadline)));
+        let mut signalled = pin!(node.signalled.notified());
+        poll_fn(|cx| {
+            self.connections.poll(cx);
+            self.listeners.poll(cx);
+            node.has_reached_broker.set(node.has_reached_broker.get() || self.connections.has_reached_broker());
+            if !self.has_sigterm
+                && let Some(cause) = node.sigterm()
+            {
+                self.has_sigterm = true;
+                self.connections.add_input(node.owner.as_ref().map_or(Input::Terminate, |it| it.stop_signal()), cause);
+            }
+            let is_due = self.connections.has_inputs()
+                || self.local.as_ref().is_some_and(|local| local.poll_inputs(cx))
+                || !self.listeners.arrived.is_empty()
+                || timer.as_mut().as_pin_mut().is_some_and(|timer| timer.poll(cx).is_ready())
+                || signalled.as_mut().poll(cx).is_ready();
+            if is_due { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+    }
+
+    async fn linger(&mut self) {
+        self.listeners = Listeners::default();
+        self.connections.close_all();
+        let flushed = poll_fn(|cx| {
+            self.connections.poll(cx);
+            if self.connections.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+        });
+        // The frames that a full connection has not taken by then are lost.
+        let _ = self.host.timeout(LINGER, flushed).await;
+        self.node.has_reached_broker.set(self.node.has_reached_broker.get() || self.connections.has_reached_broker());
+    }
+
+    fn apply_all(&mut self, outputs: Vec<Output>) {
+        for output in outputs {
+            let output = self.decrypt(output);
+            self.apply(output);
+        }
+    }
+
+    /// Carries out an output that has been decrypted.
+    fn apply(&mut self, output: Output) {
+        let output = match &self.local {
+            Some(local) => local.apply(output),
+            None => Some(output),
+        };
+        let Some(output) = output else { return };
+        match output {
+            Output::Printed(stream, bytes) if self.node.owner.as_ref().is_some_and(|it| it.take(stream, &bytes)) => {}
+            Output::Printed(stream, bytes) => {
+                for line in self.lines[stream as usize].push(&bytes) {
+                    self.record_line(stream, line);
+                }
+            }
+            Output::Connect { id, host, port } => self.connect(id, &host, port),
+            Output::Wrote(id, bytes) => self.send(id, &bytes),
+            Output::HalfClosed(id) => self.connections.end(id, CloseKind::HalfClose),
+            Output::Closed(id) => {
+                self.steps.on_closed(id);
+                self.end_tls(id);
+                self.connections.end(id, CloseKind::Close);
+            }
+            Output::Unreachable(address) => _ = self.warn("unreachable", address),
+            Output::UnknownCall(name) => _ = self.warn("unknown-call", name),
+            Output::Opened { path, for_writing: true } => self.on_changed(&path),
+            Output::Opened { .. } => {}
+        }
+    }
+
+    fn connect(&mut self, id: ConnectionId, host: &str, port: u16) {
+        let address = format!("{host}:{port}");
+        match Route::find(self.run, self.node.name, (host, port), &self.node.balancer_turn) {
+            Some(route) => {
+                if let Some(problem) = route.problem {
+                    self.warn(problem, address.clone());
+                }
+                self.node.has_used_network.set(true);
+                self.programs().note_route(self.run, self.node, &route);
+                let listener = route.listener.filter(|_| self.local.is_none()).map(|index| &self.run.listeners[index]);
+                if listener.is_some_and(|listener| tls::is_required(&self.run.plan, listener)) {
+                    self.start_tls(id, address.clone());
+                }
+                let Route { framing, listener, .. } = route;
+                let connecting = Box::pin(route.connect(self.host.clone(), self.connections.cause()));
+                self.connections.connect(id, address, framing, listener, connecting);
+            }
+            None => {
+                let (problem, subject) = super::unserved::refusal(&self.run.plan, host, port);
+                let cause = self.warn(problem, subject);
+                self.connections.add_input(Input::ConnectFailed(id, ConnectError::Refused), cause);
+            }
+        }
+    }
+
+    /// Records the host's paths that the latest step has used. An original is identified by its release instead.
+    fn record_inputs(&self) {
+        let (mut project, mut of_image) =
+            (self.folder.project.borrow_mut(), self.programs().servers.inputs.borrow_mut());
+        for (path, access) in self.folder.overlay.take_accesses().into_iter().filter(|_| self.node.original().is_none())
+        {
+            let Some(input) = project.input(&path, access, of_image.is_some()) else {
+                self.programs().log.borrow_mut().installed.extend((access == tracer::Access::Content).then_some(path));
+                continue;
+            };
+            match &mut *of_image {
+                Some(inputs) => inputs.push(input),
+                None => self.programs().log.borrow_mut().add_input(&self.node.program.service, input.name, input.state),
+            }
+        }
+    }
+
+    fn on_changed(&self, path: &Path) {
+        if !self.folder.overlay.is_private(path) {
+            if let Some((name, _)) = self.folder.project.borrow().find(path) {
+                self.programs().log.borrow_mut().add_output(name.display().to_string());
+            }
+            if self.node.program.shared_folders.is_some() {
+                return;
+            }
+        }
+        if let Some(problem) = self.folder.problem_of_change(path) {
+            self.warn(problem, path.display().to_string());
+        }
+    }
+
+    fn warn(&self, problem: &str, subject: String) -> EventId {
+        self.programs().warn(self.host, self.connections.cause(), problem, &self.folder.hide_path(subject))
+    }
+
+    fn finish_lines(&mut self) {
+        for stream in [Stream::Stdout, Stream::Stderr] {
+            if let Some(line) = self.lines[stream as usize].finish() {
+                self.record_line(stream, line);
+            }
+        }
+    }
+
+    fn record_line(&self, stream: Stream, line: String) {
+        let (line, is_stderr) = (self.folder.hide_path(line), stream == Stream::Stderr);
+        if self.node.original().is_some_and(|node| node.original.read_status(self.host, &line)) {
+            return;
+        }
+        // Facts come from the line itself, since an id that is changed would not match its message.
+        let shown = self.programs().secrets.hide(line.clone());
+        let text = lines::recorded(&shown);
+        let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
+        let is_kept = self.programs().log.borrow_mut().add_line(OutputLine::new(at_ns, node, is_stderr, text.clone()));
+        let printed = match is_kept {
+            true => {
+                self.host.emit(self.connections.cause(), EventKind::ProgramPrinted { is_stderr, line: text.into() })
+            }
+            false => self.warn("output-omitted", "lines beyond the first 50,000 or 8 MiB".into()),
+        };
+        match &self.node.owner {
+            // A server's password may be a word of the line with which it becomes ready.
+            Some(owner) if owner.as_original().is_none() => owner.on_line(self.host, printed, &line),
+            Some(owner) => owner.on_line(self.host, printed, &shown),
+            None => self.node.on_line(self.run, self.host, &shown, printed),
+        }
+        for (what, id) in self.node.facts.find(&line) {
+            self.host.emit(printed, EventKind::Did { what, id: id.into() });
+        }
+    }
+}
+
+/// Returns the wall clock's offset in nanoseconds. A reading is rounded to milliseconds, so only a larger change is a jump.
+fn follow_offset(offset_ms: &mut Option<i64>, reading_ms: i64) -> i64 {
+    let offset = offset_ms.filter(|offset| offset.abs_diff(reading_ms) <= 1).unwrap_or(reading_ms);
+    offset_ms.insert(offset).saturating_mul(1_000_000)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_wall_offset_follows_jumps_but_not_rounding() {
+        let mut offset = None;
+        let offsets =
+            [500, 501, 500, 499, 5500, 5501, 500].map(|reading| super::follow_offset(&mut offset, reading) / 1_000_000);
+        assert_eq!(offsets, [500, 500, 500, 500, 5500, 5500, 500]);
+    }
+}

@@ -1,0 +1,186 @@
+//! Creates a server's image: runs the server and its `init` in a simulation of their own, with a fixed seed.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use host::sim::WorldOptions;
+use indexmap::IndexMap;
+use plan::{Plan, Server, ServerInit};
+use processes::{Failure, Input, Severity};
+use servers::inputs::{self, Inputs};
+use servers::{Cache, Client as _, Image, Installation};
+use trace::{EventId, Mode};
+
+use super::client::Client;
+use super::{Prepared, initial_rows, install, nodes};
+use crate::program::launch;
+use crate::run_state::RunContext;
+use crate::user_services::UserServices;
+
+/// The simulated time for which the start, `init` and the shutdown may each take.
+const TIMEOUT: Duration = Duration::from_secs(600);
+/// The time by which this simulation's clock is behind a run's, in milliseconds, so that the data is from the past.
+const AGE_MS: i64 = 3_600_000;
+const HELP: &str = "help: correct the server's `settings` or its `init`";
+
+/// Returns the server's image, from the cache if it is there.
+pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -> Result<Image, String> {
+    let dir = Path::new(&server.program.dir).canonicalize().map_err(|error| {
+        format!("cannot read {}: {error}\nhelp: set `dir` to a folder, relative to the scenario", server.program.dir)
+    })?;
+    let mut server = only_inputs(plan, server);
+    // Another build of Odradek may simulate differently. The server's own executable is among the files that are read.
+    let own_build = std::env::current_exe().map(|path| inputs::file_state(&path, false)).ok();
+    let executable = installation.as_ref().map(Installation::executable);
+    let key = format!("{server:?} {executable:?} {own_build:?} {:?}", launch::inherited().collect::<Vec<_>>());
+    server.program.dir = dir.display().to_string();
+    Cache::of_user().get_or_build(&key, &dir, |data| {
+        let (started, plan, data) = (SystemTime::now(), alone(plan, server), data.to_owned());
+        let defaults = WorldOptions::default();
+        let options = WorldOptions { trace: Mode::None, start_wall_ms: defaults.start_wall_ms - AGE_MS, ..defaults };
+        let used = host::sim::run_on_scheduler(options, move |world| {
+            let run = RunContext::new(world.into(), plan, std::iter::empty().collect(), UserServices::default());
+            install(&run, vec![Prepared { installation, image: None, rows: Default::default() }]);
+            Box::pin(create(run, data))
+        });
+        Ok(Inputs::record(&dir, used.map_err(|panic| panic.to_string())??, started))
+    })
+}
+
+/// The server without the keys that have no effect on its image, and with its placeholders replaced.
+fn only_inputs(plan: &Plan, server: &Server) -> Server {
+    let (queries, mut server) = (initial_rows::needed_queries(plan, server), server.clone());
+    let mut program = plan::Program::new(server.name.clone(), server.program.command);
+    (program.env, program.grace) = (server.program.env, plan::Duration::from_secs(TIMEOUT.as_secs()));
+    (program.shared_folders, program.volumes) = (server.program.shared_folders, server.program.volumes);
+    let expand = |command: &mut Vec<String>, env: &mut IndexMap<String, String>| {
+        command.iter_mut().chain(env.values_mut()).for_each(|text| *text = plan.expand(text, &server.name));
+    };
+    expand(&mut program.command, &mut program.env);
+    if let Some(ServerInit::Command { command, env }) = &mut server.init {
+        expand(command, env);
+    }
+    (server.program, server.queries, server.checks) = (program, queries, IndexMap::new());
+    server
+}
+
+/// A plan in which the server is the only node that programs can reach.
+fn alone(plan: &Plan, server: Server) -> Plan {
+    let (producers, consumers, services, programs, stubs, callers, cluster_aliases) = Default::default();
+    let servers = vec![server];
+    let mut plan =
+        Plan { servers, producers, consumers, services, programs, stubs, callers, cluster_aliases, ..plan.clone() };
+    (plan.cluster.brokers, plan.original) = Default::default();
+    plan
+}
+
+/// Writes the image to `data`, and returns the paths that were used.
+async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
+    let programs = &run.state.programs;
+    programs.servers.inputs.replace(Some(Default::default()));
+    tokio::select! {
+        biased;
+        () = programs.wait_for_failure() => {}
+        () = run_server(&run, &data) => {}
+    }
+    let result = match programs.failure.get() {
+        None => Ok(programs.servers.inputs.take().unwrap_or_default()),
+        Some((.., Failure::Run { message, .. })) if message.contains("\nhelp: ") => Err(message.clone()),
+        Some((.., Failure::Run { message, .. })) => Err(format!("{message}\n{HELP}")),
+        Some((.., Failure::Start(message))) => Err(message.replacen("service", "server", 1)),
+    };
+    run.world.clone().finish();
+    result
+}
+
+async fn run_server(run: &RunContext, data: &Path) {
+    let node = nodes(run).remove(0);
+    let fail = |predicate: String| node.end_run(run, node.failure("init", Severity::Error, predicate));
+    node.add_to(run);
+    node.require_readiness(run, EventId::ROOT);
+    node.wait_until_ready(run, TIMEOUT).await;
+    if let Err(error) = node.with_client(run, TIMEOUT, |client| Box::pin(initialise(client))).await {
+        fail(format!("failed in `init`: {error}")).await;
+    }
+    if !node.stop(run, EventId::ROOT).await {
+        fail(format!("did not shut down after `init`{}", node.quote_output())).await;
+    }
+    let (folder, name) = (node.node.folder(&run.state.programs).expect("the server has run"), node.data_folder());
+    if let Err(error) = folder.overlay.export_image(name, data) {
+        let help = format!("help: let the server keep its data in the folder `{name}` of its working folder");
+        fail(format!("left no data after `init`: {error}\n{help}")).await;
+    }
+    if let Err(error) = initial_rows::store(run, &node, data).await {
+        fail(format!("could not store the rows of `init`: {error}")).await;
+    }
+}
+
+async fn initialise(client: &Client) -> Result<(), String> {
+    let preset = client.server.preset.as_deref();
+    if let Some(preset) = preset {
+        preset.configure(client).await?;
+    }
+    match &client.server.server.init {
+        Some(ServerInit::Command { command, env }) => {
+            let env: Vec<(&str, &str)> = env.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+            client.run(command.clone(), &env).await?;
+        }
+        Some(ServerInit::Files(files)) => {
+            for file in files {
+                run_file(client, file).await.map_err(|error| format!("{file}: {error}"))?;
+            }
+        }
+        None => {}
+    }
+    match preset {
+        Some(preset) => preset.save(client).await,
+        None => Ok(()),
+    }
+}
+
+async fn run_file(client: &Client, file: &str) -> Result<(), String> {
+    let preset = client.server.preset.as_deref().expect("only a preset can have files in `init`");
+    let path = Path::new(&client.server.server.program.dir).join(file);
+    let bytes = fs::read(&path).map_err(|error| {
+        format!("{error}\nhelp: write the path of each file, relative to {}", client.server.server.program.dir)
+    })?;
+    if let Some(inputs) = &mut *client.run.state.programs.servers.inputs.borrow_mut() {
+        inputs.push(Input { name: file.to_owned(), state: None, is_own: true });
+    }
+    let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark")?;
+    // The original keeps its place, so that it can include the files beside it.
+    let shown = match text.as_bytes() == bytes {
+        true => file.to_owned(),
+        false => client.write_temporary(&path.file_name().unwrap_or_default().to_string_lossy(), &text)?,
+    };
+    preset.run_file(client, &shown, &text).await
+}
+
+/// The text of a file, without a byte order mark and with LF as its line ending.
+fn decode(bytes: &[u8]) -> Option<String> {
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| match bytes.as_chunks() {
+        (units, []) => char::decode_utf16(units.iter().copied().map(unit)).collect::<Result<String, _>>().ok(),
+        _ => None,
+    };
+    let text = match bytes {
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok()?,
+    };
+    (!text.contains('\0')).then(|| text.replace("\r\n", "\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::decode;
+
+    #[test]
+    fn a_file_has_the_same_text_in_every_encoding_of_unicode() {
+        for bytes in [&b"\xc3\xa9\n"[..], b"\xef\xbb\xbf\xc3\xa9\r\n", b"\xff\xfe\xe9\0\r\0\n\0", b"\xfe\xff\0\xe9\0\n"]
+        {
+            assert_eq!(decode(bytes).as_deref(), Some("é\n"));
+        }
+        assert_eq!([decode(b"\xe9"), decode(b"a\0b\0"), decode(b"\xff\xfea")], [None, None, None]);
+    }
+}

@@ -1,0 +1,126 @@
+//! Runs real servers, such as databases, as nodes.
+//!
+//! Before a run, [`prepare`] finds each server's installation and its *image*: the data folder after `init`. The servers
+//! start before all other nodes. At the end, their queries become facts.
+
+// Servers are installed on the real machine, and their images are real files.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+
+pub(crate) mod checks;
+mod client;
+mod init;
+mod initial_rows;
+mod node;
+mod queries;
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use host::BoxFuture;
+use oracle::FreshRead;
+use plan::{Plan, Server};
+use processes::Input;
+use servers::{Image, Installation, presets};
+use trace::EventId;
+
+use self::checks::Check;
+use self::node::ServerNode;
+use crate::component::{Component, StartOrder};
+use crate::judge::Judge;
+use crate::run_state::RunContext;
+
+/// The simulated time for which a server may start or recover, and for which a query may run.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The parts of a server that exist before a run.
+#[derive(Clone)]
+pub struct Prepared {
+    /// `None` without a preset.
+    installation: Option<Installation>,
+    /// `None` for a server that begins without data.
+    image: Option<Image>,
+    rows: initial_rows::Rows,
+}
+
+/// The state of a run's servers.
+#[derive(Default)]
+pub(crate) struct Servers {
+    nodes: RefCell<Vec<Rc<ServerNode>>>,
+    /// The checks that have run.
+    checks: RefCell<Vec<Check>>,
+    /// The paths that programs have used. `None` unless an image is being created.
+    pub(super) inputs: RefCell<Option<Vec<Input>>>,
+}
+
+/// Finds the installation of each server of the plan, and creates its image unless the cache has it. Each image is created
+/// in a simulation of its own, so this must be called outside one.
+///
+/// # Errors
+/// The reason, and a line with `help:`.
+pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
+    let prepare = |server: &Server| {
+        let installation = server.preset.map(|it| Installation::find(presets::product(it), server)).transpose()?;
+        let has_image = server.preset.is_some() || server.init.is_some();
+        let image = has_image.then(|| init::image(plan, server, installation.clone())).transpose()?;
+        let rows = image.as_ref().map(|image| initial_rows::load(&image.data)).transpose()?.unwrap_or_default();
+        Ok(Prepared { installation, image, rows })
+    };
+    let named = |server: &Server| {
+        let subject = format!("server `{}`", server.name);
+        prepare(server)
+            .map_err(|error: String| if error.starts_with(&subject) { error } else { format!("{subject}: {error}") })
+    };
+    plan.servers.iter().map(named).collect()
+}
+
+/// Gives a run the result of [`prepare`] for its plan.
+pub fn install(run: &RunContext, prepared: Vec<Prepared>) {
+    for (query, rows) in prepared.iter().flat_map(|server| &server.rows) {
+        run.state.contents.initial_rows.borrow_mut().entry(query.clone()).or_default().extend_from_slice(rows);
+    }
+    let node = |(server, prepared)| Rc::new(ServerNode::new(&run.plan, server, prepared));
+    run.state.programs.servers.nodes.replace(run.plan.servers.iter().zip(prepared).map(node).collect());
+}
+
+fn nodes(run: &RunContext) -> Vec<Rc<ServerNode>> {
+    run.state.programs.servers.nodes.borrow().clone()
+}
+
+/// Starts the servers that are down, and fails the run unless all become ready.
+pub(super) async fn wait_until_ready(run: &RunContext, cause: EventId) {
+    let nodes = nodes(run);
+    nodes.iter().for_each(|node| node.require_readiness(run, cause));
+    for node in nodes {
+        node.wait_until_ready(run, TIMEOUT).await;
+    }
+}
+
+/// All servers of a plan. They start together, because the members of a cluster may wait for each other.
+pub(super) struct AllServers;
+
+impl Component for AllServers {
+    fn add_nodes(&self, run: &RunContext) {
+        nodes(run).iter().for_each(|node| node.add_to(run));
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Stub
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(wait_until_ready(run, cause))
+    }
+
+    fn final_read<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, Vec<FreshRead>> {
+        Box::pin(async move {
+            for node in nodes(run) {
+                queries::run_all(run, &node).await;
+            }
+            for node in nodes(run) {
+                node.stop(run, cause).await;
+            }
+            Vec::new()
+        })
+    }
+}

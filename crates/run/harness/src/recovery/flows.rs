@@ -1,0 +1,94 @@
+//! Checks that fresh input has passed through a flow after the last fault, and that no output came later than `within`.
+
+use flows::{FlowResult, Passage, Timeline};
+use plan::Flow;
+
+use super::{Extension, FinalContext, Problem, finding, is_allowed, seconds};
+
+/// Adds the flow's problems and its longest delay to `result`. Returns the extension with which the result could be another.
+pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -> Option<Extension> {
+    let timeline = &result.timeline;
+    result.record.as_mut()?.longest_delay_ms =
+        timeline.passages.iter().filter_map(Passage::delay).max().map(|ns| ns / 1_000_000);
+    // Any other problem of the flow explains more than the lack of fresh outputs does.
+    let needs_evidence = result.success.is_some() && context.period.has_faults && context.plan.has_application();
+    let unrecovered = needs_evidence.then(|| check_fresh_input(context, flow, timeline)).flatten();
+    let extension = match unrecovered {
+        Some(_) if context.plan.inputs_stop.is_none() => Some(Extension::BothHalves),
+        _ => may_still_finish(context, flow, timeline).then_some(Extension::SecondHalf),
+    };
+    for problem in [unrecovered, check_delays(context, flow, timeline)].into_iter().flatten() {
+        match problem {
+            Problem::Violation(finding) => result.add_violation(finding),
+            Problem::Vacuity(reason) => result.add_vacuity(reason),
+        }
+    }
+    extension
+}
+
+/// The signature of an anomaly, unless the plan allows it.
+fn forbidden(context: &FinalContext<'_>, flow: &Flow, anomaly: &str) -> Option<String> {
+    Some(format!("{}/{anomaly}/{}", Flow::SLUG, flow.signature_suffix())).filter(|it| !is_allowed(context.plan, it))
+}
+
+/// Whether an input without output may only be waiting, as for a periodic job. An input from before settle that later ones have
+/// overtaken is lost, unless `within` gives it more time.
+fn may_still_finish(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) -> bool {
+    let is_waiting = |arrival: u64| {
+        arrival >= context.plan.phases.settle_starts().nanos()
+            || !timeline.passages.iter().any(|it| it.has_output && it.input.is_some_and(|input| input.at > arrival))
+            || flow.within.is_some_and(|within| arrival.saturating_add(within.nanos()) > context.end.at)
+    };
+    timeline.has_unfinished || timeline.last_missing.is_some_and(is_waiting)
+}
+
+fn check_fresh_input(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) -> Option<Problem> {
+    let healed = context.period.healed;
+    // An input without a time counts by that of its output.
+    let times = timeline.passages.iter().filter_map(|it| Some((it.input.or(it.output)?, it.has_output)));
+    let fresh: Vec<_> = times.clone().filter(|(stamp, _)| stamp.at >= healed).collect();
+    if fresh.iter().any(|(_, has_output)| *has_output) {
+        return None;
+    }
+    let (healing, rest) = (seconds(healed), seconds(context.end.at.saturating_sub(healed)));
+    if let Some((first, _)) = fresh.first() {
+        let summary = format!(
+            "{}: no input that arrived after the healing at {healing} has an output {rest} later. The first of {} arrived at {first}",
+            flow.name(),
+            fresh.len()
+        );
+        return Some(context.not_recovered(Flow::SLUG, forbidden(context, flow, "stalled")?, summary, *first));
+    }
+    let signature = forbidden(context, flow, "idle")?;
+    Some(Problem::Vacuity(match times.map(|(stamp, _)| stamp).max() {
+        Some(last) => format!(
+            "no new input arrived in the {rest} after the healing at {healing}, so nothing shows that the flow has recovered. \
+             The last arrived at {last}. Its source may be stuck; if the input is finite, add \"{signature}\" to `allow`"
+        ),
+        None => format!(
+            "rows do not show when they were written, so nothing shows that the flow has recovered. Add a flow that leads to {}, \
+             or add \"{signature}\" to `allow`",
+            flow.from
+        ),
+    }))
+}
+
+fn check_delays(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) -> Option<Problem> {
+    let (within, signature) = (flow.within?, forbidden(context, flow, "late")?);
+    let passed = timeline.passages.iter().filter(|it| it.is_required && it.has_output);
+    let late = passed.clone().filter(|it| it.delay() > Some(within.nanos()));
+    let Some(slowest) = late.clone().max_by_key(|it| it.delay()) else {
+        let reason = "`within` cannot be checked, since rows do not show when they were written. \
+                      Set it on a flow between topics, queues, requests or printed facts";
+        return passed.clone().any(|it| it.delay().is_none()).then(|| Problem::Vacuity(reason.into()));
+    };
+    let (input, output) = (slowest.input?, slowest.output?);
+    let summary = format!(
+        "{}: {} of {} inputs had no output within {within}. The slowest arrived at {input}, and got its output at {output}",
+        flow.name(),
+        late.count(),
+        passed.count()
+    );
+    let violation = finding(Flow::SLUG, signature, summary, output);
+    Some(Problem::Violation(oracle::Finding { evidence: vec![input.event], ..violation }))
+}
