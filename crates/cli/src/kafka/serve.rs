@@ -14,8 +14,6 @@ use crate::rabbitmq::serve::rabbitmq_options;
 const DEFAULT_CONTROLLER_PORT: u16 = 9192;
 const PLAINTEXT: &str = "PLAINTEXT";
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
-/// PLAIN is first, because Kafka 4 refuses the SCRAM of a kcat with librdkafka before 2.6.1.
-const SERVED_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     refuse_options(&rabbitmq_options(arguments), "RabbitMQ", "add --system rabbitmq, or leave it out")?;
@@ -54,11 +52,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
 }
 
 /// The mechanisms with which clients can log in; none without `--user`. Warns about the others.
-fn served_mechanisms(
-    arguments: &Serve,
-    settings: &ClusterSettings,
-    is_given: bool,
-) -> Result<Vec<&'static str>, CliError> {
+fn served_mechanisms(arguments: &Serve, settings: &ClusterSettings, is_given: bool) -> Result<Vec<String>, CliError> {
     if arguments.user.is_empty() {
         if is_given {
             errln!("warning: `{MECHANISMS}` has no effect without --user NAME:PASSWORD");
@@ -71,20 +65,21 @@ fn served_mechanisms(
             "error: nodes of --node cannot log in to each other with --user\nhelp: {help}"
         )));
     }
-    let enabled = settings.sasl_mechanisms();
-    for name in enabled.iter().filter(|name| !SERVED_MECHANISMS.contains(&name.as_str())) {
+    // The default enables every mechanism that is served.
+    let (all, enabled) = (ClusterSettings::default().sasl_mechanisms(), settings.sasl_mechanisms());
+    for name in enabled.iter().filter(|name| !all.contains(name)) {
         errln!("warning: `{MECHANISMS}`: the SASL mechanism `{name}` is not served");
     }
-    let served: Vec<&str> = SERVED_MECHANISMS.into_iter().filter(|it| enabled.iter().any(|name| name == it)).collect();
+    let served: Vec<String> = all.iter().filter(|name| enabled.contains(name)).cloned().collect();
     if served.is_empty() {
-        let help = format!("add --set {MECHANISMS}={}", SERVED_MECHANISMS.join(","));
+        let help = format!("add --set {MECHANISMS}={}", all.join(","));
         return Err(CliError::input(format!("error: `{MECHANISMS}` has no mechanism that is served\nhelp: {help}")));
     }
     Ok(served)
 }
 
 /// The value of `security.protocol`, and the options that kcat needs besides it, without a password.
-fn client_settings(arguments: &Serve, mechanisms: &[&str]) -> Result<(&'static str, String), CliError> {
+fn client_settings(arguments: &Serve, mechanisms: &[String]) -> Result<(&'static str, String), CliError> {
     let mut options = if arguments.tls { " -X ssl.ca.location={ca}".to_owned() } else { String::new() };
     if let Some((user, mechanism)) = arguments.users()?.first().zip(mechanisms.first()) {
         let user = shell_quote(&user.name);
@@ -99,7 +94,7 @@ fn client_settings(arguments: &Serve, mechanisms: &[&str]) -> Result<(&'static s
     Ok((protocol, options))
 }
 
-fn ready_block(layout: &Layout, (protocol, options): &(&str, String), mechanisms: &[&str]) -> ReadyBlock {
+fn ready_block(layout: &Layout, (protocol, options): &(&str, String), mechanisms: &[String]) -> ReadyBlock {
     let bootstrap = layout.bootstrap();
     let (metadata_nodes, metadata_line) = match layout.controllers().len() {
         0 => (format!("{} members of the ensemble", layout.members().len()), ("zookeeper.connect", layout.zookeeper())),

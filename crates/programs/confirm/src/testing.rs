@@ -2,7 +2,8 @@
 
 use std::sync::LazyLock;
 
-pub use original::testing::{kafka, plan, resolve};
+use original::testing::mail_plan;
+pub use original::testing::{kafka, plan, queue_plan};
 use scenario::Plan;
 use sim::Outcome;
 
@@ -25,11 +26,6 @@ pub fn rabbitmq(version: &str) -> Installation {
     Installation::RabbitMq(RabbitMq::without_files(version))
 }
 
-/// A plan with three RabbitMQ nodes and the quorum queue `mail`. `cluster` adds keys to `[cluster]`, and `rest` adds tables.
-pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
-    mail_plan(&format!("system = 'rabbitmq'\nbrokers = 3\n{cluster}"), rest)
-}
-
 /// A release of ActiveMQ without jars.
 pub fn activemq(version: &str) -> ActiveMq {
     original::activemq::release::unchecked(version, "lib".into())
@@ -38,30 +34,4 @@ pub fn activemq(version: &str) -> ActiveMq {
 /// Like [`queue_plan`], with two ActiveMQ brokers.
 pub fn activemq_plan(cluster: &str, rest: &str) -> Plan {
     mail_plan(&format!("system = 'activemq'\nbrokers = 2\n{cluster}"), rest)
-}
-
-fn mail_plan(cluster: &str, rest: &str) -> Plan {
-    resolve(&format!(
-        r#"
-        schema = 1
-        name = "compared"
-        intent = "A producer and a consumer."
-        [cluster]
-        {cluster}
-        [[queue]]
-        name = "mail"
-        [[producer]]
-        name = "shop"
-        queue = "mail"
-        rate = "5/s"
-        [[consumer]]
-        name = "mailer"
-        queues = ["mail"]
-        [phases]
-        warmup = "5s"
-        chaos = "30s"
-        settle = "20s"
-        {rest}
-    "#
-    ))
 }

@@ -65,7 +65,8 @@ pub fn queue_plan(cluster: &str, rest: &str) -> Plan {
     mail_plan(&format!("system = 'rabbitmq'\nbrokers = 3\n{cluster}"), rest)
 }
 
-fn mail_plan(cluster: &str, rest: &str) -> Plan {
+/// A plan with the queue `mail`, a producer and a consumer. `cluster` has the keys of `[cluster]`.
+pub fn mail_plan(cluster: &str, rest: &str) -> Plan {
     resolve(&format!(
         r#"
         schema = 1

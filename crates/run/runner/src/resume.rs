@@ -31,7 +31,7 @@ impl Key {
     /// Hashes a plan's TOML, the variant's name and this build's commit.
     pub fn of(plan: &str, variant: Option<&str>) -> Key {
         let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
-        Key(u128::from(hash(0xcbf2_9ce4_8422_2325)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
+        Key(u128::from(hash(strings::fnv::OFFSET_BASIS)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
     }
 }
 

@@ -8,6 +8,7 @@ use wire::batch::Compression;
 use super::definitions;
 use super::ranges::check_range;
 use super::value::{ConfigError, Value, milliseconds};
+use crate::sasl::mechanism::Mechanism;
 
 macro_rules! settings {
     ($(#[$about:meta])* $struct:ident { $($(#[$doc:meta])* $field:ident: $type:ty = $default:expr, $name:literal;)* }) => {
@@ -197,7 +198,7 @@ settings! {
         controlled_shutdown_max_retries: i64 = 3, "controlled.shutdown.max.retries";
         controlled_shutdown_retry_backoff_ms: i64 = 5_000, "controlled.shutdown.retry.backoff.ms";
         /// Kafka's default is GSSAPI, which is not served.
-        sasl_enabled_mechanisms: Vec<String> = list(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]), "sasl.enabled.mechanisms";
+        sasl_enabled_mechanisms: Vec<String> = list(&Mechanism::ALL.map(Mechanism::name)), "sasl.enabled.mechanisms";
         /// Not a setting of Kafka: lets a short run exhaust a producer's epochs.
         initial_producer_epoch: i64 = 0, "odradek.initial.producer.epoch";
         /// Not a setting of Kafka: lets the epoch of a follower's fetch session wrap in a short run.

@@ -17,6 +17,7 @@ pub enum Hash {
 }
 
 impl Mechanism {
+    /// PLAIN is first, because `serve` suggests the first, and Kafka 4 refuses the SCRAM of a kcat with librdkafka before 2.6.1.
     pub const ALL: [Mechanism; 3] = [Mechanism::Plain, Mechanism::Scram(Hash::Sha256), Mechanism::Scram(Hash::Sha512)];
 
     pub fn name(self) -> &'static str {

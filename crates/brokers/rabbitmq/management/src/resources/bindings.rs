@@ -1,18 +1,16 @@
 //! The bindings, and the keys by which a path tells those between the same two ends apart.
 
 use amqp::v091::{FieldTable, Method};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::percent_decode_str;
 use rabbitmq_definitions::table_to_json;
 use rabbitmq_metadata::{Binding, Destination};
 use serde_json::{Value, json};
+use strings::percent_encode;
 
 use crate::Response;
 use crate::body::{short, table, text};
 use crate::call::{ADMINISTRATORS, Call, Handled};
 use crate::view::Vhost;
-
-/// The characters that RFC 3986 reserves.
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 pub fn list(call: &Call) -> Handled {
     let mut items = Vec::new();
@@ -31,7 +29,7 @@ pub fn post(call: &Call) -> Handled {
     let (vhost, body) = (call.target_vhost()?, call.body(&[])?);
     let to = destination(call).expect("the route names a destination");
     let (key, arguments) = (text(&body["routing_key"])?, table(&body, "arguments")?);
-    let location = format!("{}/{}", encode(to.name()), encode(&properties_key(key, &arguments)));
+    let location = format!("{}/{}", percent_encode(to.name()), percent_encode(properties_key(key, &arguments)));
     let (ticket, source, name, routing_key) = (0, short(call.segment("source"))?, short(to.name())?, short(key)?);
     let method = match to {
         Destination::Queue(_) => {
@@ -91,15 +89,11 @@ fn find<'a>(call: &Call<'a>) -> Result<(Vhost<'a>, Binding), Response> {
 
 /// The escaped routing key, and after a `~` a hash of the arguments. RabbitMQ's hash is Erlang's, and this one is FNV-1a.
 fn properties_key(routing_key: &str, arguments: &FieldTable) -> String {
-    let key = encode(routing_key).replace("%20", "+").replace('~', "%7E");
+    let key = percent_encode(routing_key).replace("%20", "+").replace('~', "%7E");
     if arguments.inner().is_empty() {
         return if key.is_empty() { "~".into() } else { key };
     }
     format!("{key}~{:08x}", strings::fnv::hash32(table_to_json(arguments).to_string().bytes()))
-}
-
-fn encode(text: &str) -> String {
-    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 fn describe(vhost: Vhost, binding: &Binding) -> Value {

@@ -1,17 +1,19 @@
 //! Warns about a `sasl.enabled.mechanisms` that has no effect, or that names a mechanism that is not served.
 
 use super::Warnings;
-use crate::{Plan, Problem};
+use crate::{Config, Plan, Problem, Scope};
 
 const SETTING: &str = "sasl.enabled.mechanisms";
-const SERVED: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    // The default enables every mechanism that is served.
+    let default = Config::new(Scope::Broker).text(SETTING).unwrap_or_default();
+    let served: Vec<&str> = default.split(',').collect();
     let overrides = plan.cluster.overrides.iter().map(|it| (format!("cluster.broker.{}", it.id), &it.config));
     let configs = [("cluster".to_owned(), &plan.cluster.config)].into_iter().chain(overrides);
     for (owner, config) in configs.filter(|(_, config)| config.gives(SETTING)) {
         let list = config.text(SETTING).unwrap_or_default();
-        let problem = match list.split(',').map(str::trim).find(|name| !SERVED.contains(name)) {
+        let problem = match list.split(',').map(str::trim).find(|name| !served.contains(name)) {
             // Without programs no client logs in, so a cluster's own properties file needs no change.
             _ if plan.all_programs().next().is_none() => continue,
             _ if plan.security.users.is_empty() => Problem::with_help(
@@ -20,7 +22,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             ),
             Some(name) => Problem::with_help(
                 format!("the SASL mechanism `{}` is not served", name.escape_debug()),
-                format!("programs can log in with {}, if `{SETTING}` lists them", SERVED.join(", ")),
+                format!("programs can log in with {}, if `{SETTING}` lists them", served.join(", ")),
             ),
             None => continue,
         };
