@@ -341,6 +341,22 @@ fn a_mark_that_no_seed_reaches_fails_a_whole_sweep_but_not_a_shard() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_mark_that_is_unreached_at_the_end_of_the_budget_makes_a_sweep_incomplete() {
+    let folder = Folder::new("marks-budget");
+    fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
+        .unwrap();
+    odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..1"]);
+    let arguments = ["sweep", "small.toml", "--seeds", "0..10", "--budget", "1ns", "--allow-incomplete"];
+    for (arguments, status) in [(&arguments[..6], 1), (&arguments[..], 0)] {
+        let sweep = odradek(&folder.0, arguments);
+        let text = output_text(&sweep);
+        assert_eq!(sweep.status.code(), Some(status), "{text}");
+        assert!(text.contains("1 of 10 runs") && text.contains("INCOMPLETE") && !text.contains("PASS"), "{text}");
+    }
+}
+
+#[test]
 fn bad_usage_of_a_sweep_has_status_2() {
     let folder = Folder::new("sweep-usage");
     write_small(&folder);

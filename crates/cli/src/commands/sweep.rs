@@ -326,11 +326,7 @@ impl Report<'_> {
         let mut summary =
             Summary { missing: self.missing.clone(), reused: self.reused, ..aggregate.summary(self.total) };
         summary.warnings.extend_from_slice(&self.warnings);
-        if self.shard {
-            // A shard cannot tell whether another one reached a mark; `merge` can.
-            summary.unreached_marks.clear();
-        }
-        summary.conclude();
+        summary.conclude(self.shard);
         // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
             errln!("{error}\nwarning: the ledger was not updated");

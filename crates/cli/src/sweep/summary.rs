@@ -132,7 +132,7 @@ impl FlowTotals {
 }
 
 impl Summary {
-    /// Whether every seed was run. Only then does an unreached mark fail the sweep.
+    /// Whether every seed was run. Until then, an unreached mark makes the sweep incomplete and does not fail it.
     pub fn is_complete(&self) -> bool {
         self.runs >= self.total
     }
@@ -148,24 +148,30 @@ impl Summary {
     }
 
     /// Adds the checks of the sweep as a whole to those of its runs.
-    pub fn conclude(&mut self) {
+    pub fn conclude(&mut self, is_shard: bool) {
         let check = |name: &str, problems: &[String], result: fn(CheckRecord, String) -> CheckRecord| {
             let check = CheckRecord::held(CheckKind::Sweep, name);
             if problems.is_empty() { check } else { result(check, problems.join("; ")) }
         };
         assert!(self.runs > 0 || !self.missing.is_empty(), "a sweep without runs says why");
-        let not_yet =
-            |check: CheckRecord, marks| check.not_checked(format!("not every seed was run: {marks}")).optional();
+        let not_yet = |check: CheckRecord, marks| check.not_checked(format!("not every seed was run: {marks}"));
+        let left_to_merge =
+            |check: CheckRecord, marks| check.not_checked(format!("left to the other shards: {marks}")).optional();
+        let if_unreached = match (is_shard, self.is_complete()) {
+            (true, _) => left_to_merge,
+            (false, true) => CheckRecord::failed,
+            (false, false) => not_yet,
+        };
         let repeats = check("the same seed gives the same run", &self.mismatches, CheckRecord::failed);
         self.checks.extend([
             check("no runs are missing", &self.missing, CheckRecord::not_checked),
             if self.rechecked > 0 { repeats } else { repeats.not_checked("no run was repeated").optional() },
-            check(
-                "every mark is reached",
-                &self.unreached_marks,
-                if self.is_complete() { CheckRecord::failed } else { not_yet },
-            ),
+            check("every mark is reached", &self.unreached_marks, if_unreached),
         ]);
+        if is_shard {
+            // A shard cannot tell whether another one reached a mark; `merge` can.
+            self.unreached_marks.clear();
+        }
         self.incomplete = self.checks.conclusion() == Conclusion::Incomplete;
     }
 
