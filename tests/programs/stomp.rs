@@ -11,9 +11,13 @@ consumer = [{ name = "app", queues = ["orders"], command = ["bash", "app.sh"] }]
 expect.flows = [{ from = "orders", to = "invoices", by = "id", times = "exactly-once" }]
 "#;
 
-/// Runs a service that browses and consumes `orders`. It runs `work` for each message that it consumes, with `$ack` and `$body`.
 fn run_service(name: &str, work: &str) -> Run {
-    let script = format!(
+    run(name, &service(work), SCENARIO)
+}
+
+/// A service that browses and consumes `orders`. It runs `work` for each message that it consumes, with `$ack` and `$body`.
+fn service(work: &str) -> String {
+    format!(
         r#"exec 3<>/dev/tcp/bus/61613
         frame() {{ printf '%s\n' $1 '' >&3; printf '%s\0' "$2" >&3; }}
         invoice() {{ frame "SEND destination:/queue/invoices persistent:true transaction:$1" "$body"; }}
@@ -25,8 +29,7 @@ fn run_service(name: &str, work: &str) -> Run {
             frame "SUBSCRIBE id:browser-$count destination:/queue/orders browser:true"
             {work}
         done"#
-    );
-    run(name, &script, SCENARIO)
+    )
 }
 
 const BEGIN: &str = r#"frame 'BEGIN transaction:t'; invoice t; frame "ACK id:$ack transaction:t""#;
@@ -49,4 +52,14 @@ fn an_acknowledgement_outside_an_aborted_transaction_loses_the_output() {
 fn an_acknowledgement_in_a_transaction_that_is_never_committed_finishes_nothing() {
     let work = r#"frame "BEGIN transaction:$count"; invoice $count; frame "ACK id:$ack transaction:$count""#;
     run_service("stomp-open", work).assert_ends(1, &["flow/unfinished", "unseen/unfinished"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_verdict_of_a_service_without_heartbeats_names_the_connection_that_a_power_loss_ended() {
+    let work = format!("{BEGIN}; frame \"COMMIT transaction:t receipt:$count\"");
+    let fault = r#"fault = [{ at = "1500ms", kind = "power-loss", node = "broker-1", keep = "all", down = "1s" }]"#;
+    let scenario = SCENARIO.replace(r#"chaos = "2s", settle = "4s""#, r#"chaos = "4s", settle = "60s""#) + fault;
+    let cause = "which succeeded. Queue orders: app-0 has not noticed the end of its connection";
+    run("stomp-half-open", &service(&work), &scenario).assert_ends(1, &["flow/unfinished", cause]);
 }

@@ -91,23 +91,25 @@ impl SweepProgress {
     }
 }
 
-/// Shows how many runs of the current batch have finished. The number of batches is not known in advance.
+/// Shows how much of the current batch has finished. The number of batches is not known in advance.
 pub struct BatchProgress {
     bar: Option<ProgressBar>,
     throttle: LineThrottle,
+    /// The plural of the things that are counted, such as `runs`.
+    unit: &'static str,
     label: String,
     done: u64,
     total: u64,
 }
 
 impl BatchProgress {
-    pub fn new() -> BatchProgress {
-        BatchProgress { bar: None, throttle: LineThrottle::new(), label: String::new(), done: 0, total: 0 }
+    pub fn new(unit: &'static str) -> BatchProgress {
+        BatchProgress { bar: None, throttle: LineThrottle::new(), unit, label: String::new(), done: 0, total: 0 }
     }
 
-    /// Starts the display for a batch of `total` runs.
+    /// Starts the display for a batch of `total` units.
     pub fn start(&mut self, label: &str, total: u64) {
-        self.bar = bar(total, "[{bar:30}] {pos} of {len} runs: {msg}");
+        self.bar = bar(total, &format!("[{{bar:30}}] {{pos}} of {{len}} {}: {{msg}}", self.unit));
         self.bar.iter().for_each(|bar| bar.set_message(state::one_line(label).into_owned()));
         (self.label, self.done, self.total) = (label.to_owned(), 0, total);
     }
@@ -118,12 +120,12 @@ impl BatchProgress {
         self.bar.as_ref().map_or_else(print, |bar| bar.suspend(print));
     }
 
-    /// Counts one finished run.
+    /// Counts one finished unit.
     pub fn step(&mut self) {
         self.done += 1;
         match &self.bar {
             Some(bar) => bar.inc(1),
-            None => self.throttle.print(|| format!("{}: {} of {} runs", self.label, self.done, self.total)),
+            None => self.throttle.print(|| format!("{}: {} of {} {}", self.label, self.done, self.total, self.unit)),
         }
     }
 

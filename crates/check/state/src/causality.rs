@@ -217,6 +217,18 @@ pub(crate) mod tests {
         assert!(chain(&events, EventId(3)).is_empty());
     }
 
+    #[test]
+    fn a_fault_that_is_itself_further_evidence_is_explained_in_one_line() {
+        let (name, evidence) = (Name::new("flow"), Box::new([EventId(1), EventId(2)]));
+        let events = events_of(&[
+            ("world", 0, began("cut", "partition", "api-0")),
+            ("world", 0, began("kill", "kill-client", "api-0")),
+            ("world", 2, EventKind::Violation { oracle: name, signature: name, summary: "lost".into(), evidence }),
+        ]);
+        let text = crate::explain_event(&events, EventId(3)).unwrap();
+        assert_eq!(text.matches("fault cut").count(), 1, "{text}");
+    }
+
     pub fn events_of(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
         let event = |(i, (node, cause, kind)): (usize, &(&str, u64, EventKind))| Event {
             id: EventId(i as u64 + 1),

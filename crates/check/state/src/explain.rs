@@ -45,7 +45,10 @@ pub fn explain_event_on(system: System, events: &[Event], of: EventId) -> Option
         out += &format!("the last fault before it:\n{}\n", format_event(fault));
     }
     for (proof, fault) in causes.other_evidence(of) {
-        out += &format!("and what else proves it:\n{}\n{}\n", format_event(proof), format_event(fault));
+        out += &format!("and what else proves it:\n{}\n", format_event(proof));
+        if fault.id != proof.id {
+            out += &format!("{}\n", format_event(fault));
+        }
     }
     Some(out)
 }

@@ -23,7 +23,7 @@ pub struct PoolRunner<'a> {
 impl<'a> PoolRunner<'a> {
     /// The runner returns [`Error::Stopped`] as soon as a batch has the scenario `stop_at`.
     pub fn new(pool: Pool, stop_at: Option<&'a str>) -> PoolRunner<'a> {
-        PoolRunner { pool, progress: BatchProgress::new(), stop_at, scenarios: BTreeMap::new() }
+        PoolRunner { pool, progress: BatchProgress::new("runs"), stop_at, scenarios: BTreeMap::new() }
     }
 }
 

@@ -158,7 +158,7 @@ impl<'a> Search<'a> {
         if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
             errln!("{}: {}", table.scenario, describe_cost(open.iter().map(|index| &trials[*index]), *cost));
         }
-        let (mut progress, mut signatures) = (BatchProgress::new(), BTreeSet::new());
+        let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
         progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
         let run = |worker: &mut Worker, index: usize| runs.run_cell(worker, &trials[open[index]], keys[open[index]]);
         let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {

@@ -148,7 +148,7 @@ impl Search<'_> {
 
     /// Returns `None` if a signal has arrived.
     fn run_all(&mut self, pool: &mut Pool, jobs: &[(Plan, Load)], name: &str) -> Result<Option<Vec<Run>>, CliError> {
-        let mut progress = BatchProgress::new();
+        let mut progress = BatchProgress::new("runs");
         progress.start(&format!("{}: recording the steps", self.table.scenario), jobs.len() as u64);
         let run = |worker: &mut Worker, (index, (plan, load)): &(usize, &(Plan, Load))| {
             let label = match (load, index) {

@@ -124,7 +124,8 @@ impl Table {
     }
 
     fn add_legend(&self, screen: &mut Screen) {
-        let is_permitted = |outcome| self.cells().any(|(.., cell)| cell.outcome == outcome && cell.failed.is_none());
+        let shown = || self.rows.iter().flat_map(|row| COLUMNS.iter().map(|column| worst(row, column)));
+        let is_permitted = |outcome| shown().flatten().any(|cell| cell.outcome == outcome && cell.failed.is_none());
         let dash = if self.filter.is_empty() {
             "-: does not apply to this step."
         } else {
@@ -133,7 +134,7 @@ impl Table {
         let meanings = [
             (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
             (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
-            (self.rows.iter().any(|row| COLUMNS.iter().any(|it| worst(row, it).is_none())), dash),
+            (shown().any(|cell| cell.is_none()), dash),
         ];
         let legend: Vec<&str> = meanings.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect();
         if !legend.is_empty() {

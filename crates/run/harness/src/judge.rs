@@ -455,6 +455,7 @@ impl Judge {
             .splice(first_of_oracles..first_of_oracles, recovery::judge(&context, flows, served_readers, run_state));
         flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         recovery::add_standstill(&self.0.plan, flows, &mut findings[first_new..]);
+        recovery::add_forgotten_consumer(&self.0.plan, &mut findings[first_new..]);
         let is_excused =
             |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, &self.0.plan, cluster));
         findings.extend(expectations.finish(state.last, state.at, is_excused));

@@ -101,6 +101,16 @@ pub(crate) fn add_standstill(plan: &Plan, results: &[FlowResult], findings: &mut
     }
 }
 
+/// Adds a subscription that the broker has forgotten to the unfinished inputs of the only program, since a verdict quotes only its
+/// first violation.
+pub(crate) fn add_forgotten_consumer(plan: &Plan, findings: &mut [Finding]) {
+    let cause = findings.iter().find(|it| it.signature == "liveness/consumer-forgotten" && plan.programs.len() == 1);
+    let cause = cause.map(|it| it.summary.clone());
+    if let Some((finding, cause)) = findings.iter_mut().find(|it| ::flows::is_unfinished(it)).zip(cause) {
+        finding.summary = format!("{}. Queue {cause}", finding.summary);
+    }
+}
+
 /// Whether `expect.allow` has the signature, or a beginning of it.
 pub(crate) fn is_allowed(plan: &Plan, signature: &str) -> bool {
     plan.expect.allow.iter().any(|entry| covers_signature(entry, signature))

@@ -139,7 +139,9 @@ fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
         steps.push(step(model, *index, Link::Cause, std::mem::take(&mut folded)));
     }
     steps.extend(explanation.suspect.map(|fault| step(model, fault, Link::Suspect, 0)));
-    let also = explanation.also.into_iter().flat_map(|(proof, fault)| [(proof, Link::Proof), (fault, Link::Cause)]);
+    let also = explanation.also.into_iter().flat_map(|(proof, fault)| {
+        std::iter::once((proof, Link::Proof)).chain((fault != proof).then_some((fault, Link::Cause)))
+    });
     steps.extend(also.map(|(index, link)| step(model, index, link, 0)));
     steps
 }
