@@ -28,6 +28,8 @@ consumer = Consumer(
         "bootstrap.servers": BOOTSTRAP,
         "group.id": "billing",
         "auto.offset.reset": "earliest",
+        # librdkafka does not repeat a cancelled request for metadata, and joins only after the next refresh.
+        "topic.metadata.refresh.interval.ms": 30_000,
         "enable.auto.offset.store": False,
     }
 )
