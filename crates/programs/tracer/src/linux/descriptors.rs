@@ -94,6 +94,7 @@ impl Program {
         self.close_files(process, &is_closed);
         let process = self.process_of(id);
         process.descriptors.retain(|fd, _| !is_closed(*fd));
+        process.owners.retain(|fd, _| !is_closed(*fd));
         process.listings.retain(|fd, _| !is_closed(*fd));
         process.timer_descriptors.retain(|fd, _| !is_closed(*fd));
         process.signal_descriptors.retain(|fd, _| !is_closed(*fd));

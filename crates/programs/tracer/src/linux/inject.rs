@@ -9,11 +9,6 @@ use super::layout::RETURN_STUB;
 use super::sys::wait::Stop;
 use super::thread::Id;
 
-/// `mov rdi, rax; mov eax, SYS_sched_yield; syscall`: reports the result in a second call, so an injection takes one stop. The
-/// second call is a real one, because a container's own filter would reject an invented number before it stops.
-pub const STUB_CODE: [u8; 16] =
-    [0x48, 0x89, 0xc7, 0xb8, libc::SYS_sched_yield as u8, 0, 0, 0, 0x0f, 0x05, 0, 0, 0, 0, 0, 0];
-
 /// Converts the result of a system call.
 pub fn checked(result: i64) -> io::Result<i64> {
     if (-4095..0).contains(&result) { Err(io::Error::from_raw_os_error(-result as i32)) } else { Ok(result) }
@@ -30,24 +25,13 @@ impl Program {
         self.inject_with_stub(id, RETURN_STUB, call, arguments)
     }
 
-    /// Like [`Program::inject`], with a copy of [`STUB_CODE`] at another address.
+    /// Like [`Program::inject`], with a copy of [`super::x86_64::STUB_CODE`] at another address.
     pub(super) fn inject_with_stub(&mut self, id: Id, stub: u64, call: Sysno, arguments: &[u64]) -> io::Result<i64> {
         let thread = self.thread(id);
         thread.has_new_registers = true;
         let (tracee, mut registers) = (thread.tracee, thread.registers);
-        (registers.orig_rax, registers.rip) = (call.id() as u64, stub);
-        let targets = [
-            &mut registers.rdi,
-            &mut registers.rsi,
-            &mut registers.rdx,
-            &mut registers.r10,
-            &mut registers.r8,
-            &mut registers.r9,
-        ];
-        targets
-            .into_iter()
-            .enumerate()
-            .for_each(|(index, target)| *target = arguments.get(index).copied().unwrap_or(0));
+        registers.set_call(call.id() as u64, std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0)));
+        registers.set_instruction_pointer(stub);
 
         // A pending signal must wait until the thread has its own registers again.
         let mask = tracee.signal_mask()?;
@@ -63,6 +47,6 @@ impl Program {
             }
         }
         tracee.set_signal_mask(mask)?;
-        Ok(tracee.registers()?.rdi as i64)
+        Ok(tracee.registers()?.arguments()[0] as i64)
     }
 }

@@ -10,15 +10,12 @@ use syscalls::Sysno;
 
 use super::Program;
 use super::initial_stack::{InitialStack, Value};
-use super::inject::{STUB_CODE, checked, unexpected};
+use super::inject::{checked, unexpected};
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, MAPPINGS, MEMORY_FD, SHARED, SHARED_SIZE, STACK_SIZE, STACK_TOP};
 use super::machine::USER_ID;
-use super::sys::core::ARCH_SET_CPUID;
 use super::sys::wait::Stop;
 use super::thread::{AddressSpace, Id};
-
-/// The code segment of a 64-bit program.
-const USER_CS: u64 = 0x33;
+use super::x86_64::{ARCH_SET_CPUID, STUB_CODE};
 
 type Range = std::ops::Range<u64>;
 
@@ -47,7 +44,7 @@ impl Program {
             other => return Err(unexpected(other)),
         }
         let registers = self.thread(id).registers;
-        if registers.cs != USER_CS {
+        if !registers.is_64_bit() {
             return Err(io::Error::other("it is a 32-bit program, and only 64-bit programs are supported"));
         }
         let maps = std::fs::read(format!("/proc/{}/maps", tracee.0))?;
@@ -58,7 +55,7 @@ impl Program {
         // Not every processor can make `cpuid` fault. The program then sees the real one, with `rdrand`.
         self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0])?;
 
-        let mut stack = InitialStack::read(tracee, registers.rsp)?;
+        let mut stack = InitialStack::read(tracee, registers.stack_pointer())?;
         if let Some(executable) = self.thread(id).attempt.executable.take() {
             executable.restore_arguments(&mut stack);
         }
@@ -99,14 +96,16 @@ impl Program {
         self.process_of(id).memory =
             AddressSpace { heap_end: HEAP, next_mapping: MAPPINGS.start, auxiliary_vector, ..AddressSpace::default() };
         let thread = self.thread(id);
-        (thread.registers.rip, thread.registers.rsp, thread.exit_futex) = (registers.rip - shift, image.pointer, 0);
+        thread.registers.set_instruction_pointer(registers.instruction_pointer() - shift);
+        thread.registers.set_stack_pointer(image.pointer);
+        (thread.exit_futex, thread.robust_list) = (0, 0);
         thread.complete(0);
         Ok(())
     }
 
     /// Maps the memory with the vDSO and the stub for injected calls. Until then, the stub replaces the first instructions.
     fn map_shared_memory(&mut self, id: Id) -> io::Result<()> {
-        let (tracee, entry) = (self.thread(id).tracee, self.thread(id).registers.rip);
+        let (tracee, entry) = (self.thread(id).tracee, self.thread(id).registers.instruction_pointer());
         let swap = |code: [[u8; 8]; 2]| -> io::Result<_> {
             Ok([tracee.replace_code(entry, code[0])?, tracee.replace_code(entry + 8, code[1])?])
         };

@@ -1,7 +1,10 @@
 //! Describes the machine that every program sees, in place of the real one.
 
+use std::path::Path;
+
 use super::clock::SECOND;
 use super::memory::words;
+use super::x86_64::MACHINE_NAME;
 use crate::WORKING_DIRECTORY;
 
 pub const PROCESSORS: u32 = 2;
@@ -60,10 +63,16 @@ pub fn replacement(path: &str, has_ordinary_user: bool) -> Option<Replacement> {
     Some(Replacement::Content(content.into_bytes()))
 }
 
+/// Whether a canonical path is one of the files in `/proc` and `/sys` that a program does not have.
+pub fn is_hidden(path: &Path) -> bool {
+    (path.starts_with("/proc") || path.starts_with("/sys"))
+        && replacement(&path.to_string_lossy(), false) == Some(Replacement::Missing)
+}
+
 /// The bytes of a `struct utsname`.
 pub fn system_name(host_name: &str) -> Vec<u8> {
     let field = |text: &str| text.bytes().take(64).chain(std::iter::repeat(0)).take(65).collect::<Vec<u8>>();
-    ["Linux", host_name, "6.1.0", "#1", "x86_64", "(none)"].into_iter().flat_map(field).collect()
+    ["Linux", host_name, "6.1.0", "#1", MACHINE_NAME, "(none)"].into_iter().flat_map(field).collect()
 }
 
 /// The bytes of a `struct sysinfo`.

@@ -29,7 +29,7 @@
 //! 4. No other thread runs between the decision to let a call through and its execution. `run_turn` checks
 //!    `CALLS_PER_TURN` before it attempts a call, not after.
 //! 5. The monotonic clock never goes back (`SimulatedClock::set`), and never depends on real time. Computing takes no
-//!    time, and neither do calls on memory and files (`takes_time`). Other calls that stop take 1 µs, and a reading of
+//!    time, and neither do calls on memory and files (`calls/table.rs`). Other calls that stop take 1 µs, and a reading of
 //!    the clock takes 100 ns, or 1.1 µs in a series without a call (`clock.rs`).
 //! 6. A thread that busy-waits with such calls or readings lets other threads run and time pass. It yields after 200
 //!    readings through the vDSO, and does not get two turns in a row while another thread can run (`choose_thread`).
@@ -57,10 +57,10 @@ use super::calls::{Call, Response};
 use super::clock::{UPTIME_NS, call_time};
 use super::descriptors::poll_now;
 use super::inject::unexpected;
-use super::instructions::Instruction;
 use super::spin::Probe;
 use super::sys::wait::Stop;
 use super::thread::{Attempt, Id, State, Thread, Wait};
+use super::x86_64::instructions::Instruction;
 use crate::{Next, Watcher};
 
 /// The simulated time after which a busy program returns control, so that it does not run far ahead of its peers.
@@ -180,6 +180,9 @@ impl Program {
                 }
                 Probe::Stopped(stop) => (stop, false),
                 Probe::Continues => {
+                    if signal != 0 {
+                        self.before_signal(id, signal)?;
+                    }
                     self.watchdog.allow_interruption(tracee);
                     tracee.resume(std::mem::take(&mut signal))?;
                     (self.wait(id)?, self.watchdog.forbid_interruption())

@@ -14,6 +14,7 @@ use super::clock::call_time;
 use super::sys::tracee::Tracee;
 use super::sys::wait::Stop;
 use super::thread::Id;
+use super::x86_64::shows_stepping;
 
 /// The number of instructions within which a cycle is found.
 const MAX_STEPS: usize = 2000;
@@ -40,13 +41,7 @@ pub enum Probe {
 }
 
 fn state_of(tracee: Tracee) -> io::Result<State> {
-    let it = tracee.registers()?;
-    #[rustfmt::skip]
-    let general = [
-        it.rip, it.eflags, it.fs_base, it.rax, it.rbx, it.rcx, it.rdx, it.rsi, it.rdi, it.rbp, it.rsp, it.r8, it.r9, it.r10,
-        it.r11, it.r12, it.r13, it.r14, it.r15,
-    ];
-    Ok(State { general, vector: tracee.vector_registers()? })
+    Ok(State { general: tracee.registers()?.values(), vector: tracee.vector_registers()? })
 }
 
 /// The memory that the registers of a cycle point to, which shows a counter that never enters a register.
@@ -118,8 +113,7 @@ impl Program {
     /// Runs one instruction and updates `state`, or returns the reason why the probe ends.
     fn step(&mut self, id: Id, state: &mut State) -> io::Result<Option<Probe>> {
         let tracee = self.thread(id).tracee;
-        // `syscall` and `pushf` would show the program the processor's flag for stepping.
-        if matches!(tracee.read(state.general[0]), Ok([0x0f, 0x05] | [0x9c, _]) | Err(_)) {
+        if tracee.read(state.general[0]).ok().is_none_or(shows_stepping) {
             return Ok(Some(Probe::Continues));
         }
         tracee.step()?;

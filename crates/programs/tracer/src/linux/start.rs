@@ -18,10 +18,9 @@ use rustix::pipe::{PipeFlags, pipe_with};
 
 use super::calls::shared_memory::Segments;
 use super::calls::unix_sockets::UnixSockets;
-use super::calls::user::USER_CALLS;
 use super::clock::SimulatedClock;
 use super::executable::Executable;
-use super::inject::{STUB_CODE, unexpected};
+use super::inject::unexpected;
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
 use super::overlay::{Entry, Kind, Overlay};
@@ -31,6 +30,7 @@ use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
 use super::thread::{FIRST_ID, Process, Thread};
 use super::watchdog::Watchdog;
+use super::x86_64::STUB_CODE;
 use super::{Program, filter, vdso};
 use crate::{Error, Exit, Options, Stream};
 
@@ -95,7 +95,7 @@ impl Program {
             streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
             control: their_control.as_fd(),
             memory: memory.as_fd(),
-            filter: filter::filter(if has_ordinary_user { USER_CALLS } else { &[] }, replaces_random),
+            filter: filter::filter(has_ordinary_user, replaces_random),
         };
         // The child inherits the core.
         let core = Core::of_this_thread();

@@ -14,7 +14,8 @@ use super::descriptors::Descriptor;
 use super::executable::Executable;
 use super::overlay::Listed;
 use super::slack::TimerSlack;
-use super::sys::tracee::{Registers, Tracee};
+use super::sys::tracee::Tracee;
+use super::x86_64::Registers;
 use crate::Exit;
 
 /// The id that the program sees for a thread. A process has the id of its first thread.
@@ -39,6 +40,8 @@ pub struct Thread {
     pub may_have_signal: bool,
     /// The futex that the kernel clears when the thread ends, or 0.
     pub exit_futex: u64,
+    /// The head of the list of the robust futexes that the thread holds, or 0.
+    pub robust_list: u64,
     /// The number of calls that found nothing to do, since the thread last waited or wrote.
     pub empty_polls: u32,
     /// The number of calls that took time, since the thread last waited.
@@ -116,6 +119,7 @@ impl Thread {
             attempt: Attempt::default(),
             may_have_signal: false,
             exit_futex: 0,
+            robust_list: 0,
             empty_polls: 0,
             calls_without_wait: 0,
             spinning_turns: 0,
@@ -126,7 +130,7 @@ impl Thread {
 
     /// Completes the thread's call with this result, in place of the kernel.
     pub fn complete(&mut self, result: i64) {
-        (self.registers.orig_rax, self.registers.rax) = (u64::MAX, result as u64);
+        self.registers.skip_call(result);
         (self.has_new_registers, self.state) = (true, State::Runnable);
     }
 
@@ -176,6 +180,8 @@ pub struct Process {
     pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
     /// The masks of `signalfd`, by descriptor, with the tracer's copy.
     pub signal_descriptors: BTreeMap<i32, (u64, Rc<OwnedFd>)>,
+    /// The processes or groups that `F_SETOWN` has named, by descriptor. A group is negative.
+    pub owners: BTreeMap<i32, Id>,
     /// The origins of the signals that the tracer has sent and that are pending, oldest first.
     pub signal_origins: Vec<(i32, Origin)>,
     /// The timers of `timer_create`, by id.

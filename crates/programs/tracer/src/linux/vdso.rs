@@ -2,7 +2,8 @@
 //!
 //! The library has one segment in which offsets equal addresses, as Go's loader requires.
 
-use super::sys::vdso_code::{CODE, FUNCTION_SIZE, FUNCTIONS};
+use super::x86_64::ELF_MACHINE;
+use super::x86_64::vdso_code::{CODE, FUNCTION_SIZE, FUNCTIONS};
 
 const DYNAMIC: u64 = 0x100;
 const HASH: u64 = 0x200;
@@ -37,11 +38,11 @@ pub fn image() -> Vec<u8> {
     let versions = NAMES.map(|(name, hash)| (add_string(name), hash));
     let name_offsets = FUNCTIONS.map(add_string);
 
-    // The header of a 64-bit shared object for x86-64, with two program headers and no sections.
+    // The header of a 64-bit shared object, with two program headers and no sections.
     let mut image = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0".to_vec();
     put(
         &mut image,
-        &[(3, 2), (62, 2), (1, 4), (0, 8), (64, 8), (0, 8), (0, 4), (64, 2), (56, 2), (2, 2), (64, 2), (0, 4)],
+        &[(3, 2), (ELF_MACHINE, 2), (1, 4), (0, 8), (64, 8), (0, 8), (0, 4), (64, 2), (56, 2), (2, 2), (64, 2), (0, 4)],
     );
     // PT_LOAD is readable and executable, PT_DYNAMIC readable.
     for (kind, flags, start, size, alignment) in [(1, 5, 0, size, 4096), (2, 4, DYNAMIC, HASH - DYNAMIC, 8)] {

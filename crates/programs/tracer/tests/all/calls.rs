@@ -1,54 +1,25 @@
 //! Runs each function of calls.c both natively and traced, and compares the output and the exit.
 
 use std::os::unix::net::{UnixDatagram, UnixListener};
-use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
 
-use tracer::{Error, Exit, Options, Overlay, Program};
+use tracer::Program;
 
+use crate::comparison::{STARTS, assert_same_as_native, trace};
 use crate::harness::{Run, compile, exclusive, options};
-
-type Start = fn(&Options, &Overlay) -> Result<Program, Error>;
 
 fn executable() -> &'static Path {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
     PATH.get_or_init(|| compile("calls").canonicalize().unwrap())
 }
 
-/// Runs a function to its end in an overlay of an empty folder.
-fn trace(function: &str, seed: u64, start: Start) -> Run {
-    let (guard, scratch) = (exclusive(), tempfile::tempdir().unwrap());
-    let dir = scratch.path().join("dir");
-    std::fs::create_dir(&dir).unwrap();
-    let overlay = Overlay::new(&dir, &scratch.path().join("storage"), |_, _| false).unwrap();
-    let options = Options { seed, ..options(&[executable().to_str().unwrap(), function], &dir) };
-    let mut run = Run::of(start(&options, &overlay).unwrap(), scratch, guard);
-    run.until(100).unwrap();
-    run
-}
-
-fn assert_same_as_native(function: &str) {
-    let native = {
-        let (_guard, dir) = (exclusive(), tempfile::tempdir().unwrap());
-        Command::new(executable()).arg(function).current_dir(&dir).output().unwrap()
-    };
-    let exit = native.status.code().map(Exit::Status).or(native.status.signal().map(Exit::Signal));
-    let printed = String::from_utf8(native.stdout).unwrap();
-    assert!(!printed.is_empty(), "{function} printed nothing: {exit:?}");
-    for (seed, start) in [(1, Program::start_in as Start), (2, Program::start_as_ordinary_user)] {
-        let run = trace(function, seed, start);
-        assert!(run.printed == printed, "native:\n{printed}\ntraced:\n{}", run.printed);
-        assert_eq!((run.exit, &run.outputs[..]), (exit, &[][..]));
-    }
-}
-
 macro_rules! same_as_native {
     ($($function:ident: $test:ident,)*) => {$(
         #[test]
         fn $test() {
-            assert_same_as_native(stringify!($function));
+            assert_same_as_native(executable, stringify!($function), &STARTS);
         }
     )*};
 }
@@ -80,19 +51,19 @@ same_as_native! {
 
 #[test]
 fn a_loop_without_a_call_takes_the_same_time_wherever_the_watchdog_interrupts_it() {
-    let [first, second] = [1, 1].map(|seed| trace("timed_spin", seed, Program::start_in).finish());
+    let [first, second] = [1, 1].map(|seed| trace(executable, "timed_spin", seed, Program::start_in).finish());
     assert_eq!(first, second);
 }
 
 #[test]
 fn a_removed_file_keeps_its_status_when_the_journal_commits() {
-    let printed = trace("removed_file", 1, Program::start_in).finish();
+    let printed = trace(executable, "removed_file", 1, Program::start_in).finish();
     assert!(printed.ends_with("st_nlink == 0 = 1\n"), "{printed}");
 }
 
 #[test]
 fn the_ordinary_user_owns_its_files_and_has_no_privileges() {
-    let printed = trace("user", 1, Program::start_as_ordinary_user).finish();
+    let printed = trace(executable, "user", 1, Program::start_as_ordinary_user).finish();
     let results: Vec<&str> = printed.lines().map(|line| line.rsplit([':', '=']).next().unwrap().trim()).collect();
     let (refused, missing) = ("Operation not permitted", "No such file or directory");
     assert_eq!(results, ["4000", "1000", "1000", "0", refused, refused, refused, "1024", missing, "odradek"]);
@@ -114,7 +85,8 @@ fn a_real_unix_socket_in_the_working_directory_is_not_reached() {
 fn the_seed_decides_rdrand_where_cpuid_cannot_fault() {
     const INNER: &str = "ODRADEK_TEST_WITHOUT_CPUID_FAULTS";
     if std::env::var_os(INNER).is_some() {
-        let [first, again, other] = [1, 1, 2].map(|seed| trace("processor_random", seed, Program::start_in).finish());
+        let [first, again, other] =
+            [1, 1, 2].map(|seed| trace(executable, "processor_random", seed, Program::start_in).finish());
         return assert!(first.starts_with("3 ") && first == again && first != other, "{first}{again}{other}");
     }
     let _guard = exclusive();

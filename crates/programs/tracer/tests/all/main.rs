@@ -5,10 +5,12 @@
 
 mod bad_input;
 mod calls;
+mod comparison;
 mod disk;
 mod harness;
 mod mount;
 mod overlay;
 mod processes;
 mod sockets;
+mod table;
 mod time;

@@ -152,3 +152,9 @@ fn paths_that_are_derived_from_the_working_directory_lead_to_copies_of_its_neigh
         assert_eq!(run.printed, "f2\nnew\ng2\n");
     }
 }
+
+#[test]
+fn a_link_into_proc_leads_to_the_simulated_machine() {
+    let script = "for name in uptime 1/root/etc self/mounts loadavg; do ln -sfn /proc/$name link; [ -e link ] && cat link; echo $?; done";
+    assert_eq!(run(&["sh", "-c", script], |_| {}).printed, "1\n1\n1\n0.00 0.00 0.00 1/1 1\n0\n");
+}

@@ -178,6 +178,18 @@ static void unsupported(void) {
     if (syscall(SYS_nanosleep, 8, 0) != -1 || errno != EFAULT || kill(1, 0) != -1 || errno != ESRCH) exit(9);
 }
 
+/* Sends two queries before it reads, as musl's resolver does, and checks the sender of each response. */
+static void udp_queries(void) {
+    struct sockaddr_in server = {AF_INET, htons(53), {htonl(0x7f000035)}}, sender[2] = {};
+    unsigned char query[] = "\7\7\1\0\0\1\0\0\0\0\0\0\2db\0\0\1\0\1", response[99];
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    for (int i = 0; i < 2; i++, query[17] = 28) sendto(fd, query, sizeof query - 1, 0, (void *)&server, sizeof server);
+    long length = recvfrom(fd, response, sizeof response, 0, (void *)sender, &(socklen_t){sizeof server});
+    printf("%ld %d.%d ", length, response[length - 4], response[length - 3]);
+    length = recvmsg(fd, &(struct msghdr){sender + 1, sizeof server, &(struct iovec){response, sizeof response}, 1}, 0);
+    printf("%ld %d %d\n", length, memcmp(sender, &server, sizeof server), memcmp(sender + 1, &server, sizeof server));
+}
+
 static void files(void) {
     for (int fd = 3; fd < 2000; fd++) close(fd);
     close(open("state", O_CREAT | O_WRONLY, 0600));
@@ -219,6 +231,6 @@ int main(int count, char **arguments) {
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(clocks) CASE(wall_deadline) CASE(randomness) CASE(identity) CASE(threads)
     CASE(orphans) CASE(signals) CASE(timers) CASE(request) CASE(nonblocking) CASE(unsupported) CASE(files)
-    CASE(spin) CASE(lock_twice) CASE(paths) CASE(idle_loop)
+    CASE(spin) CASE(lock_twice) CASE(paths) CASE(idle_loop) CASE(udp_queries)
     return 9;
 }

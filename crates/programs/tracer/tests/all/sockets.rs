@@ -56,3 +56,9 @@ fn a_socket_is_writable_only_while_it_is_connected_and_the_caller_takes_its_byte
     run.input_at(8, Input::Taken(id, 1));
     assert_eq!(run.finish(), "1 0, 0 at 3, 262144 at 8\n");
 }
+
+#[test]
+fn each_query_over_udp_gets_a_datagram_from_the_name_server() {
+    let mut run = Run::start("udp_queries", 1);
+    assert_eq!((&*run.finish(), &run.outputs[..]), ("36 10.77 20 0 0\n", &[][..]));
+}

@@ -2,10 +2,11 @@
 
 use std::io;
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 
 use syscalls::Sysno;
 
-use super::operands::operands;
+use super::operands::{Operand, operands};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::descriptors::Descriptor;
@@ -24,19 +25,30 @@ const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETL
 impl Program {
     pub(super) fn open(&mut self, call: Call) -> io::Result<Response> {
         let passed = self.read_operand(call, operands(call)[0])?;
-        let flags = if call.is(Sysno::creat) { 0 } else { call.int(passed.operand.index + 1) };
         let path = passed.base.join(&passed.path);
+        if let Some(response) = self.open_replacement(call, passed.operand, &path)? {
+            return Ok(response);
+        }
+        self.report_read(path);
+        self.use_passed(call, &[passed])
+    }
+
+    /// Returns `None` unless the file would describe the real machine.
+    pub(super) fn open_replacement(
+        &mut self,
+        call: Call,
+        operand: Operand,
+        path: &Path,
+    ) -> io::Result<Option<Response>> {
         let content = match machine::replacement(&path.to_string_lossy(), self.has_ordinary_user) {
-            None => {
-                self.report_read(path);
-                return self.use_passed(call, &[passed]);
-            }
-            Some(Replacement::Missing) => return Ok(failure(libc::ENOENT)),
+            None => return Ok(None),
+            Some(Replacement::Missing) => return Ok(Some(failure(libc::ENOENT))),
             Some(Replacement::Content(content)) => content,
             Some(Replacement::Hosts) => self.network.names.hosts_file().into_bytes(),
             Some(Replacement::AuxiliaryVector) => self.process_of(call.thread).memory.auxiliary_vector.clone(),
         };
-        self.open_in_memory(call, &content, flags & libc::O_CLOEXEC != 0)
+        let closes_on_exec = !call.is(Sysno::creat) && call.has_flag(operand.index + 1, libc::O_CLOEXEC);
+        self.open_in_memory(call, &content, closes_on_exec).map(Some)
     }
 
     fn open_in_memory(&mut self, call: Call, content: &[u8], closes_on_exec: bool) -> io::Result<Response> {
@@ -75,6 +87,9 @@ impl Program {
         if call.int(0) >= MAX_FDS {
             // A program that finds these descriptors in /proc/self/fd may try to mark them as close-on-exec.
             return Ok(SUCCESS);
+        }
+        if let Some(response) = self.use_owner(call)? {
+            return Ok(response);
         }
         // An exclusive lock needs a descriptor for writing, which is never of an original.
         if call.is(Sysno::fcntl) && LOCK_COMMANDS.contains(&call.int(1)) {

@@ -51,7 +51,7 @@ impl Program {
                 }
                 Response::Return(woken + moved.len() as i64)
             }
-            other => self.unknown(format!("futex with operation {other}")),
+            other => self.unsupported(format!("futex with operation {other}")),
         })
     }
 

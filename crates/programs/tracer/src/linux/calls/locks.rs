@@ -25,6 +25,11 @@ pub fn is_locking(call: Call) -> bool {
 }
 
 impl Program {
+    /// Handles `flock`.
+    pub(super) fn lock_file(&mut self, call: Call) -> io::Result<Response> {
+        if call.has_flag(1, libc::LOCK_EX) { self.change_open_file(call) } else { self.lock_shared(call) }
+    }
+
     /// Runs a locking call that the overlay lets through. The lock of a file outside the program's own folders may be a
     /// real process's, so the kernel waits for that one.
     pub(super) fn lock(&mut self, mut call: Call) -> io::Result<Response> {

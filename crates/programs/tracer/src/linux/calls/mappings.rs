@@ -16,6 +16,14 @@ const PERSISTENT: i32 = libc::MAP_SHARED_VALIDATE | libc::MAP_SYNC;
 
 impl Program {
     pub(super) fn map(&mut self, call: Call) -> io::Result<Response> {
+        if self.replaces_random && call.has_flag(2, libc::PROT_EXEC) {
+            self.map_code(call)
+        } else {
+            self.map_data(call)
+        }
+    }
+
+    fn map_data(&mut self, call: Call) -> io::Result<Response> {
         let [hint, length, ..] = call.arguments;
         // No simulated disk is persistent memory. MariaDB tries such a mapping of its log, and then writes to the file.
         if call.int(3) & PERSISTENT == PERSISTENT {
@@ -36,8 +44,8 @@ impl Program {
     }
 
     /// Maps executable memory, and replaces the instructions for random numbers in it.
-    pub(super) fn map_code(&mut self, call: Call) -> io::Result<Response> {
-        let result = match self.map(call)? {
+    fn map_code(&mut self, call: Call) -> io::Result<Response> {
+        let result = match self.map_data(call)? {
             Response::Execute => self.inject(call.thread, Sysno::mmap, &call.arguments)?,
             Response::Return(result) => result,
             other => return Ok(other),

@@ -14,29 +14,32 @@ mod mappings;
 mod mount;
 mod netlink;
 mod operands;
+mod owners;
 mod paths;
 mod poll;
 mod proc_files;
 mod processes;
 mod reopen;
+mod robust_futexes;
 pub mod shared_memory;
 mod signal_descriptors;
 pub mod signals;
 mod sockets;
 mod status;
+pub mod table;
 mod time;
 pub mod timers;
 mod transfer;
 pub mod unix_sockets;
-pub mod user;
+mod user;
 mod wait_all;
 
 use std::io;
 
 use syscalls::Sysno::{self, *};
 
-use self::operands::operands;
 use self::paths::or_failure;
+use self::table::{Row, Time};
 use super::Program;
 use super::descriptors::Descriptor;
 use super::sys::tracee::Tracee;
@@ -62,9 +65,9 @@ impl Call {
         Call {
             thread: id,
             tracee: thread.tracee,
-            number: registers.orig_rax,
-            name: Sysno::new(registers.orig_rax as usize),
-            arguments: [registers.rdi, registers.rsi, registers.rdx, registers.r10, registers.r8, registers.r9],
+            number: registers.call_number(),
+            name: Sysno::new(registers.call_number() as usize),
+            arguments: registers.arguments(),
             is_retry: thread.attempt.is_retry,
         }
     }
@@ -72,6 +75,15 @@ impl Call {
     /// An argument of the C type `int`, whose upper half is undefined.
     fn int(self, index: usize) -> i32 {
         self.arguments[index] as i32
+    }
+
+    fn has_flag(self, index: usize, flag: i32) -> bool {
+        self.int(index) & flag != 0
+    }
+
+    /// `None` if the table lacks the call.
+    fn row(self) -> Option<&'static Row> {
+        self.name.and_then(Row::of)
     }
 
     fn is_open(self) -> bool {
@@ -103,20 +115,14 @@ const fn failure(errno: i32) -> Response {
 }
 
 impl Program {
-    /// Whether a call takes simulated time. Calls on memory and files do not, so that the timing of a run does not depend on
-    /// caches or on search paths.
+    /// Whether a call takes simulated time.
     pub(super) fn takes_time(&mut self, call: Call) -> io::Result<bool> {
-        Ok(match call.name {
-            Some(read | readv | write | writev) => {
+        Ok(match call.row().map_or(Time::Always, |row| row.time) {
+            Time::Never => false,
+            Time::UnlessOnFile => {
                 !matches!(self.descriptor(call.thread, call.int(0))?, Some(Descriptor::File | Descriptor::Random))
             }
-            Some(mmap | mremap | brk | close | fcntl | ioctl | fsync | fdatasync | getrandom) => false,
-            Some(getcwd | getdents | getdents64 | flock | fchmod | fchown | fsetxattr) => false,
-            Some(getrlimit | setrlimit | prlimit64) => false,
-            Some(name) if user::USER_CALLS.contains(&name) => false,
-            Some(fstat | fstatfs | pwrite64 | pwritev | ftruncate | fallocate | msync) => false,
-            Some(execve | execveat) => true,
-            _ => operands(call).is_empty(),
+            Time::Always => true,
         })
     }
 
@@ -143,86 +149,22 @@ impl Program {
     }
 
     fn dispatch(&mut self, call: Call) -> io::Result<Response> {
-        let Some(name) = call.name else { return Ok(self.unknown(format!("number {}", call.number))) };
+        let Some((name, row)) = call.name.zip(call.row()) else { return Ok(self.unknown(call)) };
         if let Some(response) = self.use_local_socket(call, name)? {
             return Ok(response);
         }
         if let Some(response) = self.use_proc_file(call)? {
             return Ok(response);
         }
-        match name {
-            futex => self.futex(call),
-            read if self.is_signal_descriptor(call.thread, call.int(0)) => self.read_signals(call),
-            read | readv | recvfrom | recvmsg => self.read(call),
-            write | writev | sendto | sendmsg => self.write(call),
-            poll | ppoll => self.poll(call),
-            select | pselect6 => self.select(call),
-            epoll_wait | epoll_pwait | epoll_pwait2 => self.epoll_wait(call),
-
-            clock_gettime | clock_getres | gettimeofday | time | times => self.read_clock(call),
-            nanosleep | clock_nanosleep => self.sleep(call),
-            sched_yield => Ok(Response::Nothing(0)),
-            alarm | setitimer | getitimer => self.set_alarm(call),
-            timer_create => self.create_signal_timer(call),
-            timer_settime | timer_gettime | timer_getoverrun | timer_delete => self.use_signal_timer(call),
-            timerfd_create => self.create_timer(call),
-            timerfd_settime | timerfd_gettime => self.set_timer(call),
-
-            mmap if self.replaces_random && call.int(2) & libc::PROT_EXEC != 0 => self.map_code(call),
-            mmap => self.map(call),
-            mremap => self.remap(call),
-            brk => self.set_heap_end(call),
-            shmget | shmat | shmdt | shmctl => self.use_segment(call),
-
-            open | openat | creat => or_failure(self.open(call)),
-            readlink | readlinkat => or_failure(self.read_link(call)),
-            getcwd => or_failure(self.current_directory(call)),
-            getdents | getdents64 => or_failure(self.list_directory(call)),
-            flock if call.int(1) & libc::LOCK_EX == 0 => or_failure(self.lock_shared(call)),
-            flock => or_failure(self.change_open_file(call)),
-            fchmod | fchown | fsetxattr => or_failure(self.change_attributes(call)),
-            close | close_range | dup2 | dup3 => self.close(call),
-            fcntl | ioctl => or_failure(self.control(call)),
-            sendfile | copy_file_range => or_failure(self.copy_file(call)),
-            fstat => or_failure(self.status_of_descriptor(call, call.int(0).max(-1))),
-            fstatfs => or_failure(self.file_system_of_descriptor(call)),
-            pwrite64 | pwritev => or_failure(self.write_file(call)),
-            ftruncate | fallocate => or_failure(self.resize_file(call)),
-            fsync | fdatasync => or_failure(self.sync_file(call)),
-            sync | syncfs | msync => or_failure(self.sync_files(call)),
-            // This call starts a writeback, and makes nothing durable.
-            sync_file_range => Ok(SUCCESS),
-
-            socket if call.int(0) == libc::AF_UNIX => Ok(Response::Execute),
-            socket if call.int(0) == libc::AF_NETLINK => self.create_netlink_socket(call),
-            socket => self.create_socket(call),
-            connect | bind | listen | accept | accept4 | shutdown | getsockname | getpeername | getsockopt
-            | setsockopt => self.use_socket(call),
-
-            clone | fork | vfork => self.create_thread(call),
-            execve | execveat => or_failure(self.execute(call)),
-            exit | exit_group => self.exit(call),
-            wait4 | waitid => self.wait_for_child(call),
-            kill | tkill | tgkill => self.kill(call),
-            pause | rt_sigsuspend => self.suspend(call),
-            rt_sigtimedwait => self.wait_for_signal(call),
-            signalfd | signalfd4 => self.create_signal_descriptor(call),
-            getpgrp | getpgid | setpgid | getsid | setsid => Ok(self.use_group(call)),
-            getrlimit | setrlimit | prlimit64 => self.use_limit(call),
-
-            // C libraries and runtimes probe for these, and work without them.
-            rseq | clone3 | openat2 | io_uring_setup | pidfd_open | pidfd_send_signal | splice | get_mempolicy
-            | mseal | fchmodat2 | sched_getattr | map_shadow_stack | io_setup | sendmmsg => Ok(failure(libc::ENOSYS)),
-            // .NET creates named pipes for a debugger at each start, and works without them.
-            mknodat if call.tracee.read_string(call.arguments[1])?.windows(14).any(|it| it == b"clr-debug-pipe") => {
-                Ok(failure(libc::ENOSYS))
-            }
-            _ if !operands(call).is_empty() => or_failure(self.use_paths(call)),
-            _ => Ok(self.describe_self(call)?.unwrap_or_else(|| self.unknown(name.name().to_owned()))),
-        }
+        let response = (row.handler)(self, call);
+        if row.returns_errors { or_failure(response) } else { response }
     }
 
-    fn unknown(&mut self, name: String) -> Response {
+    fn unknown(&mut self, call: Call) -> Response {
+        self.unsupported(call.name.map_or_else(|| format!("number {}", call.number), |name| name.name().to_owned()))
+    }
+
+    fn unsupported(&mut self, name: String) -> Response {
         self.report_once(Output::UnknownCall, name);
         failure(libc::ENOSYS)
     }

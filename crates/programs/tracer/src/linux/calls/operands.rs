@@ -1,6 +1,4 @@
-//! Lists the paths that each system call takes, and its effect on each.
-
-use syscalls::Sysno::*;
+//! Describes the paths that a system call takes, and its effect on each.
 
 use super::Call;
 use crate::linux::overlay::LastLink::{self, Follow, Inspect, Keep};
@@ -35,56 +33,47 @@ pub struct Operand {
 
 /// The paths of a call. Empty for a call without any.
 pub fn operands(call: Call) -> Vec<Operand> {
-    use Effect::*;
-    let plain = |index, (last_link, effect)| Operand { index, directory: libc::AT_FDCWD, last_link, effect };
-    let at = |index: usize, usage| Operand { directory: call.int(index - 1), ..plain(index, usage) };
-    let has = |index, flag: i32| call.int(index) & flag != 0;
-    let by_flags = |index| if has(index, libc::AT_SYMLINK_NOFOLLOW) { Inspect } else { Follow };
-    let by_mode = |index| if has(index, libc::W_OK) { Watch } else { Read };
-    let Some(name) = call.name else { return Vec::new() };
-    match name {
-        open => vec![plain(0, opening(call.int(1)))],
-        openat => vec![at(1, opening(call.int(2)))],
-        creat => vec![plain(0, (Follow, Truncate))],
+    call.row().map_or_else(Vec::new, |row| (row.paths)(call))
+}
 
-        stat | statfs | chdir | getxattr | listxattr | execve => vec![plain(0, (Follow, Read))],
-        lstat | readlink | lgetxattr | llistxattr => vec![plain(0, (Inspect, Read))],
-        newfstatat => vec![at(1, (by_flags(3), Read))],
-        statx => vec![at(1, (by_flags(2), Read))],
-        execveat => vec![at(1, (by_flags(4), Read))],
-        readlinkat => vec![at(1, (Inspect, Read))],
-        access => vec![plain(0, (Follow, by_mode(1)))],
-        faccessat => vec![at(1, (Follow, by_mode(2)))],
-        faccessat2 => vec![at(1, (by_flags(3), by_mode(2)))],
-        inotify_add_watch => {
-            vec![plain(1, (if has(2, libc::IN_DONT_FOLLOW as i32) { Inspect } else { Follow }, Watch))]
-        }
+impl Call {
+    /// The path in the argument with this index, which starts at the current directory.
+    pub(super) fn path(self, index: usize, (last_link, effect): (LastLink, Effect)) -> Operand {
+        Operand { index, directory: libc::AT_FDCWD, last_link, effect }
+    }
 
-        truncate | chmod | chown | utime | utimes | setxattr => vec![plain(0, (Follow, Change))],
-        lchown | lsetxattr => vec![plain(0, (Inspect, Change))],
-        fchmodat => vec![at(1, (Follow, Change))],
-        fchownat => vec![at(1, (by_flags(4), Change))],
-        utimensat => vec![at(1, (by_flags(3), Change))],
+    /// Like [`Call::path`], but the path starts at the descriptor in the argument before it.
+    pub(super) fn path_at(self, index: usize, usage: (LastLink, Effect)) -> Operand {
+        Operand { directory: self.int(index - 1), ..self.path(index, usage) }
+    }
 
-        mkdir => vec![plain(0, (Keep, Create))],
-        mkdirat => vec![at(1, (Keep, Create))],
-        symlink => vec![plain(1, (Keep, Create))],
-        symlinkat => vec![at(2, (Keep, Create))],
-        link => vec![plain(0, (Inspect, Change)), plain(1, (Keep, Create))],
-        linkat if has(4, libc::AT_SYMLINK_FOLLOW) => vec![at(1, (Follow, Change)), at(3, (Keep, Create))],
-        linkat => vec![at(1, (Inspect, Change)), at(3, (Keep, Create))],
+    /// Reads the `AT_` flags in the argument with this index.
+    pub(super) fn last_link(self, index: usize) -> LastLink {
+        if self.has_flag(index, libc::AT_SYMLINK_NOFOLLOW) { Inspect } else { Follow }
+    }
 
-        unlink | rmdir => vec![plain(0, (Keep, Remove))],
-        unlinkat => vec![at(1, (Keep, Remove))],
-        rename => vec![plain(0, (Keep, Move)), plain(1, (Keep, Remove))],
-        renameat2 if has(4, libc::RENAME_EXCHANGE as i32) => vec![at(1, (Keep, Move)), at(3, (Keep, Move))],
-        renameat2 if has(4, libc::RENAME_NOREPLACE as i32) => vec![at(1, (Keep, Move)), at(3, (Keep, Create))],
-        renameat | renameat2 => vec![at(1, (Keep, Move)), at(3, (Keep, Remove))],
-        _ => Vec::new(),
+    /// Reads the mode of `access` in the argument with this index.
+    pub(super) fn effect_of_mode(self, index: usize) -> Effect {
+        if self.has_flag(index, libc::W_OK) { Effect::Watch } else { Effect::Read }
+    }
+
+    pub(super) fn paths_of_linkat(self) -> Vec<Operand> {
+        let last_link = if self.has_flag(4, libc::AT_SYMLINK_FOLLOW) { Follow } else { Inspect };
+        vec![self.path_at(1, (last_link, Effect::Change)), self.path_at(3, (Keep, Effect::Create))]
+    }
+
+    pub(super) fn paths_of_renameat2(self) -> Vec<Operand> {
+        let effect = match self.int(4) as u32 {
+            flags if flags & libc::RENAME_EXCHANGE != 0 => Effect::Move,
+            flags if flags & libc::RENAME_NOREPLACE != 0 => Effect::Create,
+            _ => Effect::Remove,
+        };
+        vec![self.path_at(1, (Keep, Effect::Move)), self.path_at(3, (Keep, effect))]
     }
 }
 
-fn opening(flags: i32) -> (LastLink, Effect) {
+/// The use of a path that is opened with these flags.
+pub fn opening(flags: i32) -> (LastLink, Effect) {
     let has = |flag| flags & flag == flag;
     let last_link = if has(libc::O_NOFOLLOW) { Inspect } else { Follow };
     match flags & (libc::O_ACCMODE | libc::O_CREAT) {

@@ -12,11 +12,11 @@ use syscalls::Sysno::*;
 use super::operands::{Effect, Operand, operands};
 use super::status::reads_status;
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
 use crate::linux::overlay::{Entry, Kind, errno, starts_at_parent};
 use crate::linux::sys::tracee::Tracee;
+use crate::linux::{Program, machine};
 
 /// The room for each of a call's two paths in the scratch page.
 const MAX_PATH: u64 = PAGE_SIZE / 2;
@@ -78,6 +78,10 @@ impl Program {
     pub(super) fn resolve(&self, call: Call, passed: &Passed) -> io::Result<Entry> {
         let (mut tree, Passed { operand, path, base }) = (self.overlay.tree(), passed);
         let entry = tree.resolve(Some(call.tracee), base, path, operand.last_link)?;
+        // A link must not lead to a file that the program does not find by its own path.
+        if entry.path != *path && machine::is_hidden(&entry.path) {
+            return errno(libc::ENOENT);
+        }
         let changes_parent = matches!(operand.effect, Effect::Move | Effect::Remove);
         if !starts_at_parent(path) || tree.is_private(&entry.path) && !changes_parent {
             return Ok(entry);
@@ -124,6 +128,9 @@ impl Program {
         }
         let entry = self.resolve(call, passed)?;
         if call.is_open() {
+            if let Some(response) = self.open_replacement(call, passed.operand, &entry.path)? {
+                return Ok(response);
+            }
             self.overlay.tree().on_read(&entry);
         }
         let is_private = self.overlay.is_private(&entry.path);

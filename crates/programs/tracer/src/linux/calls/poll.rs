@@ -14,6 +14,7 @@ use crate::linux::descriptors::{Descriptor, NO_WAIT, poll_now};
 use crate::linux::layout::MAX_FDS;
 use crate::linux::memory::Fraction;
 use crate::linux::thread::Wait;
+use crate::linux::x86_64::epoll_event;
 
 /// The events that `select` tests for each of its three sets, and those that make it report a descriptor.
 const SELECT_EVENTS: [(PollFlags, PollFlags); 3] = [
@@ -76,6 +77,13 @@ impl Program {
         Ok(response)
     }
 
+    /// Stores the remaining time, unless the call has returned at once and so has all of it.
+    fn after_poll(&mut self, call: Call) {
+        if let deadline @ Some(_) = self.thread(call.thread).attempt.deadline {
+            self.store_remaining_time(call, deadline);
+        }
+    }
+
     pub(super) fn poll(&mut self, call: Call) -> io::Result<Response> {
         let [address, _, timeout, mask, ..] = call.arguments;
         if !(0..=MAX_FDS).contains(&call.int(1)) {
@@ -98,6 +106,7 @@ impl Program {
                 .zip(events)
                 .for_each(|(entry, events)| entry[6..].copy_from_slice(&events.bits().to_le_bytes()));
             call.tracee.write(address, &bytes)?;
+            self.after_poll(call);
         }
         Ok(response)
     }
@@ -134,6 +143,7 @@ impl Program {
             let mut sets = [0, 1, 2].map(|_| vec![0; size]);
             ready.into_iter().for_each(|(set, fd)| sets[set][fd / 8] |= 1 << (fd % 8));
             addresses.into_iter().zip(sets).try_for_each(|(address, set)| call.tracee.write_optional(address, &set))?;
+            self.after_poll(call);
         }
         Ok(response)
     }
@@ -151,11 +161,7 @@ impl Program {
             return Ok(failure(error.raw_os_error()));
         }
         if !events.is_empty() {
-            let mut bytes = Vec::with_capacity(12 * events.len());
-            for epoll::Event { flags, data, .. } in events.iter().copied() {
-                bytes.extend(flags.bits().to_le_bytes());
-                bytes.extend(data.u64().to_le_bytes());
-            }
+            let bytes: Vec<u8> = events.iter().copied().flat_map(epoll_event).collect();
             return call.tracee.write(address, &bytes).map(|()| Response::Return(events.len() as i64));
         }
         let timeout = match call.name {

@@ -72,7 +72,7 @@ impl Program {
     }
 
     /// The thread that sleeps in `vfork` for this process.
-    pub(super) fn vfork_parent(&self, process: Id) -> Option<Id> {
+    pub(in crate::linux) fn vfork_parent(&self, process: Id) -> Option<Id> {
         let parent =
             self.threads.iter().find(|(_, thread)| matches!(thread.state, State::InVfork(child) if child == process));
         parent.map(|(id, _)| *id)
@@ -85,7 +85,7 @@ impl Program {
     pub(super) fn execute(&mut self, call: Call) -> io::Result<Response> {
         // The kernel would give the thread another id during the call.
         if self.thread(call.thread).process != call.thread {
-            return Ok(self.unknown("execve in a thread other than the first".to_owned()));
+            return Ok(self.unsupported("execve in a thread other than the first".to_owned()));
         }
         let passed = self.read_operand(call, operands(call)[0])?;
         if passed.is_empty() {
@@ -99,10 +99,9 @@ impl Program {
         self.report_read(absolute);
         // A successful call does not return, so it cannot be injected.
         let (address, thread) = (call.tracee.write_path(0, &executable.real)?, self.thread(call.thread));
-        match passed.operand.index {
-            0 => thread.registers.rdi = address,
-            _ => thread.registers.rsi = address,
-        }
+        let mut arguments = thread.registers.arguments();
+        arguments[passed.operand.index] = address;
+        thread.registers.set_call(call.number, arguments);
         (thread.attempt.executable, thread.has_new_registers) = (Some(executable), true);
         Ok(Response::Execute)
     }
@@ -121,9 +120,11 @@ impl Program {
         let is_last = self.threads.values().filter(|thread| thread.process == process).count() == 1;
         self.thread(call.thread).store_registers()?;
         if call.is(Sysno::exit_group) || is_last {
+            self.release_robust_futexes_of_process(process);
             call.tracee.resume(0)?;
             return self.reap_process(process, None).map(|()| Response::Handled);
         }
+        self.release_robust_futexes(call.thread);
         if call.thread == process {
             // The first thread stays a zombie until the process ends, so there is no end to wait for. It is left stopped.
             let _ = call.tracee.write_optional(exit_futex, &[0; 4]);

@@ -130,7 +130,7 @@ impl Program {
                 call.tracee.write(call.arguments[2], &[permissions.as_flattened(), &rest].concat())?;
             }
             libc::SHM_LOCK | libc::SHM_UNLOCK => {}
-            other => return Ok(self.unknown(format!("shmctl with command {other}"))),
+            other => return Ok(self.unsupported(format!("shmctl with command {other}"))),
         }
         Ok(SUCCESS)
     }

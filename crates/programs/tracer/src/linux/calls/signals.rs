@@ -59,6 +59,11 @@ fn deliverable_signal(status: &str, blocked: Option<u64>) -> Option<i32> {
     (signals != 0).then(|| signals.trailing_zeros() as i32 + 1)
 }
 
+/// Whether the delivery of a signal ends the process.
+pub fn is_fatal(status: &str, signal: i32) -> bool {
+    bit(signal) & (signal_set(status, "SigCgt:") | signal_set(status, "SigIgn:") | IGNORED_BY_DEFAULT) == 0
+}
+
 impl Program {
     /// Sends a signal within the program. No other process can be reached.
     pub(super) fn kill(&mut self, call: Call) -> io::Result<Response> {
@@ -96,6 +101,7 @@ impl Program {
             return Ok(());
         };
         if signal == libc::SIGKILL {
+            self.release_robust_futexes_of_process(id);
             return leader.signal_process(signal).and_then(|()| self.reap_process(id, None));
         }
         let accepts = |tracee: Tracee| tracee.signal_mask().is_ok_and(|mask| mask & bit(signal) == 0);
@@ -186,10 +192,9 @@ impl Program {
         if written > 0 {
             self.thread(call.thread).complete(written as i64);
         } else if is_restartable && self.restarts_calls(call, signal)? {
-            // The thread returns to its `syscall` instruction, which has two bytes.
             let thread = self.thread(call.thread);
-            thread.complete(call.number as i64);
-            thread.registers.rip -= 2;
+            thread.complete(0);
+            thread.registers.restart_call(call.number);
         } else {
             self.thread(call.thread).complete(-i64::from(libc::EINTR));
         }

@@ -13,7 +13,7 @@ use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
-use crate::linux::network::{Kind, SocketState};
+use crate::linux::network::{Kind, NAME_SERVER, SocketState};
 use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
@@ -25,17 +25,22 @@ fn read_address(call: Call, address: u64) -> io::Result<SocketAddrV4> {
     Ok(SocketAddrV4::new(Ipv4Addr::new(a, b, c, d), u16::from_be_bytes([high, low])))
 }
 
-/// Returns a `sockaddr_in` from `getsockname`, `getpeername` or `accept`.
+/// Encodes a `sockaddr_in`.
+fn encode_address(address: SocketAddrV4) -> Vec<u8> {
+    [&(libc::AF_INET as u16).to_le_bytes()[..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]].concat()
+}
+
+/// Returns an address from `getsockname`, `getpeername` or `accept`.
 fn return_address(call: Call, address: SocketAddrV4) -> io::Result<Response> {
-    let parts =
-        [&(libc::AF_INET as u16).to_le_bytes()[..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]];
-    call.tracee.write_sized(call.arguments[1], call.arguments[2], &parts.concat()).map(|()| SUCCESS)
+    call.tracee.write_sized(call.arguments[1], call.arguments[2], &encode_address(address)).map(|()| SUCCESS)
 }
 
 impl Program {
     pub(super) fn create_socket(&mut self, call: Call) -> io::Result<Response> {
         let flags = call.int(1) & (libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC);
         let kind = match (call.int(0), call.int(1) & !flags) {
+            (libc::AF_UNIX, _) => return Ok(Response::Execute),
+            (libc::AF_NETLINK, _) => return self.create_netlink_socket(call),
             (libc::AF_INET, libc::SOCK_STREAM) => Kind::Tcp,
             (libc::AF_INET, libc::SOCK_DGRAM) => Kind::Udp,
             _ => return Ok(failure(libc::EAFNOSUPPORT)),
@@ -53,7 +58,8 @@ impl Program {
         flags: i32,
         id: Option<ConnectionId>,
     ) -> io::Result<Result<(i32, ConnectionId), i64>> {
-        let arguments = [libc::AF_UNIX as u64, (libc::SOCK_STREAM | flags) as u64, 0, SCRATCH];
+        let pair_type = if kind == Kind::Udp { libc::SOCK_SEQPACKET } else { libc::SOCK_STREAM };
+        let arguments = [libc::AF_UNIX as u64, (pair_type | flags) as u64, 0, SCRATCH];
         if let error @ ..0 = self.inject(call.thread, Sysno::socketpair, &arguments)? {
             return Ok(Err(error));
         }
@@ -174,8 +180,8 @@ impl Program {
         })
     }
 
-    /// Reports the destination of a datagram, which is lost.
-    pub(super) fn drop_datagram(&mut self, call: Call, id: ConnectionId, length: u64) -> io::Result<Response> {
+    /// Passes a datagram to the name server. Any other datagram is lost, and its destination is reported.
+    pub(super) fn send_udp(&mut self, call: Call, id: ConnectionId, bytes: &[u8]) -> io::Result<Response> {
         let [address] = match call.name {
             Some(Sysno::sendto) => [call.arguments[4]],
             Some(Sysno::sendmsg) => call.tracee.read_words(call.arguments[1])?,
@@ -183,7 +189,30 @@ impl Program {
         };
         let to = if address == 0 { self.network.socket(id).peer } else { Some(read_address(call, address)?) };
         let Some(to) = to else { return Ok(failure(libc::EDESTADDRREQ)) };
-        self.report_once(Output::Unreachable, format!("{}:{} (UDP)", self.network.names.name_of(*to.ip()), to.port()));
-        Ok(Response::Return(length as i64))
+        if to == NAME_SERVER {
+            self.network.query(id, bytes);
+        } else {
+            let host = self.network.names.name_of(*to.ip());
+            self.report_once(Output::Unreachable, format!("{host}:{} (UDP)", to.port()));
+        }
+        Ok(Response::Return(bytes.len() as i64))
+    }
+
+    /// Receives a datagram that is ready. Resolvers check that its sender is the name server.
+    pub(super) fn receive_udp(&mut self, call: Call) -> io::Result<Response> {
+        let (name, [address], length_address) = match call.name {
+            Some(name @ Sysno::recvfrom) => (name, [call.arguments[4]], call.arguments[5]),
+            Some(name @ Sysno::recvmsg) => (name, call.tracee.read_words(call.arguments[1])?, call.arguments[1] + 8),
+            _ => return Ok(Response::Execute),
+        };
+        if address == 0 {
+            return Ok(Response::Execute);
+        }
+        // The kernel replaces the size of the buffer by that of the pair's empty address.
+        let size: [u8; 4] = call.tracee.read(length_address)?;
+        let result = self.inject(call.thread, name, &call.arguments)?;
+        call.tracee.write(length_address, &size)?;
+        call.tracee.write_sized(address, length_address, &encode_address(NAME_SERVER))?;
+        Ok(Response::Return(result))
     }
 }

@@ -48,16 +48,19 @@ impl Program {
         Ok(self.wait_or(Wait::until(deadline), 0))
     }
 
-    /// Stores the remaining time of a sleep that a signal interrupts. Other calls are left alone.
+    /// Stores the remaining time of a sleep that a signal interrupts, or of `select` and `ppoll`. Other calls are left alone.
     pub(super) fn store_remaining_time(&self, call: Call, deadline: Option<i64>) {
         let address = match call.name {
             Some(Sysno::nanosleep) => call.arguments[1],
             Some(Sysno::clock_nanosleep) if !is_absolute(call) => call.arguments[3],
+            Some(Sysno::select | Sysno::pselect6) => call.arguments[4],
+            Some(Sysno::ppoll) => call.arguments[2],
             _ => return,
         };
+        let fraction = if call.is(Sysno::select) { Fraction::Microseconds } else { Fraction::Nanoseconds };
         let remaining = deadline.map_or(i64::MAX, |deadline| deadline - self.clock.now());
-        // The call fails either way, so an invalid pointer needs no error of its own.
-        let _ = call.tracee.write_time(address, remaining, Fraction::Nanoseconds);
+        // The call has its result either way, so an invalid pointer needs no error of its own.
+        let _ = call.tracee.write_time(address, remaining, fraction);
     }
 }
 

@@ -14,7 +14,7 @@ use super::durability::descriptor_path;
 use super::{Call, Response, failure};
 use crate::linux::Program;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
-use crate::linux::network::{SocketState, Writability};
+use crate::linux::network::{Kind, SocketState, Writability};
 use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
@@ -93,6 +93,9 @@ pub(super) fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
 
 impl Program {
     pub(super) fn read(&mut self, call: Call) -> io::Result<Response> {
+        if call.is(Sysno::read) && self.is_signal_descriptor(call.thread, call.int(0)) {
+            return self.read_signals(call);
+        }
         if let Some(response) = self.receive_all(call)? {
             return Ok(response);
         }
@@ -103,6 +106,9 @@ impl Program {
             }
             Some(Descriptor::Socket(id, copy)) => {
                 let socket = self.network.socket(id);
+                if socket.kind == Kind::Udp && !ready_events(&copy, PollFlags::IN)?.is_empty() {
+                    return self.receive_udp(call);
+                }
                 let is_drained = socket.state == SocketState::Broken && rustix::io::ioctl_fionread(&copy)? == 0;
                 if is_drained && socket.take_timeout(&copy)? {
                     return Ok(failure(libc::ETIMEDOUT));
@@ -187,7 +193,7 @@ impl Program {
                     self.network.write(id, bytes, &mut self.outputs);
                 }
                 Writability::Ready => return Ok(Response::Return(written as i64)),
-                Writability::Datagrams => return self.drop_datagram(call, id, length),
+                Writability::Datagrams => return self.send_udp(call, id, &read(0)?),
                 Writability::Full if written < length && may_wait(call, &copy)? => {
                     let timeout = self.network.socket(id).timeout(libc::SO_SNDTIMEO);
                     return Ok(self.wait_until_ready(call, copy, PollFlags::OUT, timeout));

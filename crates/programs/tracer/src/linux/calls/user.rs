@@ -4,14 +4,12 @@
 
 use std::io;
 
-use syscalls::Sysno::{self, *};
+use syscalls::Sysno::*;
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::Program;
 use crate::linux::machine::USER_ID;
 
-/// The calls that report the user, and that the filter lets through for other programs.
-pub const USER_CALLS: &[Sysno] = &[getuid, geteuid, getresuid, getgid, getegid, getresgid, getgroups, capget];
 /// The id with which a call leaves a user or a group as it is.
 const UNCHANGED: i32 = -1;
 
@@ -29,11 +27,12 @@ impl Program {
         }
     }
 
-    /// Responds to any call of a program that sees the ordinary user.
-    pub(super) fn dispatch_as_user(&mut self, call: Call) -> io::Result<Response> {
-        let (tracee, [first, second, third, _, fifth, _]) = (call.tracee, call.arguments);
+    /// Handles the calls that read or set the user. Only a program that sees the ordinary user may set it.
+    pub(super) fn use_ids(&mut self, call: Call) -> io::Result<Response> {
+        let (tracee, [first, second, third, ..]) = (call.tracee, call.arguments);
         let permit = |is_permitted| Ok(if is_permitted { SUCCESS } else { failure(libc::EPERM) });
         match call.name {
+            _ if !self.has_ordinary_user => Ok(self.unknown(call)),
             Some(getuid | geteuid | getgid | getegid | setfsuid | setfsgid) => Ok(Response::Return(USER_ID.into())),
             Some(getresuid | getresgid) => {
                 [first, second, third].into_iter().try_for_each(|to| tracee.write(to, &USER_ID.to_le_bytes()))?;
@@ -46,7 +45,14 @@ impl Program {
             Some(setuid | setgid) => permit(keeps_ids(call, 0..1)),
             Some(setreuid | setregid) => permit(keeps_ids(call, 0..2)),
             Some(setresuid | setresgid) => permit(keeps_ids(call, 0..3)),
-            Some(setgroups) => permit(false),
+            _ => permit(false),
+        }
+    }
+
+    /// Responds to any call of a program that sees the ordinary user.
+    pub(super) fn dispatch_as_user(&mut self, call: Call) -> io::Result<Response> {
+        let [_, second, third, _, fifth, _] = call.arguments;
+        match call.name {
             Some(chown | lchown | fchown) => self.change_owner(call, 1),
             Some(fchownat) => self.change_owner(call, 2),
             Some(stat | lstat | fstat) => self.show_owner(call, second, std::mem::offset_of!(libc::stat, st_uid)),

@@ -1,4 +1,4 @@
-//! Responds to DNS queries over TCP (RFC 1035), with an IPv4 address for every name.
+//! Responds to DNS queries over TCP and UDP (RFC 1035), with an IPv4 address for every name.
 
 use std::net::Ipv4Addr;
 
@@ -26,7 +26,8 @@ pub fn respond(buffered: &mut Vec<u8>, mut address_of: impl FnMut(&str) -> Optio
     responses
 }
 
-fn response(query: &[u8], address_of: &mut impl FnMut(&str) -> Option<Ipv4Addr>) -> Option<Vec<u8>> {
+/// The response to one query. `None` if it is malformed.
+pub fn response(query: &[u8], address_of: &mut impl FnMut(&str) -> Option<Ipv4Addr>) -> Option<Vec<u8>> {
     let (mut labels, mut end) = (Vec::new(), HEADER_SIZE);
     while let length @ 1.. = usize::from(*query.get(end).filter(|_| end < HEADER_SIZE + 256)?) {
         labels.push(String::from_utf8_lossy(query.get(end + 1..end + 1 + length)?));

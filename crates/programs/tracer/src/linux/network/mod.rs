@@ -21,7 +21,7 @@ use super::descriptors::poll_now;
 use crate::{ConnectError, ConnectionId, Input, Output, SocketReport};
 
 /// The name server in the program's `/etc/resolv.conf`, which the tracer simulates.
-const NAME_SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 53), 53);
+pub const NAME_SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 53), 53);
 /// The number of received bytes beyond those in its pair at which a socket is reported as full.
 const RECEIVE_LIMIT: usize = 256 << 10;
 
@@ -116,6 +116,13 @@ impl Network {
                 socket.add_untaken(bytes.len());
                 outputs.push(Output::Wrote(id, bytes));
             }
+        }
+    }
+
+    /// Responds to a datagram for the name server.
+    pub fn query(&mut self, id: ConnectionId, query: &[u8]) {
+        if let Some(response) = dns::response(query, &mut |name| self.names.address_of(name)) {
+            self.socket(id).receive_datagram(&response);
         }
     }
 

@@ -37,7 +37,7 @@ pub fn ephemeral_port(id: ConnectionId) -> u16 {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
     Tcp,
-    /// Drops all datagrams, and receives none.
+    /// Reaches only the name server.
     Udp,
 }
 
@@ -183,6 +183,11 @@ impl Socket {
 
     pub fn receive(&mut self, bytes: &[u8]) {
         self.undelivered.extend(bytes);
+    }
+
+    /// Passes a datagram to the program, or drops it if the buffer is full.
+    pub fn receive_datagram(&self, bytes: &[u8]) {
+        let _ = self.tracer_end.as_ref().map(|end| send(end, bytes, SendFlags::DONTWAIT | SendFlags::NOSIGNAL));
     }
 
     pub fn receive_end(&mut self) {

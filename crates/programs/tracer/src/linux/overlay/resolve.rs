@@ -70,6 +70,10 @@ impl Tree {
                     }
                     continue;
                 }
+                // The links of a real process would lead to its files.
+                number if current == Path::new("/proc") && number.iter().all(u8::is_ascii_digit) => {
+                    return errno(libc::ENOENT);
+                }
                 _ => current.push(name),
             }
             if let Some(target) = self.aliases.target(&current) {

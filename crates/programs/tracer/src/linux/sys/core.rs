@@ -11,10 +11,8 @@ use std::sync::OnceLock;
 
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-use crate::linux::instructions::Instruction;
-
-/// The code of `arch_prctl` that lets `cpuid` run (1) or fault (0).
-pub const ARCH_SET_CPUID: u64 = 0x1012;
+use crate::linux::x86_64::ARCH_SET_CPUID;
+use crate::linux::x86_64::instructions::Instruction;
 
 thread_local! {
     static CORE: RefCell<Weak<Core>> = const { RefCell::new(Weak::new()) };

@@ -1,4 +1,4 @@
-//! Wraps the system calls that have no safe interface. All `unsafe` code of the crate is in this module.
+//! Wraps the system calls that have no safe interface. All `unsafe` code of the crate is in this module, except for the assembly of the vDSO.
 
 #![allow(unsafe_code)]
 
@@ -6,7 +6,6 @@ pub mod core;
 pub mod shared;
 pub mod spawn;
 pub mod tracee;
-pub mod vdso_code;
 pub mod wait;
 
 use std::io;

@@ -4,9 +4,7 @@ use std::io;
 use std::mem::MaybeUninit;
 
 use super::check;
-
-/// A thread's general registers.
-pub type Registers = libc::user_regs_struct;
+use crate::linux::x86_64::Registers;
 
 /// The bytes of a `siginfo_t`.
 pub type SignalInfo = [u8; 128];

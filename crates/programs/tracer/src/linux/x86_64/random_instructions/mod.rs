@@ -16,9 +16,9 @@ use std::sync::Mutex;
 use rand::Rng;
 
 use self::sites::Sites;
-use super::Program;
-use super::sys::tracee::Registers;
-use super::thread::Id;
+use super::Registers;
+use crate::linux::Program;
+use crate::linux::thread::Id;
 
 /// `hlt`, which faults outside the kernel.
 const HALT: u8 = 0xf4;
@@ -44,15 +44,16 @@ fn parse_code_mapping(line: &str) -> Option<(Range<u64>, u64, &str)> {
 }
 
 /// A general register, by its number in an instruction.
-fn register(it: &mut Registers, number: u8) -> &mut u64 {
-    let Registers { rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15, .. } = it;
+fn register(it: &mut libc::user_regs_struct, number: u8) -> &mut u64 {
+    let libc::user_regs_struct { rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15, .. } =
+        it;
     let all = [rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15];
     all.into_iter().nth(number.into()).expect("the number has four bits")
 }
 
 impl Program {
     /// Replaces the instructions in the code that has just been mapped at these addresses.
-    pub(super) fn replace_random_instructions(&mut self, id: Id, addresses: Range<u64>) -> io::Result<()> {
+    pub(in crate::linux) fn replace_random_instructions(&mut self, id: Id, addresses: Range<u64>) -> io::Result<()> {
         let tracee = self.thread(id).tracee;
         let maps = std::fs::read(format!("/proc/{}/maps", tracee.0))?;
         for (mapping, offset, path) in String::from_utf8_lossy(&maps).lines().filter_map(parse_code_mapping) {
@@ -77,9 +78,9 @@ impl Program {
     }
 
     /// Emulates the instruction at which a thread got SIGSEGV. Returns false if it is none of the replaced ones.
-    pub(super) fn emulate_random_instruction(&mut self, id: Id) -> io::Result<bool> {
+    pub(in crate::linux) fn emulate_random_instruction(&mut self, id: Id) -> io::Result<bool> {
         let tracee = self.thread(id).tracee;
-        let mut registers = tracee.registers()?;
+        let Registers(mut registers) = tracee.registers()?;
         let byte = |index| tracee.read::<1>(registers.rip + index).map_or(0, |[byte]| byte);
         let is_short = byte(0) == 0x66;
         let rex = Some(byte(is_short.into())).filter(|rex| rex & 0xf0 == 0x40);
@@ -93,6 +94,6 @@ impl Program {
             (false, false) => value & 0xffff_ffff,
         };
         (registers.eflags, registers.rip) = (registers.eflags & !STATUS_FLAGS | CARRY, registers.rip + start + 3);
-        tracee.set_registers(&registers).map(|()| true)
+        tracee.set_registers(&Registers(registers)).map(|()| true)
     }
 }

@@ -1,10 +1,12 @@
 //! Holds the machine code of the vDSO, which reads the simulated clock without a stop.
 
+#![allow(unsafe_code)]
+
 use std::mem::offset_of;
 
-use super::shared::Page;
 use crate::linux::clock::{READING_NS, SLOW_READING_NS, WALL_CLOCKS};
 use crate::linux::layout::CLOCK_PAGE;
+use crate::linux::sys::shared::Page;
 
 /// The distance between the entry points, in bytes.
 pub const FUNCTION_SIZE: usize = 64;

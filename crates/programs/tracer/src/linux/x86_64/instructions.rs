@@ -4,9 +4,10 @@ use std::arch::x86_64::{__cpuid_count, CpuidResult};
 use std::io;
 use std::sync::LazyLock;
 
-use super::Program;
-use super::clock::READING_NS;
-use super::thread::Id;
+use super::Registers;
+use crate::linux::Program;
+use crate::linux::clock::READING_NS;
+use crate::linux::thread::Id;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Instruction {
@@ -54,9 +55,9 @@ fn mask_cpuid(leaf: u32, subleaf: u32, mut result: CpuidResult) -> CpuidResult {
 
 impl Program {
     /// Emulates the instruction at which a thread got SIGSEGV, or returns `None` if it is not one of ours.
-    pub(super) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Instruction>> {
+    pub(in crate::linux) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Instruction>> {
         let tracee = self.thread(id).tracee;
-        let mut registers = tracee.registers()?;
+        let Registers(mut registers) = tracee.registers()?;
         let byte = |index| tracee.read::<1>(registers.rip + index as u64).ok().map(|[byte]| byte);
         let Some(instruction) = Instruction::decode(byte) else { return Ok(None) };
         if instruction == Instruction::Cpuid {
@@ -74,7 +75,7 @@ impl Program {
             }
         }
         registers.rip += instruction.length();
-        tracee.set_registers(&registers)?;
+        tracee.set_registers(&Registers(registers))?;
         Ok(Some(instruction))
     }
 }

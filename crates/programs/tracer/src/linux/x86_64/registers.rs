@@ -1,0 +1,70 @@
+//! Names the registers by their roles.
+
+/// The code segment of a 64-bit program.
+const USER_CS: u64 = 0x33;
+/// The length of the instruction `syscall`, in bytes.
+const SYSCALL_LENGTH: u64 = 2;
+
+/// A thread's general registers, as ptrace reads and writes them.
+#[derive(Clone, Copy)]
+#[repr(transparent)]
+pub struct Registers(pub(super) libc::user_regs_struct);
+
+impl Registers {
+    pub fn is_64_bit(&self) -> bool {
+        self.0.cs == USER_CS
+    }
+
+    pub fn instruction_pointer(&self) -> u64 {
+        self.0.rip
+    }
+
+    pub fn set_instruction_pointer(&mut self, address: u64) {
+        self.0.rip = address;
+    }
+
+    pub fn stack_pointer(&self) -> u64 {
+        self.0.rsp
+    }
+
+    pub fn set_stack_pointer(&mut self, address: u64) {
+        self.0.rsp = address;
+    }
+
+    /// The number of the call at which the thread has stopped.
+    pub fn call_number(&self) -> u64 {
+        self.0.orig_rax
+    }
+
+    pub fn arguments(&self) -> [u64; 6] {
+        let it = &self.0;
+        [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9]
+    }
+
+    /// Replaces the call at which the thread has stopped.
+    pub fn set_call(&mut self, number: u64, arguments: [u64; 6]) {
+        let it = &mut self.0;
+        it.orig_rax = number;
+        [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9] = arguments;
+    }
+
+    /// Makes the kernel skip the call, which then has this result.
+    pub fn skip_call(&mut self, result: i64) {
+        (self.0.orig_rax, self.0.rax) = (u64::MAX, result as u64);
+    }
+
+    /// Returns from a skipped call to its instruction, so that the thread makes the call with this number.
+    pub fn restart_call(&mut self, number: u64) {
+        (self.0.rax, self.0.rip) = (number, self.0.rip - SYSCALL_LENGTH);
+    }
+
+    /// The values that decide a thread's course, beginning with the instruction pointer.
+    #[rustfmt::skip]
+    pub fn values(&self) -> [u64; 19] {
+        let it = &self.0;
+        [
+            it.rip, it.eflags, it.fs_base, it.rax, it.rbx, it.rcx, it.rdx, it.rsi, it.rdi, it.rbp, it.rsp, it.r8, it.r9, it.r10,
+            it.r11, it.r12, it.r13, it.r14, it.r15,
+        ]
+    }
+}
