@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import sys
 
 from confluent_kafka import Consumer, KafkaException, Message, Producer, TopicPartition
@@ -46,6 +47,8 @@ while True:
     membership = consumer.consumer_group_metadata()
     positions = {order.partition(): order.offset() + 1 for order in batch}
     offsets = [TopicPartition("orders", partition, offset) for partition, offset in positions.items()]
+    # After repeated resets, send_offsets_to_transaction may never return, even with a timeout. The alarm then ends the process.
+    signal.alarm(60)
     producer.begin_transaction()
     for order in batch:
         producer.produce("invoices", json.dumps({"id": json.loads(order.value())["id"], "status": "open"}), order.key())
@@ -54,4 +57,5 @@ while True:
     producer.commit_transaction()
     if not FIXED:
         consumer.commit(offsets=offsets, asynchronous=False)
+    signal.alarm(0)
     batch.clear()
