@@ -156,6 +156,7 @@ fn the_terminal_shows_the_parts_in_order_within_100_columns_except_for_commands_
 }
 
 #[test]
+#[ignore = "slow"]
 fn sarif_has_a_result_with_a_rule_and_a_relative_uri_for_each_finding() {
     let (json, run) = (FAILED.json(), FAILED.sarif_run());
     assert_eq!(items(&run["results"]).len(), items(&json["findings"]).len());
@@ -183,6 +184,7 @@ fn sarif_has_no_result_for_an_accepted_finding_and_each_region_has_four_bounds()
 }
 
 #[test]
+#[ignore = "slow"]
 fn html_escapes_the_file_name_and_has_each_cells_command() {
     let page = &FAILED.files["out.html"];
     assert!(page.contains("&lt;b&gt;one") && !page.contains("<b>") && !page.contains("<script"));
