@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
+use runner::Reached;
 use scenario::Plan;
 
 /// The default interval between plain progress lines.
@@ -20,6 +21,11 @@ pub fn interval() -> Duration {
 fn bar(length: u64, template: &str) -> Option<ProgressBar> {
     let style = || ProgressStyle::with_template(template).expect("the template is constant").progress_chars("=> ");
     std::io::stderr().is_terminal().then(|| ProgressBar::new(length).with_style(style()))
+}
+
+/// Adds the node whose program is starting to a label.
+fn with_starting(label: &str, starting: Option<String>) -> String {
+    starting.map_or_else(|| label.to_owned(), |node| format!("{label}, starting {node}"))
 }
 
 /// Prints at most one line per interval.
@@ -123,9 +129,18 @@ impl BatchProgress {
     /// Counts one finished unit.
     pub fn step(&mut self) {
         self.done += 1;
+        self.show(None);
+    }
+
+    /// Updates the display, with the node whose program is starting in one of the runs.
+    pub fn show(&mut self, starting: Option<String>) {
+        let label = with_starting(&self.label, starting);
         match &self.bar {
-            Some(bar) => bar.inc(1),
-            None => self.throttle.print(|| format!("{}: {} of {} {}", self.label, self.done, self.total, self.unit)),
+            Some(bar) => {
+                bar.set_position(self.done);
+                bar.set_message(state::one_line(&label).into_owned());
+            }
+            None => self.throttle.print(|| format!("{label}: {} of {} {}", self.done, self.total, self.unit)),
         }
     }
 
@@ -166,14 +181,15 @@ impl RunProgress {
     }
 
     /// Updates the display to the run's current time.
-    pub fn reached(&mut self, time: Duration) {
+    pub fn reached(&mut self, Reached { time, starting }: Reached) {
         // An extension of settle and the final read take the clock past the planned end.
         let reached = time.as_secs();
-        let (label, end, clock_label) = (&self.label, self.end, self.clock_label);
+        let (label, end, clock_label) = (with_starting(&self.label, starting), self.end, self.clock_label);
         match &self.bar {
             Some(bar) => {
                 bar.set_length(end.max(reached));
                 bar.set_position(reached);
+                bar.set_message(label);
             }
             None if reached > end => {
                 self.throttle.print(|| format!("{label}: {reached} s {clock_label}, {end} s planned"))

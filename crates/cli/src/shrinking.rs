@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use runner::{Job, Pool, Worker};
+use runner::{Checkpoints, Job, Pool, Worker};
 use scenario::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
 
@@ -58,6 +58,7 @@ pub struct WorkerRunner<'a> {
     worker: &'a mut Worker,
     timeout: Duration,
     shared: Shared,
+    checkpoints: Option<&'a Checkpoints>,
 }
 
 impl Runner for WorkerRunner<'_> {
@@ -65,7 +66,9 @@ impl Runner for WorkerRunner<'_> {
         if self.shared.lock().error.is_some() {
             return false;
         }
-        let has_failed = match self.worker.run(&Job::new(plan, self.timeout)) {
+        // Only the smallest failing plan is reported, after a run from the start.
+        let job = Job { checkpoints: self.checkpoints, repeats_failure: true, ..Job::new(plan, self.timeout) };
+        let has_failed = match self.worker.run(&job) {
             Ok(report) => report.fails_with(wanted),
             Err(error) => {
                 self.shared.lock().error = Some(error);
@@ -87,8 +90,9 @@ pub fn search<'a>(
     pool: &'a mut Pool,
     max_attempts: usize,
     shared: &Shared,
+    checkpoints: Option<&'a Checkpoints>,
 ) -> Result<Search<WorkerRunner<'a>>, CliError> {
     let workers = pool.workers(max_attempts.max(1)).iter_mut();
-    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared: shared.clone() }).collect();
+    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared: shared.clone(), checkpoints }).collect();
     Search::new(target, workers, max_attempts).map_err(|error| CliError::input(format!("error: {error}")))
 }

@@ -216,8 +216,14 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
         let target = ShrinkTarget { wanted, schedules: 1 };
         let mut pool = Pool::new(Some(options.jobs));
-        let mut search =
-            shrinking::search(target, options.timeout, &mut pool, options.shrink_attempts, &shrinking::Shared::new())?;
+        let mut search = shrinking::search(
+            target,
+            options.timeout,
+            &mut pool,
+            options.shrink_attempts,
+            &shrinking::Shared::new(),
+            None,
+        )?;
         let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
         output::check(&path, output::Kind::Plan)?;

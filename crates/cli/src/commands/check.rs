@@ -48,8 +48,8 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         let (left, right) = std::thread::scope(|scope| {
             let left = scope.spawn(|| {
                 // Show the progress of the traced run, which is the slower one.
-                traced.run_with_progress(&Job { trace: Mode::Full, ..job.clone() }, &mut |simulated| {
-                    progress.reached(simulated)
+                traced.run_with_progress(&Job { trace: Mode::Full, ..job.clone() }, &mut |reached| {
+                    progress.reached(reached)
                 })
             });
             let right = untraced.run(&job);

@@ -55,6 +55,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         limits: Limits::new(arguments.budget, arguments.fail_fast),
         filter: arguments.filter.clone(),
         is_verbose: true,
+        uses_checkpoints: !arguments.no_checkpoints,
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
     };

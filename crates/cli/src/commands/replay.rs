@@ -45,7 +45,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         writeln!(out, "{}", state::one_line(changes))?;
     }
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
-    let report = Worker::default().run_with_progress(&job, &mut |simulated| progress.reached(simulated));
+    let report = Worker::default().run_with_progress(&job, &mut |reached| progress.reached(reached));
     progress.finish();
     let Some(recorded) = recorded else {
         let report = report?.finished()?;

@@ -307,7 +307,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
     let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
-    let report = Worker::default().run_with_progress(&job, &mut |simulated| progress.reached(simulated));
+    let report = Worker::default().run_with_progress(&job, &mut |reached| progress.reached(reached));
     progress.finish();
     let report = report?.finished()?;
     let record = draft.save(plan, &report, &location)?;

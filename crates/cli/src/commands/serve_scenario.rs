@@ -128,7 +128,7 @@ pub(super) fn run_with_progress<T: Send>(
             run()
         });
         while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(PROGRESS_INTERVAL) {
-            progress.reached(options.progress.reached());
+            progress.reached(runner::Reached::of(&options.progress));
         }
         run.join()
     });

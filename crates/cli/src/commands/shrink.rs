@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use runner::{Job, Pool, Worker};
+use runner::{Checkpoints, Job, Pool, Report, Worker};
 use shrink::{ShrinkTarget, Size};
 use sim::{CheckRecord, Checks};
 
@@ -58,7 +58,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         (None, Some(signature)) => signature,
         (None, None) => first_signature(&plan, arguments)?,
     };
-    let target = ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
+    let target = || ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
     errln!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
     let has_programs = plan.has_processes();
     let attempts = arguments.attempts.unwrap_or(match has_programs {
@@ -67,38 +67,45 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         false => MAX_ATTEMPTS,
     });
     if plan.original.is_selected() {
-        let runs = (attempts as u64).saturating_mul(target.schedules);
+        let runs = (attempts as u64).saturating_mul(target().schedules);
         note_cost(runs, recorded.as_ref().map(|record| record.wall_seconds / jobs as f64));
     }
-    let (shared, mut pool) = (shrinking::Shared::new(), Pool::new(Some(jobs)));
-    let mut search = shrinking::search(target, timeout(&plan, arguments), &mut pool, attempts, &shared)?;
-    let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
+    let is_cached = !plan.programs.is_empty() && !arguments.no_checkpoints;
+    let (shrunk_plan, tried) = Checkpoints::scope(is_cached, |checkpoints| {
+        let (shared, mut pool) = (shrinking::Shared::new(), Pool::new(Some(jobs)));
+        let mut search =
+            shrinking::search(target(), timeout(&plan, arguments), &mut pool, attempts, &shared, checkpoints)?;
+        let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
+            shared.check()?;
+            let message = format!(
+                "error: {} does not fail with {wanted} under {} schedule seeds",
+                path.display(),
+                arguments.schedules
+            );
+            return Err(CliError::input(message));
+        };
+        // A regression test must pass after the fix, which a plan with one replica or no time to recover may never do.
+        let shrunk_plan =
+            if arguments.save.is_some() { search.shrink_faults(confirmed) } else { search.shrink(confirmed) };
         shared.check()?;
-        let message = format!(
-            "error: {} does not fail with {wanted} under {} schedule seeds",
-            path.display(),
-            arguments.schedules
-        );
-        return Err(CliError::input(message));
-    };
-    let before = Size::of(&plan);
-    // A regression test must pass after the fix, which a plan with one replica or no time to recover may never do.
-    let shrunk_plan = if arguments.save.is_some() { search.shrink_faults(confirmed) } else { search.shrink(confirmed) };
-    shared.check()?;
-    write_run(&plan, &shrunk_plan, &location, arguments)?;
+        if !write_run(&plan, &shrunk_plan, &location, arguments)?.fails_with(&wanted) {
+            checkpoints.inspect(|it| it.reject("the shrunk plan does not fail in a run from the start"));
+        }
+        Ok((shrunk_plan, search.attempts()))
+    })?;
     let save = |name: &Option<String>| regression::save(&shrunk_plan, &wanted, &source, name.as_deref());
     let saved = arguments.save.as_ref().map(save).transpose()?;
     let mut out = crate::output::listing();
     writeln!(out, "{wanted}")?;
-    writeln!(out, "before: {before}")?;
+    writeln!(out, "before: {}", Size::of(&plan))?;
     writeln!(out, "after:  {}", Size::of(&shrunk_plan))?;
     for fault in &shrunk_plan.faults {
         let selectors = fault.kind.selectors();
         let other = selectors.1.map(|other| format!(" / {other}")).unwrap_or_default();
         writeln!(out, "   {} {} {}{other}", fault.id, fault.kind.name(), selectors.0)?;
     }
-    writeln!(out, "{} plans were run", search.attempts())?;
-    if has_programs && search.attempts() >= attempts {
+    writeln!(out, "{tried} plans were run")?;
+    if has_programs && tried >= attempts {
         writeln!(out, "that is the limit; a higher --attempts may find a smaller run")?;
     }
     let directory = shell_quote(&run_directory.display().to_string());
@@ -150,7 +157,7 @@ fn write_run(
     plan: &scenario::Plan,
     location: &Location,
     arguments: &Shrink,
-) -> Result<(), CliError> {
+) -> Result<Report, CliError> {
     let run_directory = &location.directory;
     let draft = Draft::begin(run_directory)?;
     let again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
@@ -159,5 +166,5 @@ fn write_run(
     let mut report = Worker::default().run(&job)?;
     let left_out = Checks::left_out(written, plan, &|_| "the failure does not need it".into());
     report.record.checks.extend(left_out.iter().cloned().map(CheckRecord::optional));
-    draft.save(plan, &report, location).map(drop)
+    draft.save(plan, &report, location).map(|_| report)
 }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use runner::resume::{self, Freshness};
-use runner::{Limits, interrupt};
-use scenario::Scenario;
+use runner::{Checkpoints, Limits, interrupt};
+use scenario::{Plan, Scenario};
 use sorted::Set;
 
 use super::program;
@@ -51,36 +51,58 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     let invalid_files: Vec<String> = invalid.iter().map(|file| file.display().to_string()).collect();
-    let mut freshness = Freshness::open(&out)?;
+    let limits = Limits::new(arguments.budget, arguments.fail_fast);
+    let shares_warmup = |plan: &Plan| !plan.programs.is_empty() && (arguments.guided || plan.warmups.is_some());
+    let mut printed = Set::new();
+    let status = Checkpoints::scope(!arguments.no_checkpoints && plans.iter().any(shares_warmup), |checkpoints| {
+        let options = SweepOptions {
+            jobs: originals::jobs(arguments.jobs, &plans),
+            timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
+            limits: &limits,
+            checkpoints,
+            is_guided: arguments.guided,
+            allows_incomplete: arguments.allow_incomplete,
+            out: &out,
+            extent: &extent,
+            sources: &items.sources(),
+        };
+        run_and_report(arguments, &items, &options, (&entries, &invalid_files), &mut printed)
+    })?;
+    Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// Runs the items that have no stored result. `printed` has the JSON lines of an attempt whose checkpoints were rejected.
+fn run_and_report(
+    arguments: &Sweep,
+    items: &Items<'_>,
+    options: &SweepOptions<'_>,
+    (entries, invalid_files): (&[corpus::Entry], &[String]),
+    printed: &mut Set<(Key, String)>,
+) -> Result<Status, CliError> {
+    let SweepOptions { out, extent, .. } = *options;
+    let mut freshness = Freshness::open(out)?;
     let (mut results, mut aggregate) = match arguments.guided {
         // Stored results lack the times of states, so a guided sweep continues from its corpus instead.
         true => (Results::open(&out.join(RESULTS), drop)?, Aggregate::default()),
-        false => resume(&out.join(RESULTS), &items, &extent, &invalid_files, &mut freshness)?,
+        false => resume(&out.join(RESULTS), items, extent, invalid_files, &mut freshness)?,
     };
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
     let finished_keys = aggregate.seen().clone();
-    let options = SweepOptions {
-        jobs: originals::jobs(arguments.jobs, &plans),
-        timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
-        limits: Limits::new(arguments.budget, arguments.fail_fast),
-        allows_incomplete: arguments.allow_incomplete,
-        out: &out,
-        extent: &extent,
-        sources: &items.sources(),
-    };
     let mut stdout = output::stdout();
     let mut lowest_seeds = LowestSeeds::default();
     let mut last_line: Option<Line> = None;
-    let mut store = |Finished { mut line, installed, coverage }| -> Result<(), CliError> {
+    let mut unconfirmed = Vec::new();
+    let mut store = |Finished { mut line, installed, coverage, rests_on_cache }| -> Result<(), CliError> {
         let scenario = line.position.map_or(0, |position| position.scenario);
         line.states = Some(lowest_seeds.add(scenario, line.seed(), &coverage));
         // Runs are not stored in the order in which they end.
         line.is_stopping = line.is_stopping.max(last_line.as_ref().and_then(|last| last.is_stopping));
-        line.invalid_files.clone_from(&invalid_files);
+        line.invalid_files = invalid_files.to_vec();
         line.installed = installed.map(|files| freshness.add(files)).transpose()?;
         results.append(&line)?;
-        if arguments.json {
+        unconfirmed.extend(rests_on_cache.then(|| Line { is_withdrawn: true, ..line.clone() }));
+        if arguments.json && (line.programs.is_none() || printed.insert((line.key, line.record.fingerprint.clone()))) {
             stdout.write_all(directory::record_line(&line.record, line.measures, &line.warnings)?.as_bytes())?;
         }
         aggregate.add(&line);
@@ -88,30 +110,36 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         Ok(())
     };
     interrupt::defer();
-    if arguments.guided {
-        guided::run_items(&items, &options, (corpus, entries), &mut store)?;
+    let ended = if arguments.guided {
+        guided::run_items(items, options, (arguments.corpus.as_deref(), entries.to_vec()), &mut store)
     } else {
         let (mut progress, mut failed) = (SweepProgress::new(items.len()), 0);
-        run_items(&items, &options, &finished_keys, &mut |done| {
+        let ended = run_items(items, options, &finished_keys, &mut |done| {
             failed += u64::from(done.as_ref().is_some_and(|done| done.line.signature().is_some()));
             done.map(&mut store).transpose()?;
             progress.step(failed);
             Ok(())
-        })?;
+        });
         progress.finish();
+        ended
+    };
+    if options.checkpoints.is_some_and(Checkpoints::must_repeat) {
+        unconfirmed.iter().try_for_each(|line| results.append(line))?;
+        return Ok(Status::Broken);
     }
+    ended?;
     // A scenario that is named twice runs once.
-    let total = items.len().min(extent::runs([&extent]));
+    let total = items.len().min(extent::runs([extent]));
     // If the budget ended between two runs, no line says so yet, and a merge would take the sweep for a killed one.
     let is_cut_short = (aggregate.seen().len() as u64) < total && options.limits.is_reached();
     if let Some(last) = last_line.filter(|last| is_cut_short && last.is_stopping == Some(false)) {
         results.append(&Line { is_stopping: Some(true), ..last })?;
     }
-    let invalid_runs = invalid.iter().map(|file| format!("the runs of {}, which is invalid", file.display()));
+    let invalid_runs = invalid_files.iter().map(|file| format!("the runs of {file}, which is invalid"));
     let report = Report {
         total,
         warnings: Vec::new(),
-        missing: missing_runs(arguments, &items, &aggregate, &options.limits).into_iter().chain(invalid_runs).collect(),
+        missing: missing_runs(arguments, items, &aggregate, options.limits).into_iter().chain(invalid_runs).collect(),
         reused: finished_keys.len() as u64,
         shard: arguments.shard.is_some(),
         allows_incomplete: arguments.allow_incomplete,
@@ -119,8 +147,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    let status = report.publish(&mut stdout, &aggregate)?;
-    Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+    report.publish(&mut stdout, &aggregate)
 }
 
 /// Describes the runs without which a sweep is incomplete. A budget may leave out seeds, but no scenario.
@@ -216,7 +243,7 @@ fn resume(
         false => Set::new(),
     };
     let mut aggregate = Aggregate::default();
-    let mut outdated = BTreeMap::new();
+    let (mut outdated, mut with_programs) = (BTreeMap::new(), BTreeMap::new());
     let mut last_line = None;
     let mut results = Results::open(path, |mut line| {
         if !keys.contains(&line.key) {
@@ -230,10 +257,12 @@ fn resume(
         }
         let Some(programs) = &line.programs else { return aggregate.add(&line) };
         match freshness.check(&programs.files, line.installed) {
-            Ok(()) => aggregate.add(&line),
+            _ if line.is_withdrawn => drop(with_programs.remove(&line.key)),
+            Ok(()) => _ = with_programs.entry(line.key).or_insert(line),
             Err(changed) => drop(outdated.insert(line.key, changed)),
         }
     })?;
+    with_programs.values().for_each(|line| aggregate.add(line));
     // The sweep may have nothing left to run, and a merge learns of invalid files only from a line.
     if let Some(last) = last_line.filter(|last| last.invalid_files != invalid_files) {
         results.append(&Line { invalid_files: invalid_files.to_vec(), ..last })?;
@@ -255,11 +284,16 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     // A shard whose job died left no file. The reports name it, and still show what the other shards found.
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
     // A sweep repeats the runs of a program that has changed, so the last result of each counts.
-    let mut with_programs = BTreeMap::new();
+    let (mut with_programs, mut withdrawn) = (BTreeMap::new(), BTreeSet::new());
     let mut versions = Versions::default();
     for file in &present {
         coverage.begin_file(file.display().to_string());
         crate::lines::read(file, |line: Line| {
+            if line.is_withdrawn {
+                withdrawn.insert(line.key);
+                with_programs.remove(&line.key);
+                return Ok(());
+            }
             coverage.add(&line);
             versions.add(&line);
             match line.programs {
@@ -275,6 +309,9 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     missing.iter().for_each(|missing| errln!("error: cannot read {missing}"));
     missing.extend(coverage.missing());
     missing.extend(mixed_versions(&with_programs));
+    withdrawn.retain(|key| !with_programs.contains_key(key));
+    let count = Some(withdrawn.len()).filter(|count| *count > 0);
+    missing.extend(count.map(|count| format!("runs whose checkpoints were rejected: {count}; repeat their sweep")));
     if missing.is_empty() {
         coverage.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     }

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use figures::text::counted;
 use runner::warnings::AllWarnings;
-use runner::{Pool, Worker, resume};
+use runner::{Checkpoints, Pool, Worker, resume};
 use scenario::{Plan, Scenario};
 use sim::{Checks, Conclusion};
 
@@ -30,6 +30,12 @@ pub struct Search<'a> {
     recovery_rows: Vec<(Row, Recording)>,
     /// See [`Recordings::cost`].
     cost: (f64, f64),
+}
+
+/// The workers of a round, and their cache.
+pub(super) struct Executor<'a> {
+    pub pool: &'a mut Pool,
+    pub checkpoints: Option<&'a Checkpoints>,
 }
 
 impl<'a> Search<'a> {
@@ -59,15 +65,40 @@ impl<'a> Search<'a> {
 
     /// Records the steps, and tries the cells of this shard.
     pub fn first_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
+        self.round(pool, journal, Search::try_recorded_steps)
+    }
+
+    /// Tries each step that no run without faults has.
+    pub fn second_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
+        self.round(pool, journal, Search::try_recovery_steps)
+    }
+
+    /// Runs a round with a cache of its own. If that is rejected, the round begins again.
+    fn round(
+        &mut self,
+        pool: &mut Pool,
+        journal: &mut Journal,
+        run: fn(&mut Self, &mut Executor<'_>, &mut Journal) -> Result<(), CliError>,
+    ) -> Result<(), CliError> {
+        let (options, before) =
+            (self.runs.options, (self.table.clone(), self.warnings.clone(), self.recovery_rows.clone()));
+        Checkpoints::scope(options.uses_checkpoints, |checkpoints| {
+            (self.table, self.warnings, self.recovery_rows) = before.clone();
+            let result = run(self, &mut Executor { pool, checkpoints }, journal);
+            journal.end_round(options.out, checkpoints.is_some_and(Checkpoints::must_repeat)).and(result)
+        })
+    }
+
+    fn try_recorded_steps(&mut self, executor: &mut Executor<'_>, journal: &mut Journal) -> Result<(), CliError> {
         let started = Instant::now();
-        let recordings = self.record(pool)?;
+        let recordings = self.record(executor)?;
         self.table.wall_seconds += started.elapsed().as_secs_f64();
         let Some(recordings) = recordings else { return Ok(()) };
         let (trials, (shard, shards)) = (self.add_rows(&recordings), self.runs.options.shard);
         let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
         self.table.left_to_other_shards = self.table.cells().count() - trials.len();
         self.cost = recordings.cost;
-        for (earlier, recovery) in self.fill(pool, journal, "failures at each step", &trials)? {
+        for (earlier, recovery) in self.fill(executor, journal, "failures at each step", &trials)? {
             for (kind, position) in recovery.rows() {
                 let label = format!("{}: {}", kind.service, kind.name);
                 let is_known = recordings.as_written.iter().any(|it| it.kind(&kind.service, &kind.name).is_some());
@@ -81,8 +112,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Tries each step that no run without faults has.
-    pub fn second_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
+    fn try_recovery_steps(&mut self, executor: &mut Executor<'_>, journal: &mut Journal) -> Result<(), CliError> {
         let (rows, mut trials) = (std::mem::take(&mut self.recovery_rows), Vec::new());
         for (row, recovery) in &rows {
             let (index, bases) = (self.table.rows.len(), std::slice::from_ref(recovery));
@@ -93,7 +123,7 @@ impl<'a> Search<'a> {
                 .extend(Failure::ALL.into_iter().filter(is_wanted).filter_map(|it| Trials::new(index, row, it, bases)));
             self.table.rows.push(row.clone());
         }
-        self.fill(pool, journal, "failures during a recovery", &trials).map(drop)
+        self.fill(executor, journal, "failures during a recovery", &trials).map(drop)
     }
 
     /// Adds the rows of the first round, and returns the trials of their cells.
@@ -115,19 +145,19 @@ impl<'a> Search<'a> {
     /// Fills the cells of these trials. Returns the trials that passed, each with its description.
     fn fill(
         &mut self,
-        pool: &mut Pool,
+        executor: &mut Executor<'_>,
         journal: &mut Journal,
         title: &str,
         trials: &[Trials<'_>],
     ) -> Result<Vec<(String, Recording)>, CliError> {
         let (started, mut passed) = (Instant::now(), Vec::new());
-        for (trials, result) in trials.iter().zip(self.resume_or_run(pool, journal, title, trials)?) {
+        for (trials, result) in trials.iter().zip(self.resume_or_run(executor, journal, title, trials)?) {
             let row = &mut self.table.rows[trials.row];
             row.cells.insert(trials.failure, result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone()));
             let Some(result) = result else { continue };
             self.table.checks.extend(result.checks.iter().cloned());
             self.warnings.merge(&result.warnings);
-            passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows }| {
+            passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows, .. }| {
                 let (plan, base) = trials.plans.get(trial)?;
                 Some((row.describe(trials.failure), Recording { plan: plan.clone(), load: base.load, steps, flows }))
             }));
@@ -139,7 +169,7 @@ impl<'a> Search<'a> {
     /// Returns the result of each cell that is stored, or that the limits let start.
     fn resume_or_run(
         &mut self,
-        pool: &mut Pool,
+        executor: &mut Executor<'_>,
         journal: &mut Journal,
         title: &str,
         trials: &[Trials<'_>],
@@ -160,7 +190,10 @@ impl<'a> Search<'a> {
         }
         let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
         progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
-        let run = |worker: &mut Worker, index: usize| runs.run_cell(worker, &trials[open[index]], keys[open[index]]);
+        let Executor { pool, checkpoints } = executor;
+        let run = |worker: &mut Worker, index: usize| {
+            runs.run_cell(worker, &trials[open[index]], keys[open[index]], *checkpoints)
+        };
         let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {
             progress.step();
             let Trials { row, failure, .. } = trials[open[index]];

@@ -35,6 +35,9 @@ pub struct CellResult {
     /// The key under which `installed_files` are stored.
     installed: Option<Key>,
     pub recoveries: Vec<Recovery>,
+    /// See [`runner::Report::rests_on_cache`].
+    #[serde(skip)]
+    pub rests_on_cache: bool,
 }
 
 /// A trial that passed.
@@ -42,15 +45,29 @@ pub struct CellResult {
 pub struct Recovery {
     /// The index among the cell's plans.
     pub trial: usize,
+    #[serde(default)]
+    pub fingerprint: String,
     pub steps: Vec<StepKind>,
     pub flows: Vec<FlowRecord>,
 }
 
 impl CellResult {
     pub fn new(key: Key) -> CellResult {
-        let (checks, fingerprint, warnings, files, installed_files, installed, recoveries) = Default::default();
+        let (checks, fingerprint, warnings, files, installed_files, installed, recoveries, rests_on_cache) =
+            Default::default();
         let cell = Cell { outcome: Outcome::Fine, ..Cell::NOT_TRIED };
-        CellResult { key, cell, checks, fingerprint, warnings, files, installed_files, installed, recoveries }
+        CellResult {
+            key,
+            cell,
+            checks,
+            fingerprint,
+            warnings,
+            files,
+            installed_files,
+            installed,
+            recoveries,
+            rests_on_cache,
+        }
     }
 }
 
@@ -59,13 +76,24 @@ impl CellResult {
 pub struct Journal {
     files: Option<(JsonLines<CellResult>, Freshness)>,
     stored: BTreeMap<Key, CellResult>,
+    /// The cells of the current round that rest on the cache.
+    unconfirmed: Vec<Key>,
 }
 
 impl Journal {
     pub fn open(folder: &Path) -> Result<Journal, CliError> {
         let mut stored = BTreeMap::new();
         let file = JsonLines::open(&folder.join(FILE), |result: CellResult| drop(stored.insert(result.key, result)))?;
-        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored })
+        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored, unconfirmed: Vec::new() })
+    }
+
+    /// Ends a round. With `is_rejected`, withdraws its cells that rest on the cache, and offers the others for reuse.
+    pub(super) fn end_round(&mut self, folder: &Path, is_rejected: bool) -> Result<(), CliError> {
+        let unconfirmed = std::mem::take(&mut self.unconfirmed);
+        let Some((file, _)) = self.files.as_mut().filter(|_| is_rejected) else { return Ok(()) };
+        // The last result of a cell counts, and one without files is never reused.
+        unconfirmed.into_iter().try_for_each(|key| file.append(&CellResult::new(key)))?;
+        Journal::open(folder).map(|reopened| *self = reopened)
     }
 
     /// Removes a stored cell, and returns it if its files are unchanged and its failing run is still saved.
@@ -88,6 +116,7 @@ impl Journal {
             return Ok(());
         };
         result.installed = Some(freshness.add(installed)?);
+        self.unconfirmed.extend(result.rests_on_cache.then_some(result.key));
         file.append(result)
     }
 }

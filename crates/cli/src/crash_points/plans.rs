@@ -12,6 +12,8 @@ const BACKLOG: u32 = 20;
 const RECORDING: Duration = Duration::from_secs(35);
 /// The time after which a killed or stopped service starts again.
 pub const RESTART: Duration = Duration::from_secs(1);
+/// The period of the times at which services start again, so that trials share their boots.
+const RESTART_GRID: Duration = Duration::from_secs(2);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
 /// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
@@ -58,6 +60,7 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     (plan.faults, plan.fault_steps, plan.reseeds, plan.notes, plan.buggify) = Default::default();
     plan.original.upgrades.clear();
     (plan.programs_start, plan.inputs_start, plan.inputs_stop) = (None, None, None);
+    (plan.restart_grid, plan.warmups) = (plan.restart_grid.or(Some(RESTART_GRID)), None);
     (plan.bursts, plan.control, plan.core, plan.ends_early) = (Default::default(), Default::default(), Core::All, true);
     (plan.expect.sometimes, plan.expect.violation) = Default::default();
     plan.expect

@@ -1,13 +1,14 @@
 //! Runs a scenario without faults to record its steps, and finds the reasons why trials would prove nothing.
 
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 
 use runner::warnings::AllWarnings;
-use runner::{Pool, Worker};
+use runner::{Reached, Worker};
 use scenario::{Duration, Plan};
 use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
 
-use super::explore::Search;
+use super::explore::{Executor, Search};
 use super::failure::Failure;
 use super::faults::is_delivery;
 use super::plans::{self, Load};
@@ -34,11 +35,11 @@ pub struct Recordings {
 
 impl Search<'_> {
     /// Runs the plans without faults. Returns `None` if the table has an obstacle instead, or a signal has arrived.
-    pub(super) fn record(&mut self, pool: &mut Pool) -> Result<Option<Recordings>, CliError> {
+    pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<Recordings>, CliError> {
         let single = plans::without_faults(&self.runs.plan);
         let mut jobs = with_loads(single.clone());
         jobs.push((single.clone(), Load::Single));
-        let Some(mut runs) = self.run_all(pool, &jobs, "no-fault")? else { return Ok(None) };
+        let Some(mut runs) = self.run_all(executor, &jobs, "no-fault")? else { return Ok(None) };
         let (repeated, table) = (runs.pop().expect("the first plan was run twice"), &mut self.table);
         table.fingerprint = runs[0].report.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
@@ -67,7 +68,7 @@ impl Search<'_> {
             |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
         for service in single.programs.iter().map(|program| &program.service).filter(|it| filter.has_service(it)) {
             if is_needed(Failure::applies_to_start) {
-                let restart = self.record_restart(pool, &recordings.as_written[0], service)?;
+                let restart = self.record_restart(executor, &recordings.as_written[0], service)?;
                 recordings.with_restart.extend(restart.map(|it| (service.clone(), it)));
             }
             let kinds = recordings.as_written.iter().flat_map(|it| &it.steps).filter(|kind| kind.service == *service);
@@ -80,7 +81,7 @@ impl Search<'_> {
                 if roles.contains(&StepRole::Sync) {
                     let reason = "it keeps its state in files, which another instance would not have";
                     self.table.not_tried.push(format!("a second instance of {service}: {reason}"));
-                } else if let Some(passed) = self.record_two_instances(pool, plan, service)? {
+                } else if let Some(passed) = self.record_two_instances(executor, plan, service)? {
                     recordings.with_second_instance.insert(service.clone(), passed);
                 }
             }
@@ -91,12 +92,12 @@ impl Search<'_> {
     /// Returns `None` unless the runs pass.
     fn record_two_instances(
         &mut self,
-        pool: &mut Pool,
+        executor: &mut Executor<'_>,
         plan: Plan,
         service: &str,
     ) -> Result<Option<Vec<Recording>>, CliError> {
         let jobs = with_loads(plan);
-        let Some(runs) = self.run_all(pool, &jobs, &format!("no-fault-two-{service}"))? else { return Ok(None) };
+        let Some(runs) = self.run_all(executor, &jobs, &format!("no-fault-two-{service}"))? else { return Ok(None) };
         let problem = format!("two instances of {service} do not pass even without a fault");
         let has_passed =
             self.require_pass(&runs, format!("two instances of {service}"), &problem, &single_instance_help(service));
@@ -109,7 +110,7 @@ impl Search<'_> {
     /// Returns `None` for a service that reads from no broker, or whose run does not pass.
     fn record_restart(
         &mut self,
-        pool: &mut Pool,
+        executor: &mut Executor<'_>,
         base: &Recording,
         service: &str,
     ) -> Result<Option<Recording>, CliError> {
@@ -120,7 +121,7 @@ impl Search<'_> {
         };
         let at = Duration::from_millis(input.at_ns / 1_000_000).plus(plans::RESTART);
         let jobs = vec![(plans::with_restart(&base.plan, service, at), Load::Single)];
-        let Some(runs) = self.run_all(pool, &jobs, &format!("restart-{service}"))? else { return Ok(None) };
+        let Some(runs) = self.run_all(executor, &jobs, &format!("restart-{service}"))? else { return Ok(None) };
         let problem = format!("{service} does not pass a restart between two inputs");
         let has_passed = self.require_pass(
             &runs,
@@ -147,9 +148,16 @@ impl Search<'_> {
     }
 
     /// Returns `None` if a signal has arrived.
-    fn run_all(&mut self, pool: &mut Pool, jobs: &[(Plan, Load)], name: &str) -> Result<Option<Vec<Run>>, CliError> {
+    fn run_all(
+        &mut self,
+        executor: &mut Executor<'_>,
+        jobs: &[(Plan, Load)],
+        name: &str,
+    ) -> Result<Option<Vec<Run>>, CliError> {
         let mut progress = BatchProgress::new("runs");
         progress.start(&format!("{}: recording the steps", self.table.scenario), jobs.len() as u64);
+        let (Executor { pool, checkpoints }, progress) = (executor, Mutex::new(progress));
+        let progress = || progress.lock().expect("the lock is not poisoned");
         let run = |worker: &mut Worker, (index, (plan, load)): &(usize, &(Plan, Load))| {
             let label = match (load, index) {
                 (Load::Backlog, _) => "-backlog",
@@ -157,10 +165,13 @@ impl Search<'_> {
                 (Load::Single, 0) => "",
                 (Load::Single, _) => "-again",
             };
-            self.runs.run(worker, plan, &format!("{name}{label}"))
+            // With the cache, a repeated run would be compared with its own tape.
+            let checkpoints = checkpoints.filter(|_| *load != Load::Single || *index == 0);
+            let on_progress = &mut |reached: Reached| progress().show(reached.starting);
+            self.runs.run(worker, plan, &format!("{name}{label}"), checkpoints, on_progress)
         };
-        let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress.step());
-        progress.finish();
+        let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress().step());
+        progress().finish();
         runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
         Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
     }

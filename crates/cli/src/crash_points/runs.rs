@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use runner::resume::Key;
 use runner::warnings::AllWarnings;
-use runner::{Job, Limits, Report, Worker};
+use runner::{Checkpoints, Job, Limits, Reached, Report, Worker};
 use scenario::Plan;
 use sim::{Conclusion, RunRecord};
 use strings::fnv;
@@ -33,6 +33,7 @@ pub struct Options<'a> {
     pub filter: Filter,
     /// Whether the expected cost and each new failure are printed while the trials run.
     pub is_verbose: bool,
+    pub uses_checkpoints: bool,
     /// I and N of `--shard I/N`.
     pub shard: (usize, usize),
     /// The folder for the directories of failing runs.
@@ -95,14 +96,29 @@ pub struct Runs<'a> {
 
 impl Runs<'_> {
     /// Runs a plan that may end early. A failure counts only if it also shows with all of settle, since a service may have been
-    /// waiting before a retry. That second run is saved, in a folder whose name ends with `label`.
-    pub fn run(&self, worker: &mut Worker, plan: &Plan, label: &str) -> Result<Run, CliError> {
+    /// waiting before a retry. That second run begins at the start, and is saved in a folder whose name ends with `label`.
+    pub fn run(
+        &self,
+        worker: &mut Worker,
+        plan: &Plan,
+        label: &str,
+        checkpoints: Option<&Checkpoints>,
+        on_progress: &mut dyn FnMut(Reached),
+    ) -> Result<Run, CliError> {
         let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
         let full = Plan { ends_early: false, ..plan.clone() };
         let location = location.labelled(label).or_with_suffix(self.options.out, &full.to_toml());
         let again = format!("odradek replay {}", shell_quote(&location.directory.display().to_string()));
-        let mut job = Job { variant: self.variant, again, ..Job::new(plan, self.options.timeout) };
-        let mut run = |job: &Job<'_>| worker.run(job).inspect(|_| _ = self.count.fetch_add(1, Ordering::Relaxed));
+        let mut job = Job {
+            variant: self.variant,
+            again,
+            checkpoints,
+            repeats_failure: true,
+            ..Job::new(plan, self.options.timeout)
+        };
+        let mut run = |job: &Job<'_>| {
+            worker.run_with_progress(job, on_progress).inspect(|_| _ = self.count.fetch_add(1, Ordering::Relaxed))
+        };
         let mut report = run(&job)?;
         if report.record.conclusion() != Conclusion::Pass {
             let draft = Draft::for_plan(&location.directory, &full.to_toml())?;
@@ -120,10 +136,17 @@ impl Runs<'_> {
     }
 
     /// Runs the plans of a cell up to the first that fails.
-    pub fn run_cell(&self, worker: &mut Worker, trials: &Trials<'_>, key: Key) -> Result<CellResult, CliError> {
+    pub fn run_cell(
+        &self,
+        worker: &mut Worker,
+        trials: &Trials<'_>,
+        key: Key,
+        checkpoints: Option<&Checkpoints>,
+    ) -> Result<CellResult, CliError> {
         let mut result = CellResult::new(key);
         for (trial, (plan, base)) in trials.plans.iter().enumerate() {
-            let Run { report, directory } = self.run(worker, plan, &trials.label)?;
+            let Run { report, directory } = self.run(worker, plan, &trials.label, checkpoints, &mut drop)?;
+            result.rests_on_cache |= report.rests_on_cache;
             result.warnings.merge(&AllWarnings::of(&report));
             let Report { record, programs, .. } = report;
             let (mut steps, summary, installed) =
@@ -136,7 +159,12 @@ impl Runs<'_> {
                     // A second round needs only the new steps. Its faults could delay a first start beyond that of the inputs.
                     steps
                         .retain(|kind| plan.programs_start.is_none() && base.kind(&kind.service, &kind.name).is_none());
-                    result.recoveries.push(Recovery { trial, steps, flows: record.flows });
+                    result.recoveries.push(Recovery {
+                        trial,
+                        fingerprint: record.fingerprint,
+                        steps,
+                        flows: record.flows,
+                    });
                     if result.cell.was_tried() {
                         result.cell.outcome = result.cell.outcome.max(outcome);
                     }

@@ -294,6 +294,7 @@ mod tests {
             guided: None,
             is_stopping: None,
             invalid_files: Vec::new(),
+            is_withdrawn: false,
             warnings: Vec::new(),
             same: Some(seed != 5),
             record,

@@ -20,7 +20,7 @@ use crate::output;
 pub const CORPUS: &str = "corpus";
 
 /// The content of one file.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Entry {
     /// `SCENARIO` or `SCENARIO/VARIANT`, as in the sweep's summary.
     pub scenario: String,

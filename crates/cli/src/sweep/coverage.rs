@@ -240,6 +240,7 @@ mod tests {
                     guided: None,
                     is_stopping: with_positions.then_some(true),
                     invalid_files: Vec::new(),
+                    is_withdrawn: false,
                     warnings: Vec::new(),
                     same: None,
                     record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },

@@ -72,6 +72,9 @@ pub struct Line {
     /// The files, warnings and last lines of the programs, if the plan has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub programs: Option<ProgramSummary>,
+    /// Whether this line takes back the earlier results with its key, because their checkpoints were rejected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_withdrawn: bool,
     /// The key of the installed files that the programs have read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub installed: Option<Key>,

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use runner::{COMMIT, Job, Limits, Pool, Worker};
+use runner::{COMMIT, Checkpoints, Job, Limits, Pool, Worker};
 use scenario::Plan;
 use sim::Verdict;
 use sorted::{Map, Set};
@@ -27,7 +27,10 @@ pub struct SweepOptions<'a> {
     pub jobs: usize,
     /// The maximum wall time of one run.
     pub timeout: Duration,
-    pub limits: Limits,
+    pub limits: &'a Limits,
+    /// The cache for the plans that share a warm-up.
+    pub checkpoints: Option<&'a Checkpoints>,
+    pub is_guided: bool,
     pub allows_incomplete: bool,
     /// The folder for the directories of failing runs.
     pub out: &'a Path,
@@ -45,6 +48,8 @@ pub struct Finished {
     pub installed: Option<programs::files::Hashes>,
     /// Empty if the run broke.
     pub coverage: sim::Coverage,
+    /// See [`runner::Report::rests_on_cache`].
+    pub rests_on_cache: bool,
 }
 
 /// Runs the items that are not in `finished_keys`. Passes each result to `on_result` as it finishes, and `None` for
@@ -63,7 +68,7 @@ pub fn run_items(
             !finished_keys.is_empty() && finished_keys.contains(&Key::of_plan(plan.clone(), item.scenario.variant()));
         (!is_finished).then(|| runs.run(worker, &item, &plan)).transpose()
     };
-    Pool::new(Some(options.jobs)).for_each(items.len() as usize, &options.limits, run, |_, result| on_result(result))
+    Pool::new(Some(options.jobs)).for_each(items.len() as usize, options.limits, run, |_, result| on_result(result))
 }
 
 /// Chooses the runs of one sweep that are repeated and saved. All threads share it.
@@ -83,8 +88,13 @@ impl<'a> SweepRuns<'a> {
     pub fn run(&self, worker: &mut Worker, item: &Item<'_>, plan: &Plan) -> Result<Finished, CliError> {
         let SweepOptions { timeout, limits, out, extent, sources, .. } = self.options;
         let (source, name_is_taken) = &sources[item.position.scenario];
-        let job =
-            Job { has_coverage: true, again: item.again.clone(), ..Job::of_scenario(item.scenario, plan, *timeout) };
+        let checkpoints = self.options.checkpoints.filter(|_| self.options.is_guided || plan.warmups.is_some());
+        let job = Job {
+            has_coverage: true,
+            again: item.again.clone(),
+            checkpoints,
+            ..Job::of_scenario(item.scenario, plan, *timeout)
+        };
         let mut report = worker.run(&job)?;
         if report.fails_at_start() && limits.stop() {
             errln!("note: {} fails regardless of faults, so no further seed is started", programs::subject(plan));
@@ -122,10 +132,16 @@ impl<'a> SweepRuns<'a> {
             guided: None,
             is_stopping: Some(limits.is_reached()),
             invalid_files: Vec::new(),
+            is_withdrawn: false,
             warnings: report.warnings,
             record: report.record,
         };
-        Ok(Finished { line, installed, coverage: report.coverage.unwrap_or_default() })
+        Ok(Finished {
+            line,
+            installed,
+            coverage: report.coverage.unwrap_or_default(),
+            rests_on_cache: report.rests_on_cache,
+        })
     }
 
     /// Counts a failure, and returns the number of runs that have shown its signature.

@@ -92,6 +92,10 @@ pub struct Plan {
     pub inputs_start: Option<crate::Duration>,
     /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
     pub programs_start: Option<crate::Duration>,
+    /// The period at whose multiples the programs that faults start begin, so that similar runs share their boots.
+    pub restart_grid: Option<crate::Duration>,
+    /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
+    pub warmups: Option<u32>,
     /// The value of `phases.extension`; see [`Plan::max_extension`].
     pub extension: Option<crate::Duration>,
     /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
@@ -156,6 +160,17 @@ impl Plan {
     #[doc(hidden)]
     pub fn start_of_programs(&self) -> crate::Duration {
         self.programs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+    }
+
+    /// The seed of the warm-up and of the inputs' content. With `warmups`, the plan's own seeds take over at the start of chaos.
+    pub fn warmup_seed(&self) -> u64 {
+        self.warmup_seed_of(self.seed)
+    }
+
+    /// The [`Plan::warmup_seed`] that this plan would have with another seed.
+    #[doc(hidden)]
+    pub fn warmup_seed_of(&self, seed: u64) -> u64 {
+        self.warmups.map_or(seed, |count| seed % u64::from(count))
     }
 
     /// The time by which each half of settle may get longer, if an application has not recovered yet.

@@ -56,6 +56,8 @@ pub(crate) fn plan(plan: &Plan) -> String {
     out.optional("programs_start", plan.programs_start.map(quoted));
     out.optional("inputs_start", plan.inputs_start.map(quoted));
     out.optional("inputs_stop", plan.inputs_stop.map(quoted));
+    out.optional("restart_grid", plan.restart_grid.map(quoted));
+    out.optional("warmups", plan.warmups);
     out.optional("extension", plan.extension.filter(|_| plan.has_application()).map(quoted));
     plan.faults.iter().for_each(|fault| out.fault(plan, fault));
     for reseed in &plan.reseeds {

@@ -253,11 +253,13 @@ impl Scenario {
             crate::chaos::draw_core(&mut plan);
             return Ok(plan);
         };
-        let drawn = crate::chaos::draw_settings(chaos, seed);
+        // Settings apply in the warm-up too.
+        let warmup_seed = self.draft.warmup_seed_of(seed);
+        let drawn = crate::chaos::draw_settings(chaos, warmup_seed);
         let mut varied = self.draft_with(&drawn)?;
         if !chaos.swarm.is_empty() {
             let scenario = Effective::new(&self.draft.origin.file, &self.source, &drawn);
-            varied = crate::chaos::swarm::draw_swarm(chaos, seed, scenario, varied);
+            varied = crate::chaos::swarm::draw_swarm(chaos, warmup_seed, scenario, varied);
         }
         let mut plan = Plan { seed, schedule_seed, ..varied };
         self.source.locate_programs(&mut plan);

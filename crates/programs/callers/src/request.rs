@@ -75,7 +75,7 @@ pub fn identity(plan: &Plan, node: Name, call: u64) -> Option<Bytes> {
     let caller = plan.caller(service_of(node))?;
     let mut url = caller.parse_url(plan).ok()?;
     url.host = caller.target(plan)?.name;
-    let bytes = |call| Request::new(caller, &url, &Placeholders::new(plan.seed, node.as_str(), call, 0)).bytes;
+    let bytes = |call| Request::new(caller, &url, &Placeholders::new(plan.warmup_seed(), node.as_str(), call, 0)).bytes;
     Some(bytes(call)).filter(|own| *own != bytes(call + 1))
 }
 

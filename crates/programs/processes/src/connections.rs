@@ -149,6 +149,15 @@ impl Connections {
         std::mem::take(&mut self.shared.inputs)
     }
 
+    /// Orders the waiting events by their connections, so that the order of their arrivals does not matter.
+    pub fn sort_inputs(&mut self) {
+        self.shared.inputs.sort_by_key(|input| match input {
+            Input::Connected(id) | Input::PeerClosed(id) | Input::Reset(id) => Some(*id),
+            Input::ConnectFailed(id, _) | Input::Received(id, _) | Input::Taken(id, _) => Some(*id),
+            _ => None,
+        });
+    }
+
     /// Queues an input that does not come from a connection.
     pub fn add_input(&mut self, input: Input, cause: EventId) {
         self.shared.inputs.push(input);

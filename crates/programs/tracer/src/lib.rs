@@ -20,13 +20,13 @@ pub use device::{Device, Keep, Losses};
 pub use error::Error;
 pub use file_server::{FileRequest, FileResponse, FileServer};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub use linux::{Overlay, Program};
+pub use linux::{Cache, Overlay, Program};
 pub use types::{
-    Access, Action, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output, SocketReport,
-    SocketTimeouts, Step, Stream, Watcher,
+    Access, Action, CacheUsage, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output,
+    SocketReport, SocketTimeouts, Step, Stream, Watcher,
 };
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-pub use unsupported::{Overlay, Program};
+pub use unsupported::{Cache, Overlay, Program};
 
 /// The path at which a program sees [`Options::dir`].
 pub const WORKING_DIRECTORY: &str = "/odradek-work";

@@ -5,8 +5,10 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 /// Describes the program to start.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Options {
     /// The program and its arguments. A name without a slash is looked up in the `PATH` of `env`, and any other in `dir`.
     pub command: Vec<OsString>,
@@ -26,7 +28,7 @@ pub struct Options {
 }
 
 /// A reading of the caller's clocks.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Clock {
     /// The monotonic time, in nanoseconds.
     pub now_ns: u64,
@@ -35,11 +37,11 @@ pub struct Clock {
 }
 
 /// Identifies one of a program's connections. Ids are not reused.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct ConnectionId(pub u32);
 
 /// The reason why a connection attempt failed.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ConnectError {
     /// `ECONNREFUSED`.
     Refused,
@@ -48,7 +50,7 @@ pub enum ConnectError {
 }
 
 /// An event for the program. One for a connection that the program has closed is ignored.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Input {
     /// The attempt of an [`Output::Connect`] succeeded.
     Connected(ConnectionId),
@@ -69,7 +71,7 @@ pub enum Input {
 }
 
 /// A TCP port on which a program listens.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListeningPort {
     /// The port's number.
@@ -81,7 +83,7 @@ pub struct ListeningPort {
 }
 
 /// The options with which a program detects that the peer of a connection is dead.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SocketTimeouts {
     /// `TCP_KEEPIDLE`, or `None` without `SO_KEEPALIVE`.
@@ -95,7 +97,7 @@ pub struct SocketTimeouts {
 }
 
 /// The state of a program's sockets after a step.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SocketReport {
     /// The ports on which the program listens, each once.
@@ -110,7 +112,7 @@ pub struct SocketReport {
 }
 
 /// One of the two output streams.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Stream {
     /// Standard output.
     Stdout,
@@ -119,7 +121,7 @@ pub enum Stream {
 }
 
 /// An action of the program.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Output {
     /// The program wrote to an output stream. The bytes need not be whole lines.
     Printed(Stream, Vec<u8>),
@@ -153,7 +155,7 @@ pub enum Output {
 }
 
 /// The way in which a run depends on a path of the host.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Access {
     /// The path was looked up, and may not exist.
@@ -167,7 +169,7 @@ pub enum Access {
 }
 
 /// An action that [`Program::run_watched`](crate::Program::run_watched) reports as it happens.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Action {
     /// An output that [`Step::outputs`] would have had.
@@ -180,7 +182,7 @@ pub enum Action {
 pub type Watcher<'a> = &'a mut dyn FnMut(Action) -> std::ops::ControlFlow<()>;
 
 /// The way in which a process ended.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Exit {
     /// The process exited with this status.
     Status(i32),
@@ -198,7 +200,7 @@ impl fmt::Display for Exit {
 }
 
 /// The condition on which the program continues after a [`Step`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Next {
     /// At this monotonic time in nanoseconds, or at an earlier [`Input`].
     At(u64),
@@ -209,7 +211,7 @@ pub enum Next {
 }
 
 /// The result of running a program until all its threads wait, or for about 1 ms of simulated time.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Step {
     /// The program's actions, in order.
     pub outputs: Vec<Output>,
@@ -217,4 +219,20 @@ pub struct Step {
     pub until_ns: u64,
     /// The condition on which the program continues.
     pub next: Next,
+}
+
+/// The use that programs have made of a [`Cache`](crate::Cache).
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CacheUsage {
+    /// The number of steps and other requests to which a tape has responded.
+    pub replayed: u64,
+    /// The number of checkpoints that were restored.
+    pub restored: u64,
+    /// The number of checkpoints that were saved.
+    pub saved: u64,
+    /// The latest reason why a checkpoint or a tape was not saved, which costs only time.
+    pub refusal: Option<String>,
+    /// The reason why the programs' runs must be discarded, and the cache must not be used again.
+    pub mismatch: Option<String>,
 }

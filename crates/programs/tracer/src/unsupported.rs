@@ -6,6 +6,21 @@ use std::path::{Path, PathBuf};
 
 use crate::{Clock, ConnectionId, Error, Input, Options, Output, SocketReport, Step};
 
+/// Tapes and checkpoints, of which this system has none.
+#[derive(Clone)]
+pub struct Cache;
+
+#[allow(missing_docs)]
+impl Cache {
+    pub fn new(_: &Path, _: u64) -> Cache {
+        Cache
+    }
+
+    pub fn take_usage(&self) -> crate::CacheUsage {
+        crate::CacheUsage::default()
+    }
+}
+
 /// The files of one machine. This system cannot create an overlay, so only `new` can be called.
 #[derive(Clone)]
 pub struct Overlay(Infallible);
@@ -14,6 +29,14 @@ pub struct Overlay(Infallible);
 impl Overlay {
     pub fn new(_: &Path, _: &Path, _: impl Fn(&Path, bool) -> bool + 'static) -> io::Result<Overlay> {
         Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub fn with_cache(self, _: Cache) -> Overlay {
+        self
+    }
+
+    pub fn set_recording(&self, _: bool) {
+        match self.0 {}
     }
 
     pub fn make_private(&self, _: &Path) -> io::Result<()> {

@@ -71,6 +71,7 @@ impl RunData {
 pub async fn run_phases(run: RunContext, progress: Progress, mode: JudgeMode) -> Option<RunData> {
     let mut context = Context::default();
     run.components.iter().for_each(|component| component.extend_context(&run, &mut context));
+    run.state.programs.progress.replace(progress.clone());
     let judge = Judge::new(&run, context, progress, mode);
     judge.start();
     let run_data = tokio::select! {
@@ -104,6 +105,9 @@ async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) ->
     start_components(run, judge, begin(world, Phase::Warmup)).await;
 
     world.sleep_until(plan.phases.chaos_starts().nanos()).await;
+    if plan.warmups.is_some() {
+        world.reseed(plan.seed.rotate_left(32) ^ plan.schedule_seed);
+    }
     injector.start(begin(world, Phase::Chaos));
     if plan.inputs_stop.is_some() {
         let run = run.clone();

@@ -7,6 +7,8 @@ use scenario::{Plan, Scenario};
 use sim::RunWarning;
 use trace::Mode;
 
+use crate::Checkpoints;
+
 /// A plan to run.
 #[derive(Clone)]
 pub struct Job<'a> {
@@ -28,13 +30,30 @@ pub struct Job<'a> {
     pub again: String,
     /// A warning that follows from the scenario, which the worker does not have.
     pub warning: Option<RunWarning>,
+    /// The cache that the run may use.
+    pub checkpoints: Option<&'a Checkpoints>,
+    /// Whether the caller repeats a run that fails with the cache, before it reports the failure.
+    pub repeats_failure: bool,
 }
 
 impl<'a> Job<'a> {
     /// A run without a trace.
     pub fn new(plan: &'a Plan, timeout: Duration) -> Job<'a> {
-        let (trace_file, variant, is_measured, has_coverage, again, warning) = Default::default();
-        Job { plan, timeout, trace: Mode::None, trace_file, variant, is_measured, has_coverage, again, warning }
+        let (trace_file, variant, is_measured, has_coverage, again, warning, checkpoints, repeats_failure) =
+            Default::default();
+        Job {
+            plan,
+            timeout,
+            trace: Mode::None,
+            trace_file,
+            variant,
+            is_measured,
+            has_coverage,
+            again,
+            warning,
+            checkpoints,
+            repeats_failure,
+        }
     }
 
     /// Like [`Job::new`], for a plan of `scenario`. A named variant is measured if others of its file run on other systems.
@@ -47,8 +66,13 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// The same run with a full trace.
+    /// The same run from the start.
+    pub fn uncached(&self) -> Job<'a> {
+        Job { checkpoints: None, ..self.clone() }
+    }
+
+    /// The same run from the start, with a full trace.
     pub fn traced(&self, file: PathBuf) -> Job<'a> {
-        Job { trace: Mode::Full, trace_file: Some(file), has_coverage: false, ..self.clone() }
+        Job { trace: Mode::Full, trace_file: Some(file), has_coverage: false, ..self.uncached() }
     }
 }

@@ -16,6 +16,7 @@ macro_rules! errln {
     }};
 }
 
+mod checkpoints;
 pub mod cpu;
 pub mod directory;
 pub mod error;
@@ -34,11 +35,12 @@ pub mod trace_spool;
 pub mod warnings;
 pub mod worker;
 
+pub use checkpoints::Checkpoints;
 pub use job::Job;
 pub use pool::{Limits, Pool};
 pub use report::Report;
 pub use status::Status;
-pub use worker::{Worker, WorkerError};
+pub use worker::{Reached, Worker, WorkerError};
 
 /// The commit this program was built from.
 pub const COMMIT: &str = env!("ODRADEK_COMMIT");

@@ -22,6 +22,11 @@ const MIN_ORIGINAL_NODE_BYTES: u64 = 100 << 20;
 static RESIDENT_LIMIT: LazyLock<Option<(u64, &str)>> =
     LazyLock::new(|| resident_limit(&|path| String::from_utf8(peek(path, TEXT_LIMIT)?).ok()));
 
+/// The bytes of memory and swap that this process can get. `None` outside Linux.
+pub(crate) fn limit() -> Option<u64> {
+    RESIDENT_LIMIT.map(|(bytes, _)| bytes)
+}
+
 /// The number of runs of a plan on an original for which there is memory, and at least 1. `None` for any other plan.
 pub fn originals_that_fit(plan: &Plan) -> Option<usize> {
     let runs = RESIDENT_LIMIT.as_ref()?.0.checked_div(original_nodes(plan) * ORIGINAL_NODE_BYTES)?;

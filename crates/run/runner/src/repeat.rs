@@ -7,7 +7,10 @@ use crate::{Job, Report, Worker};
 impl Worker {
     /// Runs the job of `report` again, and sets [`Report::same`].
     pub fn recheck(&mut self, job: &Job<'_>, report: &mut Report) -> Result<(), CliError> {
-        let again = self.run(&Job { has_coverage: false, ..job.clone() })?;
+        if report.rests_on_cache {
+            *report = self.confirm(job, Some(&report.record.fingerprint), &mut |_| ())?;
+        }
+        let again = self.run(&Job { has_coverage: false, ..job.uncached() })?;
         report.same = Some(again.record.fingerprint == report.record.fingerprint);
         Ok(())
     }

@@ -56,6 +56,9 @@ pub struct Report {
     /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
     #[serde(skip)]
     pub same: Option<bool>,
+    /// Whether the run used tapes, and no run from the start has confirmed it.
+    #[serde(skip)]
+    pub rests_on_cache: bool,
 }
 
 impl Report {
@@ -84,6 +87,7 @@ impl Report {
             cpu_seconds: 0.0,
             error: None,
             same: None,
+            rests_on_cache: false,
         }
     }
 

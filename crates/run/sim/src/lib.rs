@@ -21,6 +21,14 @@ pub mod sabotage {
     pub use harness::sabotage::{DROP_RECORDS, HANG_CONSUMERS, SILENCE_PRODUCERS};
 }
 
+/// The tapes and checkpoints with which runs skip the work of their programs.
+#[doc(hidden)]
+pub mod cache {
+    pub use harness::program::{Cache, CacheUsage, Root};
+
+    pub use crate::run::run_plan_cached;
+}
+
 pub use assemble::{first_mark, tables};
 #[allow(deprecated)]
 pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
@@ -38,7 +46,6 @@ pub use harness::outcome::{
 };
 pub use harness::program::steps::{Occurrence, Role as StepRole, StepKind};
 pub use harness::program::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
-#[doc(hidden)]
 #[doc(hidden)]
 pub use harness::program::{inherited_variables, path_state, remove_folders_and_exit};
 pub use harness::progress::Progress;

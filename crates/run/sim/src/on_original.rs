@@ -27,7 +27,7 @@ pub(crate) fn prepare(plan: &Plan) -> Result<Option<Prepared>, RunError> {
 /// Runs a plan that only exercises a release.
 fn train(plan: &Plan, new: NewOriginal) -> Result<(), String> {
     let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
-    let run_data = simulate(plan, Some(&new), &options, &UserServices::default(), Extras::default(), None);
+    let run_data = simulate(plan, Some(&new), &options, &UserServices::default(), Extras::default(), None, None);
     let record = conclude(plan, &options, run_data.map_err(|error| error.to_string())?).record;
     let error = record.checks.decisive().filter(|_| record.verdict == Verdict::Error);
     error.map_or(Ok(()), |check| Err(check.reason.clone()))

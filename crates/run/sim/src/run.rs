@@ -12,7 +12,7 @@ use harness::measures::{Measures, Meter};
 use harness::options::{Extras, RunOptions};
 use harness::outcome::Outcome;
 use harness::phases::{RunData, run_phases};
-use harness::program::{self, ProgramLog};
+use harness::program::{self, Cache, ProgramLog};
 use harness::run_state::RunContext;
 use harness::user_services::UserServices;
 use harness::warnings::Warning;
@@ -93,7 +93,7 @@ pub fn run_plan_with_warnings(
         return Err(RunError::NeedsKafka(service.clone()));
     }
     let DetailedOutcome { outcome, warnings, .. } =
-        run_detailed(plan, options, user_services, Extras::default(), None)?;
+        run_detailed(plan, options, user_services, Extras::default(), None, None)?;
     Ok((outcome, warnings))
 }
 
@@ -133,7 +133,21 @@ pub fn run_plan_streamed(
     extras: Extras,
     sink: Option<EventSink>,
 ) -> Result<DetailedOutcome, RunError> {
-    run_detailed(plan, options, &UserServices::default(), extras, sink)
+    run_plan_cached(plan, options, extras, sink, None)
+}
+
+/// Like [`run_plan_streamed`]. With a `cache`, the result is valid only unless its usage reports a mismatch.
+///
+/// # Errors
+/// As [`run_plan`].
+pub fn run_plan_cached(
+    plan: &Plan,
+    options: &RunOptions,
+    extras: Extras,
+    sink: Option<EventSink>,
+    cache: Option<&Cache>,
+) -> Result<DetailedOutcome, RunError> {
+    run_detailed(plan, options, &UserServices::default(), extras, sink, cache)
 }
 
 fn run_detailed(
@@ -142,11 +156,13 @@ fn run_detailed(
     user_services: &UserServices,
     extras: Extras,
     sink: Option<EventSink>,
+    cache: Option<&Cache>,
 ) -> Result<DetailedOutcome, RunError> {
     program::check_plan(plan, user_services).map_err(RunError::Program)?;
     let original = crate::on_original::prepare(plan)?;
     let (written, plan) = (plan, original.as_ref().map_or(plan, |original| &original.plan));
-    let mut run_data = simulate(plan, original.as_ref().map(|it| &it.new), options, user_services, extras, sink)?;
+    let mut run_data =
+        simulate(plan, original.as_ref().map(|it| &it.new), options, user_services, extras, sink, cache)?;
     if let Some(original) = &original {
         run_data.original = Some(original.record.clone());
         run_data.left_out = crate::Checks::left_out(written, plan, &|check| original.reason_to_leave_out(check));
@@ -171,8 +187,9 @@ pub(crate) fn simulate(
     user_services: &UserServices,
     extras: Extras,
     sink: Option<EventSink>,
+    cache: Option<&Cache>,
 ) -> Result<RunData, RunError> {
-    let mut run_data = simulate_once(plan, original, options, user_services, extras, sink.clone())?;
+    let mut run_data = simulate_once(plan, original, options, user_services, extras, sink.clone(), cache)?;
     let Some(queue) = run_data.conflicting_queue.take() else {
         // A run keeps its events for as long as it may be repeated.
         if let Some((sink, events)) = sink.map(|sink| (sink, run_data.take_events())).filter(|it| !it.1.is_empty()) {
@@ -182,7 +199,7 @@ pub(crate) fn simulate(
     };
     let mut plan = plan.clone();
     plan.leave_queue_to_programs(&queue);
-    let mut run_data = simulate(&plan, original, options, user_services, extras, sink)?;
+    let mut run_data = simulate(&plan, original, options, user_services, extras, sink, cache)?;
     let message = format!(
         "a program declares the queue {queue} differently from the scenario, so the run started again with the program's \
          declaration. Remove that [[queue]] to save the second start."
@@ -198,6 +215,7 @@ fn simulate_once(
     user_services: &UserServices,
     extras: Extras,
     sink: Option<EventSink>,
+    cache: Option<&Cache>,
 ) -> Result<RunData, RunError> {
     let servers = program::server::prepare(plan).map_err(RunError::Program)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
@@ -212,7 +230,7 @@ fn simulate_once(
             if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         // Only a run without a trace is judged twice, so the sink receives no event twice.
-        let (sink, servers, original) = (sink.clone(), servers.clone(), original.cloned());
+        let (sink, servers, original, cache) = (sink.clone(), servers.clone(), original.cloned(), cache.cloned());
         let run = move |world: host::sim::World| {
             if owned_plan.provisional_queues.is_empty() {
                 sink.into_iter().for_each(|sink| world.stream_events(sink));
@@ -231,6 +249,7 @@ fn simulate_once(
             let run = RunContext { meter, original, has_coverage: extras.coverage, ..run };
             run.state.settle.granted.set(extension);
             program::server::install(&run, servers);
+            cache.into_iter().for_each(|cache| program::use_cache(&run, cache));
             Box::pin(run_phases(run, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
@@ -279,8 +298,8 @@ fn may_batch(plan: &Plan, options: &RunOptions, extras: Extras) -> bool {
 
 fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
     WorldOptions {
-        seed: plan.seed,
-        schedule_seed: plan.schedule_seed,
+        seed: plan.warmup_seed(),
+        schedule_seed: if plan.warmups.is_some() { plan.warmup_seed() } else { plan.schedule_seed },
         trace: options.trace,
         latency: latency(&plan.network.latency),
         bandwidth: plan.network.bandwidth.map(|bandwidth| bandwidth.0 / 8),

@@ -40,7 +40,7 @@ impl<'a> MessageSource<'a> {
             is_text_message: plan.inputs.get(&producer.name).is_some_and(|input| input.is_text_message),
             host,
             state,
-            renderer: producer.renderer(plan.seed, instance),
+            renderer: producer.renderer(plan.warmup_seed(), instance),
             input: InputRecords::new(plan, producer, instance),
         }
     }

@@ -28,7 +28,7 @@ impl Router {
 
     /// A router with the plan's topology and the headers of its producers.
     pub fn of(plan: &Plan) -> Router {
-        let mut router = Router { seed: plan.seed, ..Router::new(plan.queueing.clone()) };
+        let mut router = Router { seed: plan.warmup_seed(), ..Router::new(plan.queueing.clone()) };
         let has_headers = |name: &str| plan.queueing.publisher(name).is_some_and(|it| !it.headers.is_empty());
         for producer in plan.producers.iter().filter(|producer| has_headers(&producer.name)) {
             for (node, index) in plan.group(&producer.name).unwrap_or_default().iter().zip(0..) {

@@ -26,6 +26,7 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
         limits: Limits::default(),
         filter: Default::default(),
         is_verbose: false,
+        uses_checkpoints: !arguments.no_checkpoints,
         shard: (0, 1),
         out: Path::new(RUNS),
     };

@@ -3,6 +3,7 @@
 pub(crate) mod chaos;
 pub(crate) mod faults;
 pub(crate) mod read;
+mod runtimes;
 pub(crate) mod template;
 pub(crate) mod undeclared;
 pub(crate) mod warnings;

@@ -201,7 +201,13 @@ impl ProgramTemplate {
         };
         out.add("");
         out.commented(header, "your service");
-        out.add(format!("name    = {}{description}\ncommand = {}", text(&self.name), string_array(&self.command)));
+        out.add(format!("name    = {}{description}", text(&self.name)));
+        match super::runtimes::with_faster_start(&self.command) {
+            Some(command) => {
+                out.add(format!("# The runtime's options only save CPU time.\ncommand = {}", string_array(&command)))
+            }
+            None => out.add(format!("command = {}", string_array(&self.command))),
+        }
         out.commented(format!("dir     = {}", text(&self.dir)), "its files, relative to this file");
         out.commented("shared_folders = []", "outside these, it changes only copies of your files");
         let comment = format!("localhost:{} leads to the cluster too", self.system.client_port());
@@ -219,6 +225,7 @@ impl ProgramTemplate {
     /// then loses it.
     fn faults(&self, out: &mut Lines) {
         out.add("\n[phases]\nwarmup = \"15s\"");
+        out.commented("# warmups = 4", "a sweep then starts the service only four times");
         (self.parts().phases_and_faults)(self, out);
         out.add("");
         out.commented("# [chaos]", "with this line, each seed also draws faults of its own");

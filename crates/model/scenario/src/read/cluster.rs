@@ -114,11 +114,40 @@ fn time_with_programs(
 ) -> Option<Duration> {
     let at = table.optional(key, &mut reader.report)?;
     super::faults::check_within_chaos(reader, table.value_span(key), at, phases);
+    require_programs(reader, table, key);
+    Some(at)
+}
+
+fn require_programs(reader: &mut Reader, table: &Table<'_>, key: &'static str) {
     if reader.programs.is_empty() {
         let problem = Problem::with_help(format!("`{key}` needs a service with a `command`"), "remove it");
         reader.report.error(table.key_span(key), problem);
     }
-    Some(at)
+}
+
+/// Reads the keys with which runs share the starts of their programs.
+fn shared_starts(reader: &mut Reader, table: &mut Table<'_>) {
+    const MAX_GRID: Duration = Duration::from_secs(60);
+    reader.restart_grid = table.optional("restart_grid", &mut reader.report);
+    reader.warmups = table.optional("warmups", &mut reader.report);
+    let values = [
+        (
+            "restart_grid",
+            reader.restart_grid.map(|it| it > Duration::ZERO && it <= MAX_GRID),
+            "above 0s and at most 60s",
+        ),
+        ("warmups", reader.warmups.map(|count| count > 0), "at least 1"),
+    ];
+    for (key, is_valid, range) in values {
+        if is_valid == Some(false) {
+            reader.report.error(
+                table.value_span(key),
+                Problem::with_help(format!("`{key}` must be {range}"), "change or remove it"),
+            );
+        } else if is_valid.is_some() {
+            require_programs(reader, table, key);
+        }
+    }
 }
 
 pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> (Phases, Core) {
@@ -154,6 +183,7 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
                 Problem::with_help("the inputs stop before they start", "make `inputs_stop` later than `inputs_start`");
             reader.report.error(table.value_span("inputs_stop"), problem);
         }
+        shared_starts(reader, &mut table);
         reader.extension = table.optional("extension", &mut reader.report);
         if let Some(extension) = reader.extension {
             check_phase_length(reader, table.value_span("extension"), "extension", extension);

@@ -5,21 +5,22 @@
 use std::io::{self, IoSliceMut};
 use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
-use std::rc::Rc;
 
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::OFlags;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
+use serde::{Deserialize, Serialize};
 use syscalls::Sysno;
 
-use super::Program;
+use super::LiveProgram;
 use super::inject::checked;
 use super::layout::{CONTROL_FD, MAX_FDS, SCRATCH};
 use super::memory::words;
+use super::shared_fd::SharedFd;
 use super::thread::Id;
 use crate::{ConnectionId, Stream};
 
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub enum Descriptor {
     /// A file, a directory or a device that is always ready.
     File,
@@ -28,14 +29,14 @@ pub enum Descriptor {
     /// Standard output or standard error.
     Output(Stream),
     /// One of the sockets that the tracer simulates, with a copy.
-    Socket(ConnectionId, Rc<OwnedFd>),
+    Socket(ConnectionId, SharedFd),
     /// A copy of a pipe, a socket pair, an eventfd or an epoll instance.
-    Waitable(Rc<OwnedFd>),
+    Waitable(SharedFd),
 }
 
 impl Descriptor {
     /// The tracer's copy, unless the descriptor is always ready.
-    pub fn copy(&self) -> Option<&Rc<OwnedFd>> {
+    pub fn copy(&self) -> Option<&SharedFd> {
         match self {
             Descriptor::Socket(_, copy) | Descriptor::Waitable(copy) => Some(copy),
             Descriptor::File | Descriptor::Random | Descriptor::Output(_) => None,
@@ -61,7 +62,7 @@ pub fn is_blocking(descriptor: &OwnedFd) -> io::Result<bool> {
     Ok(!rustix::fs::fcntl_getfl(descriptor)?.contains(OFlags::NONBLOCK))
 }
 
-impl Program {
+impl LiveProgram {
     /// Examines a descriptor of a thread that has stopped at a call. Returns `None` if it is not open.
     pub(super) fn descriptor(&mut self, id: Id, fd: i32) -> io::Result<Option<Descriptor>> {
         if let Some(known) = self.process_of(id).descriptors.get(&fd) {
@@ -77,7 +78,7 @@ impl Program {
             (path, _) if path.starts_with('/') => Descriptor::File,
             (_, Some((stream, _))) => Descriptor::Output(*stream),
             _ => {
-                let copy = Rc::new(self.copy_descriptor(id, fd)?);
+                let copy = SharedFd::from(self.copy_descriptor(id, fd)?);
                 match inode.filter(|_| link.starts_with("socket:")).and_then(|inode| self.network.find(inode)) {
                     Some(socket) => Descriptor::Socket(socket, copy),
                     None => Descriptor::Waitable(copy),

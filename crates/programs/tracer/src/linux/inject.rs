@@ -4,7 +4,7 @@ use std::io;
 
 use syscalls::Sysno;
 
-use super::Program;
+use super::LiveProgram;
 use super::layout::RETURN_STUB;
 use super::sys::wait::Stop;
 use super::thread::Id;
@@ -18,14 +18,14 @@ pub fn unexpected(stop: Stop) -> io::Error {
     io::Error::other(format!("a thread stopped unexpectedly: {stop:?}"))
 }
 
-impl Program {
+impl LiveProgram {
     /// Runs a call in a thread that has stopped at a call, and returns the kernel's result. The thread's own call can still
     /// be executed or completed afterwards.
     pub(super) fn inject(&mut self, id: Id, call: Sysno, arguments: &[u64]) -> io::Result<i64> {
         self.inject_with_stub(id, RETURN_STUB, call, arguments)
     }
 
-    /// Like [`Program::inject`], with a copy of [`super::x86_64::STUB_CODE`] at another address.
+    /// Like [`LiveProgram::inject`], with a copy of [`super::x86_64::STUB_CODE`] at another address.
     pub(super) fn inject_with_stub(&mut self, id: Id, stub: u64, call: Sysno, arguments: &[u64]) -> io::Result<i64> {
         let thread = self.thread(id);
         thread.has_new_registers = true;

@@ -8,7 +8,7 @@ use std::io;
 use rand::Rng;
 use syscalls::Sysno;
 
-use super::Program;
+use super::LiveProgram;
 use super::initial_stack::{InitialStack, Value};
 use super::inject::{checked, unexpected};
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, MAPPINGS, MEMORY_FD, SHARED, SHARED_SIZE, STACK_SIZE, STACK_TOP};
@@ -34,7 +34,7 @@ fn mappings_of_file_at(maps: &str, address: u64) -> Vec<Range> {
     all.into_iter().filter(|(_, name)| Some(*name) == file).map(|(range, _)| range).collect()
 }
 
-impl Program {
+impl LiveProgram {
     /// Handles [`Stop::Executed`] of the process `id`.
     pub(super) fn load(&mut self, id: Id) -> io::Result<()> {
         let tracee = self.thread(id).tracee;

@@ -1,9 +1,12 @@
 //! Runs programs on x86-64 Linux.
 
+mod cache;
 mod calls;
+mod checkpoint;
 mod clock;
 mod descriptors;
 mod disk;
+mod epoll;
 mod executable;
 mod filter;
 mod initial_stack;
@@ -14,7 +17,9 @@ mod machine;
 mod memory;
 mod network;
 mod overlay;
+mod program;
 mod scheduler;
+mod shared_fd;
 mod slack;
 mod spin;
 mod start;
@@ -33,27 +38,25 @@ use std::rc::Rc;
 
 use rand_chacha::ChaCha8Rng;
 
+pub use self::cache::Cache;
 use self::calls::shared_memory::Segments;
 use self::calls::unix_sockets::UnixSockets;
 use self::clock::{SimulatedClock, UPTIME_NS};
 use self::network::Network;
 pub use self::overlay::Overlay;
+pub use self::program::Program;
 use self::sys::core::Core;
 use self::sys::wait::{Group, Stop};
 use self::thread::{FIRST_ID, Id, Process, Thread};
 use self::watchdog::Watchdog;
 use crate::{Action, Clock, ConnectionId, Error, Exit, Input, Next, Output, SocketReport, Step, Stream, Watcher};
 
-/// A program with all its threads and processes, which run only during [`Program::run`]. Dropping it kills them, and so does
-/// the end of the thread that started it.
-///
-/// While a program exists, no other thread of this process should start a process. That process would briefly hold the
-/// program's descriptors open, which can change a run.
-pub struct Program {
+/// A program whose processes exist. [`Program`] documents the methods.
+pub struct LiveProgram {
     /// Declared before `group`, so that it has ended when the group's id becomes free.
     watchdog: Watchdog,
     group: Group,
-    core: Rc<Core>,
+    _core: Rc<Core>,
     clock: SimulatedClock,
     /// One vector, because each turn looks at all threads, and a JVM has over a hundred.
     threads: sorted::Map<Id, Thread>,
@@ -71,6 +74,8 @@ pub struct Program {
     futex_waits: u64,
     segments: Segments,
     unix_sockets: UnixSockets,
+    /// The other end of each socket of `socketpair`, by their inodes.
+    socket_pairs: BTreeMap<u64, u64>,
     /// The tracer's end of each netlink socket, by the inode of the program's.
     netlink: BTreeMap<u64, OwnedFd>,
     /// Whether the program sees [`machine::USER_ID`] in place of the real user.
@@ -83,7 +88,7 @@ pub struct Program {
     /// The inodes of the pipes that stand for the output streams.
     streams: [(Stream, u64); 2],
     /// The reading ends of those pipes. Nothing is written to them, but without a reader they would report an error.
-    _stream_readers: [OwnedFd; 2],
+    stream_readers: [OwnedFd; 2],
     inputs: Vec<Input>,
     outputs: Vec<Output>,
     /// The descriptor of the sync that the latest call has completed, as a path below `/proc`.
@@ -97,41 +102,20 @@ pub struct Program {
     unsignalled_child: Option<String>,
 }
 
-impl Program {
-    /// Queues an event, which the program notices in its next step.
+impl LiveProgram {
     pub fn input(&mut self, input: Input) {
         self.inputs.push(input);
     }
 
-    /// Queues an established connection from the machine `host`, which the program can accept in its next step. Inputs
-    /// for it may follow at once. Returns `None` unless the port is [reachable](crate::ListeningPort::is_reachable).
     pub fn connect_from(&mut self, host: &str, port: u16) -> Option<ConnectionId> {
         self.network.connect_from(host, port)
     }
 
-    /// Describes the sockets as the latest step has left them.
     pub fn report_sockets(&mut self) -> SocketReport {
         self.network.report()
     }
 
-    /// Runs the program until all its threads wait, or for about 1 ms of simulated time.
-    ///
-    /// # Errors
-    /// If the program spins, waits for something outside the simulation, or cannot be traced any more. It is dead then.
-    pub fn run(&mut self, clock: Clock) -> Result<Step, Error> {
-        self.run_step(clock, None)
-    }
-
-    /// Like [`Program::run`], but passes each action to `watcher`. The step has only the outputs that the watcher did
-    /// not get. A watcher that never ends a step does not change the run.
-    ///
-    /// # Errors
-    /// As [`Program::run`].
-    pub fn run_watched(&mut self, clock: Clock, watcher: Watcher<'_>) -> Result<Step, Error> {
-        self.run_step(clock, Some(watcher))
-    }
-
-    fn run_step(&mut self, clock: Clock, mut watcher: Option<Watcher<'_>>) -> Result<Step, Error> {
+    pub fn run(&mut self, clock: Clock, mut watcher: Option<Watcher<'_>>) -> Result<Step, Error> {
         let next = self.apply_inputs(clock).and_then(|()| self.run_threads(&mut watcher));
         self.watchdog.end_turn();
         if !matches!(next, Ok(Next::At(_) | Next::Input)) {
@@ -147,18 +131,14 @@ impl Program {
         Ok(Step { next: next?, until_ns, outputs: self.take_outputs() })
     }
 
-    /// Returns the actions that no [`Step`] has returned. After an error of [`Program::run`], these are the program's last.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Returns the executables and libraries whose code seems to read the processor's random numbers at a place that
-    /// the tracer could not replace, so that the seed does not decide them. Each file is returned once.
     pub fn take_unseeded_files(&mut self) -> Vec<PathBuf> {
         std::mem::take(&mut self.unseeded_files)
     }
 
-    /// Returns the name of a process with a handler for SIGTERM that was still alive when that signal killed the first one.
     pub fn take_unsignalled_child(&mut self) -> Option<String> {
         self.unsignalled_child.take()
     }

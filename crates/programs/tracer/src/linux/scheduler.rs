@@ -8,7 +8,7 @@
 //! A thread that does not run has a `State` (`thread.rs`). It is `Runnable`, `AtCall` with a call still to be
 //! attempted, `Waiting` for the conditions in a `Wait`, or `InVfork` until its child executes a program or ends.
 //!
-//! `Program::run` applies the caller's clock and inputs, and `run_threads` then repeats these steps:
+//! `LiveProgram::run` applies the caller's clock and inputs, and `run_threads` then repeats these steps:
 //!
 //! - The network is updated and due timers fire. `wake_threads` moves a thread from `Waiting` to `AtCall` if its
 //!   deadline has passed or one of its descriptors is ready. A signal (`calls/signals.rs`) or a jump of the wall clock
@@ -52,7 +52,7 @@ use rand::RngExt;
 use rustix::event::PollFd;
 use syscalls::Sysno;
 
-use super::Program;
+use super::LiveProgram;
 use super::calls::{Call, Response};
 use super::clock::{UPTIME_NS, call_time};
 use super::descriptors::poll_now;
@@ -60,6 +60,7 @@ use super::inject::unexpected;
 use super::spin::Probe;
 use super::sys::wait::Stop;
 use super::thread::{Attempt, Id, State, Thread, Wait};
+use super::x86_64::faulting;
 use super::x86_64::instructions::Instruction;
 use crate::{Next, Watcher};
 
@@ -77,7 +78,7 @@ fn wait_of(thread: &Thread) -> Option<&Wait> {
     }
 }
 
-impl Program {
+impl LiveProgram {
     /// Gives turns to threads until all wait, or the step has lasted long enough.
     pub(super) fn run_threads(&mut self, watcher: &mut Option<Watcher<'_>>) -> io::Result<Next> {
         let limit = self.clock.now() + MAX_STEP_NS;
@@ -170,7 +171,7 @@ impl Program {
         let (mut signal, mut probes) = (0, std::mem::take(&mut self.thread(id).is_in_cycle));
         self.clock.allow_cheap_readings();
         loop {
-            self.core.match_settings();
+            faulting::begin();
             self.thread(id).store_registers()?;
             let probe = if std::mem::take(&mut probes) { self.probe_for_spin(id)? } else { Probe::Continues };
             let (stop, was_interrupted) = match probe {

@@ -6,6 +6,8 @@
 //!
 //! No kernel promises to end a timeout on time, so a program must tolerate this. A ready descriptor still ends the wait at once.
 
+use serde::{Deserialize, Serialize};
+
 /// The longest timeout that counts as short.
 const SHORT_NS: i64 = 1_000_000;
 /// The number of consecutive short timeouts after which they are lengthened.
@@ -18,7 +20,7 @@ const EXACT_NS: i64 = 1_000_000_000;
 const MAX_SLACK_NS: i64 = 100_000_000;
 
 /// One thread's recent waits for descriptors.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct TimerSlack {
     /// The number of consecutive waits with a short timeout.
     short_waits: u32,

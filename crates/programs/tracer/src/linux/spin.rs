@@ -9,7 +9,7 @@ use std::io;
 
 use rand::RngExt;
 
-use super::Program;
+use super::LiveProgram;
 use super::clock::call_time;
 use super::sys::tracee::Tracee;
 use super::sys::wait::Stop;
@@ -52,7 +52,7 @@ fn memory_near(tracee: Tracee, cycle: &[State]) -> Vec<Option<[u8; PIECE as usiz
     pieces.into_iter().map(|piece| tracee.read(piece * PIECE).ok()).collect()
 }
 
-impl Program {
+impl LiveProgram {
     /// Examines a thread that has stopped between two instructions.
     pub(super) fn probe_for_spin(&mut self, id: Id) -> io::Result<Probe> {
         if self.threads.len() == 1 || self.thread(id).spinning_turns >= MAX_TURNS {

@@ -9,6 +9,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -24,62 +25,53 @@ use super::inject::unexpected;
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
 use super::overlay::{Entry, Kind, Overlay};
-use super::sys::core::{Core, can_cpuid_fault};
+use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
 use super::thread::{FIRST_ID, Process, Thread};
 use super::watchdog::Watchdog;
 use super::x86_64::STUB_CODE;
-use super::{Program, filter, vdso};
+use super::x86_64::faulting::can_cpuid_fault;
+use super::{LiveProgram, filter, vdso};
 use crate::{Error, Exit, Options, Stream};
 
-impl Program {
-    /// Starts a program. It does nothing until [`Program::run`].
-    ///
-    /// # Errors
-    /// If the program is missing or cannot be executed, or if the machine forbids tracing.
-    pub fn start(options: &Options) -> Result<Program, Error> {
-        Program::start_in(options, &Overlay::transparent(&options.dir)?)
-    }
-
-    /// Like [`Program::start`], with the files and the working directory of an overlay.
-    ///
-    /// # Errors
-    /// As for [`Program::start`].
-    pub fn start_in(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
-        Program::start_with(options, overlay, false)
-    }
-
-    /// Like [`Program::start_in`], but the program sees the ordinary user `odradek` as itself and as the owner of all
-    /// files, whether or not the real user is root.
-    ///
-    /// # Errors
-    /// As for [`Program::start`].
-    pub fn start_as_ordinary_user(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
-        Program::start_with(options, overlay, true)
-    }
-
-    fn start_with(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<Program, Error> {
-        overlay.tree().disk.on_program_started();
+impl LiveProgram {
+    pub(super) fn start(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<LiveProgram, Error> {
+        overlay.tree().on_program_started();
         let dir = overlay.tree().dir.clone();
         let resolve = |path: &Path| overlay.tree().resolve_executable(None, &dir, path);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);
         let path = find_program(name, options, resolve).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
         let executable = Executable::find(&path, resolve)
             .map_err(|source| Error::NotExecutable { program: name.display().to_string(), source })?;
-        let mut program = Program::fork(&executable.real, options, overlay, has_ordinary_user)?;
+        let mut program = LiveProgram::fork(&executable.real, options, overlay, has_ordinary_user)?;
         program.report_read(dir.join(path));
         program.watchdog.begin_turn(program.group.leader());
         match run_until_executed(&mut program.group)? {
-            Ok(()) => program.adopt_first_process(executable)?,
+            Ok(()) => program.adopt_first_process(Some(executable))?,
             Err(exit) => return Err(start_error(exit, &program.clock.0, name)),
         }
         program.watchdog.end_turn();
         Ok(program)
     }
 
-    fn fork(path: &Path, options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> io::Result<Program> {
+    /// Starts the executable at a real path without arguments, as the first process of a program that is being restored.
+    pub(super) fn start_executable(
+        path: &Path,
+        spin_limit: Duration,
+        overlay: &Overlay,
+        has_ordinary_user: bool,
+    ) -> io::Result<LiveProgram> {
+        let (env, dir, host_name, hosts, seed) = Default::default();
+        let options = Options { command: vec![path.into()], env, dir, host_name, hosts, seed, spin_limit };
+        let mut program = LiveProgram::fork(path, &options, overlay, has_ordinary_user)?;
+        run_until_executed(&mut program.group)?
+            .map_err(|exit| io::Error::other(format!("its start ended with {exit}")))?;
+        program.adopt_first_process(None).map(|()| program)
+    }
+
+    fn fork(path: &Path, options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> io::Result<LiveProgram> {
         let memory = shared_memory()?;
         let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
         let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
@@ -105,10 +97,10 @@ impl Program {
             generator.set_stream(stream);
             generator
         };
-        Ok(Program {
+        Ok(LiveProgram {
             watchdog: Watchdog::start(group.leader(), options.spin_limit)?,
             group,
-            core,
+            _core: core,
             clock: SimulatedClock(page),
             threads: sorted::Map::new(),
             processes: BTreeMap::new(),
@@ -121,6 +113,7 @@ impl Program {
             futex_waits: 0,
             segments: Segments::default(),
             unix_sockets: UnixSockets::default(),
+            socket_pairs: BTreeMap::new(),
             netlink: BTreeMap::new(),
             has_ordinary_user,
             network: Network::new(&options.host_name, &options.hosts),
@@ -128,7 +121,7 @@ impl Program {
             mount: overlay.tree().mount.clone(),
             control,
             streams: [(Stream::Stdout, fstat(&stdout.0)?.st_ino), (Stream::Stderr, fstat(&stderr.0)?.st_ino)],
-            _stream_readers: [stdout.0, stderr.0],
+            stream_readers: [stdout.0, stderr.0],
             inputs: Vec::new(),
             outputs: Vec::new(),
             synced: None,
@@ -139,11 +132,11 @@ impl Program {
         })
     }
 
-    fn adopt_first_process(&mut self, executable: Executable) -> io::Result<()> {
+    fn adopt_first_process(&mut self, executable: Option<Executable>) -> io::Result<()> {
         let leader = self.group.leader();
         self.threads.insert(FIRST_ID, Thread::new(leader, FIRST_ID)?);
         self.processes.insert(FIRST_ID, Process::first(leader));
-        self.thread(FIRST_ID).attempt.executable = Some(executable);
+        self.thread(FIRST_ID).attempt.executable = executable;
         self.load(FIRST_ID)
     }
 }

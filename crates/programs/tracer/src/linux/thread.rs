@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::os::fd::OwnedFd;
-use std::rc::Rc;
 
 use rustix::event::PollFlags;
+use serde::{Deserialize, Serialize};
 
 use super::calls::durability::OpenFile;
 use super::calls::signals::Origin;
@@ -13,6 +13,7 @@ use super::calls::timers::{SignalTimer, Timer};
 use super::descriptors::Descriptor;
 use super::executable::Executable;
 use super::overlay::Listed;
+use super::shared_fd::SharedFd;
 use super::slack::TimerSlack;
 use super::sys::tracee::Tracee;
 use super::x86_64::Registers;
@@ -26,7 +27,9 @@ pub const FIRST_ID: Id = 5_000_000;
 /// The parent of the first process, and of each process whose own parent has ended.
 pub const INIT_ID: Id = 1;
 
+#[derive(Serialize, Deserialize)]
 pub struct Thread {
+    #[serde(skip)]
     pub tracee: Tracee,
     pub process: Id,
     pub state: State,
@@ -51,9 +54,12 @@ pub struct Thread {
     /// Whether the latest turn ended in that way.
     pub is_in_cycle: bool,
     pub slack: TimerSlack,
+    /// The data of the last event that `epoll_wait` returned when more were ready than it could return.
+    pub last_epoll_data: u64,
 }
 
 /// The state of a thread that does not run.
+#[derive(Serialize, Deserialize)]
 pub enum State {
     /// The thread continues when it is resumed.
     Runnable,
@@ -66,7 +72,7 @@ pub enum State {
 }
 
 /// The progress of a call that may be attempted several times.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Attempt {
     /// Whether the call has waited.
     pub is_retry: bool,
@@ -75,16 +81,18 @@ pub struct Attempt {
     /// The bytes that a blocking write, or a read with `MSG_WAITALL`, has moved.
     pub written: u64,
     /// The file that `execve` runs.
+    #[serde(skip)]
     pub executable: Option<Executable>,
 }
 
 /// The conditions on which a waiting call is attempted again. Another attempt is harmless at any time.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Wait {
     /// The time on the monotonic clock.
     pub deadline: Option<i64>,
     /// The tracer's copies of descriptors, with the events of interest.
-    pub descriptors: Vec<(Rc<OwnedFd>, PollFlags)>,
+    #[serde(with = "super::shared_fd::with_events")]
+    pub descriptors: Vec<(SharedFd, PollFlags)>,
     pub futex: Option<FutexWait>,
     /// Whether the call waits for a file lock or a file server.
     pub is_for_lock: bool,
@@ -100,6 +108,7 @@ impl Wait {
     }
 }
 
+#[derive(Serialize, Deserialize)]
 pub struct FutexWait {
     pub address: u64,
     pub bitset: u32,
@@ -125,6 +134,7 @@ impl Thread {
             spinning_turns: 0,
             is_in_cycle: false,
             slack: TimerSlack::default(),
+            last_epoll_data: 0,
         })
     }
 
@@ -156,9 +166,10 @@ impl Thread {
     }
 }
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Process {
     /// The first thread, whose real id is that of the process.
+    #[serde(skip)]
     pub leader: Tracee,
     pub parent: Id,
     pub group: Id,
@@ -175,11 +186,12 @@ pub struct Process {
     /// The listings of the private folders that are being read, by descriptor.
     pub listings: BTreeMap<i32, Vec<Listed>>,
     /// The descriptors of originals that were copied since the latest call, each with a handle of the copy.
+    #[serde(skip)]
     pub outdated: Vec<(i32, OwnedFd)>,
     /// The timers of `timerfd_create`, by descriptor, with the tracer's copy.
-    pub timer_descriptors: BTreeMap<i32, (Timer, Rc<OwnedFd>)>,
+    pub timer_descriptors: BTreeMap<i32, (Timer, SharedFd)>,
     /// The masks of `signalfd`, by descriptor, with the tracer's copy.
-    pub signal_descriptors: BTreeMap<i32, (u64, Rc<OwnedFd>)>,
+    pub signal_descriptors: BTreeMap<i32, (u64, SharedFd)>,
     /// The processes or groups that `F_SETOWN` has named, by descriptor. A group is negative.
     pub owners: BTreeMap<i32, Id>,
     /// The origins of the signals that the tracer has sent and that are pending, oldest first.
@@ -209,7 +221,7 @@ impl Process {
 }
 
 /// The state of a process's memory, which a child inherits.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct AddressSpace {
     /// The end of the heap, as `brk` reports it.
     pub heap_end: u64,

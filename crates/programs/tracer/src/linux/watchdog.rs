@@ -41,6 +41,7 @@ impl Shared {
 }
 
 pub struct Watchdog {
+    pub limit: Duration,
     shared: Arc<Shared>,
     turns: u32,
     /// Dropping the sender ends the thread.
@@ -64,7 +65,7 @@ impl Watchdog {
                 }
             }
         })?;
-        Ok(Watchdog { shared, turns: 0, thread: Some((sender, thread)) })
+        Ok(Watchdog { limit, shared, turns: 0, thread: Some((sender, thread)) })
     }
 
     pub fn begin_turn(&mut self, thread: Tracee) {

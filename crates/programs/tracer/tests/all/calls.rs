@@ -15,11 +15,16 @@ fn executable() -> &'static Path {
     PATH.get_or_init(|| compile("calls").canonicalize().unwrap())
 }
 
+/// The functions that reach a state which no checkpoint can hold.
+const REFUSED: &[&str] =
+    &["first_thread_exits", "signal_timers", "signal_descriptor", "change_times", "spin_on_flag", "unix_sockets"];
+
 macro_rules! same_as_native {
     ($($function:ident: $test:ident,)*) => {$(
         #[test]
         fn $test() {
-            assert_same_as_native(executable, stringify!($function), &STARTS);
+            let refusals = assert_same_as_native(executable, stringify!($function), &STARTS);
+            assert_eq!(!refusals.is_empty(), REFUSED.contains(&stringify!($function)), "{refusals:?}");
         }
     )*};
 }

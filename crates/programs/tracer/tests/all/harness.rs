@@ -1,12 +1,13 @@
 //! Compiles program.c, and runs its functions with scripted inputs.
 
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tempfile::TempDir;
-use tracer::{Clock, Error, Exit, Input, Next, Options, Output, Program};
+use tracer::{Action, Clock, Error, Exit, Input, Next, Options, Output, Program, Step};
 
 pub const SECOND: u64 = 1_000_000_000;
 /// The wall clock at the start, in seconds.
@@ -43,6 +44,16 @@ pub fn options(command: &[&str], dir: &Path) -> Options {
     }
 }
 
+/// The points at which the steps of a run end.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Stepping {
+    Plain,
+    /// Each output ends a step too.
+    AtOutputs,
+    /// The same, and the program is restored from a checkpoint after each step.
+    Restored,
+}
+
 /// One run of a function of program.c.
 pub struct Run {
     pub program: Program,
@@ -53,6 +64,12 @@ pub struct Run {
     /// The files that were opened for writing.
     pub written: Vec<PathBuf>,
     pub exit: Option<Exit>,
+    pub stepping: Stepping,
+    /// The number of restores, and the distinct reasons why checkpoints were refused.
+    pub restores: u32,
+    pub refusals: Vec<String>,
+    /// The end of each step, in nanoseconds.
+    pub times: Vec<u64>,
     pub dir: TempDir,
     _exclusive: MutexGuard<'static, ()>,
 }
@@ -69,14 +86,28 @@ impl Run {
 
     pub fn of(program: Program, dir: TempDir, _exclusive: MutexGuard<'static, ()>) -> Run {
         let clock = Clock { now_ns: 0, wall_offset_ns: EPOCH * SECOND as i64 };
-        let (printed, outputs, written) = Default::default();
-        Run { program, clock, printed, outputs, written, exit: None, dir, _exclusive }
+        let (printed, outputs, written, restores, refusals, times) = Default::default();
+        Run {
+            program,
+            clock,
+            printed,
+            outputs,
+            written,
+            exit: None,
+            stepping: Stepping::Plain,
+            restores,
+            refusals,
+            times,
+            dir,
+            _exclusive,
+        }
     }
 
     /// Runs the program until it ends, or up to a time in seconds.
     pub fn until(&mut self, seconds: u64) -> Result<(), Error> {
         while self.exit.is_none() {
-            let step = self.program.run(self.clock)?;
+            let step = self.step()?;
+            self.times.push(step.until_ns);
             for output in step.outputs {
                 match output {
                     Output::Printed(_, bytes) => self.printed += &String::from_utf8(bytes).unwrap(),
@@ -92,6 +123,30 @@ impl Run {
         }
         self.clock.now_ns = seconds * SECOND;
         Ok(())
+    }
+
+    fn step(&mut self) -> Result<Step, Error> {
+        if self.stepping == Stepping::Plain {
+            return self.program.run(self.clock);
+        }
+        let mut outputs = Vec::new();
+        let mut step = self.program.run_watched(self.clock, &mut |action| match action {
+            Action::Output(Output::Opened { for_writing: false, .. }) | Action::Synced(_) => ControlFlow::Continue(()),
+            Action::Output(output) => {
+                outputs.push(output);
+                ControlFlow::Break(())
+            }
+            other => panic!("{other:?}"),
+        })?;
+        step.outputs.splice(..0, outputs);
+        if self.stepping == Stepping::Restored && !matches!(step.next, Next::Exited(_)) {
+            match self.program.save_and_restore(&tempfile::tempfile().unwrap()).unwrap() {
+                None => self.restores += 1,
+                Some(reason) if self.refusals.contains(&reason) => {}
+                Some(reason) => self.refusals.push(reason),
+            }
+        }
+        Ok(step)
     }
 
     /// Gives the program an input at a time in seconds.

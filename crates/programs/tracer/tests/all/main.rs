@@ -4,7 +4,9 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod bad_input;
+mod cache;
 mod calls;
+mod checkpoints;
 mod comparison;
 mod disk;
 mod harness;

@@ -73,17 +73,15 @@ static void memory(void) {
     SHOW(*page);
     CALL(SYS_mincore, page, 4096L, text);
     CALL(SYS_mlock, page, 4096L), CALL(SYS_munlock, page, 4096L), CALL(SYS_mlock2, page, 4096L);
-    CALL(SYS_mlockall, MCL_FUTURE), CALL(SYS_munlockall);
     CALL(SYS_madvise, page, 4096L, MADV_DONTNEED), SHOW(*page);
     CALL(SYS_mprotect, page, 4096L, PROT_READ);
-    long key = MAKE(SYS_pkey_alloc);
-    CALL(SYS_pkey_mprotect, page, 4096L, PROT_READ, key), CALL(SYS_pkey_free, key);
     CALL(SYS_munmap, page, 1L << 20), CALL(SYS_mincore, page, 4096L, text);
     CALL(SYS_membarrier), MAKE(SYS_memfd_create, "name");
     long end = MAKE(SYS_brk);
     SHOW(syscall(SYS_brk, end + 8192) - end), SHOW(((char *)end)[8000]);
     long id = MAKE(SYS_shmget, IPC_PRIVATE, 4096L, 0600), segment = MAKE(SYS_shmat, id);
     CALL(SYS_shmctl, id, IPC_RMID), CALL(SYS_shmdt, segment), CALL(SYS_shmdt, segment);
+    CALL(SYS_mlockall, MCL_FUTURE), CALL(SYS_munlockall);
 }
 
 static void *lock_and_end(void *mutex) {
@@ -332,7 +330,8 @@ static void users(void) {
 /* Linux has these calls, so only the traced program runs this function. Prints the time that they take, in microseconds. */
 static void absent(void) {
     int calls[] = {SYS_rseq, SYS_clone3, SYS_openat2, SYS_io_uring_setup, SYS_io_setup, SYS_pidfd_open, SYS_pidfd_send_signal, SYS_splice,
-                   SYS_get_mempolicy, SYS_mseal, SYS_fchmodat2, SYS_sched_getattr, SYS_map_shadow_stack, SYS_sendmmsg};
+                   SYS_get_mempolicy, SYS_mseal, SYS_fchmodat2, SYS_sched_getattr, SYS_map_shadow_stack, SYS_sendmmsg, SYS_pkey_alloc,
+                   SYS_pkey_free, SYS_pkey_mprotect};
     struct timespec before, after;
     clock_gettime(CLOCK_MONOTONIC, &before);
     for (int index = 0; index < sizeof calls / sizeof *calls; index++) {

@@ -13,8 +13,20 @@ fn executable() -> &'static Path {
     PATH.get_or_init(|| compile("table").canonicalize().unwrap())
 }
 
+/// The functions that reach a state which no checkpoint can hold, with the reasons.
+const REFUSED: &[(&str, &str)] = &[
+    ("memory", "the state of a call of mlockall"),
+    ("descriptors", "a descriptor of anon_inode:inotify"),
+    ("names", "a removed file that is still in use"),
+    ("attributes", "the state of a call of setxattr"),
+];
+
 fn assert_as_on_linux(functions: &[&str]) {
-    functions.iter().for_each(|function| assert_same_as_native(executable, function, &STARTS));
+    for function in functions {
+        let refusals = assert_same_as_native(executable, function, &STARTS);
+        let expected = REFUSED.iter().filter(|it| it.0 == *function).map(|it| it.1);
+        assert_eq!(refusals, Vec::from_iter(expected), "in {function}");
+    }
 }
 
 #[test]

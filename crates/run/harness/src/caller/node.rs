@@ -78,8 +78,12 @@ impl Process {
             return None;
         }
         let call = calls.next_number();
-        let values =
-            Placeholders::new(run.plan.seed, host.name().as_str(), original.unwrap_or(call), host.wall().max(0) as u64);
+        let values = Placeholders::new(
+            run.plan.warmup_seed(),
+            host.name().as_str(),
+            original.unwrap_or(call),
+            host.wall().max(0) as u64,
+        );
         let request = Request::new(&client.caller, &client.url, &values);
         calls.begin(host.name(), request.id.clone(), run.world.now_ns());
         let process = self.clone();

@@ -58,7 +58,7 @@ impl Meter {
         let mut meter = Meter { chaos_starts: plan.phases.chaos_starts().nanos(), ..Meter::default() };
         let nodes = |service: &str| plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node));
         for producer in &plan.producers {
-            let renderers = (0..).map(|index| producer.renderer(plan.seed, index));
+            let renderers = (0..).map(|index| producer.renderer(plan.warmup_seed(), index));
             meter.renderers.extend(nodes(&producer.name).zip(renderers));
         }
         for consumer in &plan.consumers {

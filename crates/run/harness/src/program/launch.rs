@@ -24,7 +24,10 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     env.insert("TMPDIR", Folder::shown_temporary().into());
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
     if plan.uses_tls() && node.original().is_none() {
-        run.state.programs.tls.write_authority(run, folder).map_err(|error| Failure::of_folder(program, &error))?;
+        // A server's client finds the server's files.
+        if node.name == host.name() {
+            run.state.programs.tls.write_authority(run, folder).map_err(|error| Failure::of_folder(program, &error))?;
+        }
         let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
         env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
     }

@@ -28,11 +28,12 @@ use host::Host;
 use oracle::Finding;
 use plan::Plan;
 pub(crate) use processes::Failure;
-pub use processes::{NodeOutput, OutputLine, ProgramLog, ProgramWarning, path_state, remove_folders_and_exit};
-use processes::{ORACLE, Root, Severity, frames, lines};
+pub use processes::{NodeOutput, OutputLine, ProgramLog, ProgramWarning, Root, path_state, remove_folders_and_exit};
+use processes::{ORACLE, Severity, frames, lines};
 use sorted::Map;
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
+pub use tracer::{Cache, CacheUsage};
 
 pub use self::component::components;
 pub(crate) use self::declarations::check_undeclared;
@@ -43,6 +44,7 @@ pub use self::refusals::Refusal;
 pub use self::routes::connect;
 pub(crate) use self::routes::is_listening;
 use self::routes::{Directory, Route};
+use crate::progress::Progress;
 use crate::run_state::{RunContext, RunState};
 use crate::user_services::UserServices;
 
@@ -61,6 +63,9 @@ pub(crate) struct Programs {
     servers: server::Servers,
     pub originals: original::Originals,
     root: OnceCell<Root>,
+    /// The tapes and checkpoints of earlier runs.
+    cache: OnceCell<Cache>,
+    pub progress: RefCell<Progress>,
     directory: OnceCell<Directory>,
     tls: tls::Server,
     pub disks: disk::Disks,
@@ -198,6 +203,11 @@ pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
              help: use `odradek run`; or start a cluster with `odradek serve`, and the program yourself"
         ))
     })
+}
+
+/// Lets the programs of a run that has not begun use a cache.
+pub fn use_cache(run: &RunContext, cache: Cache) {
+    assert!(run.state.programs.cache.set(cache).is_ok(), "a run has one cache");
 }
 
 /// Warns of a frame that an observer cannot read. `frame` describes it.

@@ -54,6 +54,8 @@ pub struct Node {
     pub has_reached_broker: Cell<bool>,
     /// Whether a process has listened on the program's `port`, at an address that other nodes reach.
     pub has_listened: Cell<bool>,
+    /// Whether the latest process has ended without a signal, so that its supervisor starts the next one.
+    pub has_exited_by_itself: Cell<bool>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
     /// Notified when SIGTERM is sent.
@@ -95,6 +97,7 @@ impl Node {
             has_used_network: Cell::default(),
             has_reached_broker: Cell::default(),
             has_listened: Cell::default(),
+            has_exited_by_itself: Cell::default(),
             launched_at: Cell::default(),
             signalled: Notify::new(),
             host: RefCell::default(),
@@ -139,7 +142,10 @@ impl Node {
             return Ok(folder);
         }
         let folder = programs.root().and_then(|root| root.add_folder(self.name.as_str(), &self.program));
-        let folder = folder.map_err(|error| Failure::of_folder(&self.program, &error))?;
+        let mut folder = folder.map_err(|error| Failure::of_folder(&self.program, &error))?;
+        if let Some(cache) = programs.cache.get() {
+            folder.overlay = folder.overlay.with_cache(cache.clone());
+        }
         Ok(self.folder.get_or_init(|| folder))
     }
 
@@ -205,6 +211,7 @@ impl Node {
         if self.is_stopping() {
             return;
         }
+        self.has_exited_by_itself.set(true);
         if is_clean && self.is_producer {
             return self.has_finished.set(true);
         }

@@ -1,7 +1,8 @@
 //! Runs plans in worker processes, so that a hung run can be killed, an abort becomes a verdict, and leaked memory is
 //! freed.
 //!
-//! The protocol is JSON Lines. A worker reads a `Request`, writes `Reply::Reached` periodically, and then one final `Reply`.
+//! The protocol is JSON Lines. A worker reads a `Request`, writes `Reply::Reached` periodically, then
+//! `Reply::Used` if it had a cache, and then one final `Reply`.
 
 mod error;
 mod process;
@@ -16,13 +17,15 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
+use sim::cache::CacheUsage;
 use trace::Mode;
 
 pub use self::error::WorkerError;
 pub use self::process::serve;
+use crate::checkpoints::{CacheFolder, Decision};
 use crate::error::CliError;
 use crate::report::error_record;
-use crate::{Job, Report, interrupt};
+use crate::{Checkpoints, Job, Report, interrupt};
 
 /// A worker is replaced after this many runs, which frees interned names and the memory that its allocator keeps.
 const MAX_RUNS_PER_PROCESS: u32 = 200;
@@ -43,12 +46,30 @@ struct Request {
     #[serde(default)]
     has_coverage: bool,
     again: String,
+    #[serde(default)]
+    cache: Option<CacheFolder>,
+}
+
+/// The progress of a run.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Reached {
+    /// The time since the start of the run, on its own clock.
+    pub time: Duration,
+    /// The node whose program is starting.
+    pub starting: Option<String>,
+}
+
+impl Reached {
+    /// Reads the progress of a run in this process.
+    pub fn of(progress: &sim::Progress) -> Reached {
+        Reached { time: progress.reached(), starting: progress.starting() }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
 enum Reply {
-    /// Progress: the simulated time that the run has reached.
-    Reached(Duration),
+    Reached(Reached),
+    Used(CacheUsage),
     Done(Box<Report>),
     Broke(WorkerError),
 }
@@ -75,14 +96,53 @@ impl Worker {
         self.run_with_progress(job, &mut |_| ())
     }
 
-    /// Like [`Worker::run`], and periodically passes the run's simulated time to `on_progress`.
+    /// Like [`Worker::run`], and periodically passes the run's progress to `on_progress`.
     pub fn run_with_progress(
         &mut self,
         job: &Job<'_>,
-        on_progress: &mut dyn FnMut(Duration),
+        on_progress: &mut dyn FnMut(Reached),
+    ) -> Result<Report, CliError> {
+        let Some((checkpoints, folder)) = job.checkpoints.and_then(|it| Some((it, it.folder_for(job.plan)?))) else {
+            // The scope of the cache repeats all work, so the rest of this attempt is not needed.
+            return match job.checkpoints.is_some_and(Checkpoints::must_repeat) {
+                true => Err(CliError::broken("error: the checkpoints were rejected")),
+                false => self.run_once(job, None, &mut None, on_progress),
+            };
+        };
+        let mut usage = None;
+        let result = self.run_once(job, Some(folder), &mut usage, on_progress);
+        let finished = result.as_ref().ok().filter(|report| report.error.is_none());
+        match checkpoints.decide(finished, usage, job.repeats_failure) {
+            _ if interrupt::is_requested() => Err(CliError::broken("error: interrupted")),
+            Decision::Confirmed => result,
+            Decision::Unconfirmed => result.map(|report| Report { rests_on_cache: true, ..report }),
+            Decision::Repeat => self.confirm(job, finished.map(|it| &*it.record.fingerprint), on_progress),
+        }
+    }
+
+    /// Runs a job from the start, and rejects its cache unless that has given the same result. `cached` is `None` for a run without one.
+    pub(crate) fn confirm(
+        &mut self,
+        job: &Job<'_>,
+        cached: Option<&str>,
+        on_progress: &mut dyn FnMut(Reached),
+    ) -> Result<Report, CliError> {
+        let report = self.run_once(job, None, &mut None, on_progress)?;
+        if cached != report.error.is_none().then_some(&report.record.fingerprint) {
+            job.checkpoints.inspect(|it| it.reject("a run with them differs from the same run from the start"));
+        }
+        Ok(report)
+    }
+
+    fn run_once(
+        &mut self,
+        job: &Job<'_>,
+        cache: Option<CacheFolder>,
+        usage: &mut Option<CacheUsage>,
+        on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Report, CliError> {
         let mut process = self.0.take().map_or_else(Process::start, Ok)?;
-        let mut report = match process.run(job, on_progress) {
+        let mut report = match process.run(job, cache, usage, on_progress) {
             // The signal may have reached the run's programs, so its result does not count.
             _ if interrupt::is_requested() => return Err(CliError::broken("error: interrupted")),
             Ok(report) => *report,
@@ -128,14 +188,20 @@ impl Process {
         Ok(Process { child, input, replies, runs: 0 })
     }
 
-    fn run(&mut self, job: &Job<'_>, on_progress: &mut dyn FnMut(Duration)) -> JobResult {
+    fn run(
+        &mut self,
+        job: &Job<'_>,
+        cache: Option<CacheFolder>,
+        usage: &mut Option<CacheUsage>,
+        on_progress: &mut dyn FnMut(Reached),
+    ) -> JobResult {
         self.runs += 1;
         let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, .. } = job.clone();
         let (plan, variant) = (plan.to_toml(), variant.map(str::to_owned));
-        let request = Request { plan, trace, trace_file, variant, is_measured, has_coverage, again };
+        let request = Request { plan, trace, trace_file, variant, is_measured, has_coverage, again, cache };
         let line = serde_json::to_string(&request).map_err(|error| WorkerError::Runner(error.to_string()))? + "\n";
         let sent = self.input.write_all(line.as_bytes()).map_err(|_| RecvTimeoutError::Disconnected);
-        match sent.and_then(|()| wait_for_result(&self.replies, job.timeout, on_progress)) {
+        match sent.and_then(|()| wait_for_result(&self.replies, job.timeout, usage, on_progress)) {
             Ok(result) => result,
             Err(RecvTimeoutError::Timeout) => Err(WorkerError::Hung(job.timeout)),
             Err(RecvTimeoutError::Disconnected) => {
@@ -156,14 +222,16 @@ type JobResult = Result<Box<Report>, WorkerError>;
 fn wait_for_result(
     replies: &Receiver<String>,
     timeout: Duration,
-    on_progress: &mut dyn FnMut(Duration),
+    usage: &mut Option<CacheUsage>,
+    on_progress: &mut dyn FnMut(Reached),
 ) -> Result<JobResult, RecvTimeoutError> {
     let started = Instant::now();
     loop {
         let reply = replies.recv_timeout(timeout.saturating_sub(started.elapsed()))?;
         match serde_json::from_str(&reply) {
             Ok(Reply::Reached(_)) if interrupt::is_requested() => return Err(RecvTimeoutError::Timeout),
-            Ok(Reply::Reached(simulated)) => on_progress(simulated),
+            Ok(Reply::Reached(reached)) => on_progress(reached),
+            Ok(Reply::Used(used)) => *usage = Some(used),
             Ok(Reply::Done(report)) => return Ok(Ok(report)),
             Ok(Reply::Broke(error)) => return Ok(Err(error)),
             Err(error) => return Ok(Err(WorkerError::Runner(format!("cannot parse the worker's reply: {error}")))),
@@ -191,13 +259,15 @@ mod tests {
     #[test]
     fn progress_replies_are_forwarded_until_the_final_reply() {
         let (sender, replies) = channel();
-        let seconds = |seconds: f64| serde_json::to_string(&Reply::Reached(Duration::from_secs_f64(seconds))).unwrap();
+        let reached = |seconds| Reply::Reached(Reached { time: Duration::from_secs_f64(seconds), starting: None });
+        let seconds = |seconds: f64| serde_json::to_string(&reached(seconds)).unwrap();
         let error_reply = serde_json::to_string(&Reply::Broke(WorkerError::Runner("runner failed".into()))).unwrap();
         [seconds(0.5), seconds(63.0), error_reply, seconds(1.0)]
             .into_iter()
             .for_each(|line| sender.send(line).unwrap());
         let mut seen = Vec::new();
-        let last = wait_for_result(&replies, Duration::from_secs(60), &mut |reached| seen.push(reached.as_secs_f64()));
+        let last =
+            wait_for_result(&replies, Duration::from_secs(60), &mut None, &mut |it| seen.push(it.time.as_secs_f64()));
         assert_eq!(last.unwrap().unwrap_err().to_string(), "runner failed");
         assert_eq!(seen, [0.5, 63.0]);
     }

@@ -10,9 +10,11 @@ use scenario::Plan;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
+use sim::cache::{Cache, run_plan_cached};
 use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions};
 
-use super::{PROGRESS_INTERVAL, Reply, Request, WorkerError};
+use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
+use crate::checkpoints::CacheFolder;
 use crate::error::CliError;
 use crate::files::output::folder_of;
 use crate::programs::{self, ProgramReport};
@@ -23,11 +25,19 @@ use crate::{Report, Status, cpu, interrupt};
 pub fn serve() -> Result<Status, CliError> {
     let mut signals = Signals::new(interrupt::SIGNALS)?;
     thread::Builder::new().spawn(move || signals.forever().for_each(end_with))?;
+    // A cache keeps the tapes that it has read.
+    let mut open: Option<(CacheFolder, Cache)> = None;
     for line in io::stdin().lock().lines() {
         let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
         let job: Request = serde_json::from_str(&line)
             .map_err(|error| CliError::input(format!("error: standard input: not a job: {error}")))?;
-        write_reply(&match run_job(&job) {
+        let cache = job.cache.as_ref().map(|folder| {
+            open.take_if(|(known, _)| known != folder);
+            &open.get_or_insert_with(|| (folder.clone(), Cache::new(&folder.path, folder.max_bytes))).1
+        });
+        let result = run_job(&job, cache);
+        cache.iter().try_for_each(|cache| write_reply(&Reply::Used(cache.take_usage())))?;
+        write_reply(&match result {
             Ok(report) => Reply::Done(Box::new(report)),
             Err(error) => Reply::Broke(error),
         })?;
@@ -56,14 +66,14 @@ fn write_reply(reply: &Reply) -> io::Result<()> {
 fn with_progress<T>(
     progress: &Progress,
     interval: Duration,
-    on_progress: impl Fn(Duration) + Send,
+    on_progress: impl Fn(Reached) + Send,
     run: impl FnOnce() -> T,
 ) -> T {
     let (running, ended) = channel::<()>();
     thread::scope(|scope| {
         scope.spawn(move || {
             while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(interval) {
-                on_progress(progress.reached());
+                on_progress(Reached::of(progress));
             }
         });
         let result = run();
@@ -72,7 +82,7 @@ fn with_progress<T>(
     })
 }
 
-fn run_job(job: &Request) -> Result<Report, WorkerError> {
+fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> {
     let cpu_before = cpu::process_seconds();
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     if let Some(message) = crate::memory::refusal(&plan) {
@@ -92,7 +102,7 @@ fn run_job(job: &Request) -> Result<Report, WorkerError> {
     // A closed pipe means that the parent is gone. The run's programs end with this process.
     let on_progress = |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| end_with(SIGTERM));
     let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
-    let run = || sim::run_plan_streamed(&plan, &options, extras, Some(sink));
+    let run = || run_plan_cached(&plan, &options, extras, Some(sink), cache);
     let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));
@@ -130,7 +140,7 @@ mod tests {
         let on_progress = move |reached| sender.send(reached).expect("the receiver is open");
         let progress = Progress::default();
         let first = with_progress(&progress, Duration::from_millis(1), on_progress, || receiver.recv());
-        assert_eq!(first, Ok(Duration::ZERO));
-        assert!(receiver.iter().all(|reached| reached == Duration::ZERO), "the progress thread has exited");
+        assert_eq!(first, Ok(Reached::default()));
+        assert!(receiver.iter().all(|reached| reached == Reached::default()), "the progress thread has exited");
     }
 }

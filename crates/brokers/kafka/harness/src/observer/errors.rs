@@ -27,6 +27,8 @@ pub(crate) fn possible_errors(request: &Request) -> &'static [ErrorCode] {
     match request {
         Request::Produce(request) if request.acks == -1 => &[NotEnoughReplicas, NotLeaderOrFollower],
         Request::Produce(request) if request.acks == 1 => &[NotLeaderOrFollower],
+        // Without a transactional id, any broker responds, and fails only while it has no block of producer ids.
+        Request::InitProducerId(request) if request.transactional_id.is_none() => &[CoordinatorLoadInProgress],
         // A coordinator that is loading gives these two no error of its own.
         Request::SyncGroup(_) | Request::Heartbeat(_) => &[NotCoordinator, CoordinatorNotAvailable],
         Request::OffsetCommit(_)

@@ -116,7 +116,7 @@ impl ConnectionPool {
 /// somewhere to store the record.
 pub async fn call(host: Host, plan: &Plan, producer: &Producer, (index, n): (u32, u64), pool: &ConnectionPool) {
     let (service, nodes) = callee(plan, producer).expect("the callee was validated with the scenario");
-    let rendered = producer.render(plan.seed, index, n);
+    let rendered = producer.render(plan.warmup_seed(), index, n);
     let key = key_hash(rendered.key.as_bytes());
     let partition = Partition::new(service, (key % nodes) as i32);
     let text = host.wants_text().then(|| {

@@ -42,7 +42,7 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
     };
     let mut source = RecordSource {
         topic: Name::new(&producer.topic),
-        renderer: producer.renderer(plan.seed, index),
+        renderer: producer.renderer(plan.warmup_seed(), index),
         input: InputRecords::new(plan, producer, index),
         tombstones: tombstones(plan, &producer.name, host.name()),
         has_keys: producer.keys > 0,
@@ -185,7 +185,7 @@ pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config
 
 /// The records with a null value that this node of a producer sends.
 pub fn tombstones(plan: &Plan, producer: &str, node: Name) -> Option<Tombstones> {
-    plan.tombstones.get(producer).map(|share| Tombstones::new(plan.seed, node, share.0))
+    plan.tombstones.get(producer).map(|share| Tombstones::new(plan.warmup_seed(), node, share.0))
 }
 
 /// Generates and sends a service's records.

@@ -8,8 +8,8 @@ use syscalls::Sysno;
 use super::operands::Effect;
 use super::paths::Passed;
 use super::{Call, Response, SUCCESS};
-use crate::linux::Program;
-use crate::linux::overlay::{Content, Entry, Kind, Tree, errno, reversed_names};
+use crate::linux::LiveProgram;
+use crate::linux::overlay::{Content, Entry, Kind, Tree, errno, is_virtual, reversed_names};
 
 /// A copy that is removed again if its call fails.
 struct Copied {
@@ -18,7 +18,7 @@ struct Copied {
     effect: Effect,
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn change_paths(&mut self, call: Call, paths: &[Passed]) -> io::Result<Response> {
         if let [_, second] = paths {
             // Resolving the second path can make the first one private.
@@ -88,7 +88,10 @@ impl Program {
             _ => {}
         }
         for (_, entry) in entries.iter().filter(|(passed, _)| passed.operand.effect != Effect::Watch) {
-            let tree = self.overlay.tree();
+            let mut tree = self.overlay.tree();
+            if !tree.is_private(&entry.path) && !is_virtual(&entry.path) {
+                tree.changed_outside = Some(entry.path.clone());
+            }
             let is_shared = tree.is_private(&tree.dir) && !tree.is_private(&entry.path);
             let is_reported = call.is_open() || is_shared || !entry.path.starts_with(&tree.dir);
             drop(tree);

@@ -5,11 +5,12 @@ use std::fs;
 use std::io;
 use std::path::PathBuf;
 
+use serde::{Deserialize, Serialize};
 use syscalls::Sysno::*;
 
 use super::transfer::Buffers;
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::UPTIME_NS;
 use crate::linux::disk::{Disk, Mapping, Number};
 use crate::linux::inject::checked;
@@ -23,7 +24,7 @@ const ALLOCATION_MODES: [i32; 3] = [0, libc::FALLOC_FL_KEEP_SIZE, PUNCH_HOLE];
 const PUNCH_HOLE: i32 = libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_PUNCH_HOLE;
 
 /// A descriptor of a file or folder in the storage folder.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct OpenFile {
     pub number: Number,
     /// Whether the file is in `/dev/shm`.
@@ -49,7 +50,7 @@ fn offset_and_flags(call: Call, fd: i32) -> io::Result<(u64, i32)> {
     Ok((field("pos:", 10)?, field("flags:", 8)? as i32))
 }
 
-impl Program {
+impl LiveProgram {
     /// The disk's model, at the time of its machine.
     pub(super) fn disk(&self) -> RefMut<'_, Disk> {
         let mut disk = RefMut::map(self.overlay.tree(), |tree| &mut tree.disk);

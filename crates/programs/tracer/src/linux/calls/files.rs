@@ -8,7 +8,7 @@ use syscalls::Sysno;
 
 use super::operands::{Operand, operands};
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::Descriptor;
 use crate::linux::layout::{MAX_FDS, SCRATCH};
 use crate::linux::machine::{self, Replacement};
@@ -17,17 +17,22 @@ use crate::linux::machine::{self, Replacement};
 const INTERFACE_REQUESTS: std::ops::RangeInclusive<u32> = 0x8910..=0x89ff;
 /// The requests of `ioctl` that change a file through a descriptor for reading: `FS_IOC_SETFLAGS`, `FS_IOC_FSSETXATTR`,
 /// `FS_IOC_SETVERSION`, `EXT4_IOC_SETVERSION` and `FS_IOC_ENABLE_VERITY`.
-const ATTRIBUTE_REQUESTS: [u32; 5] = [0x4008_6602, 0x401c_5820, 0x4008_7602, 0x4008_6604, 0x4080_6685];
+pub const ATTRIBUTE_REQUESTS: [u32; 5] = [0x4008_6602, 0x401c_5820, 0x4008_7602, 0x4008_6604, 0x4080_6685];
 /// `FICLONE` and `FICLONERANGE`, which only some file systems support.
 const CLONE_REQUESTS: [u32; 2] = [0x4004_9409, 0x4020_940d];
 const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETLK, libc::F_OFD_SETLKW];
 
-impl Program {
+impl LiveProgram {
     pub(super) fn open(&mut self, call: Call) -> io::Result<Response> {
         let passed = self.read_operand(call, operands(call)[0])?;
         let path = passed.base.join(&passed.path);
         if let Some(response) = self.open_replacement(call, passed.operand, &path)? {
             return Ok(response);
+        }
+        if path == Path::new("/proc/self/maps") {
+            // A mapped copy has its real path there, which the program may keep.
+            let (maps, mut tree) = (std::fs::read(format!("/proc/{}/maps", call.tracee.0))?, self.overlay.tree());
+            tree.is_unrepeatable |= tree.has_storage_path(&maps);
         }
         self.report_read(path);
         self.use_passed(call, &[passed])
@@ -113,7 +118,7 @@ impl Program {
         Ok(failure(libc::ENODEV))
     }
 
-    /// Lets the kernel copy between files. Except for [`Program::send_file`], other descriptors get an error, which
+    /// Lets the kernel copy between files. Except for [`LiveProgram::send_file`], other descriptors get an error, which
     /// makes callers read and write instead.
     pub(super) fn copy_file(&mut self, call: Call) -> io::Result<Response> {
         if let Some(response) = self.send_file(call)? {

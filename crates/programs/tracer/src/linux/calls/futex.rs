@@ -3,7 +3,7 @@
 use std::io;
 
 use super::{Call, Response, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::layout::PAGE_SIZE;
 use crate::linux::memory::Fraction;
 use crate::linux::thread::{FutexWait, Id, State, Wait};
@@ -28,7 +28,7 @@ fn shared_position(maps: &str, address: u64) -> Option<(String, u64)> {
     })
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn futex(&mut self, call: Call) -> io::Result<Response> {
         let [address, _, _, second_count, second_address, bitset] = call.arguments;
         let operation = call.int(1) & libc::FUTEX_CMD_MASK;

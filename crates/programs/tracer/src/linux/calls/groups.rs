@@ -4,10 +4,10 @@
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::thread::{FIRST_ID, Id};
 
-impl Program {
+impl LiveProgram {
     pub(super) fn use_group(&mut self, call: Call) -> Response {
         let caller = self.thread(call.thread).process;
         let names_process = !call.is(Sysno::getpgrp) && !call.is(Sysno::setsid) && call.int(0) != 0;

@@ -5,13 +5,13 @@ use std::io;
 use syscalls::Sysno::*;
 
 use super::{Call, Response, SUCCESS};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::machine::{self, PROCESSORS};
 
 /// The option of `prctl` that returns the auxiliary vector.
-const PR_GET_AUXV: i32 = 0x4155_5856;
+pub const PR_GET_AUXV: i32 = 0x4155_5856;
 
-impl Program {
+impl LiveProgram {
     pub(super) fn describe_self(&mut self, call: Call) -> io::Result<Response> {
         let (tracee, [first, second, third, ..]) = (call.tracee, call.arguments);
         let name = call.name.expect("the call is known");

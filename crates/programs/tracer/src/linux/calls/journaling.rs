@@ -8,7 +8,7 @@ use syscalls::Sysno::{creat, link, linkat, truncate, utime, utimensat, utimes};
 use super::Call;
 use super::operands::Effect;
 use super::paths::Passed;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::{Change, Number, Retained};
 use crate::linux::overlay::{Entry, Kind};
@@ -23,7 +23,7 @@ pub struct Before {
     retained: Option<Retained>,
 }
 
-impl Program {
+impl LiveProgram {
     fn is_on_disk(&self, entry: &Entry) -> bool {
         let tree = self.overlay.tree();
         tree.is_private(&entry.path) && !tree.is_in_memory(&entry.path)

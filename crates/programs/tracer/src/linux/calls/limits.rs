@@ -5,7 +5,7 @@ use std::io;
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::layout::{MAX_FDS, SCRATCH, STACK_SIZE};
 use crate::linux::memory::words;
 
@@ -23,7 +23,12 @@ fn initial_limit(resource: u32) -> u64 {
     }
 }
 
-impl Program {
+/// Whether the kernel enforces a limit. It would apply the others to the real CPU time, and to all processes of the real user.
+pub fn is_real_limit(resource: u32) -> bool {
+    !matches!(resource as _, libc::RLIMIT_CPU | libc::RLIMIT_NPROC)
+}
+
+impl LiveProgram {
     pub(super) fn use_limit(&mut self, call: Call) -> io::Result<Response> {
         let [_, second, third, fourth, ..] = call.arguments;
         let (resource, new, old) = match call.name {
@@ -43,8 +48,7 @@ impl Program {
                 return Ok(failure(if soft > hard { libc::EINVAL } else { libc::EPERM }));
             }
             self.process_of(call.thread).limits.insert(resource, [soft, hard]);
-            // The kernel would apply these two to the real CPU time, and to all processes of the real user.
-            if !matches!(resource as _, libc::RLIMIT_CPU | libc::RLIMIT_NPROC) {
+            if is_real_limit(resource) {
                 call.tracee.write(SCRATCH, &words(&[soft, hard]))?;
                 self.inject(call.thread, Sysno::setrlimit, &[resource.into(), SCRATCH])?;
             }

@@ -7,12 +7,12 @@ use syscalls::Sysno;
 
 use super::{Call, Response};
 use crate::Access;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::inject::checked;
 use crate::linux::memory::words;
 use crate::linux::overlay::{Kind, Listed, errno};
 
-impl Program {
+impl LiveProgram {
     /// Handles `getdents` and `getdents64`. The descriptor's offset is an index into the listing that was taken at
     /// offset 0, so a program that removes entries while it reads them misses none.
     pub(super) fn list_directory(&mut self, call: Call) -> io::Result<Response> {

@@ -5,7 +5,7 @@ use std::io;
 use syscalls::Sysno;
 
 use super::{Call, Response};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::thread::{State, Wait};
 
 /// The second argument with which a call that may wait for a lock fails instead.
@@ -24,7 +24,7 @@ pub fn is_locking(call: Call) -> bool {
     call.is(Sysno::flock) || call.is(Sysno::fcntl) && commands.contains(&call.int(1))
 }
 
-impl Program {
+impl LiveProgram {
     /// Handles `flock`.
     pub(super) fn lock_file(&mut self, call: Call) -> io::Result<Response> {
         if call.has_flag(1, libc::LOCK_EX) { self.change_open_file(call) } else { self.lock_shared(call) }

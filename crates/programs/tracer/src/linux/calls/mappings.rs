@@ -5,7 +5,7 @@ use std::io;
 use syscalls::Sysno;
 
 use super::{Call, Response, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::layout::{HEAP, MAPPINGS, PAGE_SIZE};
 use crate::linux::thread::Id;
 
@@ -14,7 +14,7 @@ const SKIP: u64 = 1 << 30;
 const IN_USE: i64 = -libc::EEXIST as i64;
 const PERSISTENT: i32 = libc::MAP_SHARED_VALIDATE | libc::MAP_SYNC;
 
-impl Program {
+impl LiveProgram {
     pub(super) fn map(&mut self, call: Call) -> io::Result<Response> {
         if self.replaces_random && call.has_flag(2, libc::PROT_EXEC) {
             self.map_code(call)

@@ -7,7 +7,7 @@ mod futex;
 mod groups;
 mod identity;
 mod journaling;
-mod limits;
+pub mod limits;
 mod listing;
 mod locks;
 mod mappings;
@@ -31,6 +31,7 @@ mod time;
 pub mod timers;
 mod transfer;
 pub mod unix_sockets;
+mod unsaved;
 mod user;
 mod wait_all;
 
@@ -39,8 +40,8 @@ use std::io;
 use syscalls::Sysno::{self, *};
 
 use self::paths::or_failure;
-use self::table::{Row, Time};
-use super::Program;
+use self::table::{Checkpoint, Row, Time};
+use super::LiveProgram;
 use super::descriptors::Descriptor;
 use super::sys::tracee::Tracee;
 use super::thread::{Id, Thread, Wait};
@@ -114,7 +115,7 @@ const fn failure(errno: i32) -> Response {
     Response::Return(-errno as i64)
 }
 
-impl Program {
+impl LiveProgram {
     /// Whether a call takes simulated time.
     pub(super) fn takes_time(&mut self, call: Call) -> io::Result<bool> {
         Ok(match call.row().map_or(Time::Always, |row| row.time) {
@@ -140,7 +141,7 @@ impl Program {
         if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) }
     }
 
-    /// Like [`Program::dispatch`], but the kernel runs the call at once, with the arguments in `call`.
+    /// Like [`LiveProgram::dispatch`], but the kernel runs the call at once, with the arguments in `call`.
     fn dispatch_now(&mut self, call: Call) -> io::Result<Response> {
         match (self.dispatch(call)?, call.name) {
             (Response::Execute, Some(name)) => self.inject(call.thread, name, &call.arguments).map(Response::Return),
@@ -155,6 +156,11 @@ impl Program {
         }
         if let Some(response) = self.use_proc_file(call)? {
             return Ok(response);
+        }
+        if let Checkpoint::ForbiddenIf(forbids) = row.checkpoint
+            && forbids(self, call)
+        {
+            self.overlay.tree().unsaved.get_or_insert_with(|| format!("the state of a call of {name}"));
         }
         let response = (row.handler)(self, call);
         if row.returns_errors { or_failure(response) } else { response }

@@ -9,7 +9,7 @@ use syscalls::Sysno::*;
 use super::locks::{is_locking, without_waiting};
 use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::overlay::Mount;
 use crate::linux::thread::Wait;
 use crate::{FileRequest, FileResponse};
@@ -38,7 +38,7 @@ fn is_unlocking(call: Call) -> io::Result<bool> {
     })
 }
 
-impl Program {
+impl LiveProgram {
     /// The canonical path for a real one, which may be in the mounted folder.
     pub(super) fn canonical(&self, real: &Path) -> PathBuf {
         let mounted = self.mount.as_ref().and_then(|it| it.other.tree().strip_storage(real));

@@ -13,7 +13,7 @@ use syscalls::Sysno::*;
 
 use super::transfer::Buffers;
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::ready_events;
 use crate::linux::layout::SCRATCH;
 
@@ -60,7 +60,7 @@ fn respond(request: &[u8; HEADER], own_address: Ipv4Addr) -> Vec<u8> {
     [response, message(libc::NLMSG_DONE as u16, &[0; 4])].concat()
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn create_netlink_socket(&mut self, call: Call) -> io::Result<Response> {
         if call.int(2) != libc::NETLINK_ROUTE {
             return Ok(failure(libc::EPROTONOSUPPORT));

@@ -5,7 +5,7 @@ use std::io;
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 
 const F_SETOWN_EX: i32 = 15;
 const F_GETOWN_EX: i32 = 16;
@@ -18,7 +18,7 @@ const SIOCSPGRP: i32 = 0x8902;
 const FIOGETOWN: i32 = 0x8903;
 const SIOCGPGRP: i32 = 0x8904;
 
-impl Program {
+impl LiveProgram {
     /// Returns `None` for any other request of `fcntl` or `ioctl`.
     pub(super) fn use_owner(&mut self, call: Call) -> io::Result<Option<Response>> {
         let (tracee, fd, address) = (call.tracee, call.int(0), call.arguments[2]);

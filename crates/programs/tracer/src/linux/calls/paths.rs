@@ -16,7 +16,7 @@ use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
 use crate::linux::overlay::{Entry, Kind, errno, starts_at_parent};
 use crate::linux::sys::tracee::Tracee;
-use crate::linux::{Program, machine};
+use crate::linux::{LiveProgram, machine};
 
 /// The room for each of a call's two paths in the scratch page.
 const MAX_PATH: u64 = PAGE_SIZE / 2;
@@ -62,7 +62,7 @@ impl Tracee {
     }
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn read_operand(&self, call: Call, operand: Operand) -> io::Result<Passed> {
         let path = match call.arguments[operand.index] {
             0 => PathBuf::new(),

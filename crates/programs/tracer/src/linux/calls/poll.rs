@@ -1,18 +1,17 @@
 //! Simulates `poll`, `select` and `epoll_wait` on the tracer's copies of the descriptors.
 
 use std::io;
-use std::os::fd::OwnedFd;
-use std::rc::Rc;
 
-use rustix::buffer::spare_capacity;
-use rustix::event::{PollFd, PollFlags, epoll};
+use rustix::event::{PollFd, PollFlags};
 use syscalls::Sysno;
 
+use super::paths::or_failure;
 use super::{Call, Response, failure};
-use crate::linux::Program;
-use crate::linux::descriptors::{Descriptor, NO_WAIT, poll_now};
+use crate::linux::LiveProgram;
+use crate::linux::descriptors::{Descriptor, poll_now};
 use crate::linux::layout::MAX_FDS;
 use crate::linux::memory::Fraction;
+use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
 use crate::linux::x86_64::epoll_event;
 
@@ -28,7 +27,7 @@ struct Polled {
     /// The events of each descriptor, in the order of the request.
     events: Vec<PollFlags>,
     /// The copies to wait for, if no descriptor is ready.
-    copies: Vec<(Rc<OwnedFd>, PollFlags)>,
+    copies: Vec<(SharedFd, PollFlags)>,
 }
 
 /// Converts a timeout for which a negative number means none.
@@ -36,7 +35,7 @@ fn milliseconds(timeout: i32) -> Option<i64> {
     (timeout >= 0).then(|| i64::from(timeout) * 1_000_000)
 }
 
-impl Program {
+impl LiveProgram {
     fn test_descriptors(&mut self, call: Call, requests: &[(i32, PollFlags)]) -> io::Result<Polled> {
         let (mut events, mut copies, mut indexes) = (Vec::with_capacity(requests.len()), Vec::new(), Vec::new());
         for (index, (fd, wanted)) in requests.iter().copied().enumerate() {
@@ -62,7 +61,7 @@ impl Program {
     fn wait_for_any(
         &mut self,
         call: Call,
-        descriptors: Vec<(Rc<OwnedFd>, PollFlags)>,
+        descriptors: Vec<(SharedFd, PollFlags)>,
         timeout: Option<i64>,
         mask_address: u64,
     ) -> io::Result<Response> {
@@ -155,11 +154,10 @@ impl Program {
             // The kernel reports the error.
             _ => return Ok(Response::Execute),
         };
-        // Further events are returned by the next call.
-        let mut events = Vec::with_capacity(call.int(2).min(64) as usize);
-        if let Err(error) = epoll::wait(&copy, spare_capacity(&mut events), NO_WAIT) {
-            return Ok(failure(error.raw_os_error()));
-        }
+        let events = match self.take_ordered(call.thread, call.int(0), &copy, call.int(2) as usize) {
+            Ok(events) => events,
+            Err(error) => return or_failure(Err(error)),
+        };
         if !events.is_empty() {
             let bytes: Vec<u8> = events.iter().copied().flat_map(epoll_event).collect();
             return call.tracee.write(address, &bytes).map(|()| Response::Return(events.len() as i64));

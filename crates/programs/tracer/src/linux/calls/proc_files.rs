@@ -7,15 +7,16 @@ use syscalls::Sysno::*;
 
 use super::operands::{Effect, operands};
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::machine::{self, Replacement};
 use crate::linux::memory::words;
+use crate::linux::x86_64::FileStatus;
 
 /// The folders that lead to the files which a program finds.
 const FOLDERS: [&str; 6] =
     ["/proc", "/proc/self", "/sys", "/sys/devices", "/sys/devices/system", "/sys/devices/system/cpu"];
 
-impl Program {
+impl LiveProgram {
     /// Returns `None` if the call continues as on any other path.
     pub(super) fn use_proc_file(&mut self, mut call: Call) -> io::Result<Option<Response>> {
         let Some(operand) = operands(call).first().copied() else { return Ok(None) };
@@ -47,9 +48,9 @@ impl Program {
         let store = |index: usize, bytes: &[u8]| call.tracee.write(call.arguments[index], bytes).map(|()| SUCCESS);
         let padded = |fields: &[u64], size| words(fields).into_iter().chain([0; 256]).take(size).collect::<Vec<u8>>();
         Ok(Some(match call.name {
-            // The device, the inode, the links and the mode; later the block size.
             Some(stat | lstat | newfstatat) => {
-                store(operand.index + 1, &padded(&[2, 1, 1, mode.into(), 0, 0, 0, 1024], size_of::<libc::stat>()))?
+                let status = FileStatus { device: 2, inode: 1, links: 1, mode, block_size: 1024, ..Default::default() };
+                store(operand.index + 1, &status.encode())?
             }
             // The mask and the block size, the attributes, the links, the mode and the inode.
             Some(statx) => store(4, &padded(&[0x7ff | 1024 << 32, 0, 1, u64::from(mode) << 32, 1], 256))?,

@@ -8,15 +8,16 @@ use super::futex::Scope;
 use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::Exit;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
 use crate::linux::sys::wait::Stop;
 use crate::linux::thread::{FIRST_ID, INIT_ID, Id, Process, State, Thread, Wait};
+use crate::linux::x86_64::clone_arguments;
 
-impl Program {
+impl LiveProgram {
     pub(super) fn create_thread(&mut self, call: Call) -> io::Result<Response> {
-        let [flags, _, parent_id_address, child_id_address, ..] = call.arguments;
+        let [flags, parent_id_address, child_id_address] = clone_arguments(call.arguments);
         let has = |flag: i32| call.is(Sysno::clone) && flags & flag as u64 != 0;
         if has(libc::CLONE_UNTRACED) {
             return Ok(failure(libc::EPERM));

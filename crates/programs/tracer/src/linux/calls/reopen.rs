@@ -10,14 +10,14 @@ use rustix::fs::{Mode, OFlags};
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::inject::checked;
 use crate::linux::overlay::{Content, Kind};
 
 /// The size up to which a file is copied for a shared lock, in bytes. SQLite locks a database that it only reads.
 const MAX_COPY_FOR_SHARED_LOCK: u64 = 16 << 20;
 
-impl Program {
+impl LiveProgram {
     /// Handles a call that changes the file of the descriptor in its first argument.
     pub(super) fn change_open_file(&mut self, call: Call) -> io::Result<Response> {
         Ok(if self.detach_from_original(call, call.int(0))? { Response::Execute } else { SUCCESS })

@@ -5,7 +5,7 @@ use std::io;
 use super::futex::Scope;
 use super::signals::is_fatal;
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::sys::tracee::Tracee;
 use crate::linux::thread::{Id, Thread};
 
@@ -25,7 +25,7 @@ fn futexes(tracee: Tracee, head: u64) -> Vec<u64> {
     entries.chain((pending != 0).then_some(pending & !1)).map(|entry| entry.wrapping_add(offset)).collect()
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn set_robust_list(&mut self, call: Call) -> io::Result<Response> {
         if call.arguments[1] != HEAD_SIZE {
             return Ok(failure(libc::EINVAL));

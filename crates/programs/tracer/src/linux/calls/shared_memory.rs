@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use serde::{Deserialize, Serialize};
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::inject::checked;
 use crate::linux::layout::{MEMORY_FD, PAGE_SIZE, SHARED_SIZE};
 use crate::linux::memory::words;
@@ -20,7 +21,7 @@ const MAX_SIZE: u64 = 1 << 36;
 /// The flag in the mode of a segment that ends when it is last detached.
 const SHM_DEST: u64 = 0o1000;
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 struct Segment {
     key: i32,
     mode: u64,
@@ -30,7 +31,7 @@ struct Segment {
     size: u64,
 }
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Segments {
     by_id: BTreeMap<i32, Segment>,
     last_id: i32,
@@ -38,7 +39,7 @@ pub struct Segments {
     used: u64,
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn use_segment(&mut self, call: Call) -> io::Result<Response> {
         self.free_segments(call)?;
         match (call.name, self.segments.by_id.get(&call.int(0)).copied()) {

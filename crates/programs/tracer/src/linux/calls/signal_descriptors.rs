@@ -9,7 +9,7 @@ use syscalls::Sysno;
 
 use super::signals::pending_signals;
 use super::{Call, Response, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::inject::checked;
 use crate::linux::layout::SCRATCH;
@@ -35,7 +35,7 @@ fn record(info: &SignalInfo) -> [u8; RECORD_SIZE] {
     record
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn create_signal_descriptor(&mut self, call: Call) -> io::Result<Response> {
         let [mask] = call.tracee.read_words(call.arguments[1])?;
         let flags = if call.is(Sysno::signalfd4) { call.arguments[3] } else { 0 };

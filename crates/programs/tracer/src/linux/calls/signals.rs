@@ -4,10 +4,11 @@
 
 use std::io;
 
+use serde::{Deserialize, Serialize};
 use syscalls::Sysno::{self, *};
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::layout::SCRATCH;
 use crate::linux::memory::{Fraction, words};
 use crate::linux::sys::tracee::{SignalInfo, Tracee};
@@ -33,7 +34,7 @@ const CODE: usize = 8;
 const SENDER: usize = 16;
 
 /// The fields of a `siginfo_t` that tell where a signal is from. The kernel's would name the tracer.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Origin {
     pub code: i32,
     /// The process or the timer.
@@ -64,7 +65,7 @@ pub fn is_fatal(status: &str, signal: i32) -> bool {
     bit(signal) & (signal_set(status, "SigCgt:") | signal_set(status, "SigIgn:") | IGNORED_BY_DEFAULT) == 0
 }
 
-impl Program {
+impl LiveProgram {
     /// Sends a signal within the program. No other process can be reached.
     pub(super) fn kill(&mut self, call: Call) -> io::Result<Response> {
         let index = usize::from(call.is(tgkill));

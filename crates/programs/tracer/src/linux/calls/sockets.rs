@@ -2,18 +2,17 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::os::fd::OwnedFd;
-use std::rc::Rc;
 
 use rustix::event::PollFlags;
 use rustix::net::{RecvFlags, recv};
 use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::network::{Kind, NAME_SERVER, SocketState};
+use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
@@ -35,7 +34,7 @@ fn return_address(call: Call, address: SocketAddrV4) -> io::Result<Response> {
     call.tracee.write_sized(call.arguments[1], call.arguments[2], &encode_address(address)).map(|()| SUCCESS)
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn create_socket(&mut self, call: Call) -> io::Result<Response> {
         let flags = call.int(1) & (libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC);
         let kind = match (call.int(0), call.int(1) & !flags) {
@@ -69,7 +68,7 @@ impl Program {
         self.inject(call.thread, Sysno::close, &[other as u64])?;
         let id = id.unwrap_or_else(|| self.network.new_id());
         self.network.add(id, kind, &program_end, tracer_end)?;
-        self.process_of(call.thread).descriptors.insert(fd, Descriptor::Socket(id, Rc::new(program_end)));
+        self.process_of(call.thread).descriptors.insert(fd, Descriptor::Socket(id, program_end.into()));
         Ok(Ok((fd, id)))
     }
 
@@ -132,7 +131,7 @@ impl Program {
         Ok(SUCCESS)
     }
 
-    fn accept(&mut self, call: Call, listener: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+    fn accept(&mut self, call: Call, listener: ConnectionId, copy: SharedFd) -> io::Result<Response> {
         if !self.network.can_accept(listener) {
             let timeout = self.network.socket(listener).timeout(libc::SO_RCVTIMEO);
             return Ok(match is_blocking(&copy)? {
@@ -157,7 +156,7 @@ impl Program {
         Ok(Response::Return(fd.into()))
     }
 
-    fn connect(&mut self, call: Call, id: ConnectionId, copy: Rc<OwnedFd>) -> io::Result<Response> {
+    fn connect(&mut self, call: Call, id: ConnectionId, copy: SharedFd) -> io::Result<Response> {
         if self.network.is_listening(id) {
             return Ok(failure(libc::EISCONN));
         }

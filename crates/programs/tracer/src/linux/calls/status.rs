@@ -8,11 +8,12 @@ use syscalls::Sysno::{fstat, lstat, newfstatat, stat, statx};
 
 use super::durability::descriptor_path;
 use super::{Call, Response, SUCCESS};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::SECOND;
 use crate::linux::inject::checked;
 use crate::linux::layout::PAGE_SIZE;
 use crate::linux::memory::words;
+use crate::linux::x86_64::FileStatus;
 
 /// The major number of the simulated devices, from the range that Linux reserves for local use. The minor number is 0
 /// for the disk, and 1 for `/dev/shm`: MariaDB never syncs a log that is on the same device as that folder.
@@ -38,7 +39,7 @@ pub fn reads_status(call: Call) -> bool {
     status_buffer(call).is_some()
 }
 
-impl Program {
+impl LiveProgram {
     /// Handles a call that returns the status of a descriptor's file.
     pub(super) fn status_of_descriptor(&mut self, call: Call, fd: i32) -> io::Result<Response> {
         let file = match fd {
@@ -81,11 +82,18 @@ impl Program {
             fields.resize(size_of::<libc::statx>() / 8, 0);
             return call.tracee.write(address, &words(&fields));
         }
-        // The words with the mode and the owner, and with the group.
-        let [mode, group] = call.tracee.read_words(address + 24)?;
-        let mut fields = vec![DEVICE_MAJOR << 8 | minor, number, links, mode, group, 0, size, PAGE_SIZE, sectors];
-        fields.extend([times.accessed, times.modified, times.changed].into_iter().flat_map(split));
-        call.tracee.write(address, &words(&fields))
+        let status = FileStatus {
+            device: DEVICE_MAJOR << 8 | minor,
+            inode: number,
+            links,
+            mode: file.mode(),
+            owner: [file.uid(), file.gid()],
+            size,
+            block_size: PAGE_SIZE,
+            sectors,
+            times: [times.accessed, times.modified, times.changed].map(split),
+        };
+        call.tracee.write(address, &status.encode())
     }
 
     /// Handles `fstatfs`.

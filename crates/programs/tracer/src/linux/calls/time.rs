@@ -5,7 +5,7 @@ use std::io;
 use syscalls::Sysno;
 
 use super::{Call, Response};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::SECOND;
 use crate::linux::memory::Fraction;
 use crate::linux::thread::Wait;
@@ -13,7 +13,7 @@ use crate::linux::thread::Wait;
 /// The unit of `times`.
 const TICK_NS: i64 = SECOND / 100;
 
-impl Program {
+impl LiveProgram {
     pub(super) fn read_clock(&mut self, call: Call) -> io::Result<Response> {
         let (tracee, [first, second, ..]) = (call.tracee, call.arguments);
         let wall = self.clock.read(libc::CLOCK_REALTIME);

@@ -3,11 +3,12 @@
 use std::io;
 
 use rustix::event::PollFlags;
+use serde::{Deserialize, Serialize};
 use syscalls::Sysno;
 
 use super::signals::{FIRST_REAL_TIME_SIGNAL, Origin};
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::SECOND;
 use crate::linux::descriptors::{Descriptor, ready_events};
 use crate::linux::memory::Fraction;
@@ -15,7 +16,7 @@ use crate::linux::sys::tracee::Tracee;
 use crate::linux::thread::Id;
 
 /// A timer, with times in nanoseconds.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Timer {
     /// The clock of absolute times.
     clock_id: i32,
@@ -26,7 +27,7 @@ pub struct Timer {
 }
 
 /// A timer of `timer_create`.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct SignalTimer {
     timer: Timer,
     /// The signal with its value, unless the program only reads the timer.
@@ -65,7 +66,7 @@ impl Timer {
     }
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn set_alarm(&mut self, call: Call) -> io::Result<Response> {
         let (now, [_, second, third, ..]) = (self.clock.now(), call.arguments);
         let timer = &mut self.process_of(call.thread).alarm;

@@ -4,7 +4,6 @@ use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::FileExt;
-use std::rc::Rc;
 
 use rand::Rng;
 use rustix::event::PollFlags;
@@ -12,9 +11,10 @@ use syscalls::Sysno;
 
 use super::durability::descriptor_path;
 use super::{Call, Response, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::network::{Kind, SocketState, Writability};
+use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
 
@@ -91,7 +91,7 @@ pub(super) fn may_wait(call: Call, copy: &OwnedFd) -> io::Result<bool> {
     Ok(message_flags(call) & libc::MSG_DONTWAIT == 0 && is_blocking(copy)?)
 }
 
-impl Program {
+impl LiveProgram {
     pub(super) fn read(&mut self, call: Call) -> io::Result<Response> {
         if call.is(Sysno::read) && self.is_signal_descriptor(call.thread, call.int(0)) {
             return self.read_signals(call);
@@ -180,7 +180,7 @@ impl Program {
         &mut self,
         call: Call,
         id: ConnectionId,
-        copy: Rc<OwnedFd>,
+        copy: SharedFd,
         length: u64,
         read: impl Fn(u64) -> io::Result<Vec<u8>>,
     ) -> io::Result<Response> {
@@ -212,7 +212,7 @@ impl Program {
     }
 
     /// Writes to a pipe or a socket pair. The kernel would block on more bytes than fit, so the tracer writes those in pieces.
-    fn write_blocking(&mut self, call: Call, copy: Rc<OwnedFd>) -> io::Result<Response> {
+    fn write_blocking(&mut self, call: Call, copy: SharedFd) -> io::Result<Response> {
         let buffers = Buffers::of(call)?;
         loop {
             let (written, events) = (self.thread(call.thread).attempt.written, ready_events(&copy, PollFlags::OUT)?);
@@ -235,7 +235,7 @@ impl Program {
     pub(super) fn wait_until_ready(
         &mut self,
         call: Call,
-        copy: Rc<OwnedFd>,
+        copy: SharedFd,
         events: PollFlags,
         timeout: Option<i64>,
     ) -> Response {

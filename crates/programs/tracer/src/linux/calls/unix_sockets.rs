@@ -10,7 +10,6 @@ use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::Path;
-use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rustix::event::PollFlags;
@@ -19,15 +18,17 @@ use rustix::io::Errno;
 use rustix::net::{self, AddressFamily, SendFlags, SocketAddrUnix, SocketFlags, SocketType};
 use syscalls::Sysno::{self, *};
 
+use super::durability::descriptor_path;
 use super::operands::{Effect, Operand};
 use super::paths::{Passed, or_failure};
 use super::transfer::{Buffers, may_wait};
 use super::{Call, Response, SUCCESS};
 use crate::Output;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::overlay::{LastLink, errno};
+use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::{FIRST_ID, Wait};
 
 /// The sockets of optional daemons. The C library tries the first for each lookup, and libuuid the second for each UUID.
@@ -54,6 +55,13 @@ pub struct UnixSockets {
     handles: BTreeMap<Key, OwnedFd>,
     /// The address that the program has passed, by the kernel's.
     shown: BTreeMap<Vec<u8>, Vec<u8>>,
+}
+
+impl UnixSockets {
+    /// Whether no socket has been bound.
+    pub fn is_empty(&self) -> bool {
+        self.handles.is_empty()
+    }
 }
 
 fn address_of(handle: &OwnedFd) -> io::Result<SocketAddrUnix> {
@@ -109,7 +117,18 @@ fn destination(call: Call) -> io::Result<Option<(u64, u32)>> {
     Ok((address != 0 && length as u32 != 0).then_some((address, length as u32)))
 }
 
-impl Program {
+impl LiveProgram {
+    /// Handles `socketpair`. The kernel does not show the other end of a socket, which a checkpoint needs.
+    pub(super) fn create_socket_pair(&mut self, call: Call) -> io::Result<Response> {
+        let result = self.inject(call.thread, socketpair, &call.arguments)?;
+        if result == 0 {
+            let inode = |address| descriptor_path(call, call.tracee.read_int(address)?).metadata().map(|it| it.ino());
+            let (first, second) = (inode(call.arguments[3])?, inode(call.arguments[3] + 4)?);
+            self.socket_pairs.extend([(first, second), (second, first)]);
+        }
+        Ok(Response::Return(result))
+    }
+
     /// Returns `None` if the call is not on a Unix or netlink socket, or needs no other treatment than on a pipe.
     pub(super) fn use_local_socket(&mut self, call: Call, name: Sysno) -> io::Result<Option<Response>> {
         let (bind | connect | accept | accept4 | getsockname | getpeername | getsockopt | setsockopt | sendto
@@ -214,7 +233,7 @@ impl Program {
         self.retry_if_full(result.map(|()| 0), was_blocking)
     }
 
-    fn send_datagram(&mut self, call: Call, copy: &Rc<OwnedFd>, to: (u64, u32)) -> io::Result<Response> {
+    fn send_datagram(&mut self, call: Call, copy: &SharedFd, to: (u64, u32)) -> io::Result<Response> {
         let (address, bytes) = (self.find_socket(call, to)?, Buffers::of(call)?.read(call, 0, MAX_DATAGRAM)?);
         let result = net::sendto(copy, &bytes, SendFlags::DONTWAIT | SendFlags::NOSIGNAL, &address);
         self.retry_if_full(result, may_wait(call, copy)?)

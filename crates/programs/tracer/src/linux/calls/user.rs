@@ -7,7 +7,7 @@ use std::io;
 use syscalls::Sysno::*;
 
 use super::{Call, Response, SUCCESS, failure};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::machine::USER_ID;
 
 /// The id with which a call leaves a user or a group as it is.
@@ -18,7 +18,7 @@ fn keeps_ids(call: Call, mut indexes: std::ops::Range<usize>) -> bool {
     indexes.all(|index| [UNCHANGED, USER_ID as i32].contains(&call.int(index)))
 }
 
-impl Program {
+impl LiveProgram {
     /// The user and the group that the program sees as its own.
     pub(super) fn shown_ids(&self) -> [u32; 2] {
         match self.has_ordinary_user {

@@ -11,7 +11,7 @@ use syscalls::Sysno;
 
 use super::transfer::{Buffers, may_wait, message_flags};
 use super::{Call, Response};
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, ready_events};
 
 /// The offsets of `msg_namelen`, `msg_controllen` and `msg_flags` in a `msghdr`.
@@ -19,7 +19,7 @@ const NAME_LENGTH: u64 = 8;
 const CONTROL_LENGTH: u64 = 40;
 const FLAGS: u64 = 48;
 
-impl Program {
+impl LiveProgram {
     /// Receives until the buffers are full, the stream ends, or a timeout or a signal comes. Returns `None` if the call
     /// can be handled as any other read.
     pub(super) fn receive_all(&mut self, call: Call) -> io::Result<Option<Response>> {

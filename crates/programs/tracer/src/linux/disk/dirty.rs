@@ -7,10 +7,13 @@ use std::ops::Range;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::Path;
 
+use serde::{Deserialize, Serialize};
+
 use crate::Losses;
 use crate::linux::layout::PAGE_SIZE;
 
 /// The difference between a file and its durable content. Appending saves nothing, and overwriting saves a page once.
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Dirty {
     /// The monotonic time of the first write.
     pub since: i64,

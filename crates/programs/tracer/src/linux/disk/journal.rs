@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use serde::{Deserialize, Serialize};
+
 use super::Number;
 use crate::linux::clock::SECOND;
 
@@ -9,12 +11,14 @@ use crate::linux::clock::SECOND;
 const COMMIT_INTERVAL_NS: i64 = 5 * SECOND;
 
 /// A file that has lost a name, and that a hard link keeps until the commit.
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Retained {
     pub number: Number,
     /// The real path of that link.
     pub link: PathBuf,
 }
 
+#[derive(Clone, Serialize, Deserialize)]
 pub enum Change {
     Created(PathBuf),
     Removed(PathBuf, Retained),
@@ -32,7 +36,7 @@ impl Change {
 }
 
 /// The running transaction.
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Journal {
     changes: Vec<Change>,
     /// The monotonic time of the first change.
@@ -65,6 +69,14 @@ impl Journal {
     /// Removes the latest change, unless it is committed or precedes `position`.
     pub fn pop_after(&mut self, position: u64) -> Option<Change> {
         if self.position() > position { self.changes.pop() } else { None }
+    }
+
+    /// The real paths of the links that keep removed files.
+    pub fn links(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        self.changes.iter_mut().filter_map(|change| match change {
+            Change::Removed(_, file) | Change::Renamed { replaced: Some(file), .. } => Some(&mut file.link),
+            Change::Created(_) | Change::Renamed { .. } => None,
+        })
     }
 
     /// Ends the transaction, and returns its changes.

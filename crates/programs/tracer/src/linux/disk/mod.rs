@@ -12,6 +12,7 @@
 
 mod dirty;
 mod journal;
+mod saved;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::Metadata;
@@ -21,8 +22,11 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::rc::Rc;
 
+use serde::{Deserialize, Serialize};
+
 pub use self::dirty::{Dirty, Rollback};
 pub use self::journal::{Change, Journal, Retained};
+pub use self::saved::SavedDisk;
 use super::clock::SECOND;
 use super::layout::PAGE_SIZE;
 use crate::Device;
@@ -38,7 +42,7 @@ const FIRST_NUMBER: Number = 11;
 pub type Number = u64;
 
 /// A file's times on the wall clock, in nanoseconds.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Times {
     pub accessed: i64,
     pub modified: i64,
@@ -53,7 +57,7 @@ impl Times {
 }
 
 /// The strongest shared mapping that a file has had since the last power loss.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Mapping {
     None,
     /// `mprotect` can still make the mapping writable.
@@ -62,7 +66,9 @@ pub enum Mapping {
     Writable,
 }
 
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Inode {
+    #[serde(skip)]
     real_number: u64,
     pub times: Times,
     pub mapping: Mapping,
@@ -161,10 +167,8 @@ impl Disk {
 
     /// The number of a file in the storage folder. A file that no program has created gets one at its first use.
     pub fn number(&mut self, file: &Metadata) -> Number {
-        match self.numbers.get(&file.ino()).copied() {
-            Some(number) if !self.inode(number).is_removed || file.nlink() <= self.inode(number).retained_links => {
-                number
-            }
+        match self.assigned_number(file) {
+            Some(number) => number,
             // A mirror's original changes with entries that programs do not see.
             _ if file.is_dir() => self.add(file, 0),
             _ => self.add(file, self.first_use.unwrap_or(0)),

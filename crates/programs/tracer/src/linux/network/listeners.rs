@@ -5,6 +5,8 @@
 use std::io;
 use std::net::SocketAddrV4;
 
+use serde::{Deserialize, Serialize};
+
 use super::socket::ephemeral_port;
 use super::{Network, SocketState};
 use crate::{ConnectionId, Input, ListeningPort, Output};
@@ -13,6 +15,7 @@ use crate::{ConnectionId, Input, ListeningPort, Output};
 const MAX_BACKLOG: usize = 4096;
 
 /// A connection that its listener has not accepted yet.
+#[derive(Serialize, Deserialize)]
 pub struct Unaccepted {
     listener: ConnectionId,
     /// The program's own connecting socket, or else the id by which the caller knows the connection.

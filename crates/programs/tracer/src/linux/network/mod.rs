@@ -13,6 +13,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::OwnedFd;
 
 use rustix::event::PollFlags;
+use serde::{Deserialize, Serialize};
 
 use self::listeners::Unaccepted;
 use self::names::Names;
@@ -25,6 +26,7 @@ pub const NAME_SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0,
 /// The number of received bytes beyond those in its pair at which a socket is reported as full.
 const RECEIVE_LIMIT: usize = 256 << 10;
 
+#[derive(Serialize, Deserialize)]
 pub struct Network {
     pub names: Names,
     sockets: BTreeMap<ConnectionId, Socket>,
@@ -61,6 +63,10 @@ impl Network {
             next_id: 0,
             expects_close: false,
         }
+    }
+
+    pub fn all_sockets(&mut self) -> impl Iterator<Item = &mut Socket> {
+        self.sockets.values_mut().chain(self.broken.values_mut())
     }
 
     pub fn new_id(&mut self) -> ConnectionId {

@@ -3,10 +3,13 @@
 use std::fmt::Write;
 use std::net::Ipv4Addr;
 
+use serde::{Deserialize, Serialize};
+
 /// The address of the first name. The range is private, not loopback, because a server may trust its loopback peers.
 const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 77, 0, 1).to_bits();
 const MAX_NAMES: usize = 60_000;
 
+#[derive(Serialize, Deserialize)]
 pub struct Names {
     own_name: String,
     own_address: Ipv4Addr,

@@ -15,10 +15,12 @@ use rustix::event::{PollFd, PollFlags};
 use rustix::fs::fstat;
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown, sockopt};
+use serde::{Deserialize, Serialize};
 
 use super::timeouts;
 use crate::linux::clock::SECOND;
 use crate::linux::memory::parse_words;
+use crate::linux::shared_fd::SharedFd;
 use crate::{ConnectionId, SocketTimeouts};
 
 /// The number of written bytes that the caller has not taken, at which a socket is full.
@@ -34,14 +36,14 @@ pub fn ephemeral_port(id: ConnectionId) -> u16 {
     (FIRST_LOCAL_PORT + id.0 % 28_000) as u16
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Kind {
     Tcp,
     /// Reaches only the name server.
     Udp,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum SocketState {
     New,
     Connecting,
@@ -60,6 +62,7 @@ pub enum Writability {
     Datagrams,
 }
 
+#[derive(Serialize, Deserialize)]
 pub struct Socket {
     pub kind: Kind,
     pub state: SocketState,
@@ -69,7 +72,7 @@ pub struct Socket {
     /// Whether the caller knows the connection.
     pub is_bridged: bool,
     /// `None` once the socket is broken.
-    tracer_end: Option<OwnedFd>,
+    tracer_end: Option<SharedFd>,
     is_filled: bool,
     has_stopped_writing: bool,
     untaken: usize,
@@ -94,7 +97,7 @@ impl Socket {
             local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, ephemeral_port(id)),
             peer: None,
             is_bridged: false,
-            tracer_end: Some(tracer_end),
+            tracer_end: Some(tracer_end.into()),
             is_filled: false,
             has_stopped_writing: false,
             untaken: 0,
@@ -216,6 +219,11 @@ impl Socket {
     /// bytes in the pair were unread. `None` for a broken socket.
     pub fn poll_entry(&self) -> Option<PollFd<'_>> {
         self.tracer_end.as_ref().map(|end| PollFd::new(end, PollFlags::empty()))
+    }
+
+    /// The inodes of the program's end and of the tracer's, unless the socket is broken.
+    pub fn pair(&self) -> io::Result<Option<(u64, u64)>> {
+        Ok(self.tracer_end.as_ref().map(fstat).transpose()?.map(|end| (self.inode, end.st_ino)))
     }
 
     /// The number of received bytes that do not fit into the pair yet.

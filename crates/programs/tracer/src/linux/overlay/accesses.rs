@@ -20,6 +20,16 @@ impl Accesses {
             self.new.push((path.to_owned(), access));
         }
     }
+
+    /// Lets the next program report all its paths, so that its tape does not depend on the programs before it.
+    pub fn on_program_started(&mut self) {
+        self.known.clear();
+    }
+
+    /// The accesses that the caller has not taken.
+    pub fn untaken(&mut self) -> &mut Vec<(PathBuf, Access)> {
+        &mut self.new
+    }
 }
 
 impl Tree {
@@ -33,7 +43,7 @@ impl Tree {
 
 impl Overlay {
     /// Returns the canonical paths of the host that programs have used since the last call, in order. Each is returned
-    /// once for each kind of access.
+    /// once for each kind of access, and again after a program has started.
     pub fn take_accesses(&self) -> Vec<(PathBuf, Access)> {
         std::mem::take(&mut self.tree().accesses.new)
     }

@@ -2,9 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use serde::Serialize;
+
 use super::{Overlay, rebase};
 use crate::{NESTED_WORKING_DIRECTORY, WORKING_DIRECTORY};
 
+#[derive(Serialize)]
 pub struct Aliases {
     /// The path that `getcwd` returns for the working directory.
     pub shown_dir: &'static str,
@@ -37,7 +40,10 @@ impl Overlay {
     /// Shows the working directory as [`NESTED_WORKING_DIRECTORY`], so that a program can compute the paths of the
     /// folders beside it. [`WORKING_DIRECTORY`] still leads to it.
     pub fn show_parents(&self) {
-        let tree = &mut *self.tree();
+        if self.tree().aliases.shown_dir == NESTED_WORKING_DIRECTORY {
+            return;
+        }
+        let tree = &mut *self.current_tree();
         let names: Vec<_> = Path::new(NESTED_WORKING_DIRECTORY).iter().skip(1).collect();
         let mut parent = Path::new("/");
         for (name, distance) in names.iter().zip((0..names.len()).rev()) {

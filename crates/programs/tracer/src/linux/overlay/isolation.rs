@@ -5,6 +5,8 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use serde::Serialize;
+
 use super::tree::{Kind, Tree, is_virtual};
 use super::{LastLink, Overlay};
 
@@ -14,7 +16,7 @@ const STATELESS: [&str; 7] =
 /// The folder of the caller's descriptors. A resolved path ends here only for a pipe or a file without a name.
 const OWN_DESCRIPTORS: &str = "/proc/self/fd";
 
-#[derive(Clone)]
+#[derive(Clone, Serialize)]
 pub(super) struct Volume {
     target: PathBuf,
     /// The canonical path to which the target leads. Without one, the target is a folder that begins empty.
@@ -28,7 +30,7 @@ impl Overlay {
     /// # Errors
     /// If the storage folder cannot be written.
     pub fn isolate(&self, shared: &[PathBuf]) -> io::Result<()> {
-        let mut tree = self.tree();
+        let mut tree = self.current_tree();
         tree.roots.push("/".into());
         tree.shared = Some(shared.to_vec());
         tree.directories.clear();
@@ -41,7 +43,7 @@ impl Overlay {
     /// # Errors
     /// If `source` does not exist, or `target` is not private or would hide the working directory.
     pub fn add_volume(&self, target: &Path, source: Option<&Path>) -> io::Result<()> {
-        let mut tree = self.tree();
+        let mut tree = self.current_tree();
         let source = source.map(|source| tree.dir.join(source).canonicalize()).transpose()?;
         let volume = Volume { target: tree.dir.join(target), source };
         tree.create_volume(&volume).map(|()| tree.volumes.push(volume))

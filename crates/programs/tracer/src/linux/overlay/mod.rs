@@ -12,6 +12,7 @@ mod isolation;
 mod mount;
 mod power;
 mod resolve;
+mod saved;
 mod tree;
 
 use std::cell::{RefCell, RefMut};
@@ -23,12 +24,18 @@ pub use self::aliases::starts_at_parent;
 pub use self::copy::Content;
 pub use self::mount::Mount;
 pub use self::resolve::{LastLink, reversed_names};
-pub use self::tree::{Entry, Kind, Listed, Tree};
+pub use self::saved::{Location, SavedTree};
+pub use self::tree::{Entry, Kind, Listed, Tree, is_virtual};
+use super::cache::{Cache, Player};
 
 /// The files of one machine. In its private folders, programs read the originals and change only copies. Clones share
 /// their state, so that the changes outlive a program.
 #[derive(Clone)]
-pub struct Overlay(Rc<RefCell<Tree>>);
+pub struct Overlay {
+    tree: Rc<RefCell<Tree>>,
+    /// `None` without a cache.
+    pub(super) player: Option<Rc<Player>>,
+}
 
 impl Overlay {
     /// Creates an overlay in which the working directory `dir` is private. The copies are kept in the new folder
@@ -42,12 +49,27 @@ impl Overlay {
         std::fs::create_dir(storage)?;
         let mut tree = Tree::new(dir.canonicalize()?, Some(storage.canonicalize()?), Box::new(is_left_out));
         tree.make_private(dir)?;
-        Ok(Overlay(Rc::new(RefCell::new(tree))))
+        Ok(Overlay { tree: Rc::new(RefCell::new(tree)), player: None })
     }
 
     /// Creates an overlay without private folders.
     pub(super) fn transparent(dir: &Path) -> io::Result<Overlay> {
-        Ok(Overlay(Rc::new(RefCell::new(Tree::new(dir.canonicalize()?, None, Box::new(|_, _| false))))))
+        let tree = Tree::new(dir.canonicalize()?, None, Box::new(|_, _| false));
+        Ok(Overlay { tree: Rc::new(RefCell::new(tree)), player: None })
+    }
+
+    /// Lets the overlay's programs use a cache, which does not change their runs unless its [usage](Cache::take_usage) reports a
+    /// mismatch. No program may run yet, and no other clone of the overlay may be used from now on.
+    #[must_use]
+    pub fn with_cache(self, cache: Cache) -> Overlay {
+        let player = Player::new(cache, Overlay { tree: self.tree.clone(), player: None });
+        Overlay { player: Some(Rc::new(player)), ..self }
+    }
+
+    /// Decides whether the cache records the following steps, which it does at first. A recording ends at the first step that is not
+    /// recorded, and a new one begins when a program starts while no other runs.
+    pub fn set_recording(&self, is_recording: bool) {
+        self.player.iter().for_each(|player| player.is_recording.set(is_recording));
     }
 
     /// Makes a folder private, which need not exist.
@@ -55,23 +77,24 @@ impl Overlay {
     /// # Errors
     /// If the storage folder cannot be written.
     pub fn make_private(&self, folder: &Path) -> io::Result<()> {
-        self.tree().make_private(folder)
+        self.current_tree().make_private(folder)
     }
 
     /// Omits the originals from listings of a private folder, which other processes change at any time. Programs still
     /// find them by name.
     pub fn omit_from_listings(&self, folder: &Path) {
-        self.tree().unlisted.extend(folder.canonicalize());
+        self.current_tree().unlisted.extend(folder.canonicalize());
     }
 
     /// Whether a change to this canonical path reaches only a copy.
     pub fn is_private(&self, path: &Path) -> bool {
-        self.tree().is_private(path)
+        self.player.as_ref().map_or_else(|| self.tree().is_private(path), |player| player.is_private(path))
     }
 
     /// Whether the content of this original file has been copied.
     pub fn has_copied(&self, original: &Path) -> bool {
-        self.tree().copied.contains(original)
+        let is_copied = || self.tree().copied.iter().any(|it| it == original);
+        self.player.as_ref().map_or_else(is_copied, |player| player.has_copied(original))
     }
 
     /// Returns the real path of the private working directory.
@@ -79,7 +102,7 @@ impl Overlay {
     /// # Errors
     /// If the storage folder cannot be written.
     pub fn working_directory(&self) -> io::Result<PathBuf> {
-        let mut tree = self.tree();
+        let mut tree = self.current_tree();
         let dir = tree.dir.clone();
         tree.find(&dir).map(|entry| entry.real)
     }
@@ -87,11 +110,18 @@ impl Overlay {
     /// Returns the real inode numbers of the files and folders whose content programs have changed since the last call.
     /// Writes to mapped memory are not included.
     pub fn take_modified(&self) -> Vec<u64> {
-        std::mem::take(&mut self.tree().disk.modified).into_iter().collect()
+        std::mem::take(&mut self.current_tree().disk.modified).into_iter().collect()
     }
 
+    /// The tree, which lacks the changes of the steps that a cache has skipped.
     pub(super) fn tree(&self) -> RefMut<'_, Tree> {
-        self.0.borrow_mut()
+        self.tree.borrow_mut()
+    }
+
+    /// The tree with all changes, for the caller to use. No tape continues after that.
+    fn current_tree(&self) -> RefMut<'_, Tree> {
+        self.player.iter().for_each(|player| player.expose_files());
+        self.tree()
     }
 }
 

@@ -25,12 +25,15 @@ impl Overlay {
     /// mount of NFS. Its files, device and power losses are those of `exported`. This replaces an earlier mount.
     ///
     /// # Errors
-    /// If `name` is not a single name, the working directories differ, or the folder cannot be created.
+    /// If `name` is not a single name, the working directories differ, an overlay has a cache, or the folder cannot be created.
     pub fn mount(&self, name: &str, exported: &Overlay, server: Rc<dyn FileServer>) -> io::Result<()> {
         let folder = exported.tree().in_working_directory(name)?;
-        if Rc::ptr_eq(&self.0, &exported.0) || folder.parent() != Some(&self.tree().dir) {
+        if Rc::ptr_eq(&self.tree, &exported.tree) || folder.parent() != Some(&self.tree().dir) {
             let message = "a mount needs two overlays of one working directory";
             return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
+        }
+        if self.player.is_some() || exported.player.is_some() {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, "an overlay with a cache cannot have a mount"));
         }
         std::fs::create_dir_all(exported.working_directory()?.join(name))?;
         self.tree().mount = Some(Mount { folder, server, other: exported.clone(), is_entered: false, locked: None });

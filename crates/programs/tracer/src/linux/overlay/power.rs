@@ -30,7 +30,7 @@ impl Overlay {
     /// The canonical paths of the files on the disk that were mapped shared and writable since the last power loss, in
     /// order. Writes to memory are invisible, so [`Overlay::lose_power`] keeps all their data.
     pub fn mapped_files(&self) -> Vec<PathBuf> {
-        let (tree, mut paths) = (self.tree(), Vec::new());
+        let (tree, mut paths) = (self.current_tree(), Vec::new());
         let collect = tree.visit_files(&tree.stored(Path::new("/")), &mut |real, number| {
             let path = tree.strip_storage(real).filter(|_| tree.disk.mapping(number) == Mapping::Writable);
             paths.extend(path.filter(|path| !tree.is_in_memory(path)));
@@ -53,7 +53,7 @@ impl Overlay {
             Keep::All => count,
             Keep::Random(_) => random.random_range(0..=count),
         };
-        let (mut tree, mut losses) = (self.tree(), Losses::default());
+        let (mut tree, mut losses) = (self.current_tree(), Losses::default());
         tree.disk.advance(now_ns as i64 + UPTIME_NS);
         let dirty = tree.disk.take_dirty().into_iter();
         let rollbacks: BTreeMap<Number, Rollback> =
@@ -77,7 +77,7 @@ impl Overlay {
     /// # Errors
     /// If the storage folder cannot be changed, or an image cannot be copied.
     pub fn replace_disk(&self) -> io::Result<()> {
-        let mut tree = self.tree();
+        let mut tree = self.current_tree();
         tree.disk.sync_all();
         for name in names(&tree.stored(Path::new("/")))?.into_iter().filter(|name| Path::new("/").join(name) != *HIDDEN)
         {
@@ -133,12 +133,12 @@ impl Tree {
                 let remove = || if file.is_dir() { fs::remove_dir_all(&real) } else { fs::remove_file(&real) };
                 preserving_parent(&real, remove).map(|()| self.on_removed(&path))
             }
-            Change::Removed(path, file) => self.restore(&path, file),
+            Change::Removed(path, file) => self.relink(&path, file),
             Change::Renamed { from, to, replaced } => {
                 let (old, new) = (self.stored(&from), self.stored(&to));
                 preserving_parent(&old, || preserving_parent(&new, || fs::rename(&new, &old)))?;
                 self.on_renamed(&to, &from, false);
-                replaced.map_or(Ok(()), |file| self.restore(&to, file))
+                replaced.map_or(Ok(()), |file| self.relink(&to, file))
             }
         }
     }
@@ -149,7 +149,7 @@ impl Tree {
         file.is_dir() || std::os::unix::fs::MetadataExt::nlink(file) <= self.disk.inode(number).retained_links + 1
     }
 
-    fn restore(&mut self, path: &Path, file: Retained) -> io::Result<()> {
+    fn relink(&mut self, path: &Path, file: Retained) -> io::Result<()> {
         let real = self.stored(path);
         preserving_parent(&real, || fs::rename(&file.link, &real))?;
         let inode = self.disk.inode(file.number);

@@ -10,6 +10,8 @@ use std::io;
 use std::os::unix::fs::{DirEntryExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
+
 use super::accesses::Accesses;
 use super::aliases::Aliases;
 use super::copy::{Content, copy, preserving_parent};
@@ -19,7 +21,7 @@ use crate::Access;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::Disk;
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Kind {
     Missing,
     Directory,
@@ -48,6 +50,7 @@ pub struct Entry {
 }
 
 /// An entry in the listing of a folder.
+#[derive(Serialize, Deserialize)]
 pub struct Listed {
     pub name: OsString,
     pub kind: Kind,
@@ -55,7 +58,7 @@ pub struct Listed {
 }
 
 /// A folder in the storage folder that also shows the entries of an original.
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Mirror {
     original: PathBuf,
     /// The original's entries that have been removed or renamed.
@@ -68,12 +71,12 @@ pub struct Tree {
     /// The canonical path of the working directory.
     pub dir: PathBuf,
     /// The folder that has each copy at its canonical path. Without one, no folder is private.
-    storage: Option<PathBuf>,
+    pub(super) storage: Option<PathBuf>,
     is_left_out: Filter,
     pub aliases: Aliases,
     pub accesses: Accesses,
     /// The private folders.
-    pub(super) roots: Vec<PathBuf>,
+    pub roots: Vec<PathBuf>,
     /// The folders that are not private although `/` is a root. `None` unless the overlay is isolated.
     pub(super) shared: Option<Vec<PathBuf>>,
     pub(super) volumes: Vec<Volume>,
@@ -82,21 +85,29 @@ pub struct Tree {
     /// The original folders whose entries are not listed.
     pub(super) unlisted: Vec<PathBuf>,
     /// The originals whose content has been copied.
-    pub(super) copied: BTreeSet<PathBuf>,
+    pub copied: Vec<PathBuf>,
     /// A cache of the canonical paths that are folders.
     pub(super) directories: BTreeSet<OsString>,
     /// The model of the file system that holds the copies.
     pub disk: Disk,
     /// The imported images, each with its canonical path.
     pub(super) images: Vec<(PathBuf, PathBuf)>,
+    /// The file of an image from which each file was copied, by its real inode number.
+    pub(super) imported: BTreeMap<u64, PathBuf>,
     /// The number of files that have been moved or linked out of the programs' sight.
     pub(super) hidden_files: u64,
     /// The folder of another machine that the next program gets.
     pub mount: Option<Mount>,
+    /// The first state that a program has left in the kernel, and that no checkpoint can have.
+    pub unsaved: Option<String>,
+    /// Whether a program has seen the path of the storage folder, so that its steps would differ with another.
+    pub is_unrepeatable: bool,
+    /// The latest path outside the private folders that a program has changed.
+    pub changed_outside: Option<PathBuf>,
 }
 
 /// Whether the path names a device, the kernel's state or a file of `memfd_create`, which cannot be copied.
-pub(super) fn is_virtual(path: &Path) -> bool {
+pub fn is_virtual(path: &Path) -> bool {
     ["/proc", "/sys", "/dev"].iter().any(|folder| is_below(path, folder.as_ref())) && !path.starts_with("/dev/shm")
         || path.as_os_str().as_encoded_bytes().starts_with(b"/memfd:")
 }
@@ -129,15 +140,29 @@ impl Tree {
             images,
             hidden_files,
             mount,
+            imported: BTreeMap::new(),
+            unsaved: None,
+            is_unrepeatable: false,
+            changed_outside: None,
         }
     }
 
-    /// The innermost root or shared folder decides, and the latter if they are the same.
+    pub fn on_program_started(&mut self) {
+        self.disk.on_program_started();
+        // The program's accesses must not depend on those of earlier ones.
+        self.directories.clear();
+    }
+
     pub fn is_private(&self, path: &Path) -> bool {
+        self.is_private_with(&self.roots, path)
+    }
+
+    /// The innermost root or shared folder decides, and the latter if they are the same.
+    pub fn is_private_with(&self, roots: &[PathBuf], path: &Path) -> bool {
         let innermost = |folders: &[PathBuf]| {
             folders.iter().filter(|folder| is_below(path, folder)).map(|folder| folder.as_os_str().len()).max()
         };
-        innermost(&self.roots) > self.shared.as_deref().and_then(innermost) && !is_virtual(path)
+        innermost(roots) > self.shared.as_deref().and_then(innermost) && !is_virtual(path)
     }
 
     /// Whether a folder is or holds the working directory, a root or a shared folder, which stay as mount points do.
@@ -189,6 +214,11 @@ impl Tree {
     pub(super) fn stored(&self, path: &Path) -> PathBuf {
         let storage = self.storage.as_ref().expect("a private folder has a storage folder");
         rebase(path, "/", storage).expect("a canonical path is absolute")
+    }
+
+    /// Whether a text contains a path in the storage folder.
+    pub fn has_storage_path(&self, text: &[u8]) -> bool {
+        self.storage.as_ref().is_some_and(|it| memchr::memmem::find(text, it.as_os_str().as_encoded_bytes()).is_some())
     }
 
     /// The canonical path for one in the storage folder.
@@ -286,7 +316,7 @@ impl Tree {
         self.disk.add(&stored.symlink_metadata()?, modified);
         if content == Content::Original {
             self.on_read(entry);
-            self.copied.insert(entry.real.clone());
+            self.copied.push(entry.real.clone());
         }
         entry.is_original = false;
         Ok(std::mem::replace(&mut entry.real, stored))

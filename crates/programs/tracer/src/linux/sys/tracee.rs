@@ -72,6 +72,24 @@ impl Tracee {
         self.get(libc::PTRACE_GETFPREGS as _, 0)
     }
 
+    /// The registers of one of the kernel's sets, which has at most `capacity` bytes.
+    pub fn register_set(self, set: u64, capacity: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; capacity];
+        let length = self.transfer_register_set(libc::PTRACE_GETREGSET as _, set, &mut bytes)?;
+        Ok(bytes[..length].to_vec())
+    }
+
+    pub fn set_register_set(self, set: u64, bytes: &[u8]) -> io::Result<()> {
+        self.transfer_register_set(libc::PTRACE_SETREGSET as _, set, &mut bytes.to_vec()).map(drop)
+    }
+
+    fn transfer_register_set(self, request: u32, set: u64, bytes: &mut [u8]) -> io::Result<usize> {
+        let mut buffer = libc::iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+        // SAFETY: the kernel stays within `bytes`, and otherwise writes only the length in `buffer`.
+        check(unsafe { libc::syscall(libc::SYS_ptrace, u64::from(request), i64::from(self.0), set, &raw mut buffer) })?;
+        Ok(buffer.iov_len)
+    }
+
     pub fn registers(self) -> io::Result<Registers> {
         self.get(libc::PTRACE_GETREGS as _, 0)
     }

@@ -6,7 +6,7 @@ use super::vdso_code::SYSCALL_START;
 use crate::linux::calls::Call;
 use crate::linux::layout::SHARED;
 use crate::linux::thread::Id;
-use crate::linux::{Program, vdso};
+use crate::linux::{LiveProgram, vdso};
 
 /// `mov eax, SYS_getpid; syscall; ret`, the code of the C library's `getpid`.
 const GETPID_CODE: [u8; 8] = [0xb8, libc::SYS_getpid as u8, 0, 0, 0, 0x0f, 0x05, 0xc3];
@@ -14,7 +14,7 @@ const GETPID_CODE: [u8; 8] = [0xb8, libc::SYS_getpid as u8, 0, 0, 0, 0x0f, 0x05,
 const SYSCALL_CODE: [u8; 25] =
     *b"\x48\x89\xf8\x48\x89\xf7\x48\x89\xd6\x48\x89\xca\x4d\x89\xc2\x4d\x89\xc8\x4c\x8b\x4c\x24\x08\x0f\x05";
 
-impl Program {
+impl LiveProgram {
     /// Returns the process's id, and replaces the C library's `getpid` with that constant. Python's asyncio calls it in each
     /// iteration of its loop.
     pub(in crate::linux) fn process_id(&mut self, call: Call) -> io::Result<Id> {

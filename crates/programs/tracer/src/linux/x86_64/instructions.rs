@@ -5,7 +5,7 @@ use std::io;
 use std::sync::LazyLock;
 
 use super::Registers;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::clock::READING_NS;
 use crate::linux::thread::Id;
 
@@ -53,7 +53,7 @@ fn mask_cpuid(leaf: u32, subleaf: u32, mut result: CpuidResult) -> CpuidResult {
     result
 }
 
-impl Program {
+impl LiveProgram {
     /// Emulates the instruction at which a thread got SIGSEGV, or returns `None` if it is not one of ours.
     pub(in crate::linux) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Instruction>> {
         let tracee = self.thread(id).tracee;

@@ -1,6 +1,7 @@
 //! Holds the code that depends on the processor: registers, machine code, and the instructions that the tracer emulates.
 
 mod c_library;
+pub mod faulting;
 pub mod instructions;
 mod random_instructions;
 mod registers;
@@ -18,6 +19,11 @@ pub const ELF_MACHINE: u64 = 62;
 pub const MACHINE_NAME: &str = "x86_64";
 /// The code of `arch_prctl` that lets `cpuid` run (1) or fault (0).
 pub const ARCH_SET_CPUID: u64 = 0x1012;
+/// The codes of `arch_prctl` that leave state outside the registers: the mode of `cpuid`, permissions for AMX, a mapping of the
+/// kernel's vDSO, tagged addresses and a shadow stack.
+pub const ARCH_CODES_WITH_STATE: [u64; 8] = [ARCH_SET_CPUID, 0x1023, 0x1025, 0x2001, 0x2002, 0x2003, 0x4002, 0x5001];
+/// The set of registers that has all but the general ones (`NT_X86_XSTATE`), and a size in bytes that it does not exceed.
+pub const EXTENDED_REGISTERS: (u64, usize) = (0x202, 16 << 10);
 
 /// `mov rdi, rax; mov eax, SYS_sched_yield; syscall`: reports the result in a second call, so an injection takes one stop. The
 /// second call is a real one, because a container's own filter would reject an invented number before it stops.
@@ -33,4 +39,34 @@ pub fn shows_stepping(code: [u8; 2]) -> bool {
 /// Encodes a `struct epoll_event`, which is packed on this processor.
 pub fn epoll_event(epoll::Event { flags, data, .. }: epoll::Event) -> impl Iterator<Item = u8> {
     flags.bits().to_le_bytes().into_iter().chain(data.u64().to_le_bytes())
+}
+
+/// The flags of a call of `clone`, and the addresses at which it stores the new id for the parent and for the child.
+pub fn clone_arguments([flags, _stack, parent_id, child_id, ..]: [u64; 6]) -> [u64; 3] {
+    [flags, parent_id, child_id]
+}
+
+/// The fields of a `struct stat` up to its times.
+#[derive(Default)]
+pub struct FileStatus {
+    pub device: u64,
+    pub inode: u64,
+    pub links: u64,
+    pub mode: u32,
+    pub owner: [u32; 2],
+    pub size: u64,
+    pub block_size: u64,
+    pub sectors: u64,
+    /// The seconds and nanoseconds of the last access, modification and change.
+    pub times: [[u64; 2]; 3],
+}
+
+impl FileStatus {
+    /// Encodes the whole structure.
+    pub fn encode(&self) -> Vec<u8> {
+        let FileStatus { device, inode, links, mode, owner: [user, group], size, block_size, sectors, times } = *self;
+        let mode_and_user = u64::from(mode) | u64::from(user) << 32;
+        let start = [device, inode, links, mode_and_user, group.into(), 0, size, block_size, sectors];
+        super::memory::words(&[&start[..], times.as_flattened(), &[0; 3]].concat())
+    }
 }

@@ -1,14 +1,25 @@
 //! Names the registers by their roles.
 
+use serde::{Deserialize, Serialize};
+
 /// The code segment of a 64-bit program.
 const USER_CS: u64 = 0x33;
 /// The length of the instruction `syscall`, in bytes.
 const SYSCALL_LENGTH: u64 = 2;
 
 /// A thread's general registers, as ptrace reads and writes them.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 #[repr(transparent)]
-pub struct Registers(pub(super) libc::user_regs_struct);
+pub struct Registers(#[serde(with = "Fields")] pub(super) libc::user_regs_struct);
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "libc::user_regs_struct")]
+#[rustfmt::skip]
+struct Fields {
+    r15: u64, r14: u64, r13: u64, r12: u64, rbp: u64, rbx: u64, r11: u64, r10: u64, r9: u64, r8: u64, rax: u64, rcx: u64, rdx: u64,
+    rsi: u64, rdi: u64, orig_rax: u64, rip: u64, cs: u64, eflags: u64, rsp: u64, ss: u64, fs_base: u64, gs_base: u64, ds: u64, es: u64,
+    fs: u64, gs: u64,
+}
 
 impl Registers {
     pub fn is_64_bit(&self) -> bool {
@@ -46,6 +57,11 @@ impl Registers {
         let it = &mut self.0;
         it.orig_rax = number;
         [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9] = arguments;
+    }
+
+    /// The result of a call that has returned.
+    pub fn result(&self) -> i64 {
+        self.0.rax as i64
     }
 
     /// Makes the kernel skip the call, which then has this result.

@@ -1,6 +1,7 @@
 //! Runs one process of a program's node: lets the tracer run the program, and carries out its outputs.
 
 mod at_steps;
+mod boot;
 mod encryption;
 
 use std::future::poll_fn;
@@ -18,6 +19,7 @@ use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
 
 use self::at_steps::Interruption;
+use self::boot::Boot;
 use super::listeners::{Listeners, tcp_framing};
 use super::node::Node;
 use super::original::{self, LocalSockets, OriginalNode};
@@ -30,6 +32,8 @@ use crate::run_state::RunContext;
 const SETUP_INTERVAL: Duration = Duration::from_millis(50);
 /// The time for which the frames that a program wrote before its exit may still be sent.
 const LINGER: Duration = Duration::from_secs(1);
+/// The simulated time for which a program counts as starting, in nanoseconds.
+const START_NS: u64 = 2_000_000_000;
 
 /// The main function of a program's node.
 pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
@@ -40,12 +44,18 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     while !is_due() && !node.is_stopping() {
         host.sleep(SETUP_INTERVAL).await;
     }
+    let is_started_by_fault = !node.has_exited_by_itself.take() && run.state.programs.has_had_faults.get();
+    let grid = run.plan.restart_grid.filter(|_| is_started_by_fault);
+    let boot = grid.map(|grid| Boot::new(host.now().as_nanos(), grid.nanos()));
+    if let Some(boot) = &boot {
+        host.sleep_until(Time::from_nanos(boot.now())).await;
+    }
     // The end of a fault may start a node that is not needed any more.
     if node.is_stopping() || node.is_done(&run.state) {
         return;
     }
     let result = match node.folder(&run.state.programs) {
-        Ok(folder) => execute(&host, &run, &node, folder).await,
+        Ok(folder) => execute_with(&host, &run, &node, folder, boot).await,
         Err(failure) => Err((host.started(), failure)),
     };
     match result {
@@ -64,6 +74,17 @@ pub async fn execute(
     node: &Node,
     folder: &Folder,
 ) -> Result<(Exit, EventId), (EventId, Failure)> {
+    execute_with(host, run, node, folder, None).await
+}
+
+async fn execute_with(
+    host: &Host,
+    run: &RunContext,
+    node: &Node,
+    folder: &Folder,
+    boot: Option<Boot>,
+) -> Result<(Exit, EventId), (EventId, Failure)> {
+    folder.overlay.set_recording(boot.is_some() || is_shared_by_runs(run));
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
     folder.overlay.set_device(run.state.programs.disks.device(run, node.name));
     host.use_linux_connect_timeout();
@@ -94,6 +115,7 @@ pub async fn execute(
         steps,
         interruptions,
         has_sigterm,
+        boot,
     };
     node.launched_at.set(run.world.now_ns());
     let result = process.drive(program).await;
@@ -111,6 +133,12 @@ pub async fn execute(
     let exited = if is_main { host.emit(cause, EventKind::ProgramExited { status, was_requested }) } else { cause };
     process.linger().await;
     Ok((exit, exited))
+}
+
+/// Whether later runs are likely to repeat the current steps.
+fn is_shared_by_runs(RunContext { world, plan, state, .. }: &RunContext) -> bool {
+    let has_own_seed = plan.warmups.is_some() && world.now_ns() >= plan.phases.chaos_starts().nanos();
+    !has_own_seed && !state.programs.has_had_faults.get()
 }
 
 struct Process<'a> {
@@ -134,6 +162,8 @@ struct Process<'a> {
     /// The faults at steps that fire when the tracer returns.
     interruptions: Vec<Interruption>,
     has_sigterm: bool,
+    /// `None` unless the process is in its first period on the restart grid.
+    boot: Option<Boot>,
 }
 
 impl<'a> Process<'a> {
@@ -146,18 +176,19 @@ impl<'a> Process<'a> {
     /// The outputs of a step take effect at its start, which is at most 1 ms early. The program's files have changed by then, so a
     /// kill before the end of the step would leave them ahead of its frames and facts.
     async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
-        let mut offset_ms = None;
+        let (mut offset_ms, mut has_inputs) = (None, true);
         loop {
-            for (port, connection) in std::mem::take(&mut self.listeners.arrived) {
-                if let Some(id) = program.connect_from(connection.peer.as_str(), port) {
-                    self.connections.add_accepted(id, connection, self.framing_of(port));
-                }
+            self.folder.overlay.set_recording(self.boot.is_some() || is_shared_by_runs(self.run));
+            if has_inputs {
+                self.pass_connections(&mut program);
+                self.pass_inputs(&mut program).await;
             }
-            self.local.iter().for_each(|local| local.pass_inputs(&mut program, self.node.name.as_str()));
-            self.pass_inputs(&mut program).await;
             let now = self.host.now();
+            self.boot.take_if(|boot| boot.is_overtaken(now.as_nanos()));
             let wall_offset_ns = follow_offset(&mut offset_ms, self.host.wall() - now.as_millis() as i64);
-            let clock = Clock { now_ns: now.as_nanos(), wall_offset_ns };
+            let clock = Clock { now_ns: self.boot.as_ref().map_or(now.as_nanos(), Boot::now), wall_offset_ns };
+            let is_starting = self.run.world.now_ns() < self.node.launched_at.get() + START_NS;
+            self.programs().progress.borrow().set_starting(is_starting.then_some(self.node.name.as_str()));
             let step = match self.node.owner {
                 Some(_) => program.run(clock),
                 None => program.run_watched(clock, &mut |action| self.on_action(action)),
@@ -185,11 +216,43 @@ impl<'a> Process<'a> {
                 Next::Input => None,
             };
             let earliest = Time::from_nanos(step.until_ns);
-            self.wait(deadline).await;
-            if self.host.now() < earliest {
-                self.host.sleep_until(earliest).await;
+            has_inputs = match self.wait_during_boot(earliest, deadline).await {
+                Some(has_inputs) => has_inputs,
+                None => {
+                    self.wait(deadline, true).await;
+                    if self.host.now() < earliest {
+                        self.host.sleep_until(earliest).await;
+                    }
+                    true
+                }
+            };
+        }
+    }
+
+    fn pass_connections(&mut self, program: &mut tracer::Program) {
+        for (port, connection) in std::mem::take(&mut self.listeners.arrived) {
+            if let Some(id) = program.connect_from(connection.peer.as_str(), port) {
+                self.connections.add_accepted(id, connection, self.framing_of(port));
             }
         }
+        self.local.iter().for_each(|local| local.pass_inputs(program, self.node.name.as_str()));
+    }
+
+    /// Waits for the next step of the boot, and returns whether it gets the inputs. `None` if the boot has ended.
+    async fn wait_during_boot(&mut self, earliest: Time, deadline: Option<Time>) -> Option<bool> {
+        let mut boot = self.boot.take()?;
+        let end = Time::from_nanos(boot.end());
+        self.wait(Some(deadline.map_or(end, |deadline| deadline.max(earliest).min(end))), true).await;
+        if self.connections.has_inputs() || !self.listeners.arrived.is_empty() {
+            boot.on_input(self.host.now().as_nanos());
+        }
+        let step = boot.advance(earliest.as_nanos(), deadline.map(Time::as_nanos))?;
+        self.wait(Some(Time::from_nanos(step.at)), false).await;
+        if step.has_inputs {
+            self.connections.sort_inputs();
+        }
+        self.boot = Some(boot);
+        Some(step.has_inputs)
     }
 
     /// The framing of the connections that the program accepts on a port.
@@ -215,8 +278,8 @@ impl<'a> Process<'a> {
         }
     }
 
-    /// Moves frames until the deadline passes or the program has an input.
-    async fn wait(&mut self, deadline: Option<Time>) {
+    /// Moves frames until the deadline passes, or with `ends_at_input` until the program has an input.
+    async fn wait(&mut self, deadline: Option<Time>, ends_at_input: bool) {
         let (host, node) = (self.host, self.node);
         let mut timer = pin!(deadline.map(|deadline| host.sleep_until(deadline)));
         let mut signalled = pin!(node.signalled.notified());
@@ -230,11 +293,12 @@ impl<'a> Process<'a> {
                 self.has_sigterm = true;
                 self.connections.add_input(node.owner.as_ref().map_or(Input::Terminate, |it| it.stop_signal()), cause);
             }
-            let is_due = self.connections.has_inputs()
+            let has_input = self.connections.has_inputs()
                 || self.local.as_ref().is_some_and(|local| local.poll_inputs(cx))
-                || !self.listeners.arrived.is_empty()
+                || !self.listeners.arrived.is_empty();
+            let is_due = ends_at_input && has_input
                 || timer.as_mut().as_pin_mut().is_some_and(|timer| timer.poll(cx).is_ready())
-                || signalled.as_mut().poll(cx).is_ready();
+                || ends_at_input && signalled.as_mut().poll(cx).is_ready();
             if is_due { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;
@@ -266,6 +330,9 @@ impl<'a> Process<'a> {
             None => Some(output),
         };
         let Some(output) = output else { return };
+        if let (Some(boot), Output::Connect { .. } | Output::Wrote(..)) = (&mut self.boot, &output) {
+            boot.on_request();
+        }
         match output {
             Output::Printed(stream, bytes) if self.node.owner.as_ref().is_some_and(|it| it.take(stream, &bytes)) => {}
             Output::Printed(stream, bytes) => {

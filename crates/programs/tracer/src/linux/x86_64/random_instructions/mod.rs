@@ -17,7 +17,7 @@ use rand::Rng;
 
 use self::sites::Sites;
 use super::Registers;
-use crate::linux::Program;
+use crate::linux::LiveProgram;
 use crate::linux::thread::Id;
 
 /// `hlt`, which faults outside the kernel.
@@ -51,7 +51,7 @@ fn register(it: &mut libc::user_regs_struct, number: u8) -> &mut u64 {
     all.into_iter().nth(number.into()).expect("the number has four bits")
 }
 
-impl Program {
+impl LiveProgram {
     /// Replaces the instructions in the code that has just been mapped at these addresses.
     pub(in crate::linux) fn replace_random_instructions(&mut self, id: Id, addresses: Range<u64>) -> io::Result<()> {
         let tracee = self.thread(id).tracee;
