@@ -42,7 +42,10 @@ struct State {
     mismatch: Option<String>,
     /// The files that the runs so far have read.
     files: Hashes,
-    usage: CacheUsage,
+    /// The numbers of runs that have saved a checkpoint and that could not, and the latest reason for that.
+    saved: u64,
+    refused: u64,
+    refusal: Option<String>,
 }
 
 /// The cache as a worker process needs it.
@@ -72,6 +75,7 @@ impl Checkpoints {
         };
         let checkpoints = is_enabled.then(Checkpoints::create).and_then(|it| it.inspect_err(warn).ok());
         let result = work(checkpoints.as_ref());
+        checkpoints.iter().for_each(Checkpoints::note_refusal);
         if checkpoints.is_some_and(|it| it.must_repeat()) { work(None) } else { result }
     }
 
@@ -102,9 +106,12 @@ impl Checkpoints {
         }
     }
 
-    /// The use of the cache by all runs so far.
-    pub fn usage(&self) -> CacheUsage {
-        self.lock().usage.clone()
+    /// Says why the work was slow, if most runs that wanted a checkpoint could not save one.
+    fn note_refusal(&self) {
+        let State { refusal, refused, saved, mismatch, .. } = &*self.lock();
+        if let Some(reason) = refusal.as_ref().filter(|_| refused > saved && mismatch.is_none()) {
+            errln!("note: a program could not be saved in a checkpoint, which has cost only time: {}", state::one_line(reason));
+        }
     }
 
     /// `None` if the plan must run from the start. The observer of an original reads its files at each step, which would end any tape.
@@ -144,10 +151,9 @@ impl State {
     }
 
     fn decide(&mut self, usage: CacheUsage, has_passed: Option<bool>, is_repeated_by_caller: bool) -> Decision {
-        self.usage.replayed += usage.replayed;
-        self.usage.restored += usage.restored;
-        self.usage.saved += usage.saved;
-        self.usage.refusal = usage.refusal.or(self.usage.refusal.take());
+        self.saved += u64::from(usage.saved > 0);
+        self.refused += u64::from(usage.refusal.is_some());
+        self.refusal = usage.refusal.or(self.refusal.take());
         if usage.replayed == 0 {
             return Decision::Confirmed;
         }
