@@ -2,6 +2,7 @@
 
 mod bridge;
 mod callers;
+mod checkpoints;
 mod cli;
 mod closed;
 mod connecting;

@@ -2,7 +2,6 @@
 
 import json
 import os
-import signal
 import sys
 
 from confluent_kafka import Consumer, KafkaException, Message, Producer, TopicPartition
@@ -10,7 +9,14 @@ from confluent_kafka import Consumer, KafkaException, Message, Producer, TopicPa
 FIXED = "--fixed" in sys.argv
 BOOTSTRAP = os.environ["KAFKA_BOOTSTRAP"]
 
-producer = Producer({"bootstrap.servers": BOOTSTRAP, "transactional.id": os.environ["INSTANCE"]})
+producer = Producer(
+    {
+        "bootstrap.servers": BOOTSTRAP,
+        "transactional.id": os.environ["INSTANCE"],
+        # After starting again from its bootstrap servers, librdkafka never returns from send_offsets_to_transaction.
+        "metadata.recovery.strategy": "none",
+    }
+)
 producer.init_transactions()
 consumer = Consumer(
     {
@@ -47,8 +53,6 @@ while True:
     membership = consumer.consumer_group_metadata()
     positions = {order.partition(): order.offset() + 1 for order in batch}
     offsets = [TopicPartition("orders", partition, offset) for partition, offset in positions.items()]
-    # After repeated resets, send_offsets_to_transaction may never return, even with a timeout. The alarm then ends the process.
-    signal.alarm(60)
     producer.begin_transaction()
     for order in batch:
         producer.produce("invoices", json.dumps({"id": json.loads(order.value())["id"], "status": "open"}), order.key())
@@ -57,5 +61,4 @@ while True:
     producer.commit_transaction()
     if not FIXED:
         consumer.commit(offsets=offsets, asynchronous=False)
-    signal.alarm(0)
     batch.clear()

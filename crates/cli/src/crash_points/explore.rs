@@ -5,12 +5,12 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use figures::text::counted;
 use runner::warnings::AllWarnings;
 use runner::{Checkpoints, Pool, Worker, resume};
 use scenario::{Plan, Scenario};
 use sim::{Checks, Conclusion};
 
+use super::cost::Cost;
 use super::failure::Failure;
 use super::journal::{CellResult, Journal, Recovery};
 use super::recording::Recording;
@@ -28,8 +28,7 @@ pub struct Search<'a> {
     pub(super) warnings: AllWarnings,
     /// The rows of the second round, each with the first trial that has shown its step.
     recovery_rows: Vec<(Row, Recording)>,
-    /// See [`Recordings::cost`].
-    cost: (f64, f64),
+    cost: Cost,
 }
 
 /// The workers of a round, and their cache.
@@ -46,7 +45,14 @@ impl<'a> Search<'a> {
             filter: options.filter.describe(),
             ..Table::new(name_of(&runs.plan.name, runs.variant), runs.plan.seed)
         };
-        Search { scenario, runs, table, warnings: AllWarnings::default(), recovery_rows: Vec::new(), cost: (0.0, 1.0) }
+        Search {
+            scenario,
+            runs,
+            table,
+            warnings: AllWarnings::default(),
+            recovery_rows: Vec::new(),
+            cost: Cost::default(),
+        }
     }
 
     /// The result so far.
@@ -186,7 +192,11 @@ impl<'a> Search<'a> {
         let open: Vec<usize> = (0..trials.len()).filter(|index| results[*index].is_none()).collect();
         table.reused += (trials.len() - open.len()) as u64;
         if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
-            errln!("{}: {}", table.scenario, describe_cost(open.iter().map(|index| &trials[*index]), *cost));
+            errln!(
+                "{}: {}",
+                table.scenario,
+                cost.describe(open.iter().map(|index| &trials[*index]), executor.checkpoints.is_some())
+            );
         }
         let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
         progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
@@ -211,23 +221,4 @@ impl<'a> Search<'a> {
         progress.finish();
         ended.map(|()| results)
     }
-}
-
-/// Estimates the CPU time of these cells from that of one run, of which about half is the start of its programs. Most trials
-/// start a program twice.
-fn describe_cost<'a>(cells: impl ExactSizeIterator<Item = &'a Trials<'a>>, (cpu, simulated): (f64, f64)) -> String {
-    /// The usual length of a trial's recovery, in seconds.
-    const RECOVERY: f64 = 30.0;
-    let (points, need) = (counted(cells.len() as u64, "crash point"), if cells.len() == 1 { "needs" } else { "need" });
-    let length = |plan: &Plan| plan.phases.settle_starts().millis() as f64 / 1e3 + RECOVERY;
-    let costs: Vec<f64> =
-        cells.flat_map(|it| &it.plans).map(|(plan, _)| cpu * (1.0 + length(plan) / simulated / 2.0)).collect();
-    let time = match costs.iter().sum::<f64>() {
-        seconds @ ..90.0 => format!("{} s", seconds.ceil()),
-        seconds => format!("{:.0} min", seconds / 60.0),
-    };
-    format!(
-        "{points} {need} {} and about {time} of CPU time; the likeliest come first",
-        counted(costs.len() as u64, "run")
-    )
 }

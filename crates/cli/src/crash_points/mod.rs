@@ -5,6 +5,7 @@
 //! `journal.rs` stores finished cells. `explore.rs` fills the table that `table.rs` defines and `text.rs` renders.
 
 mod cells;
+mod cost;
 mod explore;
 mod failure;
 mod faults;

@@ -8,6 +8,7 @@ use runner::{Reached, Worker};
 use scenario::{Duration, Plan};
 use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
 
+use super::cost::Cost;
 use super::explore::{Executor, Search};
 use super::failure::Failure;
 use super::faults::is_delivery;
@@ -29,8 +30,7 @@ pub struct Recordings {
     pub with_second_instance: BTreeMap<String, Vec<Recording>>,
     /// For each service that reads from a broker, a run in which it restarts.
     pub with_restart: BTreeMap<String, Recording>,
-    /// The duration of one run, whose programs share a core, and its simulated time. Both are in seconds.
-    pub cost: (f64, f64),
+    pub cost: Cost,
 }
 
 impl Search<'_> {
@@ -38,9 +38,10 @@ impl Search<'_> {
     pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<Recordings>, CliError> {
         let single = plans::without_faults(&self.runs.plan);
         let mut jobs = with_loads(single.clone());
-        jobs.push((single.clone(), Load::Single));
+        // A second worker begins with the repeated run, since the others can then use the first one's checkpoints.
+        jobs.insert(1, (single.clone(), Load::Single));
         let Some(mut runs) = self.run_all(executor, &jobs, "no-fault")? else { return Ok(None) };
-        let (repeated, table) = (runs.pop().expect("the first plan was run twice"), &mut self.table);
+        let (repeated, _, table) = (runs.remove(1), jobs.remove(1), &mut self.table);
         table.fingerprint = runs[0].report.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
         table.checks.merge(&plans::left_out(&self.runs.plan, &single));
@@ -56,10 +57,7 @@ impl Search<'_> {
         table
             .not_tried
             .extend(limits.map(|it| format!("never {it} under the failures that last long, such as `peer-down`")));
-        let cost = (
-            repeated.report.record.wall_seconds.min(runs[0].report.record.wall_seconds),
-            repeated.report.record.simulated_seconds,
-        );
+        let cost = Cost::of(&single, &repeated.report);
         let (with_second_instance, with_restart) = Default::default();
         let mut recordings =
             Recordings { as_written: recordings_of(jobs, runs), with_second_instance, with_restart, cost };

@@ -139,7 +139,7 @@ static KEYS: &[Key] = &[
     key("phases", "programs_start", "\"1s\"", "With programs: the time from the start of chaos at which they first start, so that a fault can meet their first start; default: in the warm-up."),
     key("phases", "inputs_start", "\"5s\"", "With programs: the time from the start of chaos at which built-in producers and callers begin; default: in the warm-up."),
     key("phases", "inputs_stop", "\"10s\"", "With programs: the time from the start of chaos at which producers and callers stop, so that no later input repairs the state before the final queries; default: the middle of settle."),
-    key("phases", "restart_grid", "\"2s\"", "With programs: one that a fault starts waits for the next multiple of this time, and for as long gets each response after at least 10ms, so that similar runs share its boot. Crash points set it; default: none."),
+    key("phases", "restart_grid", "\"2s\"", "With programs: one that a fault starts waits for the next multiple of this time, and for twice as long gets each response after at least 30ms, so that similar runs share its boot. Crash points set it; default: none."),
     key("phases", "warmups", "4", "With programs: the number of warm-ups that all seeds share, so that a sweep starts the programs only that often. A seed's own randomness begins with chaos; default: one for each seed."),
     key("phases", "extension", "\"5m\"", "With programs or callers: the most by which each half of settle gets longer, if a caller or a flow has not recovered by its end. With \"0s\" they must recover within `settle`; default: 120s."),
     key("phases.settle", "for", "\"60s\"", "The duration of settle."),

@@ -3,7 +3,9 @@
 // Programs use real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Component, Path, PathBuf};
 
 use plan::Program;
@@ -36,11 +38,14 @@ pub struct Project {
     parts: Vec<(PathBuf, PathBuf)>,
     /// The number of absent paths that were looked up in each folder.
     absent: BTreeMap<PathBuf, usize>,
+    /// Whether each folder so far holds installed packages. A Python program uses thousands of paths in a few folders.
+    with_dependencies: RefCell<BTreeMap<OsString, bool>>,
 }
 
 impl Project {
     pub fn new(dir: &Path) -> Project {
-        Project { dir: dir.to_owned(), parts: vec![(dir.to_owned(), PathBuf::new())], absent: BTreeMap::new() }
+        let (absent, with_dependencies) = Default::default();
+        Project { dir: dir.to_owned(), parts: vec![(dir.to_owned(), PathBuf::new())], absent, with_dependencies }
     }
 
     /// Adds the paths in a program's arguments, variables and volumes.
@@ -69,9 +74,13 @@ impl Project {
     /// The name of a canonical path in the project, and whether it is outside installed packages.
     pub fn find(&self, path: &Path) -> Option<(PathBuf, bool)> {
         let (part, name) = self.parts.iter().rfind(|(part, _)| path.starts_with(part))?;
-        let mut folders = path.ancestors().take_while(|folder| folder.starts_with(part) && *folder != self.dir);
+        let folders = path.ancestors().take_while(|folder| folder.starts_with(part) && *folder != self.dir);
+        let mut known = self.with_dependencies.borrow_mut();
+        // The outermost folders are the likeliest to be known.
+        let mut folders = Vec::from_iter(folders).into_iter().rev();
+        let is_installed = folders.any(|it| *known.entry(it.into()).or_insert_with(|| has_dependencies(it)));
         let name = name.components().chain(path.strip_prefix(part).ok()?.components()).collect();
-        Some((name, !folders.any(has_dependencies)))
+        Some((name, !is_installed))
     }
 
     /// The path that leads from `dir` to a canonical one.

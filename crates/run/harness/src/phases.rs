@@ -105,6 +105,9 @@ async fn run_until_read(run: &RunContext, judge: &Judge, injector: &Injector) ->
     start_components(run, judge, begin(world, Phase::Warmup)).await;
 
     world.sleep_until(plan.phases.chaos_starts().nanos()).await;
+    if !plan.programs.is_empty() {
+        run.state.programs.progress.borrow().end_warmup();
+    }
     if plan.warmups.is_some() {
         world.reseed(plan.seed.rotate_left(32) ^ plan.schedule_seed);
     }

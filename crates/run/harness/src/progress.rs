@@ -1,8 +1,11 @@
 //! Publishes a run's progress to other threads.
 
+// Only other threads read the real time that is stored here.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
 
 /// The simulated time that a run has reached. Other threads may read it. The run only writes it, so watching does not
 /// change the run.
@@ -13,6 +16,7 @@ pub struct Progress(Arc<Shared>);
 struct Shared {
     reached_ns: AtomicU64,
     starting: Mutex<Option<String>>,
+    warmup_ended: OnceLock<Instant>,
 }
 
 impl Progress {
@@ -24,6 +28,16 @@ impl Progress {
     /// The node whose program is starting, which may take many seconds of real time and almost no simulated time.
     pub fn starting(&self) -> Option<String> {
         self.lock_starting().clone()
+    }
+
+    /// The real time at which a run with programs first reached the end of its warm-up.
+    #[doc(hidden)]
+    pub fn warmup_ended(&self) -> Option<Instant> {
+        self.0.warmup_ended.get().copied()
+    }
+
+    pub(crate) fn end_warmup(&self) {
+        self.0.warmup_ended.get_or_init(Instant::now);
     }
 
     pub(crate) fn set_starting(&self, node: Option<&str>) {

@@ -110,7 +110,10 @@ impl Checkpoints {
     fn note_refusal(&self) {
         let State { refusal, refused, saved, mismatch, .. } = &*self.lock();
         if let Some(reason) = refusal.as_ref().filter(|_| refused > saved && mismatch.is_none()) {
-            errln!("note: a program could not be saved in a checkpoint, which has cost only time: {}", state::one_line(reason));
+            errln!(
+                "note: a program could not be saved in a checkpoint, which has cost only time: {}",
+                state::one_line(reason)
+            );
         }
     }
 

@@ -50,6 +50,8 @@ pub struct Report {
     pub consulted_flaws: Vec<String>,
     /// The CPU time that the worker spent on the job, without that of the plan's programs.
     pub cpu_seconds: f64,
+    /// The wall time of the warm-up, in which the programs start. 0 for a plan without programs.
+    pub warmup_seconds: f64,
     /// The reason why the run has no result of its own.
     #[serde(skip)]
     pub error: Option<WorkerError>,
@@ -85,6 +87,7 @@ impl Report {
             coverage: None,
             consulted_flaws: Vec::new(),
             cpu_seconds: 0.0,
+            warmup_seconds: 0.0,
             error: None,
             same: None,
             rests_on_cache: false,

@@ -157,7 +157,7 @@ impl Program {
             return Ok(Some(refusal.to_string()));
         }
         program.group.kill();
-        **program = LiveProgram::restore(file, &program.overlay)?;
+        **program = LiveProgram::restore(file, file.metadata()?.len(), &program.overlay)?;
         Ok(None)
     }
 }

@@ -53,6 +53,11 @@ fn a_zombie_an_orphan_and_a_child_with_another_executable_are_restored() {
 }
 
 #[test]
+fn a_child_keeps_the_signal_for_the_end_of_its_parent() {
+    assert_always_restored("parent_death_signal");
+}
+
+#[test]
 fn a_call_whose_state_cannot_be_saved_forbids_checkpoints_and_the_program_goes_on() {
     assert_eq!(assert_same_as_native(executable, "unsaved_option", &STARTS[..1]), ["the state of a call of prctl"]);
 }

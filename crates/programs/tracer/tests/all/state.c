@@ -156,6 +156,15 @@ static void family(void) {
     SHOW(write(orphan[1], "p", 1)), usleep(100000), SHOW(read(orphan[0], text, 1)), SHOW(*text);
 }
 
+static void parent_death_signal(void) {
+    if (fork() == 0) {
+        int signal = 0;
+        prctl(PR_SET_PDEATHSIG, SIGUSR1), puts("set");
+        prctl(PR_GET_PDEATHSIG, &signal), SHOW(signal), _exit(0);
+    }
+    wait(NULL);
+}
+
 static void unsaved_option(void) { puts("before"), prctl(PR_SET_CHILD_SUBREAPER, 1), puts("after"); }
 
 /* Computes for a while, and then appends each message of a connection to a file, and returns the length of that file. */
@@ -173,6 +182,6 @@ int main(int count, char **arguments) {
     setbuf(stdout, 0);
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(edges) CASE(event_order) CASE(pipes_and_pairs) CASE(open_files) CASE(address_space) CASE(threads_and_signals) CASE(family)
-    CASE(unsaved_option) CASE(server)
+    CASE(parent_death_signal) CASE(unsaved_option) CASE(server)
     return 9;
 }

@@ -123,7 +123,8 @@ fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> 
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
     let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
     let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
-    Ok(Report { traced_violations, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
+    let warmup_seconds = progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64());
+    Ok(Report { traced_violations, warmup_seconds, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
 }
 
 fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {

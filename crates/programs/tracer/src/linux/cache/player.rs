@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::dialogue::{Dialogue, Exchange, Question};
-use super::store::Cache;
+use super::store::{Cache, length_of};
 use super::tape::{Position, Record, Request, Response, StepResult};
 use crate::linux::checkpoint::encode;
 use crate::linux::sys::real_time;
@@ -49,6 +49,8 @@ struct State {
     /// The real time of the steps since the latest checkpoint, and the latest estimate of the time that another takes.
     work: Duration,
     checkpoint_cost: Duration,
+    /// The latest checkpoint of this run if no run has needed it yet, and the work that it saves.
+    speculative: Option<(Position, Duration)>,
     /// Whether the latest request was a step.
     is_between_steps: bool,
 }
@@ -204,7 +206,7 @@ impl Player {
         let (last_shared, mut first) = (skipped.iter().rposition(|it| it.record.is_some()), 0);
         let positions: Vec<Position> = skipped.iter().map(|it| it.position).collect();
         if let Some((index, checkpoint)) = self.cache.last_checkpoint(&positions)? {
-            let restored = LiveProgram::restore(&checkpoint, &self.overlay);
+            let restored = LiveProgram::restore(&checkpoint, length_of(&checkpoint)?, &self.overlay);
             let restored =
                 restored.map_err(|error| io::Error::other(format!("cannot restore a checkpoint: {error}")))?;
             let is_killed = |program| {
@@ -320,8 +322,14 @@ impl Player {
         (bytes, state.checkpoint_cost) = state.programs.values().next().expect("there is one").checkpoint_cost();
         if is_worthwhile(state) {
             let program = state.programs.values_mut().next().expect("there is one");
-            if let Err(error) = self.cache.add_checkpoint(position, bytes, &mut |output| program.save(output)) {
-                self.cache.usage().refusal = Some(error.to_string());
+            // A later run most likely needs the last checkpoint of a recording, which so replaces those before it.
+            let work = state.work + state.speculative.map_or(Duration::ZERO, |(_, work)| work);
+            match self.cache.add_checkpoint(position, bytes, work, &mut |output| program.save(output)) {
+                Ok(()) => {
+                    state.speculative.inspect(|(earlier, _)| self.cache.demote(*earlier));
+                    state.speculative = (factor == RECORDING_FACTOR).then_some((position, work));
+                }
+                Err(error) => self.cache.usage().refusal = Some(error.to_string()),
             }
             state.work = Duration::ZERO;
             self.store_records(state);

@@ -2,15 +2,18 @@
 //!
 //! A file gets its name when it is complete. `POSITION.checkpoint` has a machine at that position. `ROOT-WRITER.tape` has records that
 //! follow the position `ROOT`, at which a machine's first program started.
+//!
+//! Checkpoints are removed as in the algorithm GreedyDual. A file's time of modification is its last use, plus a credit for the work that
+//! it saves. So the end of a boot outlasts the many checkpoints that each save a few steps after it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -20,10 +23,13 @@ use crate::linux::checkpoint::{decode, encode, refuse};
 
 const CHECKPOINT: &str = "checkpoint";
 const TAPE: &str = "tape";
+const WORK_BYTES: u64 = 4;
 /// The limit for all tapes together, in bytes. Each process keeps those that it has used in memory.
 const MAX_TAPE_BYTES: u64 = 64 << 20;
 /// The space that is left to the runs' own files, in bytes.
 const RESERVED_BYTES: u64 = 512 << 20;
+/// The time for which a checkpoint is kept longer, as a multiple of the work that it saves.
+const CREDIT_FACTOR: u32 = 200;
 
 /// Tapes and checkpoints, with which runs skip the work that earlier runs of the same programs have done. Clones share their state.
 ///
@@ -49,7 +55,7 @@ struct Tapes {
 struct Entry {
     path: PathBuf,
     bytes: u64,
-    used: SystemTime,
+    priority: SystemTime,
 }
 
 impl Entry {
@@ -63,7 +69,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Cache {
-    /// Uses the files in `folder`, which the caller creates and removes. The checkpoints that were used longest ago are removed when
+    /// Uses the files in `folder`, which the caller creates and removes. The least useful checkpoints are removed when
     /// all files would take more than `max_bytes`.
     pub fn new(folder: &Path, max_bytes: u64) -> Cache {
         // A checkpoint needs a descriptor for each open file of each process.
@@ -132,26 +138,36 @@ impl Cache {
         found.sort_unstable();
         // Another process may have removed a checkpoint since.
         let last = found.into_iter().rev().find_map(|(index, path)| Some((index, File::open(path).ok()?)));
-        last.iter().try_for_each(|(_, file)| file.set_modified(SystemTime::now())).map(|()| last)
+        last.iter().try_for_each(|(_, file)| renew(file)).map(|()| last)
     }
 
-    /// Stores a checkpoint of about `bytes`, which `save` writes.
+    /// Lets a checkpoint be the first to be removed, unless a run uses it.
+    pub(super) fn demote(&self, position: Position) {
+        _ = File::open(self.0.folder.join(format!("{position}.{CHECKPOINT}")))
+            .and_then(|it| it.set_modified(SystemTime::UNIX_EPOCH));
+    }
+
+    /// Stores a checkpoint of about `bytes`, which `save` writes. Restoring it saves so much `work`.
     pub(super) fn add_checkpoint(
         &self,
         position: Position,
         bytes: u64,
+        work: Duration,
         save: &mut dyn FnMut(&mut dyn Write) -> io::Result<()>,
     ) -> io::Result<()> {
         let name = format!("{position}.{CHECKPOINT}");
         if !self.0.folder.join(&name).exists() {
             self.make_room(bytes)?;
-            self.create(&name, save)?;
+            self.create(&name, &mut |output| {
+                save(output).and_then(|()| output.write_all(&(work.as_millis() as u32).to_le_bytes()))
+            })?;
+            File::open(self.0.folder.join(name)).iter().try_for_each(renew)?;
             self.usage().saved += 1;
         }
         self.make_room(0)
     }
 
-    /// Removes the checkpoints that were used longest ago, until `bytes` more fit.
+    /// Removes the checkpoints with the lowest priority, until `bytes` more fit.
     fn make_room(&self, bytes: u64) -> io::Result<()> {
         let (mut entries, disk) = (self.entries()?, rustix::fs::statvfs(&self.0.folder)?);
         let mut used: u64 = entries.iter().map(|entry| entry.bytes).sum();
@@ -159,7 +175,7 @@ impl Cache {
         if bytes > limit / 2 {
             return refuse("a checkpoint would take more than half of the available space");
         }
-        entries.sort_unstable_by_key(|entry| entry.used);
+        entries.sort_unstable_by_key(|entry| entry.priority);
         for entry in entries.iter().filter(|entry| entry.is(CHECKPOINT)) {
             if used + bytes > limit {
                 _ = fs::remove_file(&entry.path);
@@ -172,7 +188,7 @@ impl Cache {
     fn entries(&self) -> io::Result<Vec<Entry>> {
         let describe = |entry: fs::DirEntry| {
             let status = entry.metadata().ok()?;
-            Some(Entry { path: entry.path(), bytes: status.len(), used: status.modified().ok()? })
+            Some(Entry { path: entry.path(), bytes: status.len(), priority: status.modified().ok()? })
         };
         Ok(fs::read_dir(&self.0.folder)?.flatten().filter_map(describe).collect())
     }
@@ -184,6 +200,18 @@ impl Cache {
         let result = write(&mut output).and_then(|()| output.flush());
         result.and_then(|()| fs::rename(&draft, self.0.folder.join(name))).inspect_err(|_| _ = fs::remove_file(&draft))
     }
+}
+
+/// Sets the priority of a checkpoint that is used now. Its last four bytes are the work that it saves, in milliseconds.
+fn renew(checkpoint: &File) -> io::Result<()> {
+    let mut work = [0; WORK_BYTES as usize];
+    checkpoint.read_exact_at(&mut work, length_of(checkpoint)?)?;
+    checkpoint.set_modified(SystemTime::now() + Duration::from_millis(u32::from_le_bytes(work).into()) * CREDIT_FACTOR)
+}
+
+/// The length of a stored checkpoint without the store's own bytes.
+pub(super) fn length_of(checkpoint: &File) -> io::Result<u64> {
+    Ok(checkpoint.metadata()?.len().saturating_sub(WORK_BYTES))
 }
 
 fn unique_name() -> String {

@@ -50,7 +50,9 @@ impl LiveProgram {
             Response::Return(result) => result,
             other => return Ok(other),
         };
-        if let (Ok(start), 0) = (u64::try_from(result), call.int(3) & libc::MAP_ANONYMOUS) {
+        if let (Ok(start), 0) = (u64::try_from(result), call.int(3) & libc::MAP_ANONYMOUS)
+            && self.may_have_random_instructions(call.thread, call.int(4))
+        {
             self.replace_random_instructions(call.thread, start..start + call.arguments[1])?;
         }
         Ok(Response::Return(result))

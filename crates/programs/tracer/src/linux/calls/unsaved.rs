@@ -12,10 +12,10 @@ use crate::linux::x86_64::{ARCH_CODES_WITH_STATE, clone_arguments};
 const F_SETSIG: i32 = 10;
 /// The options of `prctl` that only read, that the tracer simulates, or whose state is saved or changes no result.
 #[rustfmt::skip]
-const HARMLESS_OPTIONS: [i32; 19] = [
+const HARMLESS_OPTIONS: [i32; 20] = [
     libc::PR_GET_PDEATHSIG, libc::PR_GET_DUMPABLE, libc::PR_GET_KEEPCAPS, libc::PR_GET_NAME, libc::PR_GET_SECCOMP, libc::PR_CAPBSET_READ,
     libc::PR_GET_SECUREBITS, libc::PR_GET_TIMERSLACK, libc::PR_GET_NO_NEW_PRIVS, libc::PR_GET_THP_DISABLE, super::identity::PR_GET_AUXV,
-    libc::PR_SET_DUMPABLE, libc::PR_SET_TSC,
+    libc::PR_SET_DUMPABLE, libc::PR_SET_TSC, libc::PR_SET_PDEATHSIG,
     libc::PR_SET_NAME, libc::PR_SET_NO_NEW_PRIVS, libc::PR_SET_TIMERSLACK, libc::PR_SET_THP_DISABLE, libc::PR_SET_PTRACER, libc::PR_SET_VMA,
 ];
 
@@ -57,6 +57,7 @@ pub fn is_unusual_clone(_: &mut LiveProgram, call: Call) -> bool {
 
 pub fn sets_process_option(_: &mut LiveProgram, call: Call) -> bool {
     !HARMLESS_OPTIONS.contains(&call.int(0))
+        && [call.int(0), call.int(1)] != [libc::PR_CAP_AMBIENT, libc::PR_CAP_AMBIENT_IS_SET]
 }
 
 pub fn sets_processor_mode(_: &mut LiveProgram, call: Call) -> bool {

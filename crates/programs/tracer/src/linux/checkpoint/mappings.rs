@@ -17,7 +17,7 @@ use super::remote::Remote;
 use crate::linux::LiveProgram;
 use crate::linux::inject::checked;
 use crate::linux::layout::{MAPPINGS, MEMORY_FD, PAGE_SIZE, SCRATCH, SHARED, SHARED_SIZE};
-use crate::linux::memory::{parse_words, words};
+use crate::linux::memory::parse_words;
 use crate::linux::overlay::{Location, Tree};
 use crate::linux::thread::Id;
 
@@ -220,7 +220,6 @@ pub fn restore(
     checkpoint: &File,
     (files, tree): (&BTreeMap<u64, File>, &Tree),
 ) -> io::Result<()> {
-    let checkpoint = remote.pass(checkpoint.as_fd())?;
     for group in mappings.chunk_by(|one, next| one.source == next.source) {
         let opened = match &group[0].source {
             Source::Anonymous | Source::Tracer => None,
@@ -234,30 +233,22 @@ pub fn restore(
         group.iter().try_for_each(|mapping| mapping.restore(remote, opened.unwrap_or(MEMORY_FD as u64), checkpoint))?;
         opened.map(|fd| remote.call(Sysno::close, &[fd])).transpose()?;
     }
-    remote.call(Sysno::close, &[checkpoint]).map(drop)
+    Ok(())
 }
 
 impl Mapping {
-    /// `fd` and `checkpoint` are the process's descriptors of the mapped file and of the checkpoint.
-    fn restore(&self, remote: &mut Remote<'_>, fd: u64, checkpoint: u64) -> io::Result<()> {
+    /// `fd` is the process's descriptor of the mapped file.
+    fn restore(&self, remote: &mut Remote<'_>, fd: u64, checkpoint: &File) -> io::Result<()> {
         let (start, length) = (self.addresses.start, self.addresses.end - self.addresses.start);
         let is_anonymous = self.source == Source::Anonymous;
-        let protection = self.protection | if self.pages.extents.is_empty() { 0 } else { libc::PROT_WRITE };
+        let protection = self.protection | if self.pages.bytes() == 0 { 0 } else { libc::PROT_WRITE };
         let flags = self.flags | libc::MAP_FIXED_NOREPLACE | if is_anonymous { libc::MAP_ANONYMOUS } else { 0 };
         remote.call(Sysno::mmap, &[start, length, protection as u64, flags as u64, fd, self.offset])?;
         if is_anonymous && self.pages.bytes() >= MIN_HUGE_BYTES {
             // Not every kernel has huge pages.
             _ = remote.call(Sysno::madvise, &[start, length, libc::MADV_HUGEPAGE as u64]);
         }
-        let mut position = self.pages.position;
-        for extents in self.pages.extents.chunks(PAGE_SIZE as usize / size_of::<libc::iovec>()) {
-            let buffers = remote.put(&words(&Vec::from_iter(extents.iter().flat_map(|it| [it.0, it.1]))))?;
-            let count = remote.call(Sysno::preadv, &[checkpoint, buffers, extents.len() as u64, position])?;
-            if count != extents.iter().map(|(_, length)| length).sum() {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-            position += count;
-        }
+        self.pages.read(checkpoint, &|address, bytes| remote.tracee.write(address, bytes))?;
         if protection != self.protection {
             remote.call(Sysno::mprotect, &[start, length, self.protection as u64])?;
         }

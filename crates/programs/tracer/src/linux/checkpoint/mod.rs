@@ -91,12 +91,16 @@ pub fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> io::Result<T> {
 impl LiveProgram {
     /// Estimates the size of a checkpoint in bytes, and the time that saving it takes.
     pub(super) fn checkpoint_cost(&self) -> (u64, Duration) {
+        const COMPRESSION_RATIO: u64 = 2;
         /// The times for the files, for each process, and for each byte of memory.
-        const NANOSECONDS: [u64; 3] = [5_000_000, 5_000_000, 1];
+        const NANOSECONDS: [u64; 3] = [5_000_000, 5_000_000, 2];
         let size = |process: &Process| number_after(&process.leader.status().ok()?, "RssAnon:", 10).ok();
         let sizes: Vec<u64> = self.processes.values().filter_map(size).collect();
         let bytes = sizes.iter().sum::<u64>() << 10;
-        (bytes, Duration::from_nanos(NANOSECONDS[0] + NANOSECONDS[1] * sizes.len() as u64 + NANOSECONDS[2] * bytes))
+        (
+            bytes / COMPRESSION_RATIO,
+            Duration::from_nanos(NANOSECONDS[0] + NANOSECONDS[1] * sizes.len() as u64 + NANOSECONDS[2] * bytes),
+        )
     }
 
     /// Writes a checkpoint of this program, which must be the only one of its overlay. An error does not change the program.
@@ -140,9 +144,10 @@ impl LiveProgram {
         output.write_all(&position.to_le_bytes())
     }
 
-    /// Builds a program from a checkpoint, and replaces the files of the overlay, which must have the same options as the saved one.
-    pub(super) fn restore(checkpoint: &File, overlay: &Overlay) -> io::Result<LiveProgram> {
-        let mut header = read_header(checkpoint)?;
+    /// Builds a program from the checkpoint in the first `length` bytes of a file. Replaces the files of the overlay, which must have the same
+    /// options as the saved one.
+    pub(super) fn restore(checkpoint: &File, length: u64, overlay: &Overlay) -> io::Result<LiveProgram> {
+        let mut header = read_header(checkpoint, length)?;
         let modes = header.tree.take().map(|saved| overlay.tree().restore(saved, checkpoint)).transpose()?;
         let executable = overlay.tree().real_path(&header.processes[&FIRST_ID].1.executable);
         let mut program =
@@ -220,8 +225,8 @@ impl LiveProgram {
     }
 }
 
-fn read_header(checkpoint: &File) -> io::Result<Header> {
-    let (end, mut position) = (checkpoint.metadata()?.len().saturating_sub(8), [0; 8]);
+fn read_header(checkpoint: &File, length: u64) -> io::Result<Header> {
+    let (end, mut position) = (length.saturating_sub(8), [0; 8]);
     checkpoint.read_exact_at(&mut position, end)?;
     let mut bytes = vec![0; end.saturating_sub(u64::from_le_bytes(position)) as usize];
     checkpoint.read_exact_at(&mut bytes, u64::from_le_bytes(position))?;

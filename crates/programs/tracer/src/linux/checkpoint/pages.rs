@@ -1,9 +1,12 @@
-//! Writes and reads the bulk of a checkpoint: the pages of memory and of files that are not zero.
+//! Writes and reads the bulk of a checkpoint: the pages of memory and of files that are not zero, compressed with LZ4.
+//!
+//! Compression makes a JVM's checkpoint a third as large, so that the boots of a whole table fit into the cache.
 
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 
+use lz4::block::{CompressionMode, compress_bound, compress_to_buffer, decompress_to_buffer};
 use rustix::fs::SeekFrom;
 use serde::{Deserialize, Serialize};
 
@@ -11,33 +14,51 @@ use crate::linux::layout::PAGE_SIZE;
 
 /// The size of the pieces in which bytes are copied. It fits into the processor's cache.
 pub const CHUNK: u64 = 256 << 10;
-/// The greatest length of an extent, so that one call of `preadv` can read hundreds.
-const MAX_EXTENT: u64 = 4 << 20;
+/// Trades a little of LZ4's ratio for speed.
+const ACCELERATION: i32 = 4;
 
-/// Some bytes of a file or an address space, which follow each other in the checkpoint.
+/// Some bytes of a file or an address space, whose blocks follow each other in the checkpoint.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Pages {
-    /// The position of the first byte in the checkpoint.
-    pub position: u64,
-    /// The offset or address of each extent, and its length.
-    pub extents: Vec<(u64, u64)>,
+    /// The position of the first block in the checkpoint.
+    position: u64,
+    blocks: Vec<Block>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Block {
+    /// The offset or address of the first byte.
+    offset: u64,
+    length: usize,
+    compressed_length: usize,
 }
 
 impl Pages {
+    /// The number of bytes before compression.
     pub fn bytes(&self) -> u64 {
-        self.extents.iter().map(|(_, length)| length).sum()
+        self.blocks.iter().map(|block| block.length as u64).sum()
+    }
+
+    /// Passes each block to `write`, with its offset.
+    pub fn read(&self, checkpoint: &File, write: &dyn Fn(u64, &[u8]) -> io::Result<()>) -> io::Result<()> {
+        let longest = |length: fn(&Block) -> usize| vec![0; self.blocks.iter().map(length).max().unwrap_or(0)];
+        let (mut position, mut compressed, mut bytes) =
+            (self.position, longest(|it| it.compressed_length), longest(|it| it.length));
+        for block in &self.blocks {
+            let compressed = &mut compressed[..block.compressed_length];
+            checkpoint.read_exact_at(compressed, position)?;
+            if decompress_to_buffer(compressed, Some(block.length as i32), &mut bytes)? != block.length {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+            write(block.offset, &bytes[..block.length])?;
+            position += compressed.len() as u64;
+        }
+        Ok(())
     }
 
     /// Copies the bytes to their offsets in a file.
     pub fn restore(&self, checkpoint: &File, file: &File) -> io::Result<()> {
-        let (mut position, mut buffer) = (self.position, Vec::new());
-        for (offset, length) in &self.extents {
-            buffer.resize(*length as usize, 0);
-            checkpoint.read_exact_at(&mut buffer, position)?;
-            file.write_all_at(&buffer, *offset)?;
-            position += length;
-        }
-        Ok(())
+        self.read(checkpoint, &|offset, bytes| file.write_all_at(bytes, offset))
     }
 }
 
@@ -46,11 +67,13 @@ pub struct PageWriter<'a> {
     output: &'a mut dyn Write,
     position: u64,
     buffer: Vec<u8>,
+    compressed: Vec<u8>,
 }
 
 impl<'a> PageWriter<'a> {
     pub fn new(output: &'a mut dyn Write) -> PageWriter<'a> {
-        PageWriter { output, position: 0, buffer: vec![0; CHUNK as usize] }
+        let compressed = vec![0; compress_bound(CHUNK as usize).expect("a chunk is small")];
+        PageWriter { output, position: 0, buffer: vec![0; CHUNK as usize], compressed }
     }
 
     /// The number of bytes so far.
@@ -60,7 +83,7 @@ impl<'a> PageWriter<'a> {
 
     /// Begins a new object. All its ranges must be added before another begins.
     pub fn begin(&self) -> Pages {
-        Pages { position: self.position, extents: Vec::new() }
+        Pages { position: self.position, blocks: Vec::new() }
     }
 
     /// Adds a range, for which `read` fills a buffer from an offset. Pages of zeros are left out unless `keeps_zeros`.
@@ -82,14 +105,11 @@ impl<'a> PageWriter<'a> {
                     (start + done as u64, &chunk[done..chunk.len().min(done + run.len() * ZEROS.len())]);
                 done += bytes.len();
                 if run[0] {
-                    self.output.write_all(bytes)?;
-                    self.position += bytes.len() as u64;
-                    match pages.extents.last_mut() {
-                        Some((first, length)) if *first + *length == offset && *length < MAX_EXTENT => {
-                            *length += bytes.len() as u64
-                        }
-                        _ => pages.extents.push((offset, bytes.len() as u64)),
-                    }
+                    let mode = Some(CompressionMode::FAST(ACCELERATION));
+                    let compressed_length = compress_to_buffer(bytes, mode, false, &mut self.compressed)?;
+                    self.output.write_all(&self.compressed[..compressed_length])?;
+                    self.position += compressed_length as u64;
+                    pages.blocks.push(Block { offset, length: bytes.len(), compressed_length });
                 }
             }
         }

@@ -28,6 +28,8 @@ pub struct SavedThread {
     /// A `stack_t`.
     signal_stack: [u64; 3],
     name: [u8; 16],
+    /// The signal that the end of the parent sends, or 0.
+    parent_death_signal: i32,
 }
 
 /// The pending signals in a line of `/proc/TID/status`. Refuses those with data that the tracer cannot send again.
@@ -63,6 +65,12 @@ impl LiveProgram {
         }
         checked(self.inject(id, Sysno::sigaltstack, &[0, SCRATCH])?)?;
         let [address, flags, size] = tracee.read_words(SCRATCH)?;
+        checked(self.inject(id, Sysno::prctl, &[libc::PR_GET_PDEATHSIG as u64, SCRATCH])?)?;
+        let (parent_death_signal, parent) = (tracee.read_int(SCRATCH)?, self.process_of(id).parent);
+        // The signal belongs to the thread that has forked, and a restore forks in the first one.
+        if parent_death_signal != 0 && self.threads.values().filter(|it| it.process == parent).count() > 1 {
+            return refuse("a signal at the end of a parent with several threads");
+        }
         checked(self.inject(id, Sysno::prctl, &[libc::PR_GET_NAME as u64, SCRATCH])?)?;
         Ok(SavedThread {
             extended_registers: tracee.register_set(EXTENDED_REGISTERS.0, EXTENDED_REGISTERS.1)?,
@@ -70,6 +78,7 @@ impl LiveProgram {
             pending: pending_signals(&tracee.status()?, "SigPnd:")?,
             signal_stack: [address, flags & !(libc::SS_ONSTACK as u64), size],
             name: tracee.read(SCRATCH)?,
+            parent_death_signal,
         })
     }
 }
@@ -79,6 +88,7 @@ impl SavedThread {
     pub fn restore(&self, remote: &mut Remote<'_>, exit_futex: u64) -> io::Result<()> {
         remote.call(Sysno::sigaltstack, &[remote.put(&words(&self.signal_stack))?])?;
         remote.call(Sysno::prctl, &[libc::PR_SET_NAME as u64, remote.put(&self.name)?])?;
+        remote.call(Sysno::prctl, &[libc::PR_SET_PDEATHSIG as u64, self.parent_death_signal as u64])?;
         remote.call(Sysno::set_tid_address, &[exit_futex]).map(drop)
     }
 

@@ -1,15 +1,16 @@
 //! Makes the boots of a program equal in runs that differ by a little, so that they share a tape and its checkpoints.
 //!
-//! With `phases.restart_grid`, a program that a fault starts waits for the next multiple of the grid. For one period it then reads
+//! With `phases.restart_grid`, a program that a fault starts waits for the next multiple of the grid. For two periods it then reads
 //! exactly the times at which its steps were due, and gets its inputs at times that do not depend on the network's jitter. To the
 //! program this is a late start on a slow network. All times are those of the node's monotonic clock, in nanoseconds.
 
-/// The time from a request to its response, unless that takes longer. Other inputs wait for a multiple of this time.
-const TICK: u64 = 10_000_000;
+/// The time from a request to its response, unless that takes longer, as one in a thousand does with the default latency. Other inputs
+/// wait for a multiple of this time.
+const TICK: u64 = 30_000_000;
 /// The longest time by which further requests postpone an input.
-const MAX_POSTPONEMENT: u64 = 4 * TICK;
+const MAX_POSTPONEMENT: u64 = 2 * TICK;
 
-/// The first period of a process that has started on the grid.
+/// The first two periods of a process that has started on the grid.
 pub struct Boot {
     /// The time of the latest step.
     now: u64,
@@ -31,7 +32,7 @@ impl Boot {
     /// The boot of a process that may start at `earliest`.
     pub fn new(earliest: u64, grid: u64) -> Boot {
         let now = earliest.next_multiple_of(grid);
-        Boot { now, end: now + grid, last_request: None, first_due: None }
+        Boot { now, end: now + 2 * grid, last_request: None, first_due: None }
     }
 
     pub fn now(&self) -> u64 {
@@ -77,7 +78,7 @@ mod tests {
     use super::*;
 
     const MS: u64 = 1_000_000;
-    const GRID: u64 = 2_000 * MS;
+    const GRID: u64 = 3_000 * MS;
 
     fn step(ms: u64, has_inputs: bool) -> Option<BootStep> {
         Some(BootStep { at: GRID + ms * MS, has_inputs })
@@ -85,13 +86,13 @@ mod tests {
 
     #[test]
     fn the_time_of_a_response_does_not_depend_on_its_jitter() {
-        for (earliest, latency) in [(1, 300_000), (GRID - 1, 9 * MS)] {
+        for (earliest, latency) in [(1, 300_000), (GRID - 1, 29 * MS)] {
             let mut boot = Boot::new(earliest, GRID);
             assert_eq!(boot.advance(0, Some(GRID + 3 * MS)), step(3, false));
             boot.on_request();
             boot.on_input(boot.now() + latency);
             assert_eq!(boot.advance(0, Some(GRID + 5 * MS)), step(5, false));
-            assert_eq!(boot.advance(0, None), step(13, true));
+            assert_eq!(boot.advance(0, None), step(33, true));
             assert_eq!(boot.advance(0, None), None);
         }
     }
@@ -104,11 +105,11 @@ mod tests {
             boot.on_request();
             boot.advance(0, Some(GRID + ms * MS))
         };
-        assert_eq!((1..=50).find(|ms| next(*ms) == step(*ms, true)), Some(50));
+        assert_eq!((1..=99).find(|ms| next(*ms) == step(*ms, true)), Some(90));
     }
 
     #[test]
-    fn a_step_after_one_period_ends_the_boot() {
-        assert_eq!(Boot::new(GRID, GRID).advance(0, Some(2 * GRID)), None);
+    fn a_step_after_two_periods_ends_the_boot() {
+        assert_eq!(Boot::new(GRID, GRID).advance(0, Some(3 * GRID)), None);
     }
 }

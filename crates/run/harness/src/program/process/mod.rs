@@ -162,7 +162,7 @@ struct Process<'a> {
     /// The faults at steps that fire when the tracer returns.
     interruptions: Vec<Interruption>,
     has_sigterm: bool,
-    /// `None` unless the process is in its first period on the restart grid.
+    /// `None` unless the process is booting on the restart grid.
     boot: Option<Boot>,
 }
 

@@ -52,6 +52,12 @@ fn register(it: &mut libc::user_regs_struct, number: u8) -> &mut u64 {
 }
 
 impl LiveProgram {
+    /// Whether the file behind a thread's descriptor needs a look at the mappings, which few libraries do.
+    pub(in crate::linux) fn may_have_random_instructions(&mut self, id: Id, fd: i32) -> bool {
+        let sites = sites_of(&format!("/proc/{}/fd/{fd}", self.thread(id).tracee.0));
+        !sites.is_ok_and(|sites| sites.offsets.is_empty() && !sites.may_be_incomplete)
+    }
+
     /// Replaces the instructions in the code that has just been mapped at these addresses.
     pub(in crate::linux) fn replace_random_instructions(&mut self, id: Id, addresses: Range<u64>) -> io::Result<()> {
         let tracee = self.thread(id).tracee;

@@ -1,0 +1,1 @@
+create table entry (id text primary key, content text not null);

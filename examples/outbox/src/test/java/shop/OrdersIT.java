@@ -1,0 +1,20 @@
+package shop;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+/** Runs the packaged service in simulated time. */
+class OrdersIT {
+    @Test
+    void sendingToKafkaDirectlyLosesAnAnnouncement() {
+        var failure = assertThrows(AssertionError.class, () -> Odradek.crashPoints("scenarios/direct.toml", "--fail-fast"));
+        assertTrue(failure.getMessage().contains("LOST"), failure.getMessage());
+    }
+
+    @Test
+    void theOutboxLosesNoAnnouncementWhenAProcessIsKilled() throws Exception {
+        Odradek.crashPoints("scenarios/outbox.toml", "--failure=kill-before,kill-after");
+    }
+}
