@@ -25,7 +25,7 @@ fn service(work: &str) -> String {
     format!(
         "for ((i = 0; i < 30000; i++)); do :; done
          post() {{ until (exec 3<>/dev/tcp/api/80 && {request} >&3 && read -r _ <&3) 2>/dev/null; do sleep 8; done; }}
-         while :; do id=o-$EPOCHSECONDS-$RANDOM; post; echo accepted $id; {work}; sleep 5; done"
+         while :; do id=o-$EPOCHSECONDS-$SRANDOM; post; echo accepted $id; {work}; sleep 5; done"
     )
 }
 
@@ -91,7 +91,9 @@ fn seeds_share_their_warm_ups_and_still_differ_and_repeat_without_checkpoints() 
     assert_eq!(with, without);
     assert_eq!(with.values().map(Value::to_string).collect::<std::collections::BTreeSet<_>>().len(), 5);
 
-    let first_fact = |seed| script.finish(script.command().args(["--seed", seed]).output().unwrap()).facts().remove(0);
+    let first_fact = |seed| {
+        script.finish(script.command().args(["--seed", seed, "--out", "runs/s/1"]).output().unwrap()).facts().remove(0)
+    };
     assert_eq!(first_fact("1"), first_fact("3"));
     assert_ne!(first_fact("1"), first_fact("2"));
 }
@@ -109,17 +111,32 @@ fn a_program_that_writes_outside_its_private_folders_switches_the_checkpoints_of
     );
 }
 
+/// Gives the service other work when a sweep has stored four results.
+fn change_during(script: &Script, arguments: &str, results: &str, work: &str) -> Run {
+    let mut command = sweep_command(script, &format!("{arguments} --out ../out"));
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    wait_for(|| fs::read_to_string(script.path("out").join(results)).ok().filter(|text| text.lines().count() >= 4));
+    fs::write(script.path("new.sh"), service(work)).unwrap();
+    fs::rename(script.path("new.sh"), script.path("service/app.sh")).unwrap();
+    script.finish(child.wait_with_output().unwrap())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_change_of_the_program_withdraws_the_cells_that_rest_on_tapes_and_begins_the_table_again() {
+    let script = Script::new("checkpoints-cells", &service(":"), SCENARIO);
+    let run = change_during(&script, "--crash-points", "cells.jsonl", "echo accepted lost");
+    run.assert_ends(1, &["the runs that used them are repeated from the start", "fails without any fault"]);
+    let files = by_key(&script, "out/cells.jsonl", "/files");
+    assert!(files.values().any(|files| files.as_object().unwrap().is_empty()), "{files:?}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_change_of_the_program_withdraws_the_results_that_rest_on_tapes_and_repeats_their_runs() {
     let scenario = SCENARIO.replace("warmup =", "warmups = 1, warmup =");
     let script = Script::new("checkpoints-changed", &service(":"), &scenario);
-    let mut command = sweep_command(&script, "--seeds 1..60 --out ../out");
-    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    wait_for(|| fs::read_to_string(script.path("out/results.jsonl")).ok().filter(|text| text.lines().count() >= 4));
-    fs::write(script.path("new.sh"), service("echo accepted lost")).unwrap();
-    fs::rename(script.path("new.sh"), script.path("service/app.sh")).unwrap();
-    let run = script.finish(child.wait_with_output().unwrap());
+    let run = change_during(&script, "--seeds 1..60", "results.jsonl", "echo accepted lost");
     run.assert_ends(1, &["the runs that used them are repeated from the start", "the program has changed", "FAIL"]);
     assert!(lines(&script, "out/results.jsonl").iter().any(|line| line["is_withdrawn"] == true));
     let verdicts = by_key(&script, "out/results.jsonl", "/record/verdict");

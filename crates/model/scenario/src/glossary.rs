@@ -72,6 +72,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
     ]),
     ("Programs", &[
         term(&["program"], "Your own service, which `command` starts. The program runs unmodified in simulated time, and reaches only the nodes of the scenario."),
+        term(&["checkpoint", "tape"], "A saved copy of a running program; the record of its inputs and of its responses. With them, runs that begin alike start the program only once."),
         term(&["caller"], "A built-in client that sends HTTP requests to a service. Each request with a 2xx response is a fact."),
         term(&["stub"], "An HTTP server with fixed responses, or a built-in one such as a mail server, that programs can call. A stub is a node, so faults can name it."),
         term(&["flow"], "The expectation that each input of a service has its output. Inputs and outputs are records, messages or facts."),

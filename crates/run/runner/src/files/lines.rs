@@ -1,9 +1,11 @@
 //! Reads and appends JSON Lines files. If a writer is killed in the middle of a line, readers skip that last line.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -25,7 +27,11 @@ pub struct JsonLines<T> {
 impl<T: Serialize + DeserializeOwned> JsonLines<T> {
     /// Opens or creates the file and its folder, and passes each existing line to `on_line`.
     pub fn open(path: &Path, mut on_line: impl FnMut(T)) -> Result<JsonLines<T>, CliError> {
-        output::refuse_input(path)?;
+        // Reading the file makes it an input, which only this type may open again.
+        static OPENED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+        if OPENED.lock().expect("the lock is not poisoned").insert(path.to_owned()) {
+            output::refuse_input(path)?;
+        }
         let folder = output::folder_of(path);
         fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create the folder", &error))?;
         let write_error = |error: io::Error| CliError::file(path, "write", &error);
