@@ -1,6 +1,7 @@
 //! Saves the memory that has no name in any folder: files of `memfd_create`, and anonymous shared mappings.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
@@ -45,9 +46,9 @@ impl MemoryFiles {
         if fcntl_get_seals(file)? != SealFlags::SEAL {
             return refuse("a file in memory that allows seals");
         }
-        if !self.0.contains_key(&status.ino()) {
+        if let Entry::Vacant(entry) = self.0.entry(status.ino()) {
             let (parts, saved) = (vec![writer.add_file(file)?], vec![Range { start: 0, end: u64::MAX }]);
-            self.0.insert(status.ino(), MemoryFile { name: name.into(), length: status.len(), parts, saved });
+            entry.insert(MemoryFile { name: name.into(), length: status.len(), parts, saved });
         }
         Ok(status.ino())
     }
