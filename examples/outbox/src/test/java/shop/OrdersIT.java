@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 class OrdersIT {
     @Test
     void sendingToKafkaDirectlyLosesAnAnnouncement() {
-        var failure = assertThrows(AssertionError.class, () -> Odradek.crashPoints("scenarios/direct.toml", "--fail-fast"));
+        var failure = assertThrows(
+                AssertionError.class, () -> Odradek.crashPoints("scenarios/direct.toml", "--step=COMMIT", "--failure=kill-before"));
         assertTrue(failure.getMessage().contains("LOST"), failure.getMessage());
     }
 
