@@ -5,7 +5,7 @@ import org.springframework.context.annotation.Profile;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.stereotype.Component;
 
-/** The bug: the order is committed while its record may still wait in the producer's buffer. */
+/** The bug: the record is no part of the order's transaction, so a kill can leave either without the other. */
 @Component
 @Profile("!outbox")
 record DirectAnnouncer(KafkaTemplate<String, String> kafka, ObjectMapper json) implements Announcer {

@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 /** Runs the packaged service in simulated time. */
 class OrdersIT {
     @Test
-    void sendingToKafkaDirectlyLosesAnAnnouncement() {
+    void sendingToKafkaDirectlyAnnouncesAnOrderThatIsNeverStored() {
         var failure = assertThrows(
                 AssertionError.class, () -> Odradek.crashPoints("scenarios/direct.toml", "--step=COMMIT", "--failure=kill-before"));
-        assertTrue(failure.getMessage().contains("LOST"), failure.getMessage());
+        assertTrue(failure.getMessage().contains("publishing-before-the-commit"), failure.getMessage());
     }
 
     @Test
