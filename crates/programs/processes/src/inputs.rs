@@ -23,7 +23,7 @@ const MAX_ABSENT: usize = 50;
 
 /// One use of a host's path.
 pub struct Input {
-    /// The path, absolute or relative to the program's `dir`. With a state, it ends with [`LISTING`] or [`STATUS`].
+    /// The path, absolute or relative to the program's `dir`. With a state, it ends with `/` for a listing or `?` for a status.
     pub name: String,
     /// The result of [`path_state`]. `None` for a file whose content was read.
     pub state: Option<String>,
