@@ -107,7 +107,7 @@ fn a_program_that_writes_outside_its_private_folders_switches_the_checkpoints_of
     let run = sweep(&script, "--crash-points --failure kill-before");
     run.assert_ends(
         0,
-        &["checkpoints are off, so every run starts its programs anew", "outside its private folders", "PASS"],
+        &["checkpoints are off, so every run starts its programs itself", "outside its private folders", "PASS"],
     );
 }
 

@@ -221,7 +221,7 @@ pub struct Shrink {
     /// The maximum number of candidates; default: 2000, 200 for a run with programs, or 30 on an original.
     #[arg(long, value_name = "N")]
     pub attempts: Option<usize>,
-    /// Start the programs anew in every run, instead of continuing from checkpoints.
+    /// Start the programs in every run, instead of continuing from checkpoints.
     #[arg(long)]
     pub no_checkpoints: bool,
     /// The number of worker processes; default: one per core.

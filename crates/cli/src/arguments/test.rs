@@ -41,7 +41,7 @@ pub struct Test {
     /// Exit with status 0 if no check failed, even if some were not made.
     #[arg(long)]
     pub allow_incomplete: bool,
-    /// Start the programs anew in every run, instead of continuing from checkpoints.
+    /// Start the programs in every run, instead of continuing from checkpoints.
     #[arg(long)]
     pub no_checkpoints: bool,
     /// Print one JSON object a test, and a summary at the end, instead of text.

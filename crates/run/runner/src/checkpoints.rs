@@ -71,7 +71,7 @@ impl Checkpoints {
         mut work: impl FnMut(Option<&Checkpoints>) -> Result<T, CliError>,
     ) -> Result<T, CliError> {
         let warn = |error: &io::Error| {
-            errln!("warning: every run starts its programs anew: no folder for checkpoints: {error}")
+            errln!("warning: every run starts its programs itself: no folder for checkpoints: {error}")
         };
         let checkpoints = is_enabled.then(Checkpoints::create).and_then(|it| it.inspect_err(warn).ok());
         let result = work(checkpoints.as_ref());
@@ -99,7 +99,7 @@ impl Checkpoints {
         if state.mismatch.is_none() {
             let (label, consequence) = match state.has_unconfirmed {
                 true => ("warning", ", and the runs that used them are repeated from the start"),
-                false => ("note", ", so every run starts its programs anew"),
+                false => ("note", ", so every run starts its programs itself"),
             };
             errln!("{label}: checkpoints are off{consequence}: {}", state::one_line(reason));
             state.mismatch = Some(reason.into());
