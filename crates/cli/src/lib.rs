@@ -17,6 +17,7 @@ mod assess;
 mod bench;
 mod builtin;
 mod commands;
+mod containers;
 mod crash_points;
 mod deployment_files;
 mod export;
@@ -116,6 +117,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         Command::View(view) => commands::view::view(&view),
         Command::Serve(serve) => commands::serve::serve(&serve),
         Command::Confirm(confirm) => commands::confirm::confirm(&confirm),
+        Command::Images(images) => commands::images::images(&images),
         Command::Install(install) => commands::install::install(&install),
         Command::Fault(fault) => commands::control::fault(&fault),
         Command::State(control) => commands::control::state(&control),

@@ -82,7 +82,7 @@ fn portable(plan: &Plan, name: &str, folder: &Path) -> Plan {
         |path: &str| relative(&fs::canonicalize(path).unwrap_or_else(|_| path.into()), folder).display().to_string();
     for program in plan.all_programs_mut() {
         program.dir = relocate(&program.dir);
-        program.hashes.clear();
+        program.clear_version();
     }
     for path in scenario::original_paths(&mut plan) {
         // Without a slash, the path could be read as a version or as the name of a plugin.

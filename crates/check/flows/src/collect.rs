@@ -51,7 +51,8 @@ pub fn workers<'a>(plan: &'a Plan, flow: &Flow) -> Vec<&'a Consumer> {
         })
     };
     // The only program of a scenario reads the inputs, even if it does not say so.
-    let is_alone = |it: &Consumer| plan.consumers.len() == 1 && plan.programs.len() == 1 && it.topics.is_empty();
+    let is_alone =
+        |it: &Consumer| plan.consumers.len() == 1 && plan.lasting_programs().len() == 1 && it.topics.is_empty();
     let readers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(from) || is_alone(consumer));
     if plan.consumers.iter().any(|consumer| is_declared_writer(&consumer)) {
         return readers.filter(is_declared_writer).collect();
@@ -66,7 +67,7 @@ fn undeclared_readers(plan: &Plan) -> impl Iterator<Item = &str> {
         plan.producers.iter().any(|it| it.name == *name)
             || plan.consumers.iter().any(|it| it.name == *name && !it.topics.is_empty())
     };
-    plan.programs.iter().map(|program| program.service.as_str()).filter(move |name| !is_declared(name))
+    plan.lasting_programs().into_iter().map(|program| program.service.as_str()).filter(move |name| !is_declared(name))
 }
 
 impl FinishedRun<'_> {

@@ -2,6 +2,7 @@
 
 mod assess;
 mod help;
+mod images;
 mod original;
 mod real;
 mod search_kind;
@@ -16,6 +17,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 
 pub use self::assess::{Assess, FailOn};
+pub use self::images::Images;
 pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
@@ -84,6 +86,8 @@ pub enum Command {
     Confirm(Confirm),
     /// Install a release of Kafka, RabbitMQ or ActiveMQ for --original.
     Install(Install),
+    /// List or remove the container images that runs have unpacked.
+    Images(Images),
     /// Crash, pause or isolate nodes of a served cluster.
     Fault(Fault),
     /// Print the nodes, leaders and faults of a served cluster.

@@ -24,7 +24,8 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
-    let plan = input::plan(&path, &Changes::default(), None, None)?;
+    let mut plan = input::plan(&path, &Changes::default(), None, None)?;
+    crate::containers::resolve(&mut plan, true)?.inspect(|change| errln!("warning: {}", state::one_line(change)));
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
     originals::prepare(&plan)?;

@@ -11,6 +11,7 @@ pub mod diff;
 pub mod explain;
 pub mod export;
 pub mod flaws;
+pub mod images;
 pub mod install;
 pub mod likelihood;
 pub mod new;

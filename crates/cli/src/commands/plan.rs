@@ -134,13 +134,14 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
     let plan = &plan.without_passwords();
     for program in &plan.programs {
         let node = format!("{}-0", program.service);
-        let words: Vec<String> = program.command.iter().map(|it| shell_quote(&plan.expand(it, &node))).collect();
+        let words: Vec<String> =
+            program.described_words().into_iter().map(|it| shell_quote(&plan.expand(&it, &node))).collect();
         let line = format!("{}: {}, in {}", program.service, scenario::hide_secrets(&words.join(" ")), program.dir);
         let line = line + &program.port.map(|port| format!(", on port {port}")).unwrap_or_default();
         writeln!(out, "program   {}", state::one_line(&line))?;
     }
     for server in &plan.servers {
-        let words = server.program.command.iter().map(|it| shell_quote(&plan.expand(it, &server.name)));
+        let words = server.program.described_words().into_iter().map(|it| shell_quote(&plan.expand(&it, &server.name)));
         let words: Vec<String> = server.preset.iter().map(ToString::to_string).chain(words).collect();
         let queries = server.queries.keys().map(|name| format!(", fact({name})"));
         let reads: String = queries.chain(server.checks.keys().map(|name| format!(", check {name}"))).collect();

@@ -21,7 +21,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
-    let plan = input::plan(&path, &Changes::default(), None, None)?;
+    let mut plan = input::plan(&path, &Changes::default(), None, None)?;
     if let Some(command) = directory::test_command(output::folder_of(&path), plan.seed) {
         return Err(CliError::input(format!(
             "error: {} is from a Rust test, and cannot be replayed without the services that are compiled into it\n\
@@ -32,6 +32,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     }
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     originals::prepare(&plan)?;
+    let changed_images = crate::containers::resolve(&mut plan, true)?;
     let folder = temp_folder()?;
     let new_trace = folder.path().join(TRACE);
     let job = Job {
@@ -40,7 +41,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         ..Job::new(&plan, run_timeout(&plan)).traced(new_trace.clone())
     };
     let mut out = output::stdout();
-    let changes = programs::files::describe_changes(&plan);
+    let changes = changed_images.or(programs::files::describe_changes(&plan));
     if let Some(changes) = &changes {
         writeln!(out, "{}", state::one_line(changes))?;
     }

@@ -29,7 +29,8 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let is_run = input::is_folder(what) || what.join(PLAN).exists();
     let directory = is_run.then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
-    let scenario = input::scenario(&path, &arguments.changes, arguments.variant.as_deref())?;
+    let mut scenario = input::scenario(&path, &arguments.changes, arguments.variant.as_deref())?;
+    crate::containers::resolve_scenario(&mut scenario)?;
     let plan = scenario.continue_plan(input::resolve(&scenario, arguments.seed, None)?, &arguments.continuations)?;
     input::warn([&plan]);
     programs::files::warn_of_changes(&plan);

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use runner::resume::{self, Freshness};
 use runner::{Checkpoints, Limits, interrupt};
-use scenario::{Plan, Scenario};
+use scenario::Scenario;
 use sorted::Set;
 
 use super::program;
@@ -19,7 +19,7 @@ use crate::progress::SweepProgress;
 use crate::sweep::coverage::Coverage;
 use crate::sweep::items::Items;
 use crate::sweep::line::{RESULTS, Results};
-use crate::sweep::runs::{Finished, SweepOptions, run_items};
+use crate::sweep::runs::{Finished, SweepOptions, run_items, shares_warmup};
 use crate::sweep::states::LowestSeeds;
 use crate::sweep::versions::Versions;
 use crate::sweep::{Aggregate, Extent, Key, Line, Summary, corpus, extent, guided, junit, ledger, markdown};
@@ -52,9 +52,9 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
     let invalid_files: Vec<String> = invalid.iter().map(|file| file.display().to_string()).collect();
     let limits = Limits::new(arguments.budget, arguments.fail_fast);
-    let shares_warmup = |plan: &Plan| !plan.programs.is_empty() && (arguments.guided || plan.warmups.is_some());
+    let uses_checkpoints = !arguments.no_checkpoints && plans.iter().any(|plan| shares_warmup(plan, arguments.guided));
     let mut printed = Set::new();
-    let status = Checkpoints::scope(!arguments.no_checkpoints && plans.iter().any(shares_warmup), |checkpoints| {
+    let status = Checkpoints::scope(uses_checkpoints, |checkpoints| {
         let options = SweepOptions {
             jobs: originals::jobs(arguments.jobs, &plans),
             timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),

@@ -45,7 +45,7 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     if passed.is_empty() { Ok(scenario) } else { parse_after(passed) }
 }
 
-/// Loads a scenario once for each chosen variant, or once if it has none.
+/// Loads a scenario once for each chosen variant, or once if it has none. Also resolves its images.
 pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec<Scenario>, CliError> {
     // Find the source only once, because standard input cannot be read again.
     let source = Source::find(path)?;
@@ -59,11 +59,12 @@ pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec
             .map(|variant| parse(&source, changes, Some(&variant.name)))
             .collect::<Result<_, _>>()?,
     };
-    let all = match &changes.original {
+    let mut all = match &changes.original {
         Some(release) => crate::originals::fitting_variants(release, all)?,
         None => all,
     };
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(&all));
+    all.iter_mut().try_for_each(crate::containers::resolve_scenario)?;
     Ok(all)
 }
 

@@ -40,6 +40,11 @@ pub struct SweepOptions<'a> {
     pub sources: &'a [(String, bool)],
 }
 
+/// Whether other runs of a sweep start their programs as this plan does, so that checkpoints save time.
+pub fn shares_warmup(plan: &Plan, is_guided: bool) -> bool {
+    !plan.programs.is_empty() && (is_guided || plan.warmups.is_some())
+}
+
 /// A finished run.
 pub struct Finished {
     /// The result, still without its `states` and `installed`.
@@ -88,7 +93,7 @@ impl<'a> SweepRuns<'a> {
     pub fn run(&self, worker: &mut Worker, item: &Item<'_>, plan: &Plan) -> Result<Finished, CliError> {
         let SweepOptions { timeout, limits, out, extent, sources, .. } = self.options;
         let (source, name_is_taken) = &sources[item.position.scenario];
-        let checkpoints = self.options.checkpoints.filter(|_| self.options.is_guided || plan.warmups.is_some());
+        let checkpoints = self.options.checkpoints.filter(|_| shares_warmup(plan, self.options.is_guided));
         let job = Job {
             has_coverage: true,
             again: item.again.clone(),

@@ -80,6 +80,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["placeholder", "bootstrap"], "A name in braces in a program's `command` or `env`, such as `{bootstrap}`, that is replaced for each node. `odradek explain env` lists them."),
         term(&["crash loop", "crash-loop", "program/crash-loop"], "A program exits again and again, and no fault explains it. The run ends and fails."),
         term(&["never-connected", "program/never-connected"], "A program sent no request to a broker, so the run proved nothing. Usually the program has another address, or uses TLS without `tls = true` in [cluster]."),
+        term(&["never-ready", "program/never-ready"], "A job never finished, or a program that another depends on never passed its `health`. The run ends and fails."),
         term(&["never-listened", "program/never-listened"], "No node of a program listened on its `port` at an address that other nodes reach. The run ends and fails."),
     ]),
     ("Records", &[

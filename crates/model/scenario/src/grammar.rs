@@ -15,6 +15,8 @@ pub(crate) const fn key(table: &'static str, name: &'static str, example: &'stat
 
 /// The name under which the grammar lists the keys of a program. They are written in one of [`SERVICE_TABLES`].
 pub(crate) const PROGRAM_TABLE: &str = "program";
+/// The keys that programs and servers have for an image.
+pub(crate) const CONTAINER_TABLE: &str = "container";
 /// The tables that describe a service.
 pub(crate) const SERVICE_TABLES: [&str; 4] = ["producer", "consumer", "processor", "service"];
 
@@ -33,6 +35,7 @@ pub static TABLES: &[TableForm] = &[
     table("group", "[[group]]", "The settings of a share group, or of a group with the consumer protocol. They are applied before the clients start."),
     table("service", "[[service]]", "Your own program, which declares no topics or queues. It may listen on a port, and need not use a broker. It has the keys of a service with `command`."),
     table("program", "a service with `command`", "Your own program, which runs unmodified in place of a built-in service. The service's groups, topics and queues describe what the program does, and configure nothing. Its other keys are errors."),
+    table("container", "a program or server with `image`", "A container, which sees the files of its image in place of this machine's. No container engine runs."),
     table("stub", "[[stub]]", "An HTTP or mail server that programs can call. A stub is a node, so faults can name it."),
     table("stub.routes", "routes = [{ ... }]", "A response of a stub. The first route that matches a request applies."),
     table("server", "[[server]]", "A real server, such as a database, which runs unmodified on a node of its own. It starts before the cluster and the services. Faults can name it, or all as `servers`."),
@@ -112,7 +115,18 @@ static KEYS: &[Key] = &[
     key("program", "grace", "\"30s\"", "The time between SIGTERM and SIGKILL when a fault shuts the program down; default: 10s."),
     key("program", "port", "8080", "The TCP port on which the program must listen. `{url:NAME}` and `{port:NAME}` name it, and `localhost` with this port leads to the program unless another has the same port."),
     key("program", "aliases", "[\"billing.internal\"]", "Further host names of the service. In HOST:PORT, that port leads to `port`."),
+    key("program", "depends_on", "[\"migrate\"]", "The programs that must be ready before this one first starts. A job is ready when it has finished, a program with `health` when that succeeds, and any other when it has started."),
+    key("program", "health", "[\"curl\", \"-f\", \"localhost:8080/health\"]", "A command that succeeds on the program's node once the program is ready for those that depend on it."),
+    key("program", "job", "true", "Whether the program has finished when it exits with status 0, as a migration has. Default: false."),
     key("program", "hashes", "{ \"billing.py\" = \"9f86d081884c7d65\" }", "In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a change."),
+    key("container", "image", "\"shop:1.4\"", "The container image: a tag, or the path of an OCI layout or of a file of `docker save`, relative to `dir`. `command` then replaces the image's `CMD`."),
+    key("container", "digest", "\"sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\"", "The digest that the image's configuration must have. The plan of a run records it."),
+    key("container", "entrypoint", "[\"/bin/sh\", \"-c\"]", "Replaces the image's `ENTRYPOINT`, and removes its `CMD`."),
+    key("container", "run_as", "\"1000:1000\"", "Replaces the image's `USER`."),
+    key("container", "workdir", "\"/app\"", "Replaces the image's `WORKDIR`."),
+    key("container", "stop_signal", "\"SIGINT\"", "Replaces the image's `STOPSIGNAL`."),
+    key("container", "init_process", "true", "Whether the program is the child of an init process, as with `docker run --init`. By default it is process 1."),
+    key("container", "recreate", "true", "Whether each start gets a new container, as in Kubernetes, so that only volumes keep their changes. By default all files stay, as with `docker restart`."),
     key("stub", "name", "\"payments\"", "The name of the node, which is also its host name."),
     key("stub", "port", "8080", "The TCP port; default: 80, 443 with `tls`, or that of the preset. `localhost` with this port leads to the stub too, unless another stub has the same port."),
     key("stub", "tls", "true", "Whether programs must use TLS from the first byte: HTTPS, or SMTPS on port 465. Default: false."),

@@ -40,6 +40,18 @@ impl Scenario {
         &self.draft.original
     }
 
+    /// Whether any program or server runs from an image.
+    #[doc(hidden)]
+    pub fn has_images(&self) -> bool {
+        self.draft.all_programs().any(|program| program.container.is_some())
+    }
+
+    /// Gives the image of a program or server this digest in all plans.
+    #[doc(hidden)]
+    pub fn set_digest(&mut self, service: &str, digest: &str) {
+        self.source.digests.insert(service.to_owned(), digest.to_owned());
+    }
+
     /// The programs for which the scenario itself says `count = 1`.
     #[doc(hidden)]
     pub fn single_instances(&self) -> &[String] {
@@ -67,11 +79,18 @@ pub(crate) struct Source {
     /// See [`Scenario::in_folder`].
     pub(crate) folder: Option<PathBuf>,
     pub(crate) files: Files,
+    /// See [`Scenario::set_digest`].
+    pub(crate) digests: BTreeMap<String, String>,
 }
 
 impl Source {
-    /// Makes the `dir` of each program and the paths of the original absolute, if the folder of the text is known.
+    /// Adds the digests, and makes the `dir` of each program and the paths of the original absolute, if the folder of the text is known.
     fn locate_programs(&self, plan: &mut Plan) {
+        for program in plan.all_programs_mut() {
+            if let Some((container, digest)) = program.container.as_mut().zip(self.digests.get(&program.service)) {
+                container.digest = Some(digest.clone());
+            }
+        }
         let Some(folder) = &self.folder else { return };
         let locate = |path: &mut String| {
             let (mut absolute, mut rest) = (folder.clone(), Path::new(path).components().peekable());

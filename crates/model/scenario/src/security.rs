@@ -48,7 +48,11 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
         warnings.add(&[format!("user.{}", user.name)], needs_program("[[user]] has no effect on built-in services"));
     }
     for program in &plan.programs {
-        let texts = program.command.iter().map(|it| ("command", it)).chain(program.env.values().map(|it| ("env", it)));
+        let texts = program
+            .words()
+            .chain(&program.health)
+            .map(|it| ("command", it))
+            .chain(program.env.values().map(|it| ("env", it)));
         for (key, text) in texts {
             for problem in placeholders::find(text).filter_map(|(_, name)| without_value(plan, name)) {
                 warnings.add(&[format!("program.{}.{key}", program.service)], problem);

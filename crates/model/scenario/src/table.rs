@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::{nearest, suggest};
 use crate::document::{Entry, Item, Node};
-use crate::grammar::{PROGRAM_TABLE, SERVICE_TABLES};
+use crate::grammar::{CONTAINER_TABLE, PROGRAM_TABLE, SERVICE_TABLES};
 use crate::report::{Report, Span};
 use crate::{
     Bandwidth, Condition, Distribution, Duration, FAULTS, Key, Latency, Problem, Range, Rate, Ratio, Selector, Size,
@@ -155,6 +155,7 @@ impl Table<'_> {
             || has_table(&child_path(path, key))
             || (path == "fault" && is_parameter())
             || (SERVICE_TABLES.contains(&path) && has_key(PROGRAM_TABLE))
+            || ((SERVICE_TABLES.contains(&path) || path == "server") && has_key(CONTAINER_TABLE))
     }
 
     /// Help for an unknown key. In order of preference: the table of a misplaced setting, the equivalent of another

@@ -25,4 +25,6 @@ pub const INHERITED: [&str; 14] = [
 ];
 /// The variables that a program has unless the scenario sets them.
 pub const DEFAULTS: [(&str, &str); 4] =
-    [("LANG", "C.UTF-8"), ("TZ", "UTC"), ("PYTHONUNBUFFERED", "1"), ("PYTHONDONTWRITEBYTECODE", "1")];
+    [("LANG", "C.UTF-8"), ("TZ", "UTC"), CONTAINER_DEFAULTS[0], CONTAINER_DEFAULTS[1]];
+/// Those that a container has too. A kill must not lose a printed fact, and restarts share a boot only if their files are equal.
+pub const CONTAINER_DEFAULTS: [(&str, &str); 2] = [("PYTHONUNBUFFERED", "1"), ("PYTHONDONTWRITEBYTECODE", "1")];

@@ -48,6 +48,10 @@ impl Failure {
     pub fn of_start(program: &plan::Program, error: &tracer::Error) -> Failure {
         let has_slash = program.command.first().is_some_and(|name| name.contains('/'));
         let help = match error {
+            tracer::Error::NotFound(_) | tracer::Error::NotExecutable { .. } if program.container.is_some() => {
+                "the image needs this program, executable for its user, and the interpreter or C library that it was built for; \
+                 correct the image, `entrypoint` or `command`".into()
+            }
             tracer::Error::NotFound(_) if has_slash => {
                 format!("build it, or correct `command`; a relative path starts at {}", program.dir)
             }
@@ -70,6 +74,14 @@ impl Failure {
             _ => SERVE.into(),
         };
         Failure::Start(format!("service `{}`: {error}\nhelp: {help}", program.service))
+    }
+
+    /// The failure for a job that has not finished, or for a program whose `health` has not succeeded. `check` describes its last result.
+    pub fn never_ready(node: &str, seconds: u64, check: Option<&str>, log: &ProgramLog) -> Failure {
+        let problem =
+            check.map_or("it is a job, and has not exited with status 0".into(), |it| format!("in `health`, {it}"));
+        let message = format!("{node} is not ready after {seconds} s: {problem}{}", quote_last_lines(log, node, 0));
+        Failure::Run { problem: "never-ready", severity: Severity::Violation, message }
     }
 
     /// The failure for a working folder that cannot be created.

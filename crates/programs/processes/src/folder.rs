@@ -9,10 +9,10 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use plan::Program;
-use tracer::Overlay;
+use tracer::{AttributeTable, Overlay};
 
 use crate::inputs::Project;
 
@@ -120,13 +120,42 @@ impl Root {
                 .isolate(&shared.iter().map(|name| shared_folder(&source, name)).collect::<io::Result<Vec<_>>>()?)?;
         }
         for (target, from) in &program.volumes {
-            overlay.add_volume(target.as_ref(), from.as_deref().map(Path::new)).map_err(|error| {
-                let from = from.as_deref().unwrap_or("an empty folder");
-                invalid(format!("cannot show {from} at {target}: {error}\nhelp: correct or remove it in `volumes`"))
-            })?;
+            let added = overlay.add_volume(target.as_ref(), from.as_deref().map(Path::new));
+            added.map_err(|error| volume_error(target.as_ref(), from.as_deref(), &error))?;
         }
         Ok(Folder { overlay, path, storage, project: Project::new(&source).into(), source })
     }
+
+    /// Creates the files of a node's container, without its volumes. `image` is the folder with the unpacked image.
+    pub fn add_container_folder(
+        &self,
+        node: &str,
+        program: &Program,
+        image: &Path,
+        attributes: Arc<AttributeTable>,
+    ) -> io::Result<Folder> {
+        let (storage, source) = (self.path.join(node), Path::new(&program.dir).canonicalize()?);
+        let dir = source.clone();
+        let overlay = Overlay::of_container(image, attributes, &storage, move |path, is_folder| {
+            is_left_out(&dir, path, is_folder)
+        })?;
+        let (path, mut project) = (overlay.working_directory()?, Project::new(&source));
+        fs::create_dir(path.join(TEMPORARY))?;
+        program.volumes.values().flatten().for_each(|bound| project.add_part(bound.trim_start_matches("./").into()));
+        Ok(Folder { overlay, path, storage, project: project.into(), source })
+    }
+}
+
+/// The error for an entry of `volumes` that cannot be applied.
+pub fn volume_error(target: &Path, source: Option<&str>, error: &io::Error) -> io::Error {
+    let source = source.unwrap_or("an empty folder");
+    invalid(format!("cannot show {source} at {}: {error}\nhelp: correct or remove it in `volumes`", target.display()))
+}
+
+/// Odradek's folder in the current user's cache folder, if there is one.
+pub fn cache_folder() -> Option<PathBuf> {
+    let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    Some(variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")))?.join("odradek"))
 }
 
 /// The canonical path of an entry of `shared_folders`.

@@ -60,7 +60,7 @@ impl Project {
         }
     }
 
-    fn add_part(&mut self, name: PathBuf) {
+    pub(crate) fn add_part(&mut self, name: PathBuf) {
         let path = self.dir.join(&name);
         let path = path.canonicalize().unwrap_or(path);
         let is_general = path.parent().is_none() || SHARED_TEMPORARY.iter().any(|folder| path == Path::new(folder));
@@ -167,6 +167,24 @@ fn status(path: &Path) -> String {
 /// Whether an absolute path is a tool, or the prefix of an installation as in `--basedir=/usr`.
 fn is_installed(path: &Path) -> bool {
     is_executable(path) || ["bin", "lib", "share"].iter().all(|folder| path.join(folder).is_dir())
+}
+
+/// A text that changes with any later change to a file. `None` if the file has changed so recently that another change could keep its time.
+#[cfg(unix)]
+pub fn settled_version(file: &std::fs::Metadata) -> Option<String> {
+    use std::os::unix::fs::MetadataExt;
+    use std::time::{Duration, SystemTime};
+    let settled = SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(file.ctime()).ok()? + 3);
+    settled
+        .elapsed()
+        .ok()
+        .map(|_| format!("{} {} {} {}.{}", file.dev(), file.ino(), file.len(), file.ctime(), file.ctime_nsec()))
+}
+
+/// Other systems run no programs.
+#[cfg(not(unix))]
+pub fn settled_version(_: &std::fs::Metadata) -> Option<String> {
+    None
 }
 
 #[cfg(unix)]

@@ -1,4 +1,4 @@
-//! Keeps the images of servers in the user's cache folder.
+//! Keeps the initial data of servers in the user's cache folder.
 //!
 //! An entry is a folder `KEY-HASH`. The key covers all that is known before `init` runs, and the hash the files that it
 //! read. An entry is built in a [`Root`] and renamed, so no other process sees a part of one.
@@ -24,7 +24,7 @@ const MIN_IDLE: Duration = Duration::from_secs(3600);
 
 /// The data with which a server begins each run.
 #[derive(Clone)]
-pub struct Image {
+pub struct InitialData {
     /// The folder with the server's first data.
     pub data: PathBuf,
     /// The user's paths that `init` used, as [`Inputs::own`] returns them.
@@ -33,7 +33,7 @@ pub struct Image {
     _root: Option<Arc<Root>>,
 }
 
-/// The folder that holds the images.
+/// The folder that holds the initial data.
 pub struct Cache {
     /// `None` if the user has no cache folder.
     folder: Option<PathBuf>,
@@ -42,12 +42,10 @@ pub struct Cache {
 impl Cache {
     /// The cache in the current user's cache folder.
     pub fn of_user() -> Cache {
-        let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-        let base = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-        Cache { folder: base.map(|base| base.join("odradek/servers")) }
+        Cache { folder: processes::cache_folder().map(|base| base.join("servers")) }
     }
 
-    /// Returns the image for this key whose inputs in `dir` and elsewhere are unchanged. If there is none, `build`
+    /// Returns the initial data for this key whose inputs in `dir` and elsewhere are unchanged. If there is none, `build`
     /// creates the folder that it is given.
     ///
     /// # Errors
@@ -57,14 +55,17 @@ impl Cache {
         key: &str,
         dir: &Path,
         build: impl FnOnce(&Path) -> Result<Inputs, String>,
-    ) -> Result<Image, String> {
+    ) -> Result<InitialData, String> {
         let key = hash(key.as_bytes());
-        let image =
-            |entry: &Path, inputs: &Inputs, root| Image { data: entry.join(DATA), inputs: inputs.own(), _root: root };
+        let initial = |entry: &Path, inputs: &Inputs, root| InitialData {
+            data: entry.join(DATA),
+            inputs: inputs.own(),
+            _root: root,
+        };
         if let Some((entry, inputs)) = self.find(&key, dir) {
             // The cache may be read-only.
             let _ = File::open(entry.join(INPUTS)).and_then(|file| file.set_modified(SystemTime::now()));
-            return Ok(image(&entry, &inputs, None));
+            return Ok(initial(&entry, &inputs, None));
         }
         let failed = |error: io::Error| {
             format!("cannot store its data: {error}\nhelp: set XDG_CACHE_HOME to a writable folder with free space")
@@ -83,10 +84,10 @@ impl Cache {
             // The rename fails if another process has stored the same entry meanwhile.
             if fs::rename(&built, &entry).is_ok() {
                 self.evict(&root);
-                return Ok(image(&entry, &inputs, None));
+                return Ok(initial(&entry, &inputs, None));
             }
         }
-        Ok(image(&built, &inputs, Some(Arc::new(root))))
+        Ok(initial(&built, &inputs, Some(Arc::new(root))))
     }
 
     /// The entries with the times of their last use, the latest first.
@@ -127,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_image_is_built_again_only_if_its_key_or_a_file_that_it_read_changes() {
+    fn initial_data_is_built_again_only_if_its_key_or_a_file_that_it_read_changes() {
         let root = Root::create(&std::env::temp_dir()).unwrap();
         let (dir, builds) = (root.path().join("dir"), Cell::new(0));
         fs::create_dir_all(dir.join("migrations")).unwrap();

@@ -1,4 +1,4 @@
-//! Records the state of the paths that the creation of an image has used, so that a change to one is noticed.
+//! Records the state of the paths that the creation of initial data has used, so that a change to one is noticed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

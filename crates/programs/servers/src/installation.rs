@@ -1,8 +1,9 @@
-//! Finds the executables of a preset on this machine.
+//! Finds the executables of a preset on this machine, or in its image.
 
 use std::env;
 use std::path::{Path, PathBuf};
 
+use images::Image;
 use plan::Server;
 
 /// The places in which a product is installed, and the packages that have it.
@@ -28,9 +29,17 @@ pub struct Installation {
     /// The absolute path. Links stay, because some servers read their role from their name.
     executable: PathBuf,
     product: &'static Product,
+    /// The image that has the server. `executable` is then a name in its PATH.
+    image: Option<Image>,
 }
 
 impl Installation {
+    /// The installation in a server's own image.
+    pub fn in_image(product: &'static Product, image: Image) -> Installation {
+        let name = product.executables.iter().find(|name| image.has_program(name)).unwrap_or(&product.executables[0]);
+        Installation { executable: name.into(), product, image: Some(image) }
+    }
+
     /// # Errors
     /// The reason, and a line with `help:`.
     pub fn find(product: &'static Product, server: &Server) -> Result<Installation, String> {
@@ -42,7 +51,7 @@ impl Installation {
         let files = folders.iter().flat_map(|folder| product.executables.iter().map(|name| folder.join(name)));
         let found = path.iter().cloned().chain(files).find(|file| file.is_file());
         if let Some(executable) = found.and_then(|file| std::path::absolute(file).ok()) {
-            return Ok(Installation { executable, product });
+            return Ok(Installation { executable, product, image: None });
         }
         let (title, name) = (product.title, product.executables[0]);
         Err(match path {
@@ -70,6 +79,16 @@ impl Installation {
     /// # Errors
     /// As [`Installation::find`].
     pub fn tool(&self, names: &[&str]) -> Result<String, String> {
+        if let Some(image) = &self.image {
+            let missing = || {
+                format!("its image has no `{}` in its PATH\nhelp: write each query and `init` as a command", names[0])
+            };
+            return names
+                .iter()
+                .find(|name| image.has_program(name))
+                .map(|name| (*name).to_owned())
+                .ok_or_else(missing);
+        }
         let own = ["bin", "sbin", "scripts"].map(|folder| self.prefix().join(folder));
         let folders = own.iter().map(PathBuf::as_path).chain(self.executable.parent());
         let mut files = folders.flat_map(|folder| names.iter().map(|name| folder.join(name)));

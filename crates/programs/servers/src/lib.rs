@@ -2,7 +2,7 @@
 //!
 //! This crate is internal.
 
-// Servers are installed on the real machine, and their images are real files.
+// Servers are installed on the real machine, and their initial data are real files.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod cache;
@@ -12,7 +12,7 @@ mod installation;
 pub mod presets;
 mod transcript;
 
-pub use self::cache::{Cache, Image};
+pub use self::cache::{Cache, InitialData};
 pub use self::client::Client;
 pub use self::installation::{Installation, Product};
 pub use self::transcript::Transcript;

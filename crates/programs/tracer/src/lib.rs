@@ -7,6 +7,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 #![deny(unsafe_code, clippy::undocumented_unsafe_blocks)]
 
+mod container;
 mod device;
 mod error;
 mod file_server;
@@ -16,6 +17,7 @@ mod types;
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 mod unsupported;
 
+pub use container::{AttributeTable, Attributes, ContainerProcess};
 pub use device::{Device, Keep, Losses};
 pub use error::Error;
 pub use file_server::{FileRequest, FileResponse, FileServer};

@@ -3,8 +3,9 @@
 use std::convert::Infallible;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use crate::{Clock, ConnectionId, Error, Input, Options, Output, SocketReport, Step};
+use crate::{AttributeTable, Clock, ConnectionId, ContainerProcess, Error, Input, Options, Output, SocketReport, Step};
 
 /// Tapes and checkpoints, of which this system has none.
 #[derive(Clone)]
@@ -29,6 +30,39 @@ pub struct Overlay(Infallible);
 impl Overlay {
     pub fn new(_: &Path, _: &Path, _: impl Fn(&Path, bool) -> bool + 'static) -> io::Result<Overlay> {
         Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub fn of_container(
+        _: &Path,
+        _: Arc<AttributeTable>,
+        _: &Path,
+        _: impl Fn(&Path, bool) -> bool + 'static,
+    ) -> io::Result<Overlay> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub fn add_folder(&self, _: &Path) -> io::Result<PathBuf> {
+        match self.0 {}
+    }
+
+    pub fn add_container_volume(&self, _: &Path) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn bind(&self, _: &Path, _: &Path, _: [u32; 2]) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn restart_container(&self) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn replace_container(&self) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub fn commit(&self, _: &Path) -> io::Result<AttributeTable> {
+        match self.0 {}
     }
 
     pub fn with_cache(self, _: Cache) -> Overlay {
@@ -134,6 +168,19 @@ impl Program {
     /// None.
     pub fn start_as_ordinary_user(_: &Options, overlay: &Overlay) -> Result<Program, Error> {
         match overlay.0 {}
+    }
+
+    /// Cannot be called, because no overlay exists.
+    ///
+    /// # Errors
+    /// None.
+    pub fn start_in_container(_: &Options, overlay: &Overlay, _: &ContainerProcess) -> Result<Program, Error> {
+        match overlay.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
+    pub fn sync_files(&mut self) {
+        match self.0 {}
     }
 
     /// Cannot be called, because no program exists.

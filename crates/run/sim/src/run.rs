@@ -217,7 +217,7 @@ fn simulate_once(
     sink: Option<EventSink>,
     cache: Option<&Cache>,
 ) -> Result<RunData, RunError> {
-    let servers = program::server::prepare(plan).map_err(RunError::Program)?;
+    let prepared = program::Prepared::of(plan).map_err(RunError::Program)?;
     // Under madsim's executor a thread cannot be started, and the tracer needs one.
     let has_functions = !(user_services.services.is_empty() && user_services.checks.is_empty());
     let has_user_code = has_functions && !plan.has_processes();
@@ -230,7 +230,7 @@ fn simulate_once(
             if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         // Only a run without a trace is judged twice, so the sink receives no event twice.
-        let (sink, servers, original, cache) = (sink.clone(), servers.clone(), original.cloned(), cache.cloned());
+        let (sink, prepared, original, cache) = (sink.clone(), prepared.clone(), original.cloned(), cache.cloned());
         let run = move |world: host::sim::World| {
             if owned_plan.provisional_queues.is_empty() {
                 sink.into_iter().for_each(|sink| world.stream_events(sink));
@@ -248,7 +248,7 @@ fn simulate_once(
             let original = original.map(|new| new(&run.plan));
             let run = RunContext { meter, original, has_coverage: extras.coverage, ..run };
             run.state.settle.granted.set(extension);
-            program::server::install(&run, servers);
+            prepared.install(&run);
             cache.into_iter().for_each(|cache| program::use_cache(&run, cache));
             Box::pin(run_phases(run, progress, mode)) as _
         };

@@ -74,7 +74,7 @@ struct Message<'a> {
 impl<'a> Evidence<'a> {
     /// Returns `None` for a plan without programs, whose runs have no steps.
     pub fn new(plan: &'a Plan, flow: &Flow, history: &'a History, log: &'a Log) -> Option<Evidence<'a>> {
-        let workers = match plan.programs.as_slice() {
+        let workers = match plan.lasting_programs().as_slice() {
             [] => return None,
             [only] => vec![only.service.as_str()],
             _ => super::workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect(),

@@ -12,6 +12,7 @@ use indexmap::IndexMap;
 
 pub use self::endpoints::{Alias, Endpoint};
 pub use self::stub_preset::StubPreset;
+use crate::container::Container;
 use crate::{Allowance, Duration};
 
 /// An unmodified program that is a [`Service`], or runs in place of a built-in producer, consumer or processor.
@@ -44,6 +45,14 @@ pub struct Program {
     /// The paths at which the program does not see the host's files. Each leads to its source, or is an empty folder.
     /// Both are absolute or relative to `dir`.
     pub volumes: IndexMap<String, Option<String>>,
+    /// The image from which the program runs. `command` then replaces the image's `CMD` unless it is empty.
+    pub container: Option<Container>,
+    /// The programs and servers that must be ready before this one first starts.
+    pub depends_on: Vec<String>,
+    /// A command that succeeds on the program's node once that is ready, with placeholders. Empty for none.
+    pub health: Vec<String>,
+    /// Whether the program has finished when it exits with status 0.
+    pub is_job: bool,
 }
 
 /// The nodes of a [`Program`] that declares no topics or queues, and need not use a broker.
@@ -222,7 +231,40 @@ impl Program {
             aliases: Vec::new(),
             shared_folders: None,
             volumes: IndexMap::new(),
+            container: None,
+            depends_on: Vec::new(),
+            health: Vec::new(),
+            is_job: false,
         }
+    }
+
+    /// The words of `entrypoint` and `command`.
+    #[doc(hidden)]
+    pub fn words(&self) -> impl Iterator<Item = &String> {
+        self.container.iter().flat_map(|container| container.entrypoint.iter().flatten()).chain(&self.command)
+    }
+
+    /// The image if there is one, and then [`Program::words`].
+    #[doc(hidden)]
+    pub fn described_words(&self) -> Vec<String> {
+        let image = self.container.iter().flat_map(|container| ["image".to_owned(), container.image.clone()]);
+        image.chain(self.words().cloned()).collect()
+    }
+
+    /// The lists of words that may have placeholders.
+    #[doc(hidden)]
+    pub fn commands_mut(&mut self) -> impl Iterator<Item = &mut Vec<String>> {
+        self.container
+            .iter_mut()
+            .flat_map(|container| &mut container.entrypoint)
+            .chain([&mut self.command, &mut self.health])
+    }
+
+    /// Forgets the version of the program that a run has recorded.
+    #[doc(hidden)]
+    pub fn clear_version(&mut self) {
+        self.hashes.clear();
+        self.container.iter_mut().for_each(|container| container.digest = None);
     }
 }
 
@@ -313,6 +355,12 @@ impl crate::Plan {
         self.provisional_queues.retain(|queue| queue != name);
         self.undeclared.push(name.to_owned());
         self.undeclared.sort();
+    }
+
+    /// The programs that run until the end, and so are no jobs.
+    #[doc(hidden)]
+    pub fn lasting_programs(&self) -> Vec<&Program> {
+        self.programs.iter().filter(|program| !program.is_job).collect()
     }
 
     /// The stub with this name, if any.

@@ -9,7 +9,7 @@ use crate::{Alias, Flow, Plan, Program, Service, Stub, StubPreset, StubRoute};
 impl Writer {
     /// Writes the keys that follow the description of a program's service.
     pub(crate) fn program(&mut self, program: &Program) {
-        self.key("command", string_array(&program.command));
+        self.start(program);
         self.texts("env", &program.env);
         self.folders(program);
         self.texts("facts", &program.facts);
@@ -20,6 +20,30 @@ impl Writer {
         for (path, hash) in &program.hashes {
             self.key(&format!("hashes.{}", key(path)), text(hash));
         }
+    }
+
+    /// Writes the keys that decide how and when a program or a server starts.
+    pub(crate) fn start(&mut self, program: &Program) {
+        if let Some(it) = &program.container {
+            self.key("image", text(&it.image));
+            for (name, value) in [
+                ("digest", &it.digest),
+                ("run_as", &it.run_as),
+                ("workdir", &it.workdir),
+                ("stop_signal", &it.stop_signal),
+            ] {
+                self.optional(name, value.as_deref().map(text));
+            }
+            self.optional("init_process", it.init_process.then_some(true));
+            self.optional("recreate", it.recreate.then_some(true));
+            self.optional("entrypoint", it.entrypoint.as_deref().map(string_array));
+        }
+        for (name, words) in
+            [("command", &program.command), ("health", &program.health), ("depends_on", &program.depends_on)]
+        {
+            self.optional(name, (!words.is_empty()).then(|| string_array(words)));
+        }
+        self.optional("job", program.is_job.then_some(true));
     }
 
     /// Writes the keys that decide which files a program or a server sees and changes.

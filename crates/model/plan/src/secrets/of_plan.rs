@@ -101,7 +101,7 @@ impl Plan {
     /// Visits each text that the plan passes to a program, a server or an original broker.
     fn visit_texts(&mut self, visit: Visitor<'_>) {
         for program in self.all_programs_mut() {
-            visit_command(&mut program.command, visit);
+            program.commands_mut().for_each(|command| visit_command(command, visit));
             visit_table(&mut program.env, visit);
         }
         for server in &mut self.servers {

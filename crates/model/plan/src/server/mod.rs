@@ -18,7 +18,7 @@ pub struct Server {
     pub name: String,
     /// The product whose installation and command line Odradek knows. `None` for a server with a `command`.
     pub preset: Option<ServerPreset>,
-    /// The process. Its `service` is the server's name, and with a preset its `command` is empty.
+    /// The process. Its `service` is the server's name, and with an installed preset its `command` is empty.
     pub program: Program,
     /// The executable of a preset, or a folder of its installation. `None` searches the usual places.
     pub path: Option<String>,
@@ -136,6 +136,17 @@ impl ServerPreset {
             ServerPreset::Postgres => user,
             ServerPreset::MySql | ServerPreset::MongoDb => "test",
             ServerPreset::Redis => "0",
+        }
+    }
+
+    /// The variables from which the product's image takes the user, the password and the database.
+    #[doc(hidden)]
+    pub fn account_variables(self, is_default_user: bool) -> [Option<&'static str>; 3] {
+        match self {
+            ServerPreset::Postgres => ["POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB"].map(Some),
+            ServerPreset::MySql if is_default_user => [None, Some("MYSQL_ROOT_PASSWORD"), Some("MYSQL_DATABASE")],
+            ServerPreset::MySql => ["MYSQL_USER", "MYSQL_PASSWORD", "MYSQL_DATABASE"].map(Some),
+            ServerPreset::Redis | ServerPreset::MongoDb => [None; 3],
         }
     }
 

@@ -11,7 +11,7 @@ impl Writer {
         self.header("[[server]]");
         self.key("name", text(&server.name));
         self.optional("preset", server.preset.map(quoted));
-        self.optional("command", server.preset.is_none().then(|| string_array(&program.command)));
+        self.start(program);
         self.optional("path", server.path.as_deref().map(text));
         self.key("port", server.port);
         self.aliases(&server.aliases);

@@ -46,7 +46,7 @@ struct Application;
 
 /// The nodes of the programs whose name `is_wanted`.
 fn program_nodes(plan: &Plan, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
-    let programs = plan.programs.iter().filter(|program| is_wanted(&program.service));
+    let programs = plan.programs.iter().filter(|program| !program.is_job && is_wanted(&program.service));
     programs.flat_map(|program| plan.first_nodes(&program.service)).collect()
 }
 
@@ -75,7 +75,7 @@ fn is_built_in(plan: &Plan, name: &str) -> bool {
 impl Targets for Application {
     fn kind(&self, generator: &mut ProcessGenerator<'_>, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
         use FaultType::*;
-        if plan.programs.is_empty() && plan.servers.is_empty() {
+        if plan.lasting_programs().is_empty() && plan.servers.is_empty() {
             return None;
         }
         let time = generator.stream.duration(200, 30_000);

@@ -9,13 +9,14 @@ const MAX_ERRORS: u64 = 12;
 
 /// Whether this seed's faults are drawn here.
 pub(super) fn is_drawn(chaos: &Chaos, plan: &Plan) -> bool {
-    !plan.programs.is_empty() && Stream::new(plan.seed, "chaos/at-steps").below(1_000_000) < u64::from(chaos.at_steps.0)
+    !plan.lasting_programs().is_empty()
+        && Stream::new(plan.seed, "chaos/at-steps").below(1_000_000) < u64::from(chaos.at_steps.0)
 }
 
 pub(super) fn draw(chaos: &Chaos, plan: &mut Plan) {
     let (mut stream, mut at) = (Stream::new(plan.seed, "chaos/steps"), Duration::ZERO);
     for number in 1..=stream.between(1, 6) {
-        let service = stream.pick(&plan.programs).service.clone();
+        let service = stream.pick(&plan.lasting_programs()).service.clone();
         let longest_ms = if chaos.long_outages { plan.phases.chaos.millis() - at.millis() } else { 30_000 };
         let (kind, id) = (draw_kind(plan, &service, longest_ms, &mut stream), format!("chaos-{number}"));
         // A control request shows that the program recovers from the fault before.

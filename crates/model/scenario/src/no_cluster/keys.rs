@@ -2,7 +2,7 @@
 
 use super::needs_cluster;
 use crate::document::{Entry, Item, Node};
-use crate::grammar::PROGRAM_TABLE;
+use crate::grammar::{CONTAINER_TABLE, PROGRAM_TABLE};
 use crate::program::placeholders;
 use crate::program::read::expect::not_an_oracle;
 use crate::report::Report;
@@ -58,15 +58,16 @@ fn refuse_key(entry: &Entry, report: &mut Report) {
 }
 
 fn check_service(service: &Item, table: &str, report: &mut Report) {
-    if table != "service" && service.entries().is_some() && service.get("command").is_none() {
+    if table != "service" && service.entries().is_some() && !crate::program::read::is_program(service) {
         let span = service.get("name").unwrap_or(service).span;
         return report.error(span, needs_cluster("a built-in service", "give this service a `command`"));
     }
-    let of_program = System::default().keys_of(PROGRAM_TABLE).map(|key| key.name);
+    let of_program =
+        [PROGRAM_TABLE, CONTAINER_TABLE].into_iter().flat_map(|it| System::default().keys_of(it)).map(|key| key.name);
     let allowed: Vec<&str> = SERVICE_KEYS.iter().copied().chain(of_program).collect();
     check_keys(service, table, &allowed, report);
     let variables = entries(service, "env").iter().map(|entry| &entry.item);
-    for item in service.elements("command").iter().chain(variables) {
+    for item in ["entrypoint", "command", "health"].iter().flat_map(|key| service.elements(key)).chain(variables) {
         let names = placeholders::find(item.text().unwrap_or_default()).map(|(_, name)| name);
         for name in names.filter(|name| BROKER_PLACEHOLDERS.contains(name)) {
             let alternative = "write `{url:NAME}` for the URL of a service, a server or a stub";

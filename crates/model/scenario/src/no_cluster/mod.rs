@@ -23,7 +23,7 @@ pub(crate) struct NoCluster;
 /// Whether the document has programs and no `[cluster]`.
 pub(crate) fn describes(document: &Item) -> bool {
     let mut services = SERVICE_TABLES.iter().flat_map(|table| document.elements(table));
-    let has_program = services.any(|service| service.get("command").is_some());
+    let has_program = services.any(crate::program::read::is_program);
     document.get("cluster").is_none() && (has_program || !document.elements("server").is_empty())
 }
 

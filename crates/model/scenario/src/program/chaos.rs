@@ -10,7 +10,7 @@ pub(crate) const MAX_JUMP: Duration = Duration::from_secs(5);
 /// Gives one drawn fault in three a program or a stub as its target, if its kind can act on one. Returns `None` for a
 /// fault that cannot act on its target. A plan without programs keeps all faults as they are.
 pub(crate) fn aim(chaos: &Chaos, plan: &Plan, mut fault: Fault) -> Option<Fault> {
-    if plan.programs.is_empty() {
+    if plan.lasting_programs().is_empty() {
         return Some(fault);
     }
     if super::faults::check(&fault.kind, &plan.programs, &|name| plan.stub(name).is_some()).is_err() {
@@ -30,7 +30,7 @@ pub(crate) fn aim(chaos: &Chaos, plan: &Plan, mut fault: Fault) -> Option<Fault>
 }
 
 fn retarget(plan: &Plan, mut kind: FaultKind, stream: &mut Stream) -> Option<FaultKind> {
-    let nodes = plan.first_nodes(&stream.pick(&plan.programs).service);
+    let nodes = plan.first_nodes(&stream.pick(&plan.lasting_programs()).service);
     let program = Selector::Node(stream.pick(&nodes).clone());
     let has_stub = !plan.stubs.is_empty() && stream.one_in(2);
     let stub = has_stub.then(|| Selector::Group(stream.pick(&plan.stubs).name.clone()));

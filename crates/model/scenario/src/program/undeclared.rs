@@ -10,7 +10,7 @@ use crate::{Plan, Problem, Terms};
 pub(crate) fn has_programs(document: &Item) -> bool {
     let mut services =
         ["service", "producer", "consumer", "processor"].into_iter().flat_map(|key| document.elements(key));
-    services.any(|service| service.get("command").is_some())
+    services.any(crate::program::read::is_program)
 }
 
 impl Names {

@@ -7,7 +7,11 @@ use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Terms, dialect};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for program in &plan.programs {
-        let texts = program.command.iter().map(|it| ("command", it)).chain(program.env.values().map(|it| ("env", it)));
+        let texts = program
+            .words()
+            .chain(&program.health)
+            .map(|it| ("command", it))
+            .chain(program.env.values().map(|it| ("env", it)));
         for (key, text) in texts {
             for problem in placeholders::find(text).filter_map(|(_, name)| unreplaced_placeholder(plan, name)) {
                 warnings.add(&[format!("program.{}.{key}", program.service)], problem);

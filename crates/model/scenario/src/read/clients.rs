@@ -98,7 +98,7 @@ pub(crate) struct Workload {
 }
 
 pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str) -> Option<Workload> {
-    let rate = match table.has("command") {
+    let rate = match table.is_program() {
         true => table.optional("rate", &mut reader.report).or(Some(PROGRAM_RATE)),
         false => table.required::<Rate>("rate", &mut reader.report),
     };

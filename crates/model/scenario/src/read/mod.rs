@@ -53,6 +53,8 @@ pub(crate) struct Reader {
     pub(crate) warmups: Option<u32>,
     pub(crate) extension: Option<crate::Duration>,
     pub(crate) tests_crash_points: bool,
+    /// The places of `depends_on` and `health`, by program or server.
+    pub(crate) start_keys: std::collections::BTreeMap<String, [Span; 2]>,
     pub(crate) single_instances: Vec<String>,
     pub(crate) inputs: BTreeMap<String, plan::input::Input>,
     pub(crate) timestamp_ages: BTreeMap<String, Duration>,
@@ -97,6 +99,7 @@ impl Reader {
             warmups: None,
             extension: None,
             tests_crash_points: false,
+            start_keys: Default::default(),
             single_instances: Vec::new(),
             inputs: BTreeMap::new(),
             timestamp_ages: BTreeMap::new(),
@@ -149,7 +152,7 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options, files: &Files)
     }
     let scenario = scenario.expect("a scenario without errors was read");
     let scenario = Scenario {
-        source: Source { text: text.into(), options: options.clone(), folder: None, files: files.clone() },
+        source: Source { text: text.into(), options: options.clone(), files: files.clone(), ..Source::default() },
         ..scenario
     };
     if let Some(chaos) = &scenario.chaos {

@@ -11,6 +11,8 @@ pub(crate) static KEYS: &[Key] = &[
     key("server", "port", "5432", "The TCP port; default: the preset's."),
     key("server", "aliases", "[\"postgres\"]", "Further host names of the server, each as HOST or HOST:PORT."),
     key("server", "ready", "'Server is ready'", "The sign that the server responds: a port on which it listens, or a regular expression for a line of its output. Default: the preset's sign, or else `port`."),
+    key("server", "health", "[\"curl\", \"-f\", \"localhost:9000/health\"]", "Instead of `ready`: a command that succeeds on the server's node once the server responds."),
+    key("server", "depends_on", "[\"etcd\"]", "The servers that must be ready before this one first starts."),
     key("server", "user", "\"shop\"", "The account that a preset creates, with all privileges; default: `postgres`, `root` for MySQL, and otherwise none."),
     key("server", "password", "\"secret\"", "The account's password; default: none is required."),
     key("server", "database", "\"shop\"", "The database that a preset creates; default: the user's name for PostgreSQL, `0` for Redis, and otherwise `test`."),

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use super::queries::queries;
 use crate::document::{Entry, Item, Node};
-use crate::program::read::{check_text, check_variable, command, endpoints, limit, process, texts};
+use crate::program::read::{check_text, check_variable, command, dependencies, endpoints, limit, process, texts};
 use crate::read::Reader;
 use crate::read::clients::{check_name, check_selectable};
 use crate::read::faults::one_of;
@@ -34,6 +34,7 @@ pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         servers.push(server(reader, &mut table, name.unwrap_or_default(), is_plan));
         table.finish(&mut reader.report);
     }
+    dependencies::check(reader, &servers);
     servers
 }
 
@@ -60,7 +61,7 @@ fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<()
 fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: bool) -> Server {
     let preset = preset(reader, table);
     let port = endpoints::port(reader, table);
-    if table.has("command") && !table.has("port") && !table.has("preset") {
+    if table.is_program() && !table.has("port") && !table.has("preset") {
         let problem =
             Problem::with_help("`port` is missing in [[server]]", "write the port on which the server listens");
         reader.report.error(table.span, problem);
@@ -70,9 +71,17 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: boo
     server.program.shared_folders.get_or_insert_default();
     server.aliases = endpoints::aliases(reader, table, &server.name);
     server.ready = table.entry("ready").and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
+    for keys @ [key, other] in [["path", "image"], ["health", "ready"]] {
+        if keys.iter().all(|key| table.has(key)) {
+            reader.report.error(
+                table.key_span(key),
+                Problem::with_help(format!("`{key}` and `{other}` exclude each other"), "remove one"),
+            );
+        }
+    }
     server.path = text(reader, table, "path");
     // A stored plan that names a data folder must still open, and changes only a copy of it.
-    server.settings = settings(reader, table, preset.filter(|_| !is_plan));
+    server.settings = settings(reader, table, preset.filter(|_| !is_plan && server.program.container.is_none()));
     account(reader, table, &mut server);
     server.init = init(reader, table);
     server.queries = queries(reader, table, "queries", preset);
@@ -82,9 +91,8 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: boo
 
 fn preset(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerPreset> {
     let Some(Entry { item, .. }) = table.entry("preset") else {
-        if !table.has("command") {
-            let help =
-                "write preset = \"postgres\", \"mysql\", \"redis\" or \"mongodb\", or the `command` of any server";
+        if !table.is_program() {
+            let help = "write preset = \"postgres\", \"mysql\", \"redis\" or \"mongodb\", or the `command` or `image` of any server";
             reader.report.error(table.span, Problem::with_help("a server needs `preset` or `command`", help));
             return None;
         }
@@ -94,7 +102,7 @@ fn preset(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerPreset> {
         }
         return None;
     };
-    if table.has("command") {
+    if table.has("command") && !table.has("image") {
         let help = "remove one; `path` selects the installation of a preset, and `settings` configures it";
         reader
             .report
@@ -146,9 +154,16 @@ pub(super) fn check_line(key: &str, text: &str) -> Result<(), Problem> {
 fn account(reader: &mut Reader, table: &mut Table<'_>, server: &mut Server) {
     let [user, password, database] = ["user", "password", "database"].map(|key| text(reader, table, key));
     let Some(preset) = server.preset else { return };
-    server.user = user.unwrap_or_else(|| preset.user().to_owned());
-    server.password = password.unwrap_or_default();
-    server.database = database.unwrap_or_else(|| preset.database(&server.user).to_owned());
+    let program = &server.program;
+    let of_image = |is_default_user| {
+        preset
+            .account_variables(is_default_user)
+            .map(|name| program.container.as_ref().and(program.env.get(name?)).cloned())
+    };
+    server.user = user.or(of_image(false)[0].take()).unwrap_or_else(|| preset.user().to_owned());
+    let [_, image_password, image_database] = of_image(server.user == preset.user());
+    server.password = password.or(image_password).unwrap_or_default();
+    server.database = database.or(image_database).unwrap_or_else(|| preset.database(&server.user).to_owned());
     reader.report.check(table.value_span("database"), check_database(Some(preset), &server.database));
     if preset == ServerPreset::MongoDb && server.user.is_empty() != server.password.is_empty() {
         let problem = Problem::new("MongoDB needs both `user` and `password`, or neither");

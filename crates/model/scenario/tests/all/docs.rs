@@ -57,6 +57,7 @@ const TERMS_WITHOUT_ROW: &[&str] = &[
     "crash loop",
     "never-connected",
     "never-listened",
+    "never-ready",
     "sent",
     "unreadable",
     "aborted",

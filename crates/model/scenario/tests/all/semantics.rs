@@ -292,7 +292,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "cluster.broker" => "cluster.broker".to_owned(),
             "phases.settle" | "expect.flows" => key.table.to_owned(),
             "stub.routes" => "stub.payments.routes".to_owned(),
-            "program" => format!("consumer.mail-service.{}", key.name),
+            "program" | "container" => format!("consumer.mail-service.{}", key.name),
             table => format!("{table}.{element}{}", key.name),
         };
         let value = match key.table {

@@ -26,6 +26,9 @@ pub trait Preset {
     /// The server's command line, in which nothing is a placeholder.
     fn command(&self) -> Vec<String>;
 
+    /// Instead of the two methods above: the arguments that follow the command of the server's image.
+    fn container_arguments(&self) -> Vec<String>;
+
     /// The regular expression for the line of output with which the server reports that it is ready.
     fn ready(&self) -> &'static str;
 
@@ -71,6 +74,35 @@ pub fn new(preset: ServerPreset, server: Server, installation: Installation) -> 
         ServerPreset::MongoDb => Box::new(mongodb::MongoDb { server, installation }),
         other => unreachable!("the preset {other} has no module"),
     }
+}
+
+/// The variables with which the product's official image creates the server's account, except those that the scenario sets.
+pub fn container_variables(server: &Server) -> Vec<(String, String)> {
+    let Some(preset) = server.preset else { return Vec::new() };
+    let Server { user, password, database, .. } = server;
+    let account = preset.account_variables(user == preset.user()).into_iter().zip([user, password, database]);
+    let required = match (preset, password.as_str()) {
+        (ServerPreset::Postgres, "") => Some(("POSTGRES_HOST_AUTH_METHOD", "trust")),
+        (ServerPreset::MySql, "") => Some(("MYSQL_ALLOW_EMPTY_PASSWORD", "1")),
+        (ServerPreset::MySql, password) => Some(("MYSQL_ROOT_PASSWORD", password)),
+        _ => None,
+    };
+    let is_set = |name: &str| server.program.env.keys().any(|key| key.strip_suffix("_FILE").unwrap_or(key) == name);
+    let variables = account.filter_map(|(name, value)| Some((name?, value.as_str()))).chain(required);
+    variables
+        .filter(|(name, value)| !value.is_empty() && !is_set(name))
+        .map(|(name, value)| (name.into(), value.into()))
+        .collect()
+}
+
+/// The settings as `--NAME=VALUE`.
+fn long_options(defaults: &[(&str, &str)], server: &Server) -> Vec<String> {
+    settings(defaults, server).into_iter().map(|(name, value)| format!("--{name}={value}")).collect()
+}
+
+/// `--port=PORT` for a container, unless that is the product's usual port.
+fn port_option(server: &Server) -> Option<String> {
+    server.preset.filter(|preset| preset.port() != server.port).map(|_| format!("--port={}", server.port))
 }
 
 /// The path of [`DATA`] as the server sees it.

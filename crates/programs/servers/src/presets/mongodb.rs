@@ -6,7 +6,7 @@ use formats::bson;
 use formats::bson::Value;
 use plan::Server;
 
-use super::{Client, DATA, Installation, Preset, Product, Step, data_path, settings, words};
+use super::{Client, DATA, Installation, Preset, Product, Step, data_path, port_option, settings, words};
 
 pub static PRODUCT: Product =
     Product { title: "MongoDB", executables: &["mongod"], versions: None, debian: None, conda: "mongodb" };
@@ -66,6 +66,21 @@ impl Session {
     }
 }
 
+impl MongoDb {
+    fn options(&self, defaults: &[(&str, &str)]) -> Vec<String> {
+        let mut command = Vec::new();
+        for (name, value) in settings(defaults, &self.server) {
+            match (name.strip_prefix("setParameter."), value) {
+                (Some(parameter), _) => command.push(format!("--setParameter={parameter}={value}")),
+                (None, "true") => command.push(format!("--{name}")),
+                (None, "false") if DEFAULTS.contains(&(name, "true")) => {}
+                (None, _) => command.push(format!("--{name}={value}")),
+            }
+        }
+        command
+    }
+}
+
 impl Preset for MongoDb {
     fn create<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()> {
         Box::pin(async move {
@@ -80,15 +95,11 @@ impl Preset for MongoDb {
         let port = self.server.port.to_string();
         let mut command = words(&[&self.installation.executable(), "--port", &port, "--dbpath", &data_path()]);
         command.push(format!("--config={}/{CONFIG}", data_path()));
-        for (name, value) in settings(&DEFAULTS, &self.server) {
-            match (name.strip_prefix("setParameter."), value) {
-                (Some(parameter), _) => command.push(format!("--setParameter={parameter}={value}")),
-                (None, "true") => command.push(format!("--{name}")),
-                (None, "false") if DEFAULTS.contains(&(name, "true")) => {}
-                (None, _) => command.push(format!("--{name}={value}")),
-            }
-        }
-        command
+        [command, self.options(&DEFAULTS)].concat()
+    }
+
+    fn container_arguments(&self) -> Vec<String> {
+        port_option(&self.server).into_iter().chain(self.options(&[])).collect()
     }
 
     fn ready(&self) -> &'static str {

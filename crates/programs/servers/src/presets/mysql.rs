@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use plan::Server;
 
-use super::{Client, Installation, Preset, Product, Step, data_path, settings, subquery, words};
+use super::{Client, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
 pub static PRODUCT: Product = Product {
     title: "MariaDB or MySQL",
@@ -13,16 +13,18 @@ pub static PRODUCT: Product = Product {
     conda: "mysql-server mysql-client",
 };
 
+/// The tracer has neither `io_setup` nor io_uring.
+const NO_NATIVE_AIO: (&str, &str) = ("innodb-use-native-aio", "0");
 const DEFAULTS: [(&str, &str); 7] = [
     ("bind-address", "0.0.0.0"),
     ("socket", ""),
     ("skip-name-resolve", "1"),
     ("character-set-server", "utf8mb4"),
     ("innodb-buffer-pool-size", "32M"),
-    ("innodb-use-native-aio", "0"),
+    NO_NATIVE_AIO,
     ("performance-schema", "0"),
 ];
-/// A small redo log keeps the image small.
+/// A small redo log keeps the initial data small.
 const MARIADB_DEFAULTS: [(&str, &str); 1] = [("innodb-log-file-size", "8M")];
 const MYSQL_DEFAULTS: [(&str, &str); 2] = [("loose-innodb-redo-log-capacity", "8M"), ("loose-mysqlx", "0")];
 
@@ -38,7 +40,7 @@ impl MySql {
 
     fn options(&self) -> Vec<String> {
         let defaults = [&DEFAULTS[..], if self.is_mariadb() { &MARIADB_DEFAULTS } else { &MYSQL_DEFAULTS }].concat();
-        let options = settings(&defaults, &self.server).into_iter().map(|(name, value)| format!("--{name}={value}"));
+        let options = long_options(&defaults, &self.server);
         let basedir = format!("--basedir={}", self.installation.prefix().display());
         ["--no-defaults".into(), basedir, format!("--datadir={}", data_path())].into_iter().chain(options).collect()
     }
@@ -85,6 +87,10 @@ impl Preset for MySql {
 
     fn command(&self) -> Vec<String> {
         [vec![self.installation.executable()], self.options(), vec![format!("--port={}", self.server.port)]].concat()
+    }
+
+    fn container_arguments(&self) -> Vec<String> {
+        port_option(&self.server).into_iter().chain(long_options(&[NO_NATIVE_AIO], &self.server)).collect()
     }
 
     fn ready(&self) -> &'static str {

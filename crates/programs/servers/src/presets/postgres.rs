@@ -2,7 +2,7 @@
 
 use plan::Server;
 
-use super::{Client, DATA, Installation, Preset, Product, Step, data_path, settings, subquery, words};
+use super::{Client, DATA, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
 pub static PRODUCT: Product = Product {
     title: "PostgreSQL",
@@ -14,7 +14,7 @@ pub static PRODUCT: Product = Product {
 
 /// The database that `initdb` creates.
 const FIRST_DATABASE: &str = "postgres";
-/// Segments of 1 MiB keep the image small. `initdb` scales the WAL's sizes with them, so these are set to their defaults.
+/// Segments of 1 MiB keep the initial data small. `initdb` scales the WAL's sizes with them, so these are set to their defaults.
 const DEFAULTS: [(&str, &str); 5] = [
     ("listen_addresses", "0.0.0.0"),
     ("unix_socket_directories", ""),
@@ -65,9 +65,13 @@ impl Preset for Postgres {
     }
 
     fn command(&self) -> Vec<String> {
-        let options = settings(&DEFAULTS, &self.server).into_iter().map(|(name, value)| format!("--{name}={value}"));
+        let options = long_options(&DEFAULTS, &self.server);
         let port = format!("--port={}", self.server.port);
         [self.installation.executable(), "-D".into(), data_path(), port].into_iter().chain(options).collect()
+    }
+
+    fn container_arguments(&self) -> Vec<String> {
+        port_option(&self.server).into_iter().chain(long_options(&[], &self.server)).collect()
     }
 
     fn ready(&self) -> &'static str {
@@ -76,7 +80,7 @@ impl Preset for Postgres {
 
     fn configure<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()> {
         Box::pin(async move {
-            if self.server.database != FIRST_DATABASE {
+            if self.server.database != FIRST_DATABASE && self.server.program.container.is_none() {
                 let statement = format!("create database \"{}\"", self.server.database.replace('"', "\"\""));
                 self.psql(client, FIRST_DATABASE, ["--command", &statement]).await?;
             }

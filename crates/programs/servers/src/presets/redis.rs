@@ -55,8 +55,12 @@ impl Preset for Redis {
     }
 
     fn command(&self) -> Vec<String> {
+        [words(&[&self.installation.executable(), "--dir", &data_path()]), self.container_arguments()].concat()
+    }
+
+    fn container_arguments(&self) -> Vec<String> {
         let Server { port, password, .. } = &self.server;
-        let mut command = words(&[&self.installation.executable(), "--port", &port.to_string(), "--dir", &data_path()]);
+        let mut command = words(&["--port", &port.to_string()]);
         if !password.is_empty() {
             command.extend(words(&["--requirepass", password]));
         }

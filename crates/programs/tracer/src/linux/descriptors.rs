@@ -68,14 +68,14 @@ impl LiveProgram {
         if let Some(known) = self.process_of(id).descriptors.get(&fd) {
             return Ok(Some(known.clone()));
         }
-        let link = std::fs::read_link(format!("/proc/{}/fd/{fd}", self.thread(id).tracee.0));
-        let Some(link) = link.ok().filter(|_| fd < MAX_FDS) else { return Ok(None) };
+        let own = format!("/proc/{}/fd/{fd}", self.thread(id).tracee.0);
+        let Some(link) = std::fs::read_link(&own).ok().filter(|_| fd < MAX_FDS) else { return Ok(None) };
         let link = link.to_string_lossy();
         let inode = link.split_once(":[").and_then(|(_, rest)| rest.trim_end_matches(']').parse().ok());
         let stream = self.streams.iter().find(|(_, other)| link.starts_with("pipe:") && Some(*other) == inode);
         let descriptor = match (&*link, stream) {
             ("/dev/random" | "/dev/urandom", _) => Descriptor::Random,
-            (path, _) if path.starts_with('/') => Descriptor::File,
+            (path, _) if path.starts_with('/') && !self.is_named_pipe(path.as_ref(), own.as_ref()) => Descriptor::File,
             (_, Some((stream, _))) => Descriptor::Output(*stream),
             _ => {
                 let copy = SharedFd::from(self.copy_descriptor(id, fd)?);

@@ -9,8 +9,10 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::Access;
 
+use super::elf::Elf;
 use super::initial_stack::{InitialStack, Value};
-use super::overlay::{Entry, errno};
+use super::overlay::{Caller, Entry, Tree, errno};
+use crate::Attributes;
 
 /// The number of bytes of a script's first line that Linux reads.
 const MAX_LINE: u64 = 255;
@@ -18,17 +20,23 @@ const MAX_LINE: u64 = 255;
 const MAX_SCRIPTS: usize = 5;
 
 pub struct Executable {
+    /// The file that the kernel executes.
     pub real: PathBuf,
+    /// The program with its canonical path, if `real` is its dynamic loader.
+    pub mapped: Option<(Elf, PathBuf)>,
+    /// The attributes of a container's program, which may set the user.
+    pub attributes: Option<Attributes>,
     /// The interpreters with their options, and then the path that the program passed.
     words: Vec<PathBuf>,
 }
 
 impl Executable {
-    /// `resolve` looks up a path from the caller's current directory.
-    pub fn find(path: &Path, mut resolve: impl FnMut(&Path) -> io::Result<Entry>) -> io::Result<Executable> {
+    /// `base` is the canonical path of the caller's current directory.
+    pub fn find(tree: &mut Tree, caller: Caller<'_>, base: &Path, path: &Path) -> io::Result<Executable> {
         let mut words = vec![path.to_owned()];
         for _ in 0..=MAX_SCRIPTS {
-            let (real, mut start) = (resolve(&words[0])?.real, Vec::new());
+            let Entry { real, path, .. } = tree.resolve_executable(caller, base, &words[0])?;
+            let mut start = Vec::new();
             // In /proc/self, the tracer would find its own files.
             if !real.starts_with("/proc") {
                 rustix::fs::access(&real, Access::EXEC_OK)?;
@@ -37,11 +45,27 @@ impl Executable {
                 }
             }
             match interpreter(&start) {
-                found if found.is_empty() => return Ok(Executable { real, words }),
-                found => words = [found, words].concat(),
+                found if !found.is_empty() => words = [found, words].concat(),
+                _ if tree.container.is_none() => return Ok(Executable { real, mapped: None, attributes: None, words }),
+                _ => {
+                    let (elf, attributes) = (read_program(&real)?, tree.attributes_at(&real).map(|it| it.0));
+                    let Some(loader) = &elf.interpreter else {
+                        return Ok(Executable { real, mapped: None, attributes, words });
+                    };
+                    let real = tree.resolve_executable(caller, base, loader)?.real;
+                    return match read_program(&real)?.interpreter {
+                        None => Ok(Executable { real, mapped: Some((elf, path)), attributes, words }),
+                        Some(_) => errno(libc::ELIBBAD),
+                    };
+                }
             }
         }
         errno(libc::ELOOP)
+    }
+
+    /// The name that Linux would give the process.
+    pub fn name(&self) -> &Path {
+        self.words[self.words.len() - 1].file_name().unwrap_or_default().as_ref()
     }
 
     /// Gives the new program the arguments that it would have without an overlay.
@@ -52,6 +76,11 @@ impl Executable {
             stack.arguments.splice(..stack.arguments.len().min(1), words);
         }
     }
+}
+
+/// Reads a container's program. One without a name cannot be mapped after `execve` has closed its descriptor.
+fn read_program(real: &Path) -> io::Result<Elf> {
+    if real.starts_with("/proc") || !real.metadata()?.is_file() { errno(libc::EACCES) } else { Elf::read(real) }
 }
 
 /// The interpreter and the optional argument that the start of a script names. Empty for another file.

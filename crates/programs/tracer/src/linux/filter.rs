@@ -31,7 +31,7 @@ fn if_flag(index: u32, flag: i32, action: sock_filter) -> [sock_filter; 3] {
 }
 
 /// With `stops_at_code`, the filter also stops at each mapping of code.
-pub fn filter(has_ordinary_user: bool, stops_at_code: bool) -> Vec<sock_filter> {
+pub fn filter(has_simulated_user: bool, stops_at_code: bool) -> Vec<sock_filter> {
     let if_equal = |value, jt, jf| instruction(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, value, jt, jf);
     // The calls of 32-bit code have other numbers.
     let mut program = vec![
@@ -43,7 +43,7 @@ pub fn filter(has_ordinary_user: bool, stops_at_code: bool) -> Vec<sock_filter> 
     for row in ROWS {
         let decision = match row.filter {
             Filter::Stop => continue,
-            Filter::AllowForRealUser if has_ordinary_user => continue,
+            Filter::AllowForRealUser if has_simulated_user => continue,
             Filter::Allow | Filter::AllowForRealUser => vec![ALLOW],
             Filter::AllowWithFlag(index, flag) => [&if_flag(index, flag, ALLOW)[..], &[STOP]].concat(),
             Filter::AllowFixedMapping => {

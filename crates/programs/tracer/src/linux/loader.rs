@@ -12,7 +12,6 @@ use super::LiveProgram;
 use super::initial_stack::{InitialStack, Value};
 use super::inject::{checked, unexpected};
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, MAPPINGS, MEMORY_FD, SHARED, SHARED_SIZE, STACK_SIZE, STACK_TOP};
-use super::machine::USER_ID;
 use super::sys::wait::Stop;
 use super::thread::{AddressSpace, Id};
 use super::x86_64::{ARCH_SET_CPUID, STUB_CODE};
@@ -56,10 +55,15 @@ impl LiveProgram {
         self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0])?;
 
         let mut stack = InitialStack::read(tracee, registers.stack_pointer())?;
-        if let Some(executable) = self.thread(id).attempt.executable.take() {
-            executable.restore_arguments(&mut stack);
+        let executable = self.thread(id).attempt.executable.take();
+        executable.iter().for_each(|executable| executable.restore_arguments(&mut stack));
+        if let Some(executable) = executable.as_ref().filter(|_| self.identity.container().is_some()) {
+            self.inject(id, Sysno::prctl, &[libc::PR_SET_NAME as u64, tracee.write_path(0, executable.name())?])?;
         }
-        let mut shift = self.move_file(id, &mappings_of_file_at(&maps, stack.number(libc::AT_ENTRY)), EXECUTABLE)?;
+        let (mapped, attributes) = executable.map(|it| (it.mapped, it.attributes)).unwrap_or_default();
+        let (mapped, executable) = mapped.unzip();
+        let target = if mapped.is_some() { INTERPRETER } else { EXECUTABLE };
+        let mut shift = self.move_file(id, &mappings_of_file_at(&maps, stack.number(libc::AT_ENTRY)), target)?;
         for key in [libc::AT_PHDR, libc::AT_ENTRY] {
             stack.set(key, Value::Number(stack.number(key) - shift));
         }
@@ -68,6 +72,7 @@ impl LiveProgram {
             shift = self.move_file(id, &mappings_of_file_at(&maps, base), INTERPRETER)?;
             stack.set(libc::AT_BASE, Value::Number(base - shift));
         }
+        mapped.iter().try_for_each(|elf| self.map_program(id, elf, &mut stack))?;
         if self.replaces_random {
             self.replace_random_instructions(id, 0..u64::MAX)?;
         }
@@ -76,15 +81,22 @@ impl LiveProgram {
         stack.set(libc::AT_RANDOM, Value::Bytes(random));
         stack.set(libc::AT_SYSINFO_EHDR, Value::Number(SHARED));
 
-        if self.has_ordinary_user {
-            for key in [libc::AT_UID, libc::AT_EUID, libc::AT_GID, libc::AT_EGID] {
-                stack.set(key, Value::Number(USER_ID.into()));
+        if let Some(credentials) = &mut self.thread(id).credentials {
+            credentials.on_executed(attributes);
+            let [user, group] = credentials.ids;
+            let is_secure = user.real != user.effective || group.real != group.effective;
+            let keys = [libc::AT_UID, libc::AT_EUID, libc::AT_GID, libc::AT_EGID, libc::AT_SECURE];
+            for (key, value) in
+                keys.into_iter().zip([user.real, user.effective, group.real, group.effective, is_secure.into()])
+            {
+                stack.set(key, Value::Number(value.into()));
             }
         }
 
         let image = stack.image(STACK_TOP);
         let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_GROWSDOWN | libc::MAP_FIXED_NOREPLACE;
-        let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+        let protection =
+            (libc::PROT_READ | libc::PROT_WRITE | mapped.and_then(|elf| elf.stack_protection()).unwrap_or(0)) as u64;
         checked(self.inject(
             id,
             Sysno::mmap,
@@ -93,8 +105,13 @@ impl LiveProgram {
         tracee.write(image.pointer, &image.bytes)?;
 
         let auxiliary_vector = image.auxiliary_vector;
-        self.process_of(id).memory =
-            AddressSpace { heap_end: HEAP, next_mapping: MAPPINGS.start, auxiliary_vector, ..AddressSpace::default() };
+        self.process_of(id).memory = AddressSpace {
+            heap_end: HEAP,
+            next_mapping: MAPPINGS.start,
+            auxiliary_vector,
+            executable,
+            ..AddressSpace::default()
+        };
         let thread = self.thread(id);
         thread.registers.set_instruction_pointer(registers.instruction_pointer() - shift);
         thread.registers.set_stack_pointer(image.pointer);

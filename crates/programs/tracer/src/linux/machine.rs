@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::clock::SECOND;
+use super::credentials::{Identity, LAST_CAPABILITY};
 use super::memory::words;
 use super::x86_64::MACHINE_NAME;
 use crate::WORKING_DIRECTORY;
@@ -10,6 +11,8 @@ use crate::WORKING_DIRECTORY;
 pub const PROCESSORS: u32 = 2;
 /// The id of the ordinary user and of its group.
 pub const USER_ID: u32 = 1000;
+/// The folders with the descriptors of the caller, and of a container's first process.
+pub const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc/self/fd", "/proc/1/fd"];
 const MEMORY_KIB: u64 = 4 << 20;
 const FREE_MEMORY_KIB: u64 = 3 << 20;
 
@@ -21,11 +24,20 @@ pub enum Replacement {
     Hosts,
     /// The process's auxiliary vector.
     AuxiliaryVector,
+    /// The process's ids and capabilities.
+    Status,
+    /// The process's mappings, with the paths of its container.
+    Mappings,
+    HostName,
     Missing,
 }
 
 /// Returns the replacement for a file that would describe the real machine, or `None` if the real file is used.
-pub fn replacement(path: &str, has_ordinary_user: bool) -> Option<Replacement> {
+pub fn replacement(path: &str, identity: &Identity) -> Option<Replacement> {
+    if let found @ Some(_) = identity.container().and_then(|_| in_container(path)) {
+        return found;
+    }
+    let has_ordinary_user = matches!(identity, Identity::Ordinary);
     let for_each_processor = |line: fn(u32) -> String| (0..PROCESSORS).map(line).collect::<String>();
     let content = match path {
         "/etc/hosts" => return Some(Replacement::Hosts),
@@ -51,7 +63,7 @@ pub fn replacement(path: &str, has_ordinary_user: bool) -> Option<Replacement> {
         "/proc/self/statm" => "1 1 1 1 0 1 0\n".to_owned(),
         "/sys/devices/system/cpu/online" | "/sys/devices/system/cpu/possible" => format!("0-{}\n", PROCESSORS - 1),
         "/proc/self/maps" | "/proc/self/exe" => return None,
-        _ if path.starts_with("/proc/self/fd") => return None,
+        _ if DESCRIPTOR_FOLDERS.iter().any(|folder| path.starts_with(folder)) => return None,
         // All JVMs of a user share the folder of performance counters, and name their files by process id.
         _ if ["/proc/", "/sys/", "/tmp/hsperfdata_"].iter().any(|prefix| path.starts_with(prefix)) => {
             return Some(Replacement::Missing);
@@ -63,10 +75,27 @@ pub fn replacement(path: &str, has_ordinary_user: bool) -> Option<Replacement> {
     Some(Replacement::Content(content.into_bytes()))
 }
 
+/// The further files that entry scripts and runtimes read in a container. Its cgroup has no limits.
+fn in_container(path: &str) -> Option<Replacement> {
+    let content = match path {
+        "/etc/hostname" | "/proc/sys/kernel/hostname" => return Some(Replacement::HostName),
+        "/proc/self/status" => return Some(Replacement::Status),
+        "/proc/self/maps" => return Some(Replacement::Mappings),
+        "/proc/sys/kernel/cap_last_cap" => &format!("{LAST_CAPABILITY}\n"),
+        "/proc/mounts" | "/proc/self/mounts" => "/dev/root / ext4 rw,noatime 0 0\n",
+        "/proc/self/mountinfo" => "1 0 240:0 / / rw,noatime - ext4 /dev/root rw\n",
+        "/proc/self/cgroup" => "0::/\n",
+        "/sys/fs/cgroup/memory.max" => "max\n",
+        "/sys/fs/cgroup/cpu.max" => "max 100000\n",
+        _ => return None,
+    };
+    Some(Replacement::Content(content.into()))
+}
+
 /// Whether a canonical path is one of the files in `/proc` and `/sys` that a program does not have.
-pub fn is_hidden(path: &Path) -> bool {
+pub fn is_hidden(path: &Path, identity: &Identity) -> bool {
     (path.starts_with("/proc") || path.starts_with("/sys"))
-        && replacement(&path.to_string_lossy(), false) == Some(Replacement::Missing)
+        && replacement(&path.to_string_lossy(), identity) == Some(Replacement::Missing)
 }
 
 /// The bytes of a `struct utsname`.

@@ -30,6 +30,11 @@ pub fn parse_words(bytes: &[u8]) -> impl Iterator<Item = u64> {
     bytes.as_chunks().0.iter().map(|word| u64::from_le_bytes(*word))
 }
 
+/// The word that holds two fields of 32 bits.
+pub fn halves(first: u32, second: u32) -> u64 {
+    u64::from(first) | u64::from(second) << 32
+}
+
 impl Tracee {
     pub fn read<const N: usize>(self, address: u64) -> io::Result<[u8; N]> {
         let mut bytes = [0; N];

@@ -4,8 +4,10 @@ mod cache;
 mod calls;
 mod checkpoint;
 mod clock;
+mod credentials;
 mod descriptors;
 mod disk;
+mod elf;
 mod epoll;
 mod executable;
 mod filter;
@@ -42,12 +44,13 @@ pub use self::cache::Cache;
 use self::calls::shared_memory::Segments;
 use self::calls::unix_sockets::UnixSockets;
 use self::clock::{SimulatedClock, UPTIME_NS};
+use self::credentials::Identity;
 use self::network::Network;
 pub use self::overlay::Overlay;
 pub use self::program::Program;
 use self::sys::core::Core;
 use self::sys::wait::{Group, Stop};
-use self::thread::{FIRST_ID, Id, Process, Thread};
+use self::thread::{FIRST_ID, INIT_ID, Id, Process, Thread};
 use self::watchdog::Watchdog;
 use crate::{Action, Clock, ConnectionId, Error, Exit, Input, Next, Output, SocketReport, Step, Stream, Watcher};
 
@@ -78,8 +81,7 @@ pub struct LiveProgram {
     socket_pairs: BTreeMap<u64, u64>,
     /// The tracer's end of each netlink socket, by the inode of the program's.
     netlink: BTreeMap<u64, OwnedFd>,
-    /// Whether the program sees [`machine::USER_ID`] in place of the real user.
-    has_ordinary_user: bool,
+    identity: Identity,
     network: Network,
     overlay: Overlay,
     mount: Option<overlay::Mount>,
@@ -154,8 +156,11 @@ impl LiveProgram {
         }
         for input in std::mem::take(&mut self.inputs) {
             match input {
-                Input::Terminate => self.signal_process(FIRST_ID, libc::SIGTERM)?,
-                Input::Interrupt => self.signal_process(FIRST_ID, libc::SIGINT)?,
+                Input::Terminate => self.signal_process(
+                    self.first_id(),
+                    self.identity.container().map_or(libc::SIGTERM, |it| it.stop_signal),
+                )?,
+                Input::Interrupt => self.signal_process(self.first_id(), libc::SIGINT)?,
                 other => self.network.apply(other)?,
             }
         }
@@ -173,6 +178,10 @@ impl LiveProgram {
             Some(format!("{}{slash}", link.read_link().ok()?.file_name()?.display()))
         });
         name.map_or(ControlFlow::Continue(()), |name| watcher(Action::Synced(name)))
+    }
+
+    fn first_id(&self) -> Id {
+        if self.identity.container().is_some_and(|process| process.is_init) { INIT_ID } else { FIRST_ID }
     }
 
     fn thread(&mut self, id: Id) -> &mut Thread {

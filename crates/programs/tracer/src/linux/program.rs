@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use std::rc::Rc;
 
 use super::cache::{Player, Request, Response, StepResult};
+use super::credentials::Identity;
 use super::{LiveProgram, Overlay};
-use crate::{Clock, ConnectionId, Error, Input, Options, Output, SocketReport, Step, Watcher};
+use crate::{Clock, ConnectionId, ContainerProcess, Error, Input, Options, Output, SocketReport, Step, Watcher};
 
 /// A program with all its threads and processes, which run only during [`Program::run`]. Dropping it kills them, and so does
 /// the end of the thread that started it.
@@ -44,7 +45,7 @@ impl Program {
     /// # Errors
     /// As for [`Program::start`].
     pub fn start_in(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
-        Program::start_with(options, overlay, false)
+        Program::start_with(options, overlay, Identity::Real)
     }
 
     /// Like [`Program::start_in`], but the program sees the ordinary user `odradek` as itself and as the owner of all
@@ -53,15 +54,27 @@ impl Program {
     /// # Errors
     /// As for [`Program::start`].
     pub fn start_as_ordinary_user(options: &Options, overlay: &Overlay) -> Result<Program, Error> {
-        Program::start_with(options, overlay, true)
+        Program::start_with(options, overlay, Identity::Ordinary)
     }
 
-    fn start_with(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<Program, Error> {
+    /// Starts a program in an overlay [of a container](Overlay::of_container).
+    ///
+    /// # Errors
+    /// As for [`Program::start`].
+    pub fn start_in_container(
+        options: &Options,
+        overlay: &Overlay,
+        process: &ContainerProcess,
+    ) -> Result<Program, Error> {
+        Program::start_with(options, overlay, Identity::Container(process.clone()))
+    }
+
+    fn start_with(options: &Options, overlay: &Overlay, identity: Identity) -> Result<Program, Error> {
         overlay.tree().accesses.on_program_started();
         let Some(player) = overlay.player.clone() else {
-            return Ok(Program(Kind::Live(Box::new(LiveProgram::start(options, overlay, has_ordinary_user)?))));
+            return Ok(Program(Kind::Live(Box::new(LiveProgram::start(options, overlay, &identity)?))));
         };
-        let number = player.start(Request::Start { options: options.clone(), has_ordinary_user })?;
+        let number = player.start(Request::Start { options: options.clone(), identity })?;
         let (sockets, unseeded_files, unsignalled_child) = Default::default();
         Ok(Program(Kind::Cached(CachedProgram { player, number, sockets, unseeded_files, unsignalled_child })))
     }
@@ -72,6 +85,14 @@ impl Program {
             Kind::Live(program) => program.input(input),
             // The next step fails too.
             Kind::Cached(it) => _ = it.player.send(it.number, Request::Input(input), None),
+        }
+    }
+
+    /// Makes all changes to the machine's files durable at once.
+    pub fn sync_files(&mut self) {
+        match &mut self.0 {
+            Kind::Live(program) => program.overlay.tree().disk.sync_all(),
+            Kind::Cached(it) => _ = it.player.send(it.number, Request::SyncFiles, None),
         }
     }
 

@@ -16,20 +16,22 @@ use rand_chacha::ChaCha8Rng;
 use rustix::fs::{Access, MemfdFlags, fstat, memfd_create};
 use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
 use rustix::pipe::{PipeFlags, pipe_with};
+use syscalls::Sysno;
 
 use super::calls::shared_memory::Segments;
 use super::calls::unix_sockets::UnixSockets;
 use super::clock::SimulatedClock;
+use super::credentials::Identity;
 use super::executable::Executable;
 use super::inject::unexpected;
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
-use super::overlay::{Entry, Kind, Overlay};
+use super::overlay::{Caller, Entry, Kind, Overlay};
 use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
-use super::thread::{FIRST_ID, Process, Thread};
+use super::thread::{FIRST_ID, INIT_ID, Process, Thread};
 use super::watchdog::Watchdog;
 use super::x86_64::STUB_CODE;
 use super::x86_64::faulting::can_cpuid_fault;
@@ -37,15 +39,18 @@ use super::{LiveProgram, filter, vdso};
 use crate::{Error, Exit, Options, Stream};
 
 impl LiveProgram {
-    pub(super) fn start(options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> Result<LiveProgram, Error> {
+    pub(super) fn start(options: &Options, overlay: &Overlay, identity: &Identity) -> Result<LiveProgram, Error> {
         overlay.tree().on_program_started();
-        let dir = overlay.tree().dir.clone();
-        let resolve = |path: &Path| overlay.tree().resolve_executable(None, &dir, path);
+        let is_container = identity.container().is_some();
+        assert_eq!(is_container, overlay.tree().container.is_some(), "a container's program needs a container's files");
+        let (dir, credentials) = (first_directory(overlay, identity)?.path, identity.credentials());
+        let caller = Caller { credentials: credentials.as_ref().filter(|_| is_container), ..Caller::default() };
+        let resolve = |path: &Path| overlay.tree().resolve_executable(caller, &dir, path);
         let name = options.command.first().map_or(OsStr::new(""), |name| name);
         let path = find_program(name, options, resolve).ok_or_else(|| Error::NotFound(name.display().to_string()))?;
-        let executable = Executable::find(&path, resolve)
+        let executable = Executable::find(&mut overlay.tree(), caller, &dir, &path)
             .map_err(|source| Error::NotExecutable { program: name.display().to_string(), source })?;
-        let mut program = LiveProgram::fork(&executable.real, options, overlay, has_ordinary_user)?;
+        let mut program = LiveProgram::fork(&executable.real, options, overlay, identity)?;
         program.report_read(dir.join(path));
         program.watchdog.begin_turn(program.group.leader());
         match run_until_executed(&mut program.group)? {
@@ -61,17 +66,17 @@ impl LiveProgram {
         path: &Path,
         spin_limit: Duration,
         overlay: &Overlay,
-        has_ordinary_user: bool,
+        identity: &Identity,
     ) -> io::Result<LiveProgram> {
         let (env, dir, host_name, hosts, seed) = Default::default();
         let options = Options { command: vec![path.into()], env, dir, host_name, hosts, seed, spin_limit };
-        let mut program = LiveProgram::fork(path, &options, overlay, has_ordinary_user)?;
+        let mut program = LiveProgram::fork(path, &options, overlay, identity)?;
         run_until_executed(&mut program.group)?
             .map_err(|exit| io::Error::other(format!("its start ended with {exit}")))?;
         program.adopt_first_process(None).map(|()| program)
     }
 
-    fn fork(path: &Path, options: &Options, overlay: &Overlay, has_ordinary_user: bool) -> io::Result<LiveProgram> {
+    fn fork(path: &Path, options: &Options, overlay: &Overlay, identity: &Identity) -> io::Result<LiveProgram> {
         let memory = shared_memory()?;
         let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
         let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
@@ -83,11 +88,11 @@ impl LiveProgram {
             path: CString::new(path.as_os_str().as_bytes())?,
             arguments: options.command.iter().map(|word| CString::new(word.as_bytes())).collect::<Result<_, _>>()?,
             env: variables.map(CString::new).collect::<Result<_, _>>()?,
-            dir: CString::new(overlay.working_directory()?.as_os_str().as_bytes())?,
+            dir: CString::new(first_directory(overlay, identity)?.real.as_os_str().as_bytes())?,
             streams: [stdin.as_fd(), stdout.1.as_fd(), stderr.1.as_fd()],
             control: their_control.as_fd(),
             memory: memory.as_fd(),
-            filter: filter::filter(has_ordinary_user, replaces_random),
+            filter: filter::filter(!matches!(identity, Identity::Real), replaces_random),
         };
         // The child inherits the core.
         let core = Core::of_this_thread();
@@ -115,7 +120,7 @@ impl LiveProgram {
             unix_sockets: UnixSockets::default(),
             socket_pairs: BTreeMap::new(),
             netlink: BTreeMap::new(),
-            has_ordinary_user,
+            identity: identity.clone(),
             network: Network::new(&options.host_name, &options.hosts),
             overlay: overlay.clone(),
             mount: overlay.tree().mount.clone(),
@@ -133,18 +138,32 @@ impl LiveProgram {
     }
 
     fn adopt_first_process(&mut self, executable: Option<Executable>) -> io::Result<()> {
-        let leader = self.group.leader();
-        self.threads.insert(FIRST_ID, Thread::new(leader, FIRST_ID)?);
-        self.processes.insert(FIRST_ID, Process::first(leader));
-        self.thread(FIRST_ID).attempt.executable = executable;
-        self.load(FIRST_ID)
+        let (leader, id) = (self.group.leader(), self.first_id());
+        self.threads.insert(id, Thread { credentials: self.identity.credentials(), ..Thread::new(leader, id)? });
+        self.processes.insert(id, Process::first(leader, id));
+        self.thread(id).attempt.executable = executable;
+        self.load(id)?;
+        if id == INIT_ID {
+            self.inject(id, Sysno::prctl, &[libc::PR_SET_CHILD_SUBREAPER as u64, 1])?;
+        }
+        Ok(())
     }
+}
+
+/// The current directory of the first process.
+fn first_directory(overlay: &Overlay, identity: &Identity) -> io::Result<Entry> {
+    let mut tree = overlay.tree();
+    let path = identity.container().map_or(&tree.dir, |process| &process.directory).clone();
+    tree.follow(&path)
 }
 
 /// Finds the file to execute, as a shell would.
 fn find_program(name: &OsStr, options: &Options, resolve: impl Fn(&Path) -> io::Result<Entry>) -> Option<PathBuf> {
     if name.as_bytes().contains(&b'/') {
-        return resolve(name.as_ref()).is_ok_and(|entry| entry.kind != Kind::Missing).then(|| name.into());
+        let is_forbidden = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
+        return resolve(name.as_ref())
+            .map_or_else(is_forbidden, |entry| entry.kind != Kind::Missing)
+            .then(|| name.into());
     }
     let (_, search_path) = options.env.iter().find(|(variable, _)| variable == "PATH")?;
     let is_executable =

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::os::fd::OwnedFd;
+use std::path::PathBuf;
 
 use rustix::event::PollFlags;
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::calls::durability::OpenFile;
 use super::calls::signals::Origin;
 use super::calls::timers::{SignalTimer, Timer};
+use super::credentials::Credentials;
 use super::descriptors::Descriptor;
 use super::executable::Executable;
 use super::overlay::Listed;
@@ -24,7 +26,7 @@ pub type Id = i32;
 
 /// The id of the first thread. It is above the kernel's limit, so a simulated id never names a real process.
 pub const FIRST_ID: Id = 5_000_000;
-/// The parent of the first process, and of each process whose own parent has ended.
+/// The parent of the first process, and of each process whose own parent has ended. In a container it is the first process itself.
 pub const INIT_ID: Id = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -33,6 +35,8 @@ pub struct Thread {
     pub tracee: Tracee,
     pub process: Id,
     pub state: State,
+    /// `None` if the program sees the real user.
+    pub credentials: Option<Credentials>,
     /// The registers at the latest call.
     pub registers: Registers,
     /// Whether `registers` differ from those in the kernel.
@@ -80,6 +84,8 @@ pub struct Attempt {
     pub deadline: Option<i64>,
     /// The bytes that a blocking write, or a read with `MSG_WAITALL`, has moved.
     pub written: u64,
+    /// The descriptor that `open` returns once its named pipe has a writer.
+    pub pipe_reader: Option<i32>,
     /// The file that `execve` runs.
     #[serde(skip)]
     pub executable: Option<Executable>,
@@ -94,7 +100,7 @@ pub struct Wait {
     #[serde(with = "super::shared_fd::with_events")]
     pub descriptors: Vec<(SharedFd, PollFlags)>,
     pub futex: Option<FutexWait>,
-    /// Whether the call waits for a file lock or a file server.
+    /// Whether the call waits for a file lock, a file server or the other end of a named pipe.
     pub is_for_lock: bool,
     /// The signal mask that the call sets while it waits.
     pub signal_mask: Option<u64>,
@@ -123,6 +129,7 @@ impl Thread {
             tracee,
             process,
             state: State::Runnable,
+            credentials: None,
             registers: tracee.registers()?,
             has_new_registers: false,
             attempt: Attempt::default(),
@@ -203,8 +210,14 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn first(leader: Tracee) -> Process {
-        Process { leader, parent: INIT_ID, group: FIRST_ID, session: FIRST_ID, ..Process::default() }
+    pub fn first(leader: Tracee, id: Id) -> Process {
+        Process {
+            leader,
+            parent: if id == INIT_ID { 0 } else { INIT_ID },
+            group: id,
+            session: id,
+            ..Process::default()
+        }
     }
 
     /// A new child of this process, whose id is `parent`.
@@ -229,6 +242,8 @@ pub struct AddressSpace {
     pub next_mapping: u64,
     /// The auxiliary vector that the program was started with.
     pub auxiliary_vector: Vec<u8>,
+    /// The canonical path of the program, if the kernel has executed its dynamic loader instead.
+    pub executable: Option<PathBuf>,
     /// The ids of the attached System V segments, by address.
     pub segments: BTreeMap<u64, i32>,
     /// The address and the original code of the C library's `getpid`, if it has been replaced.

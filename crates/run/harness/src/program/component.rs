@@ -43,8 +43,9 @@ impl Component for ProgramService {
 
     fn add_nodes(&self, run: &RunContext) {
         let is_producer = matches!(self.index, Some(ServiceIndex::Producer(_)));
+        let container = run.state.programs.containers.borrow().get(&self.program.service).cloned();
         for (instance, name) in self.nodes(&run.plan).into_iter().enumerate() {
-            let node = Rc::new(Node::new(name, instance, &self.program, is_producer));
+            let node = Rc::new(Node::new(name, instance, &self.program, is_producer).with_container(container.clone()));
             run.state.programs.nodes.borrow_mut().insert(name, node.clone());
             let task_run = run.clone();
             run.world.add_node(name, move |host| Box::pin(process::run_process(host, task_run.clone(), node.clone())));
@@ -56,7 +57,9 @@ impl Component for ProgramService {
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        if self.program.port.is_some() {
+        if self.program.port.is_some()
+            || run.plan.programs.iter().any(|it| it.depends_on.contains(&self.program.service))
+        {
             run.world.spawn(listeners::watch_start(run.clone(), self.program.service.clone()));
         }
         Box::pin(async move { start_service(run, &self.program.service, cause) })

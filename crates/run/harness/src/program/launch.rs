@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use host::Host;
 use indexmap::IndexMap;
-use processes::environment::{DEFAULTS, INHERITED, SPIN_LIMIT, SPIN_VARIABLE};
+use processes::environment::{CONTAINER_DEFAULTS, DEFAULTS, INHERITED, SPIN_LIMIT, SPIN_VARIABLE};
 use processes::{Failure, Folder};
 
 use super::node::Node;
@@ -16,12 +16,15 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     let of_original = node.original().map(|original| original.program());
     let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
     let argument = |text: &String| {
-        let text = if node.owner.is_some() { text.clone() } else { plan.expand(text, node.name.as_str()) };
+        let text = node.expand(plan, text);
         if program.shared_folders.is_some() { text.into() } else { locate(folder, text) }
     };
-    let mut env: IndexMap<&str, OsString> = inherited().collect();
-    env.extend(DEFAULTS.map(|(name, value)| (name, value.into())));
-    env.insert("TMPDIR", Folder::shown_temporary().into());
+    if let Some(keys) = program.container.as_ref().filter(|_| node.name == host.name()) {
+        let renewed =
+            if keys.recreate { folder.overlay.replace_container() } else { folder.overlay.restart_container() };
+        renewed.map_err(|error| Failure::of_folder(program, &error))?;
+    }
+    let mut env = default_variables(node);
     env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
     if plan.uses_tls() && node.original().is_none() {
         // A server's client finds the server's files.
@@ -31,8 +34,9 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
         env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
     }
+    let prefix = node.container.iter().flat_map(|container| &container.prefix).map(OsString::from);
     let options = tracer::Options {
-        command: program.command.iter().map(argument).collect(),
+        command: prefix.chain(program.words().map(argument)).collect(),
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
         dir: folder.source.clone(),
         host_name: node.name.to_string(),
@@ -40,6 +44,10 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         seed: host.entropy("program").below(u64::MAX),
         spin_limit: spin_limit()?,
     };
+    if let Some(container) = &node.container {
+        let started = tracer::Program::start_in_container(&options, &folder.overlay, &container.process);
+        return started.map_err(|error| Failure::of_start(program, &error));
+    }
     if node.original().is_none() {
         folder.project.borrow_mut().add_named(program);
         folder.overlay.show_parents();
@@ -52,6 +60,17 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     }
     let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
     start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+}
+
+/// The variables that a node's program has unless the scenario sets them.
+fn default_variables(node: &Node) -> IndexMap<&str, OsString> {
+    let Some(container) = &node.container else {
+        let fixed = DEFAULTS.map(|(name, value)| (name, value.into()));
+        return inherited().chain(fixed).chain([("TMPDIR", Folder::shown_temporary().into())]).collect();
+    };
+    let of_image = container.env.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let all = CONTAINER_DEFAULTS.into_iter().chain([("HOSTNAME", node.name.as_str())]).chain(of_image);
+    all.map(|(name, value)| (name, value.into())).collect()
 }
 
 /// The variables of `INHERITED` that are set.

@@ -75,8 +75,9 @@ pub async fn watch_start(run: RunContext, service: String) {
     }
 }
 
-/// Fails the run if no instance of a program has listened on its `port`. Its instances replace each other.
+/// Fails the run if no instance of a program has been ready, or has listened on its `port`. Its instances replace each other.
 pub fn check_start(run: &RunContext, service: &str, cause: EventId) {
+    super::readiness::check(run, service, cause);
     let programs = &run.state.programs;
     let nodes = programs.all_nodes();
     let mut nodes = nodes.iter().filter(|node| node.program.service == service);

@@ -7,11 +7,14 @@ mod component;
 mod declarations;
 pub(crate) mod disk;
 pub(crate) mod evidence;
+mod exec;
 mod launch;
 mod listeners;
 mod node;
 pub mod original;
+mod prepared;
 mod process;
+mod readiness;
 mod refusals;
 mod routes;
 pub mod server;
@@ -40,6 +43,7 @@ pub(crate) use self::declarations::check_undeclared;
 pub use self::declarations::{on_conflict, was_declared};
 pub use self::launch::inherited as inherited_variables;
 use self::node::Node;
+pub use self::prepared::Prepared;
 pub use self::refusals::Refusal;
 pub use self::routes::connect;
 pub(crate) use self::routes::is_listening;
@@ -60,6 +64,8 @@ const OPENWIRE_PORT: &str = ":61616";
 #[derive(Default)]
 pub(crate) struct Programs {
     nodes: RefCell<Map<Name, Rc<Node>>>,
+    /// The containers of the services, by name.
+    containers: RefCell<Map<String, images::Container>>,
     servers: server::Servers,
     pub originals: original::Originals,
     root: OnceCell<Root>,

@@ -4,7 +4,8 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use host::{Host, Notify};
-use plan::{Core, Program};
+use images::Container;
+use plan::{Core, Plan, Program};
 use processes::lines::FactPatterns;
 use processes::{Exits, Failure, Folder, Repeats};
 use trace::{EventId, EventKind, Name};
@@ -15,7 +16,7 @@ use super::original::OriginalNode;
 use crate::run_state::{RunContext, RunState};
 
 /// The part of the harness for which a node runs its program: a server, one of its clients, or an original broker. Such a program has no
-/// placeholders left, and runs as an ordinary user.
+/// placeholders left, and runs as an ordinary user unless it has a container.
 pub trait Owner {
     /// Reads a piece of output. Returns true to keep it out of the log.
     fn take(&self, _stream: Stream, _bytes: &[u8]) -> bool {
@@ -33,6 +34,11 @@ pub trait Owner {
         Input::Terminate
     }
 
+    /// Whether the program checks its own node, which `localhost` then always names.
+    fn is_health_check(&self) -> bool {
+        false
+    }
+
     /// The owner as a node of an original broker, if it is one.
     fn as_original(&self) -> Option<&OriginalNode> {
         None
@@ -42,6 +48,8 @@ pub trait Owner {
 pub struct Node {
     pub name: Name,
     pub program: Program,
+    /// `None` for a program of this machine.
+    pub container: Option<Container>,
     pub is_producer: bool,
     /// `None` for a service.
     pub owner: Option<Rc<dyn Owner>>,
@@ -54,6 +62,12 @@ pub struct Node {
     pub has_reached_broker: Cell<bool>,
     /// Whether a process has listened on the program's `port`, at an address that other nodes reach.
     pub has_listened: Cell<bool>,
+    /// Whether those that depend on the program may start.
+    pub has_been_ready: Cell<bool>,
+    /// The result of the latest health check that has failed.
+    pub health_error: RefCell<String>,
+    /// Whether all changes to the files become durable before the program's next step.
+    pub needs_sync: Cell<bool>,
     /// Whether the latest process has ended without a signal, so that its supervisor starts the next one.
     pub has_exited_by_itself: Cell<bool>,
     /// The time at which the program was last started, in nanoseconds.
@@ -67,7 +81,7 @@ pub struct Node {
     exits: RefCell<Exits>,
     repeats: RefCell<Repeats>,
     last_crash: Cell<Option<Crash>>,
-    /// Whether a producer has exited with status 0.
+    /// Whether a producer or a job has exited with status 0.
     has_finished: Cell<bool>,
 }
 
@@ -90,6 +104,7 @@ impl Node {
         Node {
             name,
             program: program.clone(),
+            container: None,
             is_producer,
             owner: None,
             facts: FactPatterns::new(program),
@@ -97,6 +112,9 @@ impl Node {
             has_used_network: Cell::default(),
             has_reached_broker: Cell::default(),
             has_listened: Cell::default(),
+            has_been_ready: Cell::default(),
+            health_error: "no check has ended".to_owned().into(),
+            needs_sync: Cell::default(),
             has_exited_by_itself: Cell::default(),
             launched_at: Cell::default(),
             signalled: Notify::new(),
@@ -112,6 +130,15 @@ impl Node {
 
     pub fn owned(name: Name, program: &Program, owner: Rc<dyn Owner>) -> Node {
         Node { owner: Some(owner), ..Node::new(name, 0, program, false) }
+    }
+
+    pub fn with_container(self, container: Option<Container>) -> Node {
+        Node { container, ..self }
+    }
+
+    /// Replaces the placeholders in a text of the program.
+    pub fn expand(&self, plan: &Plan, text: &str) -> String {
+        if self.owner.is_some() { text.to_owned() } else { plan.expand(text, self.name.as_str()) }
     }
 
     pub fn original(&self) -> Option<&OriginalNode> {
@@ -141,7 +168,10 @@ impl Node {
         if let Some(folder) = self.folder.get() {
             return Ok(folder);
         }
-        let folder = programs.root().and_then(|root| root.add_folder(self.name.as_str(), &self.program));
+        let folder = programs.root().and_then(|root| match &self.container {
+            Some(container) => container.add_folder(root, self.name.as_str(), &self.program),
+            None => root.add_folder(self.name.as_str(), &self.program),
+        });
         let mut folder = folder.map_err(|error| Failure::of_folder(&self.program, &error))?;
         if let Some(cache) = programs.cache.get() {
             folder.overlay = folder.overlay.with_cache(cache.clone());
@@ -212,7 +242,8 @@ impl Node {
             return;
         }
         self.has_exited_by_itself.set(true);
-        if is_clean && self.is_producer {
+        if is_clean && (self.is_producer || self.program.is_job) {
+            self.has_been_ready.set(true);
             return self.has_finished.set(true);
         }
         let (programs, has_used_network) = (&run.state.programs, self.has_used_network.get());

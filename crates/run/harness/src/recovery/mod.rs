@@ -49,7 +49,8 @@ impl<'a> FinalContext<'a> {
     /// `exemption` is the proof of a liveness exemption, if the oracles have granted one.
     pub fn new(view: &View<'a>, exemption: Option<&str>) -> FinalContext<'a> {
         let View { plan, state, .. } = *view;
-        let nodes = plan.programs.iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
+        let nodes =
+            plan.lasting_programs().into_iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
         let nodes: Vec<_> = nodes.map(|node| trace::Name::new(&node)).collect();
         let mut lasting = state.faults.values().filter(|fault| fault.ended.is_none());
         let on_program = lasting.find(|fault| nodes.iter().any(|node| fault.parsed_target().contains(*node)));
@@ -95,7 +96,8 @@ pub(crate) fn add_standstill(plan: &Plan, results: &[FlowResult], findings: &mut
     let is_stuck = |it: &&mut Finding| {
         [Program::UNAVAILABLE, "liveness/lag"].iter().any(|stem| covers_signature(stem, &it.signature))
     };
-    let standstill = results.iter().find_map(|flow| flow.standstill.as_ref()).filter(|_| plan.programs.len() == 1);
+    let standstill =
+        results.iter().find_map(|flow| flow.standstill.as_ref()).filter(|_| plan.lasting_programs().len() == 1);
     if let Some((finding, text)) = findings.first_mut().filter(is_stuck).zip(standstill) {
         finding.summary = format!("{}. {text}", finding.summary);
     }
@@ -104,7 +106,8 @@ pub(crate) fn add_standstill(plan: &Plan, results: &[FlowResult], findings: &mut
 /// Adds a subscription that the broker has forgotten to the unfinished inputs of the only program, since a verdict quotes only its
 /// first violation.
 pub(crate) fn add_forgotten_consumer(plan: &Plan, findings: &mut [Finding]) {
-    let cause = findings.iter().find(|it| it.signature == "liveness/consumer-forgotten" && plan.programs.len() == 1);
+    let cause =
+        findings.iter().find(|it| it.signature == "liveness/consumer-forgotten" && plan.lasting_programs().len() == 1);
     let cause = cause.map(|it| it.summary.clone());
     if let Some((finding, cause)) = findings.iter_mut().find(|it| ::flows::is_unfinished(it)).zip(cause) {
         finding.summary = format!("{}. Queue {cause}", finding.summary);

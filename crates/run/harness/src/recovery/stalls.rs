@@ -61,7 +61,7 @@ impl ServedReaders {
         let (workers, standstills) = (workers(plan, flow), standstills(timeline));
         self.periods.iter().filter(|((source, _), _)| source.as_str() == from).find_map(|((_, service), periods)| {
             let signature = format!("{}/{service}", Program::STALLED);
-            let is_worker = plan.programs.len() == 1 || workers.iter().any(|it| it.name == *service);
+            let is_worker = plan.lasting_programs().len() == 1 || workers.iter().any(|it| it.name == *service);
             if !is_worker || plan.program(service).is_none() || is_allowed(plan, &signature) {
                 return None;
             }

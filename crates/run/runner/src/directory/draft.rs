@@ -134,7 +134,7 @@ pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
     let normalize = |text: &str| {
         let mut plan = Plan::parse(PLAN, text).ok()?;
-        plan.all_programs_mut().for_each(|program| program.hashes.clear());
+        plan.all_programs_mut().for_each(scenario::Program::clear_version);
         Some(plan.to_toml())
     };
     text.is_some_and(|text| text == plan || normalize(&text).is_some_and(|stored| Some(stored) == normalize(plan)))

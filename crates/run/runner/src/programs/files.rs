@@ -5,7 +5,7 @@ use std::hash::Hasher;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use scenario::Plan;
 use sim::ProgramLog;
@@ -31,18 +31,9 @@ fn hash(path: &Path) -> Option<String> {
 
 /// Like [`hash`], but reads a file only once while it does not change. A jar takes longer to hash than a run with checkpoints.
 fn hash_once(path: &Path) -> Option<String> {
-    /// The age from which a further change gives a file another time, on any file system.
-    const SETTLED: Duration = Duration::from_secs(3);
-    type Version = (u64, u64, i64, i64);
-    static KNOWN: Mutex<BTreeMap<PathBuf, (Version, String)>> = Mutex::new(BTreeMap::new());
-    let (metadata, mut known) = (path.metadata().ok()?, KNOWN.lock().expect("the lock is not poisoned"));
-    let version = (metadata.ino(), metadata.len(), metadata.ctime(), metadata.ctime_nsec());
-    if let Some((_, hash)) = known.get(path).filter(|it| it.0 == version) {
-        return Some(hash.clone());
-    }
-    let changed = SystemTime::UNIX_EPOCH + Duration::from_secs(metadata.ctime().try_into().unwrap_or(0));
-    let is_settled = changed.elapsed().is_ok_and(|age| age > SETTLED);
-    hash(path).inspect(|hash| known.extend(is_settled.then(|| (path.to_owned(), (version, hash.clone())))))
+    static KNOWN: Mutex<BTreeMap<String, Option<String>>> = Mutex::new(BTreeMap::new());
+    let Some(version) = processes::settled_version(&path.metadata().ok()?) else { return hash(path) };
+    KNOWN.lock().expect("the lock is not poisoned").entry(version).or_insert_with(|| hash(path)).clone()
 }
 
 /// Replaces the plan's hashes by those of the files that its programs have read in the run that began at `started`.

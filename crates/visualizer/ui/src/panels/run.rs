@@ -204,7 +204,8 @@ fn show_programs(ui: &mut Ui, plan: &Plan) {
         ui.label("The new run starts these programs on this machine, with your rights:");
     }
     for program in plan.all_programs() {
-        let command = scenario::hide_secrets(&program.command.join(" ")).to_string();
+        let command =
+            scenario::hide_secrets(&[program.described_words(), program.health.clone()].concat().join(" ")).to_string();
         let command = if command.is_empty() { format!("the server {}", program.service) } else { command };
         ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
     }

@@ -116,7 +116,7 @@ fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> BTr
 fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Consumer {
     let (name, count) = start_consumer(reader, &mut table);
     let kind = client_kind(reader, &mut table);
-    if table.has("queues") || !table.has("command") {
+    if table.has("queues") || !table.is_program() {
         require_one_of(reader, &table, ["queues", "topics"], "[[consumer]]");
     }
     let queues = table.entry("queues").map(|_| queues(reader, &mut table)).unwrap_or_default();

@@ -45,7 +45,7 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
         Some(_) => reader.names.members.insert(name.clone()),
         None => reader.names.readers.insert(name.clone()),
     };
-    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.has("command");
+    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.is_program();
     let Subscription { topics, pattern, regex } =
         match needs_topics || ["topics", "pattern", "regex"].iter().any(|key| table.has(key)) {
             true => subscription(reader, &mut table, group.is_some()),
@@ -124,7 +124,7 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer,
                 "write \"after-processing\" or \"auto\"",
             );
         }
-    } else if options.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.has("command") {
+    } else if options.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.is_program() {
         let help = "write group.protocol = \"consumer\" in `config`, or `pattern`, which the client matches";
         report("regex", "`regex` requires the consumer protocol", help);
     }

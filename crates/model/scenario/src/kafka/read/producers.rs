@@ -18,7 +18,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     reader.record_location(format!("producer.{name}"), config::setting_span(&table, "config", "acks"));
     let direct = table.optional::<Spanned<String>>("direct", &mut reader.report);
     // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
-    let is_program = table.has("command");
+    let is_program = table.is_program();
     let target = match direct.is_some() || is_program {
         true => table.optional::<Spanned<String>>("topic", &mut reader.report),
         false => table.required::<Spanned<String>>("topic", &mut reader.report),

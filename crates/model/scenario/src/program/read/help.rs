@@ -6,18 +6,18 @@ use crate::grammar::SERVICE_TABLES;
 
 /// The names that Docker Compose, Kubernetes and systemd use, with the key to write instead.
 const SYNONYMS: [(&[&str], &str); 4] = [
-    (&["cmd", "run", "exec", "program", "entrypoint"], "did you mean `command`?"),
+    (&["cmd", "run", "exec", "program"], "did you mean `command`?"),
     (&["args", "arguments"], "the arguments follow the program in `command`"),
     (&["environment", "envs"], "did you mean `env`?"),
-    (&["cwd", "workdir", "working_dir", "directory"], "did you mean `dir`?"),
+    (&["cwd", "working_dir", "directory"], "did you mean `dir`?"),
 ];
 
 /// Help for an unknown key of `table`.
 pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<&'static str> {
     let key = entry.key.as_str();
     let has_command = || match &entry.item.node {
-        Node::Array(items) => items.iter().any(|item| item.get("command").is_some()),
-        _ => entry.item.get("command").is_some(),
+        Node::Array(items) => items.iter().any(super::is_program),
+        _ => super::is_program(&entry.item),
     };
     match (table, key) {
         ("", "processor") if has_command() => {

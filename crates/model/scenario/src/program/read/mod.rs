@@ -1,5 +1,7 @@
 //! Reads the keys that make a service a program.
 
+mod container;
+pub(crate) mod dependencies;
 pub(crate) mod endpoints;
 pub(crate) mod expect;
 pub(crate) mod flows;
@@ -19,9 +21,21 @@ use crate::table::{Spanned, Table};
 use crate::write::{string_array, text};
 use crate::{Duration, Problem, Program, limits};
 
-/// The keys that only a program has, besides `command`.
-const PROGRAM_KEYS: [&str; 9] =
-    ["env", "dir", "shared_folders", "volumes", "facts", "grace", "hashes", "port", "aliases"];
+/// The keys that only a program has, besides `command` and those of a container.
+const PROGRAM_KEYS: [&str; 12] = [
+    "env",
+    "dir",
+    "shared_folders",
+    "volumes",
+    "facts",
+    "grace",
+    "hashes",
+    "port",
+    "aliases",
+    "depends_on",
+    "health",
+    "job",
+];
 
 /// The keys of a built-in service that a program may have too. All others configure the built-in client.
 const SHARED_KEYS: [&str; 17] = [
@@ -44,9 +58,23 @@ const SHARED_KEYS: [&str; 17] = [
     "selector",
 ];
 
-/// Reads the program of a service that has `command`, and adds it to the reader's programs.
+/// The keys of which either makes a table a program.
+const START_KEYS: [&str; 2] = ["command", "image"];
+
+impl Table<'_> {
+    pub(crate) fn is_program(&self) -> bool {
+        START_KEYS.iter().any(|key| self.has(key))
+    }
+}
+
+pub(crate) fn is_program(table: &Item) -> bool {
+    START_KEYS.iter().any(|key| table.get(key).is_some())
+}
+
+/// Reads the program of a service that has `command` or `image`, and adds it to the reader's programs.
 pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str, count: u32) {
-    if !table.has("command") {
+    if !table.is_program() {
+        container::reject_keys(reader, table);
         return reject_program_keys(reader, table);
     }
     reject_built_in_keys(reader, table);
@@ -54,6 +82,7 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
         reader.record_location(format!("program.{service}.{key}"), table.value_span(key));
     }
     let mut program = process(reader, table, service.to_owned(), "program");
+    program.is_job = table.optional("job", &mut reader.report).unwrap_or(false);
     program.port = endpoints::port(reader, table);
     program.aliases = endpoints::aliases(reader, table, service);
     if count == 1 && table.has("count") {
@@ -69,11 +98,13 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
 
 /// Reads the keys that programs and servers share. `label` names the kind of table in errors.
 pub(crate) fn process(reader: &mut Reader, table: &mut Table<'_>, name: String, label: &str) -> Program {
-    let command = table.entry("command").and_then(|entry| command(reader, &entry.item));
+    let command = table.entry("command").and_then(|entry| words(reader, &entry.item, "command", !table.has("image")));
     let mut program = Program::new(name, command.unwrap_or_default());
     program.env = texts(reader, table, "env", check_variable);
     program.dir = dir(reader, table);
     folders::read(reader, table, &mut program);
+    container::read(reader, table, &mut program);
+    dependencies::read(reader, table, &mut program);
     program.facts = texts(reader, table, "facts", check_fact);
     program.restart = restart(reader, table);
     program.grace = delay(reader, table, "grace").unwrap_or(Program::GRACE);
@@ -111,21 +142,29 @@ fn reject_built_in_keys(reader: &mut Reader, table: &Table<'_>) {
 }
 
 pub(crate) fn command(reader: &mut Reader, item: &Item) -> Option<Vec<String>> {
+    words(reader, item, "command", true)
+}
+
+/// Reads the list of `key`. Unless `names_program`, its first word may be an argument of an entry point.
+fn words(reader: &mut Reader, item: &Item, key: &str, names_program: bool) -> Option<Vec<String>> {
     let example = || vec!["python".to_owned(), "billing.py".to_owned()];
-    let write = |words: Vec<String>| format!("write command = {}", string_array(&words));
+    let write = |words: Vec<String>| format!("write {key} = {}", string_array(&words));
     let Node::Array(items) = &item.node else {
-        let message = format!("`command` must be a list of the program and its arguments, not {}", item.type_name());
+        let message = format!("`{key}` must be a list of the program and its arguments, not {}", item.type_name());
         let words = item.text().and_then(|line| split_command(line).ok()).unwrap_or_else(example);
         return reader.report.check(item.span, Err(Problem::with_help(message, write(words))));
     };
     let words: Vec<Option<String>> = items.iter().map(|item| argument(reader, item)).collect();
     let words: Vec<String> = words.into_iter().collect::<Option<_>>()?;
     let result = match words.as_slice() {
-        [] => Err(Problem::with_help("`command` names no program", write(example()))),
-        [program, ..] if program.is_empty() => Err(Problem::with_help("`command` names no program", write(example()))),
+        [] => Err(Problem::with_help(format!("`{key}` names no program"), write(example()))),
+        _ if !names_program => Ok(words),
+        [program, ..] if program.is_empty() => {
+            Err(Problem::with_help(format!("`{key}` names no program"), write(example())))
+        }
         // A path may contain spaces, but the name of an installed program does not.
         [line] if line.split_once(' ').is_some_and(|(first, _)| !first.contains('/')) => Err(Problem::with_help(
-            "each argument in `command` needs its own quotes",
+            format!("each argument in `{key}` needs its own quotes"),
             write(split_command(line).unwrap_or_else(|_| example())),
         )),
         _ => Ok(words),

@@ -12,8 +12,9 @@ pub(crate) fn services(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Service
 }
 
 fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
-    if !table.has("command") {
-        let help = "add the command that starts your program, such as command = [\"python\", \"api.py\"]";
+    if !table.is_program() {
+        let help =
+            "add the command that starts your program, such as command = [\"python\", \"api.py\"], or its `image`";
         reader.report.error(table.span, Problem::with_help("`command` is missing in [[service]]", help));
         return None;
     }

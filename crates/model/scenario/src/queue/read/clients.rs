@@ -165,7 +165,7 @@ pub(crate) fn finish_consumer(
 
 pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
     // Kafka's key gets an error of its own, which names this one. A program may declare its queues itself.
-    let given: Option<Vec<Spanned<String>>> = match table.has("topics") || table.has("command") {
+    let given: Option<Vec<Spanned<String>>> = match table.has("topics") || table.is_program() {
         true => table.optional("queues", &mut reader.report),
         false => table.required("queues", &mut reader.report),
     };
@@ -179,7 +179,7 @@ pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> 
             continue;
         }
         let result = reader.names.check_declared_queue(&queue, "write `topics` instead of `queues`");
-        let result = if table.has("command") { reader.names.or_undeclared(&queue, result) } else { result };
+        let result = if table.is_program() { reader.names.or_undeclared(&queue, result) } else { result };
         queues.extend(reader.report.check(span, result).map(|()| queue));
     }
     queues

@@ -110,7 +110,7 @@ fn with_largest_key(template: &str) -> String {
 
 /// Reports an error unless a producer has exactly one of two keys. A program may have neither.
 pub(crate) fn require_destination(reader: &mut Reader, table: &Table<'_>, keys: [&str; 2]) {
-    if !table.has("command") || table.has("routing_key") || keys.iter().any(|key| table.has(key)) {
+    if !table.is_program() || table.has("routing_key") || keys.iter().any(|key| table.has(key)) {
         require_one_of(reader, table, keys, "[[producer]]");
     }
 }

@@ -8,6 +8,7 @@
 //!
 //! `tape.rs` has the records, `dialogue.rs` the questions, `store.rs` the files that all workers share, and `player.rs` the decisions.
 
+mod claim;
 mod dialogue;
 mod player;
 mod store;

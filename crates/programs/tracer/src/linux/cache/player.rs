@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::claim::Claim;
 use super::dialogue::{Dialogue, Exchange, Question};
 use super::store::{Cache, length_of};
 use super::tape::{Position, Record, Request, Response, StepResult};
@@ -46,6 +47,8 @@ struct State {
     skipped: Option<Vec<Skipped>>,
     /// The encoded records that are not stored yet.
     records: Vec<(Position, Vec<u8>)>,
+    /// Held from the first request that no tape has, until the recording ends.
+    claim: Option<Claim>,
     /// The real time of the steps since the latest checkpoint, and the latest estimate of the time that another takes.
     work: Duration,
     checkpoint_cost: Duration,
@@ -117,6 +120,7 @@ impl Player {
         state.running -= 1;
         if state.running == 0 {
             self.store_records(state);
+            state.claim = None;
         }
     }
 
@@ -130,7 +134,13 @@ impl Player {
         let position = state.tape.and_then(|(_, before)| before.after_request(program, &request).ok());
         let mut answered = Vec::new();
         if let Some((skipped, position)) = state.skipped.as_mut().zip(position) {
-            let record = if request.is_silent() { None } else { self.play(position, &mut answered, &mut watcher) };
+            let mut record = if request.is_silent() { None } else { self.play(position, &mut answered, &mut watcher) };
+            if record.is_none() && !request.is_silent() && answered.is_empty() && self.is_recording.get() {
+                let claim = self.cache.claim(position);
+                state.tape.inspect(|(root, _)| _ = self.cache.load_tapes(*root));
+                record = self.play(position, &mut answered, &mut watcher);
+                state.claim = claim.filter(|_| record.is_none());
+            }
             if request.is_silent() || record.is_some() {
                 let response = record.as_ref().map_or(Response::Nothing, |record| record.response.clone());
                 let position = position.after_answers(&answered);
@@ -285,13 +295,14 @@ impl Player {
         watcher: Option<Watcher<'_>>,
     ) -> Result<Response, Error> {
         state.is_between_steps = matches!(request, Request::Step { .. });
-        if let Request::Start { options, has_ordinary_user } = request {
-            state.programs.insert(number, LiveProgram::start(options, &self.overlay, *has_ordinary_user)?);
+        if let Request::Start { options, identity } = request {
+            state.programs.insert(number, LiveProgram::start(options, &self.overlay, identity)?);
         }
         let program = state.programs.get_mut(&number).ok_or_else(differs)?;
         match request {
             Request::Start { .. } => {}
             Request::Input(input) => program.input(input.clone()),
+            Request::SyncFiles => self.overlay.tree().disk.sync_all(),
             Request::Kill => _ = state.programs.remove(&number),
             Request::Connect { host, port } => return Ok(Response::Connected(program.connect_from(host, *port))),
             Request::Step { clock, is_watched } => {
@@ -338,7 +349,7 @@ impl Player {
 
     fn end_tape(&self, state: &mut State) {
         self.store_records(state);
-        state.tape = None;
+        (state.tape, state.claim) = (None, None);
     }
 
     fn store_records(&self, state: &mut State) {

@@ -1,4 +1,4 @@
-//! Keeps tapes and checkpoints as files in one folder, which several processes share without a lock.
+//! Keeps tapes and checkpoints as files in one folder, which several processes share.
 //!
 //! A file gets its name when it is complete. `POSITION.checkpoint` has a machine at that position. `ROOT-WRITER.tape` has records that
 //! follow the position `ROOT`, at which a machine's first program started.
@@ -17,6 +17,7 @@ use std::time::{Duration, SystemTime};
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+use super::claim::Claim;
 use super::tape::{Position, Record};
 use crate::CacheUsage;
 use crate::linux::checkpoint::{decode, encode, refuse};
@@ -107,6 +108,11 @@ impl Cache {
             }
         }
         Ok(())
+    }
+
+    /// Waits while another worker records the steps from a position on, and then tells others that this one does.
+    pub(super) fn claim(&self, position: Position) -> Option<Claim> {
+        Claim::acquire(self.0.folder.join(format!("{position}.claim")))
     }
 
     /// The known records of the request that leads to a position.

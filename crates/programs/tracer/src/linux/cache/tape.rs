@@ -9,6 +9,7 @@ use siphasher::sip128::{Hasher128, SipHasher13};
 
 use super::dialogue::Exchange;
 use crate::linux::checkpoint::encode;
+use crate::linux::credentials::Identity;
 use crate::linux::overlay::Tree;
 use crate::{Access, Clock, ConnectionId, Input, Options, SocketReport, Step};
 
@@ -18,17 +19,18 @@ const MAX_HASHED_BYTES: u64 = 8 << 20;
 /// A call of the caller on one program.
 #[derive(Serialize)]
 pub enum Request {
-    Start { options: Options, has_ordinary_user: bool },
+    Start { options: Options, identity: Identity },
     Input(Input),
     Connect { host: String, port: u16 },
     Step { clock: Clock, is_watched: bool },
+    SyncFiles,
     Kill,
 }
 
 impl Request {
     /// Whether the caller learns nothing from the request, so that a tape needs no record of it.
     pub fn is_silent(&self) -> bool {
-        matches!(self, Request::Input(_) | Request::Kill)
+        matches!(self, Request::Input(_) | Request::SyncFiles | Request::Kill)
     }
 }
 

@@ -33,6 +33,12 @@ impl LiveProgram {
             }
         }
         check(&mut self.overlay.tree(), call, &entries)?;
+        entries.iter().try_for_each(|(passed, entry)| self.check_permissions(call, passed, entry))?;
+        if let [(passed, entry)] = &entries[..]
+            && let Some(response) = self.open_named_pipe(call, passed, entry)?
+        {
+            return Ok(response);
+        }
         if matches!(&entries[..], [(_, from), (_, to)] if from.path == to.path) {
             return Ok(SUCCESS);
         }

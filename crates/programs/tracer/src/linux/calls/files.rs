@@ -24,6 +24,9 @@ const LOCK_COMMANDS: [i32; 4] = [libc::F_SETLK, libc::F_SETLKW, libc::F_OFD_SETL
 
 impl LiveProgram {
     pub(super) fn open(&mut self, call: Call) -> io::Result<Response> {
+        if let Some(fd) = self.thread(call.thread).attempt.pipe_reader {
+            return self.wait_for_writer(call, fd);
+        }
         let passed = self.read_operand(call, operands(call)[0])?;
         let path = passed.base.join(&passed.path);
         if let Some(response) = self.open_replacement(call, passed.operand, &path)? {
@@ -45,11 +48,14 @@ impl LiveProgram {
         operand: Operand,
         path: &Path,
     ) -> io::Result<Option<Response>> {
-        let content = match machine::replacement(&path.to_string_lossy(), self.has_ordinary_user) {
+        let content = match machine::replacement(&path.to_string_lossy(), &self.identity) {
             None => return Ok(None),
             Some(Replacement::Missing) => return Ok(Some(failure(libc::ENOENT))),
             Some(Replacement::Content(content)) => content,
             Some(Replacement::Hosts) => self.network.names.hosts_file().into_bytes(),
+            Some(Replacement::HostName) => format!("{}\n", self.network.names.own_name()).into_bytes(),
+            Some(Replacement::Status) => self.describe_status(call)?.into_bytes(),
+            Some(Replacement::Mappings) => self.describe_mappings(call)?.into_bytes(),
             Some(Replacement::AuxiliaryVector) => self.process_of(call.thread).memory.auxiliary_vector.clone(),
         };
         let closes_on_exec = !call.is(Sysno::creat) && call.has_flag(operand.index + 1, libc::O_CLOEXEC);

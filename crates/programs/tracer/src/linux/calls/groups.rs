@@ -5,7 +5,7 @@ use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
-use crate::linux::thread::{FIRST_ID, Id};
+use crate::linux::thread::{INIT_ID, Id};
 
 impl LiveProgram {
     pub(super) fn use_group(&mut self, call: Call) -> Response {
@@ -16,7 +16,7 @@ impl LiveProgram {
         let (group, session) = match call.name {
             Some(Sysno::getsid) => return Response::Return(process.session.into()),
             // The first process leads the first session, but a script that starts it on Linux would lead that instead.
-            Some(Sysno::setsid) if id != FIRST_ID && self.members_of(id).next().is_some() => {
+            Some(Sysno::setsid) if id != self.first_id() && self.members_of(id).next().is_some() => {
                 return failure(libc::EPERM);
             }
             Some(Sysno::setsid) => (id, id),
@@ -30,7 +30,7 @@ impl LiveProgram {
             } else if id != caller && process.parent != caller {
                 return failure(libc::ESRCH);
             } else if process.session != session
-                || id == session && id != FIRST_ID
+                || id == session && id != self.first_id()
                 || group != id && !self.members_of(group).any(is_in_session)
             {
                 return failure(libc::EPERM);
@@ -50,7 +50,7 @@ impl LiveProgram {
         match target {
             1.. => self.processes.get_key_value(&target).map(|(id, _)| *id).into_iter().collect(),
             0 => self.members_of(self.processes[&caller].group).collect(),
-            -1 => self.processes.keys().copied().filter(|id| *id != caller).collect(),
+            -1 => self.processes.keys().copied().filter(|id| ![caller, INIT_ID].contains(id)).collect(),
             _ => self.members_of(target.wrapping_neg()).collect(),
         }
     }

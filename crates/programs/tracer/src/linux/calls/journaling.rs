@@ -2,6 +2,7 @@
 
 use std::fs::Metadata;
 use std::io;
+use std::path::Path;
 
 use syscalls::Sysno::{creat, link, linkat, truncate, utime, utimensat, utimes};
 
@@ -91,10 +92,9 @@ impl LiveProgram {
                 None => self.after_creation(call, entry)?,
                 // O_TMPFILE creates a file without a name in a folder.
                 Some(_) if call.is_open() && entry.kind == Kind::Directory => {
-                    let status = super::durability::descriptor_path(call, result as i32).metadata()?;
-                    let mut disk = self.disk();
-                    let time = disk.wall_time();
-                    status.is_file().then(|| disk.add(&status, time));
+                    let real = super::durability::descriptor_path(call, result as i32);
+                    let status = Some(real.metadata()?).filter(Metadata::is_file);
+                    status.iter().try_for_each(|status| self.add_file(call, &entry.real, &real, status))?;
                 }
                 Some(number) if passed.operand.effect == Effect::Truncate || call.is(truncate) => {
                     match self.is_on_disk(entry) {
@@ -109,14 +109,24 @@ impl LiveProgram {
         Ok(())
     }
 
+    /// Numbers a file that the call has created in the real folder `parent`.
+    fn add_file(&self, call: Call, parent: &Path, real: &Path, status: &Metadata) -> io::Result<()> {
+        let time = self.disk().wall_time();
+        self.disk().add(status, time);
+        self.file_credentials(call.thread)
+            .map_or(Ok(()), |own| self.overlay.tree().on_created(own, parent, real, status))
+    }
+
     fn after_creation(&self, call: Call, entry: &Entry) -> io::Result<()> {
-        let (status, mut disk) = (entry.real.symlink_metadata()?, self.disk());
-        let time = disk.wall_time();
-        match disk.known_number(&status).filter(|_| call.is(link) || call.is(linkat)) {
-            Some(number) => (disk.inode(number).is_removed, disk.inode(number).times.changed) = (false, time),
-            None => _ = disk.add(&status, time),
+        let status = entry.real.symlink_metadata()?;
+        let linked = self.disk().known_number(&status).filter(|_| call.is(link) || call.is(linkat));
+        match linked {
+            Some(number) => {
+                self.disk().inode(number).is_removed = false;
+                self.disk().on_status_changed(number);
+            }
+            None => self.add_file(call, entry.real.parent().unwrap_or(&entry.real), &entry.real, &status)?,
         }
-        drop(disk);
         self.on_folder_changed(entry);
         self.log(entry, Some(Change::Created(entry.path.clone())));
         Ok(())

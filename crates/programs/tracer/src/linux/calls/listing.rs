@@ -2,6 +2,7 @@
 
 use std::io;
 use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 
 use syscalls::Sysno;
 
@@ -10,31 +11,38 @@ use crate::Access;
 use crate::linux::LiveProgram;
 use crate::linux::inject::checked;
 use crate::linux::memory::words;
-use crate::linux::overlay::{Kind, Listed, errno};
+use crate::linux::overlay::{DEVICES, Kind, Listed, errno};
 
 impl LiveProgram {
+    fn list_private(&self, path: &Path) -> io::Result<Vec<Listed>> {
+        let folder = self.overlay.tree().find(path)?;
+        let mut listing = Vec::new();
+        for name in [".", ".."] {
+            let inode = self.disk().number(&folder.real.join(name).metadata()?);
+            listing.push(Listed { name: name.into(), kind: Kind::Directory, inode, is_special: false });
+        }
+        listing.extend(self.overlay.tree().list(&folder)?);
+        Ok(listing)
+    }
+
     /// Handles `getdents` and `getdents64`. The descriptor's offset is an index into the listing that was taken at
     /// offset 0, so a program that removes entries while it reads them misses none.
     pub(super) fn list_directory(&mut self, call: Call) -> io::Result<Response> {
         let fd = call.int(0);
         let real = call.tracee.path_of(fd)?;
         let path = self.overlay.tree().canonical(&real);
+        let has_devices = self.identity.container().is_some() && path == *"/dev";
         if !real.is_dir() {
             return Ok(Response::Execute);
-        } else if !self.overlay.is_private(&path) {
+        } else if !self.overlay.is_private(&path) && !has_devices {
             self.overlay.tree().accesses.add(&path, Access::Listing);
             return Ok(Response::Execute);
         }
         let mut offset =
             checked(self.inject(call.thread, Sysno::lseek, &[fd as u64, 0, libc::SEEK_CUR as u64])?)? as u64;
         if offset == 0 || !self.process_of(call.thread).listings.contains_key(&fd) {
-            let folder = self.overlay.tree().find(&path)?;
-            let mut listing = Vec::new();
-            for name in [".", ".."] {
-                let inode = self.disk().number(&folder.real.join(name).metadata()?);
-                listing.push(Listed { name: name.into(), kind: Kind::Directory, inode });
-            }
-            listing.extend(self.overlay.tree().list(&folder)?);
+            let device = |name: &str| Listed { name: name.into(), kind: Kind::File, inode: 1, is_special: true };
+            let listing = if has_devices { DEVICES.map(device).into() } else { self.list_private(&path)? };
             self.process_of(call.thread).listings.insert(fd, listing);
         }
         let mut bytes = Vec::new();
@@ -60,6 +68,7 @@ fn encode(entry: &Listed, next_offset: u64, is_64: bool) -> Vec<u8> {
     /// The size of the inode, the offset and the length.
     const HEADER: usize = 18;
     let file_type = match entry.kind {
+        _ if entry.is_special => libc::DT_UNKNOWN,
         Kind::Directory => libc::DT_DIR,
         Kind::Link => libc::DT_LNK,
         Kind::File | Kind::Missing => libc::DT_REG,

@@ -1,6 +1,8 @@
 //! Decides the response to each system call that the filter stops.
 
 mod changes;
+mod container;
+mod credentials;
 pub mod durability;
 mod files;
 mod futex;
@@ -12,6 +14,7 @@ mod listing;
 mod locks;
 mod mappings;
 mod mount;
+mod named_pipes;
 mod netlink;
 mod operands;
 mod owners;
@@ -25,7 +28,7 @@ pub mod shared_memory;
 mod signal_descriptors;
 pub mod signals;
 mod sockets;
-mod status;
+pub mod status;
 pub mod table;
 mod time;
 pub mod timers;
@@ -42,6 +45,7 @@ use syscalls::Sysno::{self, *};
 use self::paths::or_failure;
 use self::table::{Checkpoint, Row, Time};
 use super::LiveProgram;
+use super::credentials::Identity;
 use super::descriptors::Descriptor;
 use super::sys::tracee::Tracee;
 use super::thread::{Id, Thread, Wait};
@@ -138,7 +142,11 @@ impl LiveProgram {
     }
 
     fn dispatch_for_user(&mut self, call: Call) -> io::Result<Response> {
-        if self.has_ordinary_user { self.dispatch_as_user(call) } else { self.dispatch(call) }
+        match self.identity {
+            Identity::Real => self.dispatch(call),
+            Identity::Ordinary => self.dispatch_as_user(call),
+            Identity::Container(_) => self.dispatch_in_container(call),
+        }
     }
 
     /// Like [`LiveProgram::dispatch`], but the kernel runs the call at once, with the arguments in `call`.

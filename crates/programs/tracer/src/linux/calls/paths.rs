@@ -14,8 +14,9 @@ use super::status::reads_status;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
-use crate::linux::overlay::{Entry, Kind, errno, starts_at_parent};
+use crate::linux::overlay::{Caller, Entry, Kind, errno, starts_at_parent};
 use crate::linux::sys::tracee::Tracee;
+use crate::linux::thread::{INIT_ID, Id};
 use crate::linux::{LiveProgram, machine};
 
 /// The room for each of a call's two paths in the scratch page.
@@ -53,7 +54,7 @@ impl Tracee {
     }
 
     /// Writes a path to slot 0 or 1 of the scratch page, and returns its address.
-    pub(super) fn write_path(self, slot: u64, path: &Path) -> io::Result<u64> {
+    pub(in crate::linux) fn write_path(self, slot: u64, path: &Path) -> io::Result<u64> {
         let (address, bytes) = (SCRATCH + slot * MAX_PATH, [path.as_os_str().as_bytes(), &[0]].concat());
         if bytes.len() as u64 > MAX_PATH {
             return errno(libc::ENAMETOOLONG);
@@ -63,6 +64,16 @@ impl Tracee {
 }
 
 impl LiveProgram {
+    pub(super) fn caller(&self, id: Id) -> Caller<'_> {
+        let thread = &self.threads[&id];
+        Caller {
+            tracee: Some(thread.tracee),
+            init: self.processes.get(&INIT_ID).map(|process| process.leader),
+            executable: self.processes[&thread.process].memory.executable.as_deref(),
+            credentials: self.file_credentials(id),
+        }
+    }
+
     pub(super) fn read_operand(&self, call: Call, operand: Operand) -> io::Result<Passed> {
         let path = match call.arguments[operand.index] {
             0 => PathBuf::new(),
@@ -77,9 +88,9 @@ impl LiveProgram {
 
     pub(super) fn resolve(&self, call: Call, passed: &Passed) -> io::Result<Entry> {
         let (mut tree, Passed { operand, path, base }) = (self.overlay.tree(), passed);
-        let entry = tree.resolve(Some(call.tracee), base, path, operand.last_link)?;
+        let entry = tree.resolve(self.caller(call.thread), base, path, operand.last_link)?;
         // A link must not lead to a file that the program does not find by its own path.
-        if entry.path != *path && machine::is_hidden(&entry.path) {
+        if entry.path != *path && machine::is_hidden(&entry.path, &self.identity) {
             return errno(libc::ENOENT);
         }
         let changes_parent = matches!(operand.effect, Effect::Move | Effect::Remove);
@@ -98,7 +109,7 @@ impl LiveProgram {
                 None => return Ok(entry),
             },
         }
-        tree.resolve(Some(call.tracee), base, path, operand.last_link)
+        tree.resolve(self.caller(call.thread), base, path, operand.last_link)
     }
 
     /// Reports a path with its links unresolved, so that a linked file counts as one of the working directory.
@@ -118,7 +129,9 @@ impl LiveProgram {
 
     pub(super) fn use_passed(&mut self, call: Call, paths: &[Passed]) -> io::Result<Response> {
         let passed = &paths[0];
-        if passed.operand.effect != Effect::Read {
+        let tests_model =
+            self.identity.container().is_some() && matches!(call.name, Some(access | faccessat | faccessat2));
+        if passed.operand.effect != Effect::Read && !tests_model {
             return self.change_paths(call, paths);
         }
         if passed.is_empty() && reads_status(call) {
@@ -133,15 +146,26 @@ impl LiveProgram {
             }
             self.overlay.tree().on_read(&entry);
         }
+        self.check_permissions(call, passed, &entry)?;
+        if let Some(response) = self.open_named_pipe(call, passed, &entry)? {
+            return Ok(response);
+        }
         let is_private = self.overlay.is_private(&entry.path);
         match entry {
             Entry { kind: Kind::Missing, .. } => errno(libc::ENOENT),
             Entry { path, .. } if is_private && call.is(statfs) => self.describe_file_system(call, &path),
-            Entry { is_original: false, .. } if is_private && reads_status(call) => {
-                let real = entry.real.clone();
-                let is_in_memory = self.overlay.tree().is_in_memory(&entry.path);
-                self.inject_on(call, &[(passed, entry)])?;
-                self.replace_status(call, || real.symlink_metadata(), is_in_memory).map(|()| SUCCESS)
+            _ if tests_model => Ok(SUCCESS),
+            Entry { is_original: false, path, real, .. } if is_private && reads_status(call) => {
+                let is_in_memory = self.overlay.tree().is_in_memory(&path);
+                self.status_of_copy(call, || real.symlink_metadata(), is_in_memory)
+            }
+            Entry { real, path, kind, .. } if self.identity.container().is_some() && reads_status(call) => {
+                let own = self.caller(call.thread).own_path(&path).unwrap_or_else(|| real.clone());
+                self.status_in_container(
+                    call,
+                    &real,
+                    &if kind == Kind::Link { own.symlink_metadata() } else { own.metadata() }?,
+                )
             }
             Entry { real, .. } if real.as_os_str() == passed.path.as_os_str() => Ok(Response::Execute),
             entry => self.inject_on(call, &[(passed, entry)]).map(Response::Return),
@@ -167,12 +191,13 @@ impl LiveProgram {
             return Ok(Response::Execute);
         }
         let (entry, index) = (self.resolve(call, &passed)?, passed.operand.index);
+        let executable = self.caller(call.thread).executable_at(&entry.path);
         let (path, buffer, size) = (entry.path.clone(), call.arguments[index + 1], call.int(index + 2).max(0) as usize);
         (call.arguments[index + 1], call.arguments[index + 2]) = (SCRATCH + MAX_PATH, MAX_PATH);
         let length = self.inject_on(call, &[(&passed, entry)])?;
         let target = call.tracee.read_bytes(SCRATCH + MAX_PATH, length as usize)?;
         let target = self.overlay.tree().shown_target(&path, OsStr::from_bytes(&target).as_ref());
-        let mut target = target.into_os_string().into_vec();
+        let mut target = executable.unwrap_or(target).into_os_string().into_vec();
         target.truncate(size);
         call.tracee.write(buffer, &target).map(|()| Response::Return(target.len() as i64))
     }
@@ -180,7 +205,7 @@ impl LiveProgram {
     pub(super) fn current_directory(&mut self, call: Call) -> io::Result<Response> {
         checked(self.inject(call.thread, getcwd, &[SCRATCH, PAGE_SIZE])?)?;
         let canonical = self.canonical(&call.tracee.read_path(SCRATCH)?);
-        let mut path = self.overlay.tree().shown(&canonical).into_os_string().into_vec();
+        let mut path = self.overlay.tree().with_alias(canonical).into_os_string().into_vec();
         path.push(0);
         if path.len() as u64 > call.arguments[1] {
             return errno(libc::ERANGE);

@@ -12,7 +12,7 @@ use crate::linux::LiveProgram;
 use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
 use crate::linux::sys::wait::Stop;
-use crate::linux::thread::{FIRST_ID, INIT_ID, Id, Process, State, Thread, Wait};
+use crate::linux::thread::{INIT_ID, Id, Process, State, Thread, Wait};
 use crate::linux::x86_64::clone_arguments;
 
 impl LiveProgram {
@@ -38,6 +38,7 @@ impl LiveProgram {
         self.next_id += 1;
         self.group.wait(tracee, false)?;
         let mut child = Thread::new(tracee, if has(libc::CLONE_THREAD) { parent } else { id })?;
+        child.credentials = self.thread(call.thread).credentials.clone();
         // The kernel has stored the real id.
         if has(libc::CLONE_PARENT_SETTID) {
             call.tracee.write(parent_id_address, &id.to_le_bytes())?;
@@ -88,14 +89,16 @@ impl LiveProgram {
         if self.thread(call.thread).process != call.thread {
             return Ok(self.unsupported("execve in a thread other than the first".to_owned()));
         }
-        let passed = self.read_operand(call, operands(call)[0])?;
-        if passed.is_empty() {
-            return Ok(Response::Execute);
+        let mut passed = self.read_operand(call, operands(call)[0])?;
+        match self.identity.container() {
+            _ if !passed.is_empty() => {}
+            Some(_) => passed.path = format!("/dev/fd/{}", passed.operand.directory).into(),
+            None => return Ok(Response::Execute),
         }
         let (absolute, mut tree) = (passed.base.join(&passed.path), self.overlay.tree());
         let path = if passed.operand.directory == libc::AT_FDCWD { &passed.path } else { &absolute };
         let current = tree.canonical(&call.tracee.path_of(libc::AT_FDCWD)?);
-        let executable = Executable::find(path, |it| tree.resolve_executable(Some(call.tracee), &current, it))?;
+        let executable = Executable::find(&mut tree, self.caller(call.thread), &current, path)?;
         drop(tree);
         self.report_read(absolute);
         // A successful call does not return, so it cannot be injected.
@@ -160,11 +163,15 @@ impl LiveProgram {
         self.close_files(id, |_| true);
         self.processes.get_mut(&id).expect("the process was alive").end(exit);
         self.processes.values_mut().filter(|child| child.parent == id).for_each(|child| child.parent = INIT_ID);
-        // `init` waits for its children at once.
-        self.processes.retain(|_, process| process.parent != INIT_ID || process.exit.is_none());
+        if self.first_id() != INIT_ID {
+            // The machine's `init` waits for its children at once.
+            self.processes.retain(|_, process| process.parent != INIT_ID || process.exit.is_none());
+        } else if parent != INIT_ID && self.processes.values().any(|it| it.parent == INIT_ID && it.exit.is_some()) {
+            self.check_signals(INIT_ID)?;
+        }
         self.network.expect_close();
         self.retry_locks();
-        if id == FIRST_ID {
+        if id == self.first_id() {
             self.exit = Some(exit);
         }
         self.release_vfork_parent(id)?;

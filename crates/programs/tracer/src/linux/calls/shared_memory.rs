@@ -125,7 +125,7 @@ impl LiveProgram {
             libc::IPC_STAT => {
                 // A `shmid_ds`: the key, the owner, the creator and the mode; the size, three times, two processes and
                 // the attachments.
-                let [user, group] = self.shown_ids();
+                let [user, group] = self.shown_ids(call.thread);
                 let permissions = [key as u32, user, group, user, group, mode as u32].map(u32::to_le_bytes);
                 let rest = words(&[0, 0, 0, size, 0, 0, 0, creator as u64, self.count_attachments(id) as u64, 0, 0]);
                 call.tracee.write(call.arguments[2], &[permissions.as_flattened(), &rest].concat())?;

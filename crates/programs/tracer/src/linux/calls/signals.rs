@@ -12,7 +12,7 @@ use crate::linux::LiveProgram;
 use crate::linux::layout::SCRATCH;
 use crate::linux::memory::{Fraction, words};
 use crate::linux::sys::tracee::{SignalInfo, Tracee};
-use crate::linux::thread::{Id, Thread, Wait};
+use crate::linux::thread::{INIT_ID, Id, Thread, Wait};
 
 const fn bit(signal: i32) -> u64 {
     1 << (signal - 1)
@@ -25,7 +25,8 @@ const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | STOP_SIGNALS;
 /// The calls that SA_RESTART restarts, unless they have a timeout.
 const RESTARTABLE: &[Sysno] = &[
-    read, readv, recvfrom, recvmsg, write, writev, sendto, sendmsg, accept, accept4, wait4, waitid, futex, flock, fcntl,
+    read, readv, recvfrom, recvmsg, write, writev, sendto, sendmsg, accept, accept4, wait4, waitid, futex, flock,
+    fcntl, open, openat,
 ];
 /// The kernel's `SIGRTMIN`. That of the C library is higher.
 pub const FIRST_REAL_TIME_SIGNAL: i32 = 32;
@@ -79,6 +80,7 @@ impl LiveProgram {
         if processes.is_empty() || !(0..=64).contains(&signal) {
             return Ok(failure(if processes.is_empty() { libc::ESRCH } else { libc::EINVAL }));
         }
+        let processes = Vec::from_iter(processes.into_iter().filter(|id| (*id, signal) != (INIT_ID, libc::SIGKILL)));
         if signal == 0 || bit(signal) & STOP_SIGNALS != 0 {
             return Ok(SUCCESS);
         }
@@ -120,7 +122,16 @@ impl LiveProgram {
         Some(status.lines().find_map(|line| line.strip_prefix("Name:"))?.trim().to_owned())
     }
 
+    /// Whether the thread belongs to process 1, which gets only the signals that it handles or blocks (pid_namespaces(7)).
+    fn is_ignored_by_init(&self, id: Id, signal: i32) -> io::Result<bool> {
+        let Thread { tracee, process, .. } = &self.threads[&id];
+        Ok(*process == INIT_ID && tracee.signal_mask()? & bit(signal) == 0 && is_fatal(&tracee.status()?, signal))
+    }
+
     pub(super) fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
+        if self.is_ignored_by_init(id, signal)? {
+            return Ok(());
+        }
         let thread = self.thread(id);
         thread.may_have_signal = true;
         thread.retry();
@@ -141,10 +152,13 @@ impl LiveProgram {
     pub(in crate::linux) fn prepare_signal(&mut self, id: Id, signal: i32) -> io::Result<i32> {
         let Thread { tracee, process, .. } = *self.thread(id);
         let mut info = tracee.signal_info()?;
+        // A positive code marks a signal of the kernel, such as that of a fault.
+        let is_sent = i32::from_le_bytes(*info[CODE..].first_chunk().expect("the field exists")) <= 0;
+        let is_dropped = bit(signal) & STOP_SIGNALS != 0 || is_sent && self.is_ignored_by_init(id, signal)?;
         self.show_origin(id, &mut info);
         tracee.set_signal_info(&info)?;
         self.update_signal_descriptors(process)?;
-        Ok(if bit(signal) & STOP_SIGNALS == 0 { signal } else { 0 })
+        Ok(if is_dropped { 0 } else { signal })
     }
 
     /// Notes the origin of a signal that is about to be sent. Only real-time signals can be pending several times.
@@ -169,7 +183,7 @@ impl LiveProgram {
             return;
         };
         // A timer's signal has the number of overruns in place of the user.
-        let user = if origin.code == libc::SI_TIMER { 0 } else { self.shown_ids()[0] };
+        let user = if origin.code == libc::SI_TIMER { 0 } else { self.shown_ids(id)[0] };
         let fields = words(&[origin.code as u32 as u64, origin.sender as u64 | u64::from(user) << 32, origin.value]);
         info[CODE..].fill(0);
         info[CODE..][..fields.len()].copy_from_slice(&fields);
@@ -188,6 +202,9 @@ impl LiveProgram {
             return Ok(true);
         }
         self.store_remaining_time(call, wait.deadline);
+        if let Some(fd) = self.thread(call.thread).attempt.pipe_reader {
+            self.inject(call.thread, close, &[fd as u64])?;
+        }
         let written = self.thread(call.thread).attempt.written;
         let is_restartable = wait.deadline.is_none() && call.name.is_some_and(|name| RESTARTABLE.contains(&name));
         if written > 0 {

@@ -1,7 +1,7 @@
 //! Makes a Unix socket pair look like a TCP socket. No socket of a program reaches a real network.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::SocketAddrV4;
 
 use rustix::event::PollFlags;
 use rustix::net::{RecvFlags, recv};
@@ -11,7 +11,7 @@ use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
-use crate::linux::network::{Kind, NAME_SERVER, SocketState};
+use crate::linux::network::{Family, Kind, NAME_SERVER, SocketState};
 use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
 use crate::{ConnectionId, Output};
@@ -19,19 +19,14 @@ use crate::{ConnectionId, Output};
 /// The longest value of a socket option, in bytes.
 const MAX_OPTION: usize = 256;
 
-fn read_address(call: Call, address: u64) -> io::Result<SocketAddrV4> {
-    let [_, _, high, low, a, b, c, d] = call.tracee.read(address)?;
-    Ok(SocketAddrV4::new(Ipv4Addr::new(a, b, c, d), u16::from_be_bytes([high, low])))
-}
-
-/// Encodes a `sockaddr_in`.
-fn encode_address(address: SocketAddrV4) -> Vec<u8> {
-    [&(libc::AF_INET as u16).to_le_bytes()[..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]].concat()
+/// Reads an address for a socket of this family. See [`Family::decode`].
+fn read_address(call: Call, family: Family, address: u64) -> io::Result<Option<(SocketAddrV4, Family)>> {
+    call.tracee.read_bytes(address, family.address_size()).map(|bytes| family.decode(&bytes))
 }
 
 /// Returns an address from `getsockname`, `getpeername` or `accept`.
-fn return_address(call: Call, address: SocketAddrV4) -> io::Result<Response> {
-    call.tracee.write_sized(call.arguments[1], call.arguments[2], &encode_address(address)).map(|()| SUCCESS)
+fn return_address(call: Call, family: Family, address: SocketAddrV4) -> io::Result<Response> {
+    call.tracee.write_sized(call.arguments[1], call.arguments[2], &family.encode(address)).map(|()| SUCCESS)
 }
 
 impl LiveProgram {
@@ -40,13 +35,19 @@ impl LiveProgram {
         let kind = match (call.int(0), call.int(1) & !flags) {
             (libc::AF_UNIX, _) => return Ok(Response::Execute),
             (libc::AF_NETLINK, _) => return self.create_netlink_socket(call),
-            (libc::AF_INET, libc::SOCK_STREAM) => Kind::Tcp,
-            (libc::AF_INET, libc::SOCK_DGRAM) => Kind::Udp,
+            (libc::AF_INET6, _) if self.identity.container().is_none() => return Ok(failure(libc::EAFNOSUPPORT)),
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM) => Kind::Tcp,
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM) => Kind::Udp,
             _ => return Ok(failure(libc::EAFNOSUPPORT)),
         };
-        Ok(self
-            .open_socket(call, kind, flags, None)?
-            .map_or_else(Response::Return, |(fd, _)| Response::Return(fd.into())))
+        Ok(Response::Return(match self.open_socket(call, kind, flags, None)? {
+            Ok((fd, id)) => {
+                self.network.socket(id).family =
+                    if call.int(0) == libc::AF_INET { Family::V4 } else { Family::DualStack };
+                fd.into()
+            }
+            Err(error) => error,
+        }))
     }
 
     /// Gives the program a new socket, with `id` if the caller knows it already. The inner error is the kernel's result, such as `-EMFILE`.
@@ -81,11 +82,7 @@ impl LiveProgram {
         let socket = self.network.socket(id);
         match call.name.expect("the call is known") {
             Sysno::connect => self.connect(call, id, copy),
-            Sysno::bind if socket.kind == Kind::Tcp => self.bind(call, id),
-            Sysno::bind => read_address(call, call.arguments[1]).map(|address| {
-                socket.bind(address);
-                SUCCESS
-            }),
+            Sysno::bind => self.bind(call, id),
             Sysno::listen => {
                 match (socket.kind, socket.state) {
                     (Kind::Tcp, SocketState::New) => self.network.listen(id, call.int(1)),
@@ -99,13 +96,18 @@ impl LiveProgram {
                 self.network.shut_down(id, call.int(1), &mut self.outputs);
                 Ok(SUCCESS)
             }
-            Sysno::getsockname => return_address(call, socket.local),
+            Sysno::getsockname => return_address(call, socket.family, socket.local),
             Sysno::getpeername => match socket.peer.filter(|_| socket.state == SocketState::Open) {
-                Some(peer) => return_address(call, peer),
+                Some(peer) => return_address(call, socket.family, peer),
                 None => Ok(failure(libc::ENOTCONN)),
             },
             Sysno::setsockopt => {
                 let value = call.tracee.read_bytes(call.arguments[3], (call.int(4) as usize).min(MAX_OPTION))?;
+                if (call.int(1), call.int(2)) == (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY) && socket.family != Family::V4
+                {
+                    socket.family =
+                        if value.iter().all(|byte| *byte == 0) { Family::DualStack } else { Family::V6Only };
+                }
                 Ok(if socket.set_option(call.int(1), call.int(2), value) { SUCCESS } else { failure(libc::EINVAL) })
             }
             _ if (call.int(1), call.int(2)) == (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => {
@@ -121,12 +123,17 @@ impl LiveProgram {
     }
 
     fn bind(&mut self, call: Call, id: ConnectionId) -> io::Result<Response> {
-        let address = read_address(call, call.arguments[1])?;
-        // The port's last listener may have been closed in this turn.
-        self.network.remove_closed(&mut self.outputs)?;
-        if self.network.is_in_use(id, address) {
-            return Ok(failure(libc::EADDRINUSE));
+        let Some((address, family)) = read_address(call, self.network.socket(id).family, call.arguments[1])? else {
+            return Ok(failure(libc::EADDRNOTAVAIL));
+        };
+        if self.network.socket(id).kind == Kind::Tcp {
+            // The port's last listener may have been closed in this turn.
+            self.network.remove_closed(&mut self.outputs)?;
+            if self.network.is_in_use(id, address, family) {
+                return Ok(failure(libc::EADDRINUSE));
+            }
         }
+        self.network.socket(id).family = family;
         self.network.socket(id).bind(address);
         Ok(SUCCESS)
     }
@@ -151,7 +158,7 @@ impl LiveProgram {
         recv(&copy, &mut [0; 1], RecvFlags::DONTWAIT)?;
         let client = self.network.accept(listener, id)?;
         if call.arguments[1] != 0 {
-            return_address(call, client)?;
+            return_address(call, self.network.socket(id).family, client)?;
         }
         Ok(Response::Return(fd.into()))
     }
@@ -162,7 +169,11 @@ impl LiveProgram {
         }
         let was_new = self.network.socket(id).state == SocketState::New;
         if was_new || self.network.socket(id).kind == Kind::Udp {
-            self.network.connect(id, read_address(call, call.arguments[1])?, &mut self.outputs)?;
+            let Some((address, family)) = read_address(call, self.network.socket(id).family, call.arguments[1])? else {
+                return Ok(failure(libc::ENETUNREACH));
+            };
+            self.network.socket(id).family = family;
+            self.network.connect(id, address, &mut self.outputs)?;
         }
         let socket = self.network.socket(id);
         Ok(match socket.state {
@@ -186,8 +197,11 @@ impl LiveProgram {
             Some(Sysno::sendmsg) => call.tracee.read_words(call.arguments[1])?,
             _ => [0],
         };
-        let to = if address == 0 { self.network.socket(id).peer } else { Some(read_address(call, address)?) };
-        let Some(to) = to else { return Ok(failure(libc::EDESTADDRREQ)) };
+        let socket = self.network.socket(id);
+        let to = if address == 0 { socket.peer } else { read_address(call, socket.family, address)?.map(|it| it.0) };
+        let Some(to) = to else {
+            return Ok(failure(if address == 0 { libc::EDESTADDRREQ } else { libc::ENETUNREACH }));
+        };
         if to == NAME_SERVER {
             self.network.query(id, bytes);
         } else {
@@ -198,7 +212,7 @@ impl LiveProgram {
     }
 
     /// Receives a datagram that is ready. Resolvers check that its sender is the name server.
-    pub(super) fn receive_udp(&mut self, call: Call) -> io::Result<Response> {
+    pub(super) fn receive_udp(&mut self, call: Call, id: ConnectionId) -> io::Result<Response> {
         let (name, [address], length_address) = match call.name {
             Some(name @ Sysno::recvfrom) => (name, [call.arguments[4]], call.arguments[5]),
             Some(name @ Sysno::recvmsg) => (name, call.tracee.read_words(call.arguments[1])?, call.arguments[1] + 8),
@@ -211,7 +225,7 @@ impl LiveProgram {
         let size: [u8; 4] = call.tracee.read(length_address)?;
         let result = self.inject(call.thread, name, &call.arguments)?;
         call.tracee.write(length_address, &size)?;
-        call.tracee.write_sized(address, length_address, &encode_address(NAME_SERVER))?;
+        call.tracee.write_sized(address, length_address, &self.network.socket(id).family.encode(NAME_SERVER))?;
         Ok(Response::Return(result))
     }
 }

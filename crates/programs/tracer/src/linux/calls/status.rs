@@ -3,17 +3,20 @@
 use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 
+use rustix::fs::{major, makedev, minor};
 use syscalls::Sysno::{fstat, lstat, newfstatat, stat, statx};
 
 use super::durability::descriptor_path;
 use super::{Call, Response, SUCCESS};
+use crate::Attributes;
 use crate::linux::LiveProgram;
 use crate::linux::clock::SECOND;
-use crate::linux::inject::checked;
+use crate::linux::disk::{Number, Times};
 use crate::linux::layout::PAGE_SIZE;
-use crate::linux::memory::words;
-use crate::linux::x86_64::FileStatus;
+use crate::linux::memory::{halves, words};
+use crate::linux::x86_64::encode_status;
 
 /// The major number of the simulated devices, from the range that Linux reserves for local use. The minor number is 0
 /// for the disk, and 1 for `/dev/shm`: MariaDB never syncs a log that is on the same device as that folder.
@@ -39,6 +42,60 @@ pub fn reads_status(call: Call) -> bool {
     status_buffer(call).is_some()
 }
 
+/// The fields that `stat` and `statx` return.
+#[derive(Default)]
+pub struct FileStatus {
+    pub device: u64,
+    pub inode: u64,
+    pub links: u64,
+    pub mode: u32,
+    pub owner: [u32; 2],
+    /// The device that the file stands for.
+    pub special_device: u64,
+    pub size: u64,
+    pub block_size: u64,
+    pub sectors: u64,
+    /// The seconds and nanoseconds of the last access, modification and change, and of the creation.
+    pub times: [[u64; 2]; 4],
+}
+
+impl FileStatus {
+    /// A file with one name on the simulated disk.
+    fn of(file: &Metadata, inode: Number, attributes: Attributes, times: Times) -> FileStatus {
+        let size = if file.is_dir() { PAGE_SIZE } else { file.len() };
+        let split = |time: i64| [time.div_euclid(SECOND) as u64, time.rem_euclid(SECOND) as u64];
+        FileStatus {
+            device: makedev(DEVICE_MAJOR as u32, 0),
+            inode,
+            links: 1,
+            mode: file.mode() & libc::S_IFMT | attributes.mode,
+            owner: attributes.owner,
+            special_device: 0,
+            size,
+            block_size: PAGE_SIZE,
+            sectors: size.next_multiple_of(PAGE_SIZE) / 512,
+            times: [times.accessed, times.modified, times.changed, times.created].map(split),
+        }
+    }
+
+    /// Completes a call of the `stat` family.
+    pub(super) fn respond(&self, call: Call) -> io::Result<Response> {
+        let fields = if call.is(statx) { self.encode_statx() } else { encode_status(self) };
+        call.tracee.write(status_buffer(call).expect("the call returns a status"), &words(&fields)).map(|()| SUCCESS)
+    }
+
+    fn encode_statx(&self) -> Vec<u64> {
+        let ([user, group], [accessed, modified, changed, created]) = (self.owner, self.times);
+        let mask = halves(libc::STATX_BASIC_STATS | libc::STATX_BTIME, self.block_size as u32);
+        let mut fields = vec![mask, 0, halves(self.links as u32, user), halves(group, self.mode)];
+        fields.extend([self.inode, self.size, self.sectors, 0]);
+        fields.extend([accessed, created, changed, modified].as_flattened());
+        fields.extend([self.special_device, self.device].map(|device| halves(major(device), minor(device))));
+        fields.resize(size_of::<libc::statx>() / 8, 0);
+        fields
+    }
+}
+
 impl LiveProgram {
     /// Handles a call that returns the status of a descriptor's file.
     pub(super) fn status_of_descriptor(&mut self, call: Call, fd: i32) -> io::Result<Response> {
@@ -49,51 +106,43 @@ impl LiveProgram {
             }
             _ => self.open_file(call, fd)?.map(|file| (descriptor_path(call, fd), file.is_in_memory)),
         };
-        let Some((path, is_in_memory)) = file else { return Ok(Response::Execute) };
-        checked(self.inject(call.thread, call.name.expect("the call is known"), &call.arguments)?)?;
-        self.replace_status(call, || path.metadata(), is_in_memory).map(|()| SUCCESS)
+        match file {
+            Some((path, is_in_memory)) => self.status_of_copy(call, || path.metadata(), is_in_memory),
+            None if self.identity.container().is_none() || fd == libc::AT_FDCWD => Ok(Response::Execute),
+            None => self.status_in_container(call, &call.tracee.path_of(fd)?, &descriptor_path(call, fd).metadata()?),
+        }
     }
 
-    /// Edits the status that the kernel has returned for a file in the storage folder.
-    pub(super) fn replace_status(
+    /// Returns the status of a file in the storage folder.
+    pub(super) fn status_of_copy(
         &self,
         call: Call,
         read: impl FnOnce() -> io::Result<Metadata>,
         is_in_memory: bool,
-    ) -> io::Result<()> {
-        let (address, mut disk) = (status_buffer(call).expect("the call returns a status"), self.disk());
+    ) -> io::Result<Response> {
+        let mut disk = self.disk();
         // A commit that was due has removed the journal's links, so an earlier status would count too many.
         let file = read()?;
-        let number = disk.number(&file);
+        let (number, usual) =
+            (disk.number(&file), self.identity.container().map(|_| Attributes::usual(file.file_type())));
+        let attributes =
+            disk.attributes(&file).or(usual).unwrap_or(Attributes::new(file.mode(), [file.uid(), file.gid()]));
         let inode = disk.inode(number);
-        let (links, times) = (file.nlink().saturating_sub(inode.retained_links), inode.times);
         // A mirror lacks the subfolders that no path has led through. As on overlayfs, one link tells `find` not to count.
-        let (size, links) = if file.is_dir() { (PAGE_SIZE, links.min(1)) } else { (file.len(), links) };
-        let sectors = size.next_multiple_of(PAGE_SIZE) / 512;
-        let minor = u64::from(is_in_memory);
-        let split = |time: i64| [time.div_euclid(SECOND) as u64, time.rem_euclid(SECOND) as u64];
-        if call.is(statx) {
-            // The words with the links and the owner, and with the group and the mode.
-            let [owner, mode] = call.tracee.read_words(address + 16)?;
-            let mask = u64::from(libc::STATX_BASIC_STATS | libc::STATX_BTIME);
-            let mut fields = vec![mask | PAGE_SIZE << 32, 0, owner >> 32 << 32 | links, mode, number, size, sectors, 0];
-            fields.extend([times.accessed, times.created, times.changed, times.modified].into_iter().flat_map(split));
-            fields.extend([0, DEVICE_MAJOR | minor << 32]);
-            fields.resize(size_of::<libc::statx>() / 8, 0);
-            return call.tracee.write(address, &words(&fields));
+        let links = file.nlink().saturating_sub(inode.retained_links).min(if file.is_dir() { 1 } else { u64::MAX });
+        let device = makedev(DEVICE_MAJOR as u32, is_in_memory.into());
+        FileStatus { device, links, ..FileStatus::of(&file, number, attributes, inode.times) }.respond(call)
+    }
+
+    /// Returns the status of a container's file that is no copy: an original, a device, a pipe or a socket.
+    pub(super) fn status_in_container(&self, call: Call, real: &Path, file: &Metadata) -> io::Result<Response> {
+        let tree = self.overlay.tree();
+        if let Some(it) = tree.container.as_ref().and_then(|container| container.original(real, file)) {
+            return FileStatus::of(file, it.number, it.attributes, Times::all(it.time)).respond(call);
         }
-        let status = FileStatus {
-            device: DEVICE_MAJOR << 8 | minor,
-            inode: number,
-            links,
-            mode: file.mode(),
-            owner: [file.uid(), file.gid()],
-            size,
-            block_size: PAGE_SIZE,
-            sectors,
-            times: [times.accessed, times.modified, times.changed].map(split),
-        };
-        call.tracee.write(address, &status.encode())
+        let owner = if real.starts_with("/dev") { [0; 2] } else { self.shown_ids(call.thread) };
+        let status = FileStatus::of(file, file.ino(), Attributes::new(file.mode(), owner), Times::all(0));
+        FileStatus { device: file.dev(), special_device: file.rdev(), ..status }.respond(call)
     }
 
     /// Handles `fstatfs`.
@@ -103,7 +152,7 @@ impl LiveProgram {
     }
 
     /// Writes the `struct statfs` for a private path. The free space changes only with a fault.
-    pub(super) fn describe_file_system(&self, call: Call, path: &std::path::Path) -> io::Result<Response> {
+    pub(super) fn describe_file_system(&self, call: Call, path: &Path) -> io::Result<Response> {
         let is_in_memory = self.overlay.tree().is_in_memory(path);
         let kind = if is_in_memory { libc::TMPFS_MAGIC } else { libc::EXT4_SUPER_MAGIC } as u64;
         let free = if !is_in_memory && self.disk().device.is_full() { 0 } else { FREE_PAGES };

@@ -9,7 +9,7 @@ use syscalls::Sysno::{self, *};
 use self::Checkpoint::{ForbiddenIf, Saved, Stateless};
 use super::operands::Effect::{Change, Create, Move, Read, Remove, Truncate, Watch};
 use super::operands::{Operand, opening};
-use super::{Call, Response, SUCCESS, failure, unsaved};
+use super::{Call, Response, SUCCESS, unsaved};
 use crate::linux::LiveProgram;
 use crate::linux::overlay::LastLink::{Follow, Inspect, Keep};
 
@@ -24,7 +24,7 @@ pub enum Filter {
     Allow,
     /// The kernel runs the call if the argument with this index has this flag.
     AllowWithFlag(u32, i32),
-    /// The kernel runs the call unless the program sees the ordinary user.
+    /// The kernel runs the call if the program sees the real user.
     AllowForRealUser,
     /// The kernel runs a private mapping at a fixed address, unless the tracer has to search its code.
     AllowFixedMapping,
@@ -183,6 +183,8 @@ pub static ROWS: &[Row] = &[
     on_paths("names", Saved, &[chdir], |it| vec![it.path(0, (Follow, Read))]),
     on_paths("names", Saved, &[mkdir], |it| vec![it.path(0, (Keep, Create))]),
     on_paths("names", Saved, &[mkdirat], |it| vec![it.path_at(1, (Keep, Create))]),
+    on_paths("named_pipes", Saved, &[mknod], |it| vec![it.path(0, (Keep, Create))]).handler(LiveProgram::create_node).time(Time::Always),
+    on_paths("named_pipes", Saved, &[mknodat], |it| vec![it.path_at(1, (Keep, Create))]).handler(LiveProgram::create_node).time(Time::Always),
     on_paths("names", Saved, &[symlink], |it| vec![it.path(1, (Keep, Create))]),
     on_paths("names", Saved, &[symlinkat], |it| vec![it.path_at(2, (Keep, Create))]),
     on_paths("names", Saved, &[link], |it| vec![it.path(0, (Inspect, Change)), it.path(1, (Keep, Create))]),
@@ -246,17 +248,12 @@ pub static ROWS: &[Row] = &[
     simulated("identity", Stateless, &[setpriority, sched_setaffinity, sched_setparam, sched_setscheduler, sched_getscheduler], |_, _| Ok(SUCCESS)),
     simulated("users", Stateless, &[getuid, geteuid, getresuid, getgid, getegid, getresgid, getgroups, capget], LiveProgram::use_ids)
         .filter(Filter::AllowForRealUser).time(Time::Never),
-    simulated("users", Stateless, &[setuid, setgid, setreuid, setregid, setresuid, setresgid, setfsuid, setfsgid, setgroups], LiveProgram::use_ids),
+    simulated("users", Saved, &[setuid, setgid, setreuid, setregid, setresuid, setresgid, setfsuid, setfsgid, setgroups, capset], LiveProgram::use_ids),
 
     // C libraries and runtimes probe for these, and work without them.
     kernel("absent", Stateless, &[rseq, clone3, openat2, io_uring_setup, io_setup, pidfd_open, pidfd_send_signal]).filter(Filter::Refuse),
     kernel("absent", Stateless, &[splice, get_mempolicy, mseal, fchmodat2, sched_getattr, map_shadow_stack, sendmmsg]).filter(Filter::Refuse),
     kernel("absent", Stateless, &[pkey_alloc, pkey_free, pkey_mprotect]).filter(Filter::Refuse),
-    // .NET creates named pipes for a debugger at each start, and works without them.
-    simulated("absent", Stateless, &[mknodat], |program, call| {
-        let is_for_debugger = call.tracee.read_string(call.arguments[1])?.windows(14).any(|it| it == b"clr-debug-pipe");
-        Ok(if is_for_debugger { failure(libc::ENOSYS) } else { program.unknown(call) })
-    }),
 ];
 
 #[cfg(test)]

@@ -107,7 +107,7 @@ impl LiveProgram {
             Some(Descriptor::Socket(id, copy)) => {
                 let socket = self.network.socket(id);
                 if socket.kind == Kind::Udp && !ready_events(&copy, PollFlags::IN)?.is_empty() {
-                    return self.receive_udp(call);
+                    return self.receive_udp(call, id);
                 }
                 let is_drained = socket.state == SocketState::Broken && rustix::io::ioctl_fionread(&copy)? == 0;
                 if is_drained && socket.take_timeout(&copy)? {

@@ -29,7 +29,7 @@ use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::overlay::{LastLink, errno};
 use crate::linux::shared_fd::SharedFd;
-use crate::linux::thread::{FIRST_ID, Wait};
+use crate::linux::thread::Wait;
 
 /// The sockets of optional daemons. The C library tries the first for each lookup, and libuuid the second for each UUID.
 const OPTIONAL_DAEMONS: [&[u8]; 2] = [b"/nscd/socket", b"/uuidd/request"];
@@ -55,6 +55,8 @@ pub struct UnixSockets {
     handles: BTreeMap<Key, OwnedFd>,
     /// The address that the program has passed, by the kernel's.
     shown: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// In a container: the process, the user and the group of each socket, by the kernel's address.
+    owners: BTreeMap<Vec<u8>, [u32; 3]>,
 }
 
 impl UnixSockets {
@@ -163,7 +165,7 @@ impl LiveProgram {
     }
 
     fn locate_socket(&self, call: Call, name: &[u8], last_link: LastLink) -> io::Result<Passed> {
-        let operand = Operand { index: 0, directory: libc::AT_FDCWD, last_link, effect: Effect::Create };
+        let operand = Operand { index: 1, directory: libc::AT_FDCWD, last_link, effect: Effect::Create };
         let base = self.overlay.tree().canonical(&call.tracee.path_of(libc::AT_FDCWD)?);
         Ok(Passed { operand, path: OsStr::from_bytes(name).into(), base })
     }
@@ -185,8 +187,8 @@ impl LiveProgram {
             let passed = self.locate_socket(call, &name, LastLink::Keep)?;
             let entry = self.resolve(call, &passed)?;
             if self.is_own_path(&entry.path) {
-                let arguments = [0, u64::from(libc::S_IFSOCK | 0o777), 0, 0, 0, 0];
-                match self.change_paths(Call { name: Some(mknod), arguments, ..call }, &[passed]) {
+                let arguments = [libc::AT_FDCWD as u64, 0, u64::from(libc::S_IFSOCK | 0o777), 0, 0, 0];
+                match self.change_paths(Call { name: Some(mknodat), arguments, ..call }, &[passed]) {
                     Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return errno(libc::EADDRINUSE),
                     result => _ = result?,
                 }
@@ -199,6 +201,7 @@ impl LiveProgram {
             return errno(libc::EADDRINUSE);
         }
         let (handle, real) = bind_hidden(copy)?;
+        self.record_owner(call, &real);
         self.unix_sockets.handles.insert(key, handle);
         self.unix_sockets.shown.insert(real, [&FAMILY[..], &name, if is_path(&name) { &[0] } else { &[] }].concat());
         Ok(SUCCESS)
@@ -224,8 +227,18 @@ impl LiveProgram {
         errno(if file.is_none() && is_path(&name) { libc::ENOENT } else { libc::ECONNREFUSED })
     }
 
+    fn record_owner(&mut self, call: Call, address: &[u8]) {
+        let ([user, group], process) = (self.shown_ids(call.thread), self.threads[&call.thread].process as u32);
+        self.unix_sockets.owners.extend(self.identity.container().map(|_| (address.to_vec(), [process, user, group])));
+    }
+
     fn connect_unix(&mut self, call: Call, copy: &OwnedFd) -> io::Result<Response> {
         let address = self.find_socket(call, (call.arguments[1], call.int(2) as u32))?;
+        // The kernel takes the tracer for the client, so `SO_PEERCRED` finds the real one by an address.
+        if let Some(Ok((_, real))) = self.identity.container().map(|_| bind_hidden(copy)) {
+            self.record_owner(call, &real);
+            self.unix_sockets.shown.insert(real, FAMILY.into());
+        }
         let was_blocking = is_blocking(copy)?;
         rustix::io::ioctl_fionbio(copy, true)?;
         let result = net::connect(copy, &address);
@@ -258,12 +271,15 @@ impl LiveProgram {
         Ok(Response::Return(result))
     }
 
-    /// Handles `SO_PEERCRED`. A connection that the tracer has opened counts as one of the first process.
+    /// Handles `SO_PEERCRED`. Outside a container, a connection that the tracer has opened counts as one of the first process.
     fn show_peer(&mut self, call: Call, copy: &OwnedFd) -> io::Result<Response> {
         let real = net::sockopt::socket_peercred(copy)?.pid.as_raw_nonzero().get();
-        let peer = self.processes.iter().find(|(_, process)| process.leader.0 == real).map_or(FIRST_ID, |(id, _)| *id);
-        let [user, group] = self.shown_ids();
-        let fields = [peer as u32, user, group].map(u32::to_le_bytes);
+        let peer =
+            self.processes.iter().find(|(_, process)| process.leader.0 == real).map_or(self.first_id(), |(id, _)| *id);
+        let [user, group] = self.shown_ids(call.thread);
+        let address = net::getpeername(copy).ok().flatten().and_then(|address| SocketAddrUnix::try_from(address).ok());
+        let owner = address.and_then(|it| self.unix_sockets.owners.get(&[&FAMILY, it.path_bytes()?, &[0]].concat()));
+        let fields = owner.copied().unwrap_or([peer as u32, user, group]).map(u32::to_le_bytes);
         call.tracee.write_sized(call.arguments[3], call.arguments[4], fields.as_flattened()).map(|()| SUCCESS)
     }
 }

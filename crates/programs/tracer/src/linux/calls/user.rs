@@ -6,7 +6,7 @@ use std::io;
 
 use syscalls::Sysno::*;
 
-use super::{Call, Response, SUCCESS, failure};
+use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
 use crate::linux::machine::USER_ID;
 
@@ -19,36 +19,6 @@ fn keeps_ids(call: Call, mut indexes: std::ops::Range<usize>) -> bool {
 }
 
 impl LiveProgram {
-    /// The user and the group that the program sees as its own.
-    pub(super) fn shown_ids(&self) -> [u32; 2] {
-        match self.has_ordinary_user {
-            true => [USER_ID; 2],
-            false => [rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()],
-        }
-    }
-
-    /// Handles the calls that read or set the user. Only a program that sees the ordinary user may set it.
-    pub(super) fn use_ids(&mut self, call: Call) -> io::Result<Response> {
-        let (tracee, [first, second, third, ..]) = (call.tracee, call.arguments);
-        let permit = |is_permitted| Ok(if is_permitted { SUCCESS } else { failure(libc::EPERM) });
-        match call.name {
-            _ if !self.has_ordinary_user => Ok(self.unknown(call)),
-            Some(getuid | geteuid | getgid | getegid | setfsuid | setfsgid) => Ok(Response::Return(USER_ID.into())),
-            Some(getresuid | getresgid) => {
-                [first, second, third].into_iter().try_for_each(|to| tracee.write(to, &USER_ID.to_le_bytes()))?;
-                Ok(SUCCESS)
-            }
-            Some(getgroups) => Ok(Response::Return(0)),
-            Some(capget) if second == 0 => Ok(Response::Execute),
-            // Two sets of three masks.
-            Some(capget) => tracee.write(second, &[0; 24]).map(|()| SUCCESS),
-            Some(setuid | setgid) => permit(keeps_ids(call, 0..1)),
-            Some(setreuid | setregid) => permit(keeps_ids(call, 0..2)),
-            Some(setresuid | setresgid) => permit(keeps_ids(call, 0..3)),
-            _ => permit(false),
-        }
-    }
-
     /// Responds to any call of a program that sees the ordinary user.
     pub(super) fn dispatch_as_user(&mut self, call: Call) -> io::Result<Response> {
         let [_, second, third, _, fifth, _] = call.arguments;

@@ -39,10 +39,11 @@ use self::processes::SavedProcess;
 use self::remote::Remote;
 use self::threads::SavedThread;
 use super::LiveProgram;
+use super::credentials::Identity;
 use super::layout::MEMORY_FD;
 use super::overlay::{Overlay, SavedTree};
 use super::sys::tracee::Tracee;
-use super::thread::{FIRST_ID, INIT_ID, Id, Process, Thread};
+use super::thread::{Id, Process, Thread};
 use super::x86_64::faulting;
 
 /// The flags of `clone` for a thread.
@@ -52,7 +53,7 @@ pub const THREAD_FLAGS: i32 =
 #[derive(Serialize, Deserialize)]
 struct Header {
     spin_limit: Duration,
-    has_ordinary_user: bool,
+    identity: Identity,
     /// `None` for an overlay without private folders.
     tree: Option<SavedTree>,
     /// The tracer's own state, and the open file of each descriptor in it.
@@ -128,7 +129,7 @@ impl LiveProgram {
         let memory = File::open(format!("/proc/{}/fd/{MEMORY_FD}", self.group.leader().0))?;
         let header = Header {
             spin_limit: self.watchdog.limit,
-            has_ordinary_user: self.has_ordinary_user,
+            identity: self.identity.clone(),
             tree,
             state,
             tracer_memory: (memory.metadata()?.len(), writer.add_file(&memory)?),
@@ -149,24 +150,24 @@ impl LiveProgram {
     pub(super) fn restore(checkpoint: &File, length: u64, overlay: &Overlay) -> io::Result<LiveProgram> {
         let mut header = read_header(checkpoint, length)?;
         let modes = header.tree.take().map(|saved| overlay.tree().restore(saved, checkpoint)).transpose()?;
-        let executable = overlay.tree().real_path(&header.processes[&FIRST_ID].1.executable);
-        let mut program =
-            LiveProgram::start_executable(&executable, header.spin_limit, overlay, header.has_ordinary_user)?;
+        let first_id = *header.processes.keys().next().expect("a program has a process");
+        let executable = overlay.tree().real_path(&header.processes[&first_id].1.executable);
+        let mut program = LiveProgram::start_executable(&executable, header.spin_limit, overlay, &header.identity)?;
         faulting::begin();
         let leaders = program.create_processes(&header)?;
         let memory_files = header.memory_files.restore(checkpoint)?;
         let (files, socket_inodes) = open_files::restore(&header.open_files, &program, &memory_files)?;
-        let registers = program.thread(FIRST_ID).registers;
+        let registers = program.thread(first_id).registers;
         program.restore_state(
             &header.state.0,
             header.state.1.iter().map(|it| files[*it].clone()).collect(),
             &socket_inodes,
         )?;
 
-        let memory = File::options().write(true).open(format!("/proc/{}/fd/{MEMORY_FD}", leaders[&FIRST_ID].0))?;
+        let memory = File::options().write(true).open(format!("/proc/{}/fd/{MEMORY_FD}", leaders[&first_id].0))?;
         memory.set_len(header.tracer_memory.0)?;
         let mut remote =
-            Remote { tracee: leaders[&FIRST_ID], group: &mut program.group, control: &program.control, registers };
+            Remote { tracee: leaders[&first_id], group: &mut program.group, control: &program.control, registers };
         for (id, process) in &mut program.processes {
             // No real process has the id that a zombie gets.
             process.leader = leaders.get(id).copied().unwrap_or(Tracee(i32::MAX));
@@ -194,15 +195,17 @@ impl LiveProgram {
 
     /// Empties the first process, and forks the others from their parents. Returns the first thread of each.
     fn create_processes(&mut self, header: &Header) -> io::Result<BTreeMap<Id, Tracee>> {
-        let (first, registers) = (self.group.leader(), self.thread(FIRST_ID).registers);
-        let mut leaders = BTreeMap::from([(FIRST_ID, first)]);
+        let first_id = self.first_id();
+        let (first, registers) = (self.group.leader(), self.thread(first_id).registers);
+        let mut leaders = BTreeMap::from([(first_id, first)]);
         first.set_signal_mask(u64::MAX)?;
         let mut remote = Remote { tracee: first, group: &mut self.group, control: &self.control, registers };
         (0..3).try_for_each(|fd| remote.call(Sysno::close, &[fd]).map(drop))?;
         mappings::clear(&mut remote)?;
         for (id, (parent, saved)) in header.processes.iter().skip(1) {
             // An orphan becomes a child of the tracer.
-            let (source, flags) = if *parent == INIT_ID { (FIRST_ID, libc::CLONE_PARENT) } else { (*parent, 0) };
+            let (source, flags) =
+                if !leaders.contains_key(parent) { (first_id, libc::CLONE_PARENT) } else { (*parent, 0) };
             let mut remote =
                 Remote { tracee: leaders[&source], group: &mut self.group, control: &self.control, registers };
             let child = remote.create(libc::SIGCHLD | flags)?;
@@ -211,7 +214,7 @@ impl LiveProgram {
                 remote.tracee = child;
                 remote.execute(&self.overlay.tree().real_path(&saved.executable))?;
                 self.threads.insert(*id, Thread::new(child, *id)?);
-                self.processes.insert(*id, Process::first(child));
+                self.processes.insert(*id, Process::first(child, *id));
                 self.load(*id)?;
                 mappings::clear(&mut Remote {
                     tracee: child,

@@ -144,6 +144,7 @@ impl OpenFiles {
                 _ if !link.is_absolute() || !DEVICES.contains(&&*text) && crate::linux::overlay::is_virtual(link) => {
                     return refuse(format!("a descriptor of {text}"));
                 }
+                _ if program.is_named_pipe(link, &path_of(copy)) => return refuse("an open named pipe"),
                 _ if info.contains(" OFDLCK ") => return refuse("a lock of F_OFD_SETLK"),
                 _ => Kind::File {
                     location: program.overlay.tree().locate(link)?,

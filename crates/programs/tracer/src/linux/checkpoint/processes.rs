@@ -10,7 +10,7 @@ use super::number_after;
 use super::remote::Remote;
 use super::threads::pending_signals;
 use crate::linux::LiveProgram;
-use crate::linux::calls::limits::is_real_limit;
+use crate::linux::calls::limits::real_limits;
 use crate::linux::inject::checked;
 use crate::linux::layout::SCRATCH;
 use crate::linux::memory::words;
@@ -71,8 +71,9 @@ impl SavedProcess {
         for registration in &self.barriers {
             remote.call(Sysno::membarrier, &[*registration as u64])?;
         }
-        for (resource, limits) in process.limits.iter().filter(|(resource, _)| is_real_limit(**resource)) {
-            remote.call(Sysno::setrlimit, &[u64::from(*resource), remote.put(&words(limits))?])?;
+        for (resource, limits) in process.limits.iter().filter_map(|(it, shown)| Some((it, real_limits(*it, *shown)?)))
+        {
+            remote.call(Sysno::setrlimit, &[u64::from(*resource), remote.put(&words(&limits))?])?;
         }
         Ok(())
     }

@@ -54,7 +54,7 @@ impl LiveProgram {
             threads, processes, next_id, last_thread, futex_waits, segments, socket_pairs, network,
             schedule, random, unseeded_files, inputs, outputs, reported, opened,
             // A restored program has its own.
-            watchdog: _, group: _, _core, clock: _, replaces_random: _, has_ordinary_user: _, overlay: _, control: _, streams: _,
+            watchdog: _, group: _, _core, clock: _, replaces_random: _, identity: _, overlay: _, control: _, streams: _,
             stream_readers: _,
             // These are empty, or refused.
             unix_sockets: _, netlink: _, mount: _, synced: _, exit: _, unsignalled_child: _,

@@ -29,7 +29,7 @@ pub use self::journal::{Change, Journal, Retained};
 pub use self::saved::SavedDisk;
 use super::clock::SECOND;
 use super::layout::PAGE_SIZE;
-use crate::Device;
+use crate::{Attributes, Device};
 
 /// The time after which a dirty file is written back.
 const DIRTY_EXPIRE_NS: i64 = 30 * SECOND;
@@ -71,6 +71,8 @@ pub struct Inode {
     #[serde(skip)]
     real_number: u64,
     pub times: Times,
+    /// `None` outside a container.
+    attributes: Option<Attributes>,
     pub mapping: Mapping,
     /// The hard links that the journal holds, which programs do not see.
     pub retained_links: u64,
@@ -192,6 +194,7 @@ impl Disk {
         self.inodes.push(Inode {
             real_number: file.ino(),
             times,
+            attributes: None,
             mapping: Mapping::None,
             retained_links: 0,
             is_removed,
@@ -204,6 +207,15 @@ impl Disk {
 
     pub fn inode(&mut self, number: Number) -> &mut Inode {
         &mut self.inodes[(number - FIRST_NUMBER) as usize]
+    }
+
+    pub fn attributes(&self, file: &Metadata) -> Option<Attributes> {
+        self.inodes[(self.assigned_number(file)? - FIRST_NUMBER) as usize].attributes
+    }
+
+    pub fn set_attributes(&mut self, file: &Metadata, attributes: Attributes) {
+        let number = self.number(file);
+        self.inode(number).attributes = Some(attributes);
     }
 
     pub fn mapping(&self, number: Number) -> Mapping {

@@ -8,7 +8,7 @@ use std::net::SocketAddrV4;
 use serde::{Deserialize, Serialize};
 
 use super::socket::ephemeral_port;
-use super::{Network, SocketState};
+use super::{Family, Network, SocketState};
 use crate::{ConnectionId, Input, ListeningPort, Output};
 
 /// The largest backlog: Linux's default of `net.core.somaxconn`.
@@ -39,12 +39,15 @@ impl Network {
     }
 
     /// Whether another listener keeps the socket from binding to this address.
-    pub fn is_in_use(&self, id: ConnectionId, address: SocketAddrV4) -> bool {
+    pub fn is_in_use(&self, id: ConnectionId, address: SocketAddrV4, family: Family) -> bool {
         let shares_port = |id| self.sockets.get(id).is_some_and(|socket| socket.has_flag(libc::SO_REUSEPORT));
         self.listeners.keys().any(|other| {
             let local = self.sockets[other].local;
             let overlaps = local.ip() == address.ip() || local.ip().is_unspecified() || address.ip().is_unspecified();
-            local.port() == address.port() && overlaps && !(shares_port(&id) && shares_port(other))
+            local.port() == address.port()
+                && overlaps
+                && family.overlaps(self.sockets[other].family)
+                && !(shares_port(&id) && shares_port(other))
         })
     }
 
@@ -54,7 +57,7 @@ impl Network {
     }
 
     fn is_reachable(&self, listener: ConnectionId) -> bool {
-        !self.sockets[&listener].local.ip().is_loopback()
+        !self.sockets[&listener].local.ip().is_loopback() && self.sockets[&listener].family != Family::V6Only
     }
 
     pub fn listening_ports(&self) -> Vec<ListeningPort> {
@@ -70,10 +73,12 @@ impl Network {
         ports
     }
 
-    /// The listener on this port with the most room.
-    fn find_listener(&self, port: u16, is_remote: bool) -> Option<ConnectionId> {
-        let matches =
-            |id: &ConnectionId| self.sockets[id].local.port() == port && (!is_remote || self.is_reachable(*id));
+    /// The listener on this port with the most room, for a local client of this family or else for a remote one.
+    fn find_listener(&self, port: u16, local: Option<Family>) -> Option<ConnectionId> {
+        let matches = |id: &ConnectionId| {
+            self.sockets[id].local.port() == port
+                && local.map_or(self.is_reachable(*id), |it| it.overlaps(self.sockets[id].family))
+        };
         self.listeners.keys().rev().copied().filter(matches).max_by_key(|id| self.room(*id))
     }
 
@@ -86,7 +91,7 @@ impl Network {
 
     /// Queues a connection from another machine. Returns `None` if no reachable socket listens on the port.
     pub fn connect_from(&mut self, host: &str, port: u16) -> Option<ConnectionId> {
-        let (listener, address) = (self.find_listener(port, true)?, self.names.address_of(host)?);
+        let (listener, address) = (self.find_listener(port, None)?, self.names.address_of(host)?);
         let id = self.new_id();
         let to = SocketAddrV4::new(self.names.own_address(), port);
         self.enqueue(listener, id, SocketAddrV4::new(address, ephemeral_port(id)), to);
@@ -95,7 +100,8 @@ impl Network {
 
     /// Opens the connection if one of the program's own sockets listens on the port. Returns whether one does.
     pub(super) fn connect_to_listener(&mut self, client: ConnectionId, to: SocketAddrV4) -> io::Result<bool> {
-        let Some(listener) = self.find_listener(to.port(), false) else { return Ok(false) };
+        let family = if self.socket(client).family == Family::V6Only { Family::V6Only } else { Family::V4 };
+        let Some(listener) = self.find_listener(to.port(), Some(family)) else { return Ok(false) };
         let from = self.socket(client).local;
         self.enqueue(listener, client, from, to);
         self.socket(listener).deliver()?;
@@ -129,6 +135,9 @@ impl Network {
         if !connection.is_bridged {
             self.peers.extend([(server, connection.client), (connection.client, server)]);
         }
+        let of_client =
+            self.sockets.get(&connection.client).map(|client| client.family).filter(|it| *it == Family::V6Only);
+        self.socket(server).family = of_client.unwrap_or(self.socket(listener).family);
         let options = self.socket(listener).options.clone();
         let socket = self.socket(server);
         (socket.state, socket.local, socket.peer) = (SocketState::Connecting, connection.to, Some(connection.from));

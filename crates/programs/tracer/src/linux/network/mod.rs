@@ -1,6 +1,7 @@
 //! Connects a program's sockets with the caller's inputs and outputs.
 
 mod dns;
+mod family;
 mod listeners;
 mod loopback;
 mod names;
@@ -15,6 +16,7 @@ use std::os::fd::OwnedFd;
 use rustix::event::PollFlags;
 use serde::{Deserialize, Serialize};
 
+pub use self::family::Family;
 use self::listeners::Unaccepted;
 use self::names::Names;
 pub use self::socket::{Kind, Socket, SocketState, Writability};

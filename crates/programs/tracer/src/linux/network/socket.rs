@@ -17,7 +17,7 @@ use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown, sockopt};
 use serde::{Deserialize, Serialize};
 
-use super::timeouts;
+use super::{Family, timeouts};
 use crate::linux::clock::SECOND;
 use crate::linux::memory::parse_words;
 use crate::linux::shared_fd::SharedFd;
@@ -65,6 +65,7 @@ pub enum Writability {
 #[derive(Serialize, Deserialize)]
 pub struct Socket {
     pub kind: Kind,
+    pub family: Family,
     pub state: SocketState,
     pub inode: u64,
     pub local: SocketAddrV4,
@@ -92,6 +93,7 @@ impl Socket {
         sockopt::set_socket_send_buffer_size(&tracer_end, RECEIVE_BUFFER)?;
         let mut socket = Socket {
             kind,
+            family: Family::V4,
             state: SocketState::New,
             inode: fstat(program_end)?.st_ino,
             local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, ephemeral_port(id)),
@@ -275,7 +277,8 @@ impl Socket {
             (libc::SOL_SOCKET, libc::SO_ERROR) => self.take_error()?,
             (libc::SOL_SOCKET, libc::SO_TYPE) if self.kind == Kind::Udp => libc::SOCK_DGRAM,
             (libc::SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
-            (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) if self.family == Family::V4 => libc::AF_INET,
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET6,
             (libc::SOL_SOCKET, libc::SO_PROTOCOL) if self.kind == Kind::Tcp => libc::IPPROTO_TCP,
             (libc::SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => 2 * RECEIVE_BUFFER as i32,
             _ => match timeouts::value(&self.options, level, name) {

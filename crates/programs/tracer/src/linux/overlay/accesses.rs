@@ -5,18 +5,21 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::Overlay;
-use super::tree::{Entry, Kind, Tree, is_virtual};
+use super::tree::{Entry, Kind, Tree, is_below, is_virtual};
 use crate::Access;
 
 #[derive(Default)]
 pub struct Accesses {
     known: BTreeSet<(OsString, Access)>,
     new: Vec<(PathBuf, Access)>,
+    /// The folder of an image, which never changes.
+    pub(super) ignored: Option<PathBuf>,
 }
 
 impl Accesses {
     pub fn add(&mut self, path: &Path, access: Access) {
-        if self.known.insert((path.into(), access)) && !is_virtual(path) {
+        let is_ignored = self.ignored.as_ref().is_some_and(|folder| is_below(path, folder));
+        if !is_ignored && self.known.insert((path.into(), access)) && !is_virtual(path) {
             self.new.push((path.to_owned(), access));
         }
     }

@@ -7,14 +7,13 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
+use super::Overlay;
 use super::tree::{Kind, Tree, is_virtual};
-use super::{LastLink, Overlay};
+use crate::linux::machine::DESCRIPTOR_FOLDERS;
 
 /// The devices that store nothing.
 const STATELESS: [&str; 7] =
     ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/ptmx", "/dev/pts"];
-/// The folder of the caller's descriptors. A resolved path ends here only for a pipe or a file without a name.
-const OWN_DESCRIPTORS: &str = "/proc/self/fd";
 
 #[derive(Clone, Serialize)]
 pub(super) struct Volume {
@@ -50,13 +49,15 @@ impl Overlay {
     }
 }
 
-fn refuse<T>(reason: &str) -> io::Result<T> {
+pub(super) fn refuse<T>(reason: &str) -> io::Result<T> {
     Err(io::Error::new(io::ErrorKind::InvalidInput, reason))
 }
 
 /// Whether a change to this canonical path would reach a device or the kernel's state.
 fn changes_machine(path: &Path, is_open: bool) -> bool {
-    let is_harmless = path.starts_with(OWN_DESCRIPTORS) || is_open && STATELESS.iter().any(|it| path.starts_with(it));
+    // A resolved path ends among the descriptors only for a pipe or a file without a name.
+    let is_harmless = DESCRIPTOR_FOLDERS.iter().any(|it| path.starts_with(it))
+        || is_open && STATELESS.iter().any(|it| path.starts_with(it));
     is_virtual(path) && !is_harmless
 }
 
@@ -96,9 +97,9 @@ impl Tree {
     }
 
     /// Creates a folder with its missing parents in the storage folder, and returns its canonical path.
-    fn create_folders(&mut self, path: &Path) -> io::Result<PathBuf> {
+    pub(super) fn create_folders(&mut self, path: &Path) -> io::Result<PathBuf> {
         path.iter().skip(1).try_fold(PathBuf::from("/"), |parent, name| {
-            let entry = self.resolve(None, Path::new("/"), &parent.join(name), LastLink::Follow)?;
+            let entry = self.follow(&parent.join(name))?;
             match entry.kind {
                 Kind::Directory => {}
                 _ if self.is_private(&entry.path) => fs::create_dir(self.stored(&entry.path))?,

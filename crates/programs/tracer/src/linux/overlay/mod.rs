@@ -6,10 +6,13 @@
 
 mod accesses;
 mod aliases;
+mod commit;
+mod container;
 mod copy;
 mod image;
 mod isolation;
 mod mount;
+mod permissions;
 mod power;
 mod resolve;
 mod saved;
@@ -21,9 +24,11 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 pub use self::aliases::starts_at_parent;
+pub use self::container::DEVICES;
 pub use self::copy::Content;
 pub use self::mount::Mount;
-pub use self::resolve::{LastLink, reversed_names};
+pub use self::permissions::REAL_MODE;
+pub use self::resolve::{Caller, LastLink, reversed_names};
 pub use self::saved::{Location, SavedTree};
 pub use self::tree::{Entry, Kind, Listed, Tree, is_virtual};
 use super::cache::{Cache, Player};
@@ -49,13 +54,16 @@ impl Overlay {
         std::fs::create_dir(storage)?;
         let mut tree = Tree::new(dir.canonicalize()?, Some(storage.canonicalize()?), Box::new(is_left_out));
         tree.make_private(dir)?;
-        Ok(Overlay { tree: Rc::new(RefCell::new(tree)), player: None })
+        Ok(Overlay::of_tree(tree))
     }
 
     /// Creates an overlay without private folders.
     pub(super) fn transparent(dir: &Path) -> io::Result<Overlay> {
-        let tree = Tree::new(dir.canonicalize()?, None, Box::new(|_, _| false));
-        Ok(Overlay { tree: Rc::new(RefCell::new(tree)), player: None })
+        Ok(Overlay::of_tree(Tree::new(dir.canonicalize()?, None, Box::new(|_, _| false))))
+    }
+
+    fn of_tree(tree: Tree) -> Overlay {
+        Overlay { tree: Rc::new(RefCell::new(tree)), player: None }
     }
 
     /// Lets the overlay's programs use a cache, which does not change their runs unless its [usage](Cache::take_usage) reports a

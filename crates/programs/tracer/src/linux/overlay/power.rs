@@ -1,6 +1,6 @@
 //! Applies a power loss or the replacement of the disk to the copies.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ use crate::linux::disk::{Change, Mapping, Number, Retained, Rollback};
 use crate::{Device, Keep, Losses};
 
 /// The folder whose files are in memory, and not on the disk.
-const SHARED_MEMORY: &str = "/dev/shm";
+pub(super) const SHARED_MEMORY: &str = "/dev/shm";
 /// The folder for files that programs no longer see. `/proc` is never private, so no path leads to its copy.
 const HIDDEN: &str = "/proc";
 
@@ -79,23 +79,22 @@ impl Overlay {
     pub fn replace_disk(&self) -> io::Result<()> {
         let mut tree = self.current_tree();
         tree.disk.sync_all();
-        for name in names(&tree.stored(Path::new("/")))?.into_iter().filter(|name| Path::new("/").join(name) != *HIDDEN)
-        {
-            tree.hide(&Path::new("/").join(name))?;
-        }
+        tree.stored_entries(Path::new("/"))?.iter().try_for_each(|path| tree.hide(path))?;
         tree.forget_changes()?;
         tree.images.clone().iter().try_for_each(|(image, path)| tree.import(image, path))
     }
-}
-
-fn names(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().into())).collect()
 }
 
 impl Tree {
     /// Whether a canonical path is in memory, so that syncs and faults of the disk do not concern it.
     pub fn is_in_memory(&self, path: &Path) -> bool {
         path.starts_with(SHARED_MEMORY) && !path.starts_with(&self.dir)
+    }
+
+    /// The canonical paths of the copies in a folder, in order.
+    pub(super) fn stored_entries(&self, folder: &Path) -> io::Result<BTreeSet<PathBuf>> {
+        let paths = fs::read_dir(self.stored(folder))?.map(|entry| Ok(folder.join(entry?.file_name())));
+        paths.filter(|path| !matches!(path, Ok(path) if path == HIDDEN)).collect()
     }
 
     /// Returns an unused real path that programs do not see.
@@ -117,7 +116,7 @@ impl Tree {
     }
 
     /// Moves a copy out of sight. Removing it would fail for read-only folders, and would free real inode numbers.
-    fn hide(&mut self, path: &Path) -> io::Result<()> {
+    pub(super) fn hide(&mut self, path: &Path) -> io::Result<()> {
         fs::rename(self.stored(path), self.hidden_path()?)
     }
 
@@ -170,9 +169,8 @@ impl Tree {
         Ok(())
     }
 
-    fn empty_shared_memory(&mut self) -> io::Result<()> {
-        let folder = Path::new(SHARED_MEMORY);
-        let paths = names(&self.stored(folder)).unwrap_or_default().into_iter().map(|name| folder.join(name));
+    pub(super) fn empty_shared_memory(&mut self) -> io::Result<()> {
+        let paths = self.stored_entries(Path::new(SHARED_MEMORY)).unwrap_or_default().into_iter();
         for path in paths.filter(|path| self.is_in_memory(path) && !self.is_fixed(path)).collect::<Vec<_>>() {
             self.hide(&path)?;
             self.take_mirrors(&path);

@@ -7,15 +7,17 @@ use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
-use super::tree::{Entry, Kind, Tree};
+use super::tree::{Entry, Kind, Tree, is_below};
 use super::{errno, rebase, starts_at_parent};
 use crate::Access;
+use crate::linux::credentials::Credentials;
 use crate::linux::sys::tracee::Tracee;
 
 /// Linux's limit on the symbolic links in one path.
 const MAX_LINKS: usize = 40;
 /// The links that lead each process to its own folder.
 const OWN_PROCESS: [&str; 2] = ["/proc/self", "/proc/thread-self"];
+const INIT_PROCESS: &str = "/proc/1";
 
 /// The treatment of a link that is the last name of a path.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,27 +35,52 @@ pub fn reversed_names(path: &Path) -> impl Iterator<Item = OsString> {
     names.filter(|name| !name.is_empty()).map(|name| OsStr::from_bytes(name).to_owned())
 }
 
-/// The path under which the tracer finds a file that a thread has in `/proc/self`.
-fn in_process_of(caller: Option<Tracee>, path: &Path) -> Option<PathBuf> {
-    let own = OWN_PROCESS.iter().find(|own| path.starts_with(own))?;
-    rebase(path, own, format!("/proc/{}", caller?.0))
+/// The thread for which a path is resolved. The default is the tracer itself.
+#[derive(Clone, Copy, Default)]
+pub struct Caller<'a> {
+    pub tracee: Option<Tracee>,
+    /// Process 1 of a container.
+    pub init: Option<Tracee>,
+    /// The canonical path of the process's program, if the kernel has executed another file.
+    pub executable: Option<&'a Path>,
+    /// `None` if the kernel decides on permissions.
+    pub credentials: Option<&'a Credentials>,
+}
+
+impl Caller<'_> {
+    /// The path under which the tracer finds a file that the thread has in `/proc/self` or `/proc/1`.
+    pub fn own_path(self, path: &Path) -> Option<PathBuf> {
+        let mut folders = OWN_PROCESS.map(|own| (own, self.tracee)).into_iter().chain([(INIT_PROCESS, self.init)]);
+        let (own, tracee) = folders.find(|(own, _)| is_below(path, own.as_ref()))?;
+        rebase(path, own, format!("/proc/{}", tracee?.0))
+    }
+
+    /// The target of a link, if that is `/proc/self/exe` and the kernel's would be wrong.
+    pub fn executable_at(self, link: &Path) -> Option<PathBuf> {
+        self.executable.filter(|_| link == "/proc/self/exe").map(Path::to_owned)
+    }
 }
 
 impl Tree {
     /// Looks up a canonical path.
     pub fn find(&mut self, path: &Path) -> io::Result<Entry> {
-        self.resolve(None, Path::new("/"), path, LastLink::Keep)
+        self.resolve(Caller::default(), Path::new("/"), path, LastLink::Keep)
     }
 
     /// Resolves a path that starts at the canonical path `base` if it is relative. Only its last name may be missing.
-    pub fn resolve(&mut self, caller: Option<Tracee>, base: &Path, path: &Path, last: LastLink) -> io::Result<Entry> {
+    pub fn resolve(&mut self, caller: Caller<'_>, base: &Path, path: &Path, last: LastLink) -> io::Result<Entry> {
+        let entry = self.walk(caller, base, path, last)?;
+        caller.credentials.iter().try_for_each(|own| self.check_search(own, base, &entry.path)).map(|()| entry)
+    }
+
+    fn walk(&mut self, caller: Caller<'_>, base: &Path, path: &Path, last: LastLink) -> io::Result<Entry> {
         let ends_with_slash = |path: &Path| path.as_os_str().as_bytes().ends_with(b"/");
         let mut has_slash = ends_with_slash(path);
         let follows_last = last == LastLink::Follow || last == LastLink::Inspect && has_slash;
         let starts_in_dir =
             self.aliases.in_dir(path, &self.dir).is_some() || path.is_relative() && base.starts_with(&self.dir);
         let may_reach_neighbour = starts_in_dir || starts_at_parent(path) || path.is_relative() && base != "/";
-        let own_names = if may_reach_neighbour { reversed_names(path).count() } else { 0 };
+        let own_names = if may_reach_neighbour && self.container.is_none() { reversed_names(path).count() } else { 0 };
         // A program can read real paths in /proc/self/maps.
         let whole = self.strip_storage(path).unwrap_or_else(|| base.join(path));
         let mut names: Vec<OsString> = reversed_names(&whole).collect();
@@ -70,6 +97,7 @@ impl Tree {
                     }
                     continue;
                 }
+                b"1" if caller.init.is_some() => current.push(name),
                 // The links of a real process would lead to its files.
                 number if current == Path::new("/proc") && number.iter().all(u8::is_ascii_digit) => {
                     return errno(libc::ENOENT);
@@ -111,8 +139,10 @@ impl Tree {
     }
 
     /// Resolves the path of a file that is about to be executed.
-    pub fn resolve_executable(&mut self, caller: Option<Tracee>, base: &Path, path: &Path) -> io::Result<Entry> {
-        self.resolve(caller, base, path, LastLink::Follow).inspect(|entry| self.on_read(entry))
+    pub fn resolve_executable(&mut self, caller: Caller<'_>, base: &Path, path: &Path) -> io::Result<Entry> {
+        let entry = self.resolve(caller, base, path, LastLink::Follow)?;
+        self.on_read(&entry);
+        caller.credentials.iter().try_for_each(|own| self.check_access(own, &entry.real, libc::X_OK)).map(|()| entry)
     }
 
     /// Whether a path is an entry of one of the working directory's parents that does not lead to that directory.
@@ -121,15 +151,19 @@ impl Tree {
             && !self.dir.starts_with(path)
     }
 
-    fn look_up_for(&mut self, caller: Option<Tracee>, path: &Path) -> io::Result<Entry> {
-        let Some(own) = in_process_of(caller, path) else { return self.look_up(path.to_owned()) };
-        let kind = Kind::of(fs::symlink_metadata(own)?.file_type());
-        Ok(Entry { path: path.to_owned(), real: path.to_owned(), kind, is_original: false })
+    fn look_up_for(&mut self, caller: Caller<'_>, path: &Path) -> io::Result<Entry> {
+        let Some(own) = caller.own_path(path) else { return self.look_up(path.to_owned()) };
+        let kind = Kind::of(fs::symlink_metadata(&own)?.file_type());
+        let real = if path.starts_with(INIT_PROCESS) { own } else { path.to_owned() };
+        Ok(Entry { path: path.to_owned(), real, kind, is_original: false })
     }
 
     /// The target of a link. `None` for a link in /proc to a pipe or a deleted file, which only the kernel can follow.
-    fn target(&self, caller: Option<Tracee>, link: &Entry) -> io::Result<Option<PathBuf>> {
-        let real = in_process_of(caller, &link.path).unwrap_or_else(|| link.real.clone());
+    fn target(&self, caller: Caller<'_>, link: &Entry) -> io::Result<Option<PathBuf>> {
+        if let found @ Some(_) = caller.executable_at(&link.path) {
+            return Ok(found);
+        }
+        let real = caller.own_path(&link.path).unwrap_or_else(|| link.real.clone());
         let target = fs::read_link(&real)?;
         if !link.path.starts_with("/proc") {
             return Ok(Some(target));

@@ -7,6 +7,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{CWD, FileType, Mode, mknodat};
 use serde::{Deserialize, Serialize};
 
 use super::image::{IMPORT_TIME, import_file};
@@ -32,6 +33,8 @@ enum Content {
     Link(OsString),
     /// The length and the pages of a file.
     File(u64, Pages),
+    /// A named pipe or a socket, with its whole mode.
+    Special(u32),
     /// A further name of the file at this path.
     SameAs(OsString),
     /// An unchanged copy of this file of an image.
@@ -115,8 +118,8 @@ impl Tree {
         }
         let mut saved = self.save_up_to(&mut PageWriter::new(output), max_bytes)?;
         saved.iter_mut().for_each(|saved| saved.disk.times = Default::default());
-        let Tree { dir, aliases, shared, volumes, unlisted, images, .. } = self;
-        output.write_all(&encode(&(saved, dir, aliases, shared, volumes, unlisted, images))?)
+        let Tree { dir, aliases, shared, volumes, unlisted, images, container, .. } = self;
+        output.write_all(&encode(&(saved, dir, aliases, shared, volumes, unlisted, images, container))?)
     }
 
     fn save_up_to(&self, writer: &mut PageWriter<'_>, max_bytes: u64) -> io::Result<Option<SavedTree>> {
@@ -131,7 +134,7 @@ impl Tree {
             } else if status.is_symlink() {
                 Content::Link(fs::read_link(real)?.into())
             } else if !status.is_file() {
-                return refuse("the file of a socket");
+                Content::Special(status.mode())
             } else if let Some(source) = self.imported_from(status) {
                 Content::Imported(source.into())
             } else {
@@ -224,6 +227,7 @@ impl Tree {
         match content {
             Content::Folder => fs::create_dir(real),
             Content::Link(target) => symlink(target, real),
+            Content::Special(mode) => Ok(mknodat(CWD, real, FileType::from_raw_mode(*mode), Mode::RWXU, 0)?),
             Content::File(length, pages) => {
                 let file = File::create_new(real)?;
                 file.set_len(*length).and_then(|()| pages.restore(checkpoint, &file))

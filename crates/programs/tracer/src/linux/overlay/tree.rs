@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
-use std::fs::{self, FileType};
+use std::fs::{self, FileType, Metadata};
 use std::io;
 use std::os::unix::fs::{DirEntryExt, MetadataExt};
 use std::path::{Path, PathBuf};
@@ -14,9 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use super::accesses::Accesses;
 use super::aliases::Aliases;
+use super::container::{Container, DEVICES, original_number};
 use super::copy::{Content, copy, preserving_parent};
 use super::isolation::Volume;
-use super::{Mount, rebase};
+use super::{Mount, errno, rebase};
 use crate::Access;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::Disk;
@@ -55,6 +56,8 @@ pub struct Listed {
     pub name: OsString,
     pub kind: Kind,
     pub inode: u64,
+    /// Whether the entry is a named pipe, a socket or a device.
+    pub is_special: bool,
 }
 
 /// A folder in the storage folder that also shows the entries of an original.
@@ -62,7 +65,7 @@ pub struct Listed {
 pub(super) struct Mirror {
     original: PathBuf,
     /// The original's entries that have been removed or renamed.
-    removed: BTreeSet<OsString>,
+    pub(super) removed: BTreeSet<OsString>,
 }
 
 type Filter = Box<dyn Fn(&Path, bool) -> bool>;
@@ -73,6 +76,8 @@ pub struct Tree {
     /// The folder that has each copy at its canonical path. Without one, no folder is private.
     pub(super) storage: Option<PathBuf>,
     is_left_out: Filter,
+    /// `None` if the originals are the host's files.
+    pub container: Option<Container>,
     pub aliases: Aliases,
     pub accesses: Accesses,
     /// The private folders.
@@ -113,10 +118,19 @@ pub fn is_virtual(path: &Path) -> bool {
 }
 
 /// [`Path::starts_with`] for canonical paths, without parsing them. Each name of each path takes several such tests.
-fn is_below(path: &Path, folder: &Path) -> bool {
+pub(super) fn is_below(path: &Path, folder: &Path) -> bool {
     let folder = folder.as_os_str().as_encoded_bytes();
     let rest = path.as_os_str().as_encoded_bytes().strip_prefix(folder);
     rest.is_some_and(|rest| folder == b"/" || matches!(rest, [] | [b'/', ..]))
+}
+
+/// A file's real time of modification, in nanoseconds.
+pub(super) fn modified_ns(status: &Metadata) -> i64 {
+    status.mtime().saturating_mul(SECOND).saturating_add(status.mtime_nsec())
+}
+
+fn is_special(file_type: FileType) -> bool {
+    !file_type.is_file() && !file_type.is_dir() && !file_type.is_symlink()
 }
 
 impl Tree {
@@ -126,6 +140,7 @@ impl Tree {
         Tree {
             aliases: Aliases::new(&dir),
             accesses: Accesses::default(),
+            container: None,
             shared: None,
             volumes: Vec::new(),
             dir,
@@ -165,10 +180,15 @@ impl Tree {
         innermost(roots) > self.shared.as_deref().and_then(innermost) && !is_virtual(path)
     }
 
-    /// Whether a folder is or holds the working directory, a root or a shared folder, which stay as mount points do.
+    /// Whether a folder is or holds the working directory, a root, a volume or a shared folder, which stay as mount points do.
     pub fn is_fixed(&self, path: &Path) -> bool {
         let outermost = self.roots.iter().filter(|root| root.parent().is_none_or(|parent| !self.is_private(parent)));
-        outermost.chain(self.shared.iter().flatten()).chain([&self.dir]).any(|root| root.starts_with(path))
+        let volumes = self.container.iter().flat_map(|container| &container.volumes);
+        outermost
+            .chain(self.shared.iter().flatten())
+            .chain(volumes)
+            .chain([&self.dir])
+            .any(|root| root.starts_with(path))
     }
 
     /// Makes a folder private. For a file it is the parent, because a database keeps its journal beside the file.
@@ -198,8 +218,10 @@ impl Tree {
 
     /// Shows the originals again, after the storage folder has been emptied.
     pub(super) fn forget_changes(&mut self) -> io::Result<()> {
-        self.mirrors = BTreeMap::from([("/".into(), Mirror { original: "/".into(), ..Mirror::default() })]);
+        let original = self.container.as_ref().map_or("/".into(), |container| container.root.clone());
+        self.mirrors = BTreeMap::from([("/".into(), Mirror { original, ..Mirror::default() })]);
         self.directories.clear();
+        self.create_container_folders()?;
         let folders = [self.roots.clone(), self.shared.clone().unwrap_or_default()].concat();
         folders.iter().try_for_each(|folder| self.mirror_parents(folder))?;
         self.volumes.clone().iter().try_for_each(|volume| self.create_volume(volume))
@@ -207,8 +229,24 @@ impl Tree {
 
     fn add_mirror(&mut self, path: &Path, original: PathBuf) -> io::Result<()> {
         copy(&original, &self.stored(path), Content::Empty)?;
+        if self.container.is_some() {
+            self.number_copy(&original, &self.stored(path))?;
+        }
         self.mirrors.insert(path.to_owned(), Mirror { original, ..Mirror::default() });
         Ok(())
+    }
+
+    /// Adds a new copy to the disk's model, with the time and the attributes of its original.
+    fn number_copy(&mut self, original: &Path, stored: &Path) -> io::Result<()> {
+        let (status, copy) = (original.symlink_metadata()?, stored.symlink_metadata()?);
+        let in_container = self.container.as_ref().and_then(|container| container.original(original, &status));
+        self.disk.add(&copy, in_container.as_ref().map_or(modified_ns(&status), |it| it.time));
+        in_container.map_or(Ok(()), |it| self.adopt(stored, &copy, it.attributes))
+    }
+
+    /// Whether a real path is in the storage folder.
+    pub fn is_stored(&self, real: &Path) -> bool {
+        self.storage.as_ref().is_some_and(|storage| is_below(real, storage))
     }
 
     pub(super) fn stored(&self, path: &Path) -> PathBuf {
@@ -228,23 +266,36 @@ impl Tree {
 
     /// The canonical path for a real one, which the kernel reports for an open file.
     pub fn canonical(&self, real: &Path) -> PathBuf {
+        if let Some(path) = self.strip_storage(real) {
+            return path;
+        }
+        let first = self.container.as_ref().and_then(|it| it.first_path(real)).unwrap_or_else(|| real.to_owned());
         let in_renamed_folder = || {
             let parent = real.parent().filter(|_| self.is_private(real))?;
-            let candidates = self.mirrors.get_key_value(parent).into_iter().chain(&self.mirrors);
+            let candidates = self.mirrors.get_key_value(first.parent()?).into_iter().chain(&self.mirrors);
             let mut mirrors = candidates.filter(|(_, mirror)| mirror.original == parent);
             rebase(real, parent, mirrors.next()?.0)
         };
-        self.strip_storage(real).or_else(in_renamed_folder).unwrap_or_else(|| real.to_owned())
+        let is_bound = self.container.as_ref().is_some_and(|container| container.source_of(&first).is_some());
+        if is_bound { first } else { in_renamed_folder().unwrap_or(first) }
     }
 
     /// The shown path for a real one.
     pub fn shown(&self, real: &Path) -> PathBuf {
-        let path = self.canonical(real);
+        self.with_alias(self.canonical(real))
+    }
+
+    /// The shown path for a canonical one.
+    pub fn with_alias(&self, path: PathBuf) -> PathBuf {
         rebase(&path, &self.dir, self.aliases.shown_dir).unwrap_or(path)
     }
 
     /// Looks up a canonical path whose parent has been looked up.
     pub(super) fn look_up(&mut self, path: PathBuf) -> io::Result<Entry> {
+        let is_device = self.container.is_some() && path.parent().is_some_and(|parent| parent.as_os_str() == "/dev");
+        if is_device && !DEVICES.iter().any(|name| path.ends_with(name)) {
+            return errno(libc::ENOENT);
+        }
         let is_private = self.is_private(&path);
         let real = if is_private { self.stored(&path) } else { path.clone() };
         let kind = match fs::symlink_metadata(&real) {
@@ -270,6 +321,10 @@ impl Tree {
 
     /// The original that a path names unless it has a copy.
     fn original(&mut self, path: &Path) -> Option<(PathBuf, Kind)> {
+        if let Some(source) = self.container.as_ref().and_then(|container| container.source_of(path)) {
+            self.accesses.add(source, Access::Status);
+            return Some((source.clone(), Kind::of(source.metadata().ok()?.file_type())));
+        }
         let (mirror, name) = (self.mirrors.get(path.parent()?)?, path.file_name()?);
         let original = mirror.original.join(name);
         self.accesses.add(&original, Access::Status);
@@ -279,41 +334,54 @@ impl Tree {
 
     /// Pipes, sockets and devices are not visible, because they lead out of the simulation.
     fn is_visible(&self, mirror: &Mirror, name: &OsStr, file_type: FileType) -> bool {
-        (file_type.is_file() || file_type.is_dir() || file_type.is_symlink())
+        !is_special(file_type)
             && !mirror.removed.contains(name)
             && !(self.is_left_out)(&mirror.original.join(name), file_type.is_dir())
     }
 
     /// Lists a private folder by name, because the order of a file system can differ between runs.
     pub fn list(&mut self, folder: &Entry) -> io::Result<Vec<Listed>> {
+        // The real path, the type and the real inode number of each entry.
         let mut entries = BTreeMap::new();
         if let Some(mirror) = self.mirrors.get(&folder.path).filter(|it| !self.unlisted.contains(&it.original)) {
             self.accesses.add(&mirror.original, Access::Listing);
             for entry in fs::read_dir(&mirror.original).into_iter().flatten() {
                 let entry = entry?;
                 if self.is_visible(mirror, &entry.file_name(), entry.file_type()?) {
-                    entries.insert(entry.file_name(), (entry, false));
+                    entries.insert(entry.file_name(), (entry.path(), entry.file_type()?, entry.ino()));
                 }
             }
         }
-        for entry in fs::read_dir(&folder.real)? {
-            entry.map(|entry| entries.insert(entry.file_name(), (entry, true)))?;
+        for (path, source) in self.container.iter().flat_map(|container| container.binds_in(&folder.path)) {
+            entries.insert(
+                path.file_name().unwrap_or_default().into(),
+                (source.clone(), source.metadata()?.file_type(), 0),
+            );
         }
-        let describe = |(name, (entry, is_stored)): (OsString, (fs::DirEntry, bool))| {
-            let status = is_stored.then(|| entry.metadata().ok()).flatten();
-            let inode = status.map_or(entry.ino(), |status| self.disk.number(&status));
-            Ok(Listed { name, kind: Kind::of(entry.file_type()?), inode })
+        for entry in fs::read_dir(&folder.real)? {
+            let entry = entry?;
+            entries.insert(entry.file_name(), (entry.path(), entry.file_type()?, entry.ino()));
+        }
+        let describe = |(name, (real, file_type, inode)): (OsString, (PathBuf, FileType, u64))| {
+            let number = match self.is_stored(&real) {
+                true => real.symlink_metadata().ok().map(|status| self.disk.number(&status)),
+                false => self.container.as_ref().and_then(|it| it.first_path(&real)).map(|path| original_number(&path)),
+            };
+            Listed {
+                name,
+                kind: Kind::of(file_type),
+                inode: number.unwrap_or(inode),
+                is_special: is_special(file_type),
+            }
         };
-        entries.into_iter().map(describe).collect()
+        Ok(entries.into_iter().map(describe).collect())
     }
 
     /// Makes the entry of an original name a copy, and returns the original's path.
     pub fn copy(&mut self, entry: &mut Entry, content: Content) -> io::Result<PathBuf> {
         let stored = self.stored(&entry.path);
         copy(&entry.real, &stored, content)?;
-        let original = entry.real.symlink_metadata()?;
-        let modified = original.mtime().saturating_mul(SECOND).saturating_add(original.mtime_nsec());
-        self.disk.add(&stored.symlink_metadata()?, modified);
+        self.number_copy(&entry.real, &stored)?;
         if content == Content::Original {
             self.on_read(entry);
             self.copied.push(entry.real.clone());

@@ -10,6 +10,8 @@ pub mod vdso_code;
 use rustix::event::epoll;
 
 pub use self::registers::Registers;
+use super::calls::status::FileStatus;
+use super::memory::halves;
 
 /// The architecture in `struct seccomp_data`.
 pub const AUDIT_ARCHITECTURE: u32 = 0xc000_003e;
@@ -46,27 +48,8 @@ pub fn clone_arguments([flags, _stack, parent_id, child_id, ..]: [u64; 6]) -> [u
     [flags, parent_id, child_id]
 }
 
-/// The fields of a `struct stat` up to its times.
-#[derive(Default)]
-pub struct FileStatus {
-    pub device: u64,
-    pub inode: u64,
-    pub links: u64,
-    pub mode: u32,
-    pub owner: [u32; 2],
-    pub size: u64,
-    pub block_size: u64,
-    pub sectors: u64,
-    /// The seconds and nanoseconds of the last access, modification and change.
-    pub times: [[u64; 2]; 3],
-}
-
-impl FileStatus {
-    /// Encodes the whole structure.
-    pub fn encode(&self) -> Vec<u8> {
-        let FileStatus { device, inode, links, mode, owner: [user, group], size, block_size, sectors, times } = *self;
-        let mode_and_user = u64::from(mode) | u64::from(user) << 32;
-        let start = [device, inode, links, mode_and_user, group.into(), 0, size, block_size, sectors];
-        super::memory::words(&[&start[..], times.as_flattened(), &[0; 3]].concat())
-    }
+/// The words of a `struct stat`.
+pub fn encode_status(it: &FileStatus) -> Vec<u64> {
+    let start = [it.device, it.inode, it.links, halves(it.mode, it.owner[0]), it.owner[1].into(), it.special_device];
+    [&start[..], &[it.size, it.block_size, it.sectors], it.times[..3].as_flattened(), &[0; 3]].concat()
 }

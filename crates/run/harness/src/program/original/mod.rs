@@ -18,7 +18,7 @@ use std::rc::Rc;
 use host::{Framing, Host, LocalBoxFuture};
 use oracle::ScannedReplica;
 use servers::inputs::Inputs;
-use servers::{Cache, Image};
+use servers::{Cache, InitialData};
 use sorted::Map;
 use trace::{EventId, Name};
 
@@ -164,7 +164,7 @@ pub fn files_in(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(St
 
 /// A folder in the user's cache. If the cache cannot be written, the folder is removed with the last clone.
 #[derive(Clone)]
-pub struct CachedFolder(Image);
+pub struct CachedFolder(InitialData);
 
 impl CachedFolder {
     /// Returns the folder for a key, which must cover all inputs of `build`. If there is none, `build` fills a new one.

@@ -23,7 +23,7 @@ use super::node::Node;
 use super::original::{self, LocalSockets, OriginalNode};
 use super::routes::Route;
 use super::steps::ProcessSteps;
-use super::{Programs, launch, tls};
+use super::{Programs, launch, readiness, tls};
 use crate::run_state::RunContext;
 
 /// The interval at which a node checks whether the topics or queues exist.
@@ -37,7 +37,7 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     run.state.programs.directory(&run).set_ports(node.name, Vec::new());
     let is_due =
         || run.state.topics_ready.get().is_some() && run.world.now_ns() >= run.plan.start_of_programs().nanos();
-    while !is_due() && !node.is_stopping() {
+    while !(is_due() && readiness::may_start(&run, &node)) && !node.is_stopping() {
         host.sleep(SETUP_INTERVAL).await;
     }
     let is_started_by_fault = !node.has_exited_by_itself.take() && run.state.programs.has_had_faults.get();
@@ -49,6 +49,12 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     // The end of a fault may start a node that is not needed any more.
     if node.is_stopping() || node.is_done(&run.state) {
         return;
+    }
+    if node.program.health.is_empty() {
+        node.has_been_ready.set(!node.program.is_job);
+    } else if !node.has_been_ready.get() {
+        let checked = node.clone();
+        readiness::spawn_health_checks(&host, &run, &node, move |_| checked.has_been_ready.set(true));
     }
     let result = match node.folder(&run.state.programs) {
         Ok(folder) => execute_with(&host, &run, &node, folder, boot).await,
@@ -131,6 +137,21 @@ async fn execute_with(
     Ok((exit, exited))
 }
 
+/// Records the host's paths that the latest step has used. An original is identified by its release instead.
+pub fn record_inputs(programs: &Programs, node: &Node, folder: &Folder) {
+    let (mut project, mut of_init) = (folder.project.borrow_mut(), programs.servers.inputs.borrow_mut());
+    for (path, access) in folder.overlay.take_accesses().into_iter().filter(|_| node.original().is_none()) {
+        let Some(input) = project.input(&path, access, of_init.is_some()) else {
+            programs.log.borrow_mut().installed.extend((access == tracer::Access::Content).then_some(path));
+            continue;
+        };
+        match &mut *of_init {
+            Some(inputs) => inputs.push(input),
+            None => programs.log.borrow_mut().add_input(&node.program.service, input.name, input.state),
+        }
+    }
+}
+
 /// Whether later runs are likely to repeat the current steps.
 fn is_shared_by_runs(RunContext { world, plan, state, .. }: &RunContext) -> bool {
     let has_own_seed = plan.warmups.is_some() && world.now_ns() >= plan.phases.chaos_starts().nanos();
@@ -189,7 +210,7 @@ impl<'a> Process<'a> {
                 Some(_) => program.run(clock),
                 None => program.run_watched(clock, &mut |action| self.on_action(action)),
             };
-            self.record_inputs();
+            record_inputs(self.programs(), self.node, self.folder);
             let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
             self.interrupt().await;
             self.apply_all(step.outputs);
@@ -206,6 +227,9 @@ impl<'a> Process<'a> {
             let mut report = program.report_sockets();
             self.connections.update(&mut report);
             self.listen(report.listening);
+            if self.node.needs_sync.take() {
+                program.sync_files();
+            }
             let deadline = match step.next {
                 Next::Exited(exit) => return Ok(exit),
                 Next::At(deadline) => Some(Time::from_nanos(deadline)),
@@ -289,6 +313,8 @@ impl<'a> Process<'a> {
 
     fn connect(&mut self, id: ConnectionId, host: &str, port: u16) {
         let address = format!("{host}:{port}");
+        let is_own = host == "localhost" && self.node.owner.as_ref().is_some_and(|owner| owner.is_health_check());
+        let host = if is_own { self.host.name().as_str() } else { host };
         match Route::find(self.run, self.node.name, (host, port), &self.node.balancer_turn) {
             Some(route) => {
                 if let Some(problem) = route.problem {
@@ -308,23 +334,6 @@ impl<'a> Process<'a> {
                 let (problem, subject) = super::unserved::refusal(&self.run.plan, host, port);
                 let cause = self.warn(problem, subject);
                 self.connections.add_input(Input::ConnectFailed(id, ConnectError::Refused), cause);
-            }
-        }
-    }
-
-    /// Records the host's paths that the latest step has used. An original is identified by its release instead.
-    fn record_inputs(&self) {
-        let (mut project, mut of_image) =
-            (self.folder.project.borrow_mut(), self.programs().servers.inputs.borrow_mut());
-        for (path, access) in self.folder.overlay.take_accesses().into_iter().filter(|_| self.node.original().is_none())
-        {
-            let Some(input) = project.input(&path, access, of_image.is_some()) else {
-                self.programs().log.borrow_mut().installed.extend((access == tracer::Access::Content).then_some(path));
-                continue;
-            };
-            match &mut *of_image {
-                Some(inputs) => inputs.push(input),
-                None => self.programs().log.borrow_mut().add_input(&self.node.program.service, input.name, input.state),
             }
         }
     }

@@ -1,15 +1,16 @@
-//! Creates a server's image: runs the server and its `init` in a simulation of their own, with a fixed seed.
+//! Creates a server's initial data: runs the server and its `init` in a simulation of their own, with a fixed seed.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use host::sim::WorldOptions;
+use images::{Container, Image};
 use indexmap::IndexMap;
 use plan::{Plan, Server, ServerInit};
 use processes::{Failure, Input, Severity};
 use servers::inputs::{self, Inputs};
-use servers::{Cache, Client as _, Image, Installation};
+use servers::{Cache, Client as _, InitialData, Installation};
 use trace::{EventId, Mode};
 
 use super::client::Client;
@@ -24,8 +25,13 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 const AGE_MS: i64 = 3_600_000;
 const HELP: &str = "help: correct the server's `settings` or its `init`";
 
-/// Returns the server's image, from the cache if it is there.
-pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -> Result<Image, String> {
+/// Returns the server's initial data, from the cache if it is there.
+pub fn initial_data(
+    plan: &Plan,
+    server: &Server,
+    installation: Option<Installation>,
+    container: Option<Container>,
+) -> Result<InitialData, String> {
     let dir = Path::new(&server.program.dir).canonicalize().map_err(|error| {
         format!("cannot read {}: {error}\nhelp: set `dir` to a folder, relative to the scenario", server.program.dir)
     })?;
@@ -33,7 +39,10 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
     // Another build of Odradek may simulate differently. The server's own executable is among the files that are read.
     let own_build = std::env::current_exe().map(|path| inputs::file_state(&path, false)).ok();
     let executable = installation.as_ref().map(Installation::executable);
-    let key = format!("{server:?} {executable:?} {own_build:?} {:?}", launch::inherited().collect::<Vec<_>>());
+    let machine = container
+        .as_ref()
+        .map_or_else(|| format!("{:?}", Vec::from_iter(launch::inherited())), |it| it.image.digest.clone());
+    let key = format!("{server:?} {executable:?} {own_build:?} {machine}");
     server.program.dir = dir.display().to_string();
     Cache::of_user().get_or_build(&key, &dir, |data| {
         let (started, plan, data) = (SystemTime::now(), alone(plan, server), data.to_owned());
@@ -41,25 +50,27 @@ pub fn image(plan: &Plan, server: &Server, installation: Option<Installation>) -
         let options = WorldOptions { trace: Mode::None, start_wall_ms: defaults.start_wall_ms - AGE_MS, ..defaults };
         let used = host::sim::run_on_scheduler(options, move |world| {
             let run = RunContext::new(world.into(), plan, std::iter::empty().collect(), UserServices::default());
-            install(&run, vec![Prepared { installation, image: None, rows: Default::default() }]);
+            install(&run, vec![Prepared { installation, initial: None, container, rows: Default::default() }]);
             Box::pin(create(run, data))
         });
         Ok(Inputs::record(&dir, used.map_err(|panic| panic.to_string())??, started))
     })
 }
 
-/// The server without the keys that have no effect on its image, and with its placeholders replaced.
+/// The server without the keys that have no effect on its initial data, and with its placeholders replaced.
 fn only_inputs(plan: &Plan, server: &Server) -> Server {
     let (queries, mut server) = (initial_rows::needed_queries(plan, server), server.clone());
     let mut program = plan::Program::new(server.name.clone(), server.program.command);
     (program.env, program.grace) = (server.program.env, plan::Duration::from_secs(TIMEOUT.as_secs()));
     (program.shared_folders, program.volumes) = (server.program.shared_folders, server.program.volumes);
-    let expand = |command: &mut Vec<String>, env: &mut IndexMap<String, String>| {
-        command.iter_mut().chain(env.values_mut()).for_each(|text| *text = plan.expand(text, &server.name));
-    };
-    expand(&mut program.command, &mut program.env);
+    (program.container, program.health) = (server.program.container, server.program.health);
+    // The queries for the first rows start the container again, and need its files.
+    program.container.iter_mut().for_each(|keys| keys.recreate = false);
+    let expand = |text: &mut String| *text = plan.expand(text, &server.name);
+    program.commands_mut().flatten().for_each(expand);
+    program.env.values_mut().for_each(expand);
     if let Some(ServerInit::Command { command, env }) = &mut server.init {
-        expand(command, env);
+        command.iter_mut().chain(env.values_mut()).for_each(expand);
     }
     (server.program, server.queries, server.checks) = (program, queries, IndexMap::new());
     server
@@ -75,7 +86,7 @@ fn alone(plan: &Plan, server: Server) -> Plan {
     plan
 }
 
-/// Writes the image to `data`, and returns the paths that were used.
+/// Writes the initial data to `data`, and returns the paths that were used.
 async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
     let programs = &run.state.programs;
     programs.servers.inputs.replace(Some(Default::default()));
@@ -103,11 +114,18 @@ async fn run_server(run: &RunContext, data: &Path) {
     if let Err(error) = node.with_client(run, TIMEOUT, |client| Box::pin(initialise(client))).await {
         fail(format!("failed in `init`: {error}")).await;
     }
-    if !node.stop(run, EventId::ROOT).await {
+    // A container whose process 1 ignores its stop signal is killed, as in Docker.
+    if !node.stop(run, EventId::ROOT).await && node.node.container.is_none() {
         fail(format!("did not shut down after `init`{}", node.quote_output())).await;
     }
     let (folder, name) = (node.node.folder(&run.state.programs).expect("the server has run"), node.data_folder());
-    if let Err(error) = folder.overlay.export_image(name, data) {
+    if node.node.container.is_some() {
+        if let Err(error) = Image::commit(&folder.overlay, data) {
+            fail(format!("could not store its files: {error}\nhelp: set XDG_CACHE_HOME to a folder with free space"))
+                .await;
+        }
+        crate::program::process::record_inputs(&run.state.programs, &node.node, folder);
+    } else if let Err(error) = folder.overlay.export_image(name, data) {
         let help = format!("help: let the server keep its data in the folder `{name}` of its working folder");
         fail(format!("left no data after `init`: {error}\n{help}")).await;
     }
@@ -150,7 +168,7 @@ async fn run_file(client: &Client, file: &str) -> Result<(), String> {
     }
     let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark")?;
     // The original keeps its place, so that it can include the files beside it.
-    let shown = match text.as_bytes() == bytes {
+    let shown = match text.as_bytes() == bytes && client.server.node.container.is_none() {
         true => file.to_owned(),
         false => client.write_temporary(&path.file_name().unwrap_or_default().to_string_lossy(), &text)?,
     };

@@ -1,4 +1,4 @@
-//! Stores the rows that the queries of flows return after `init` beside a server's image, so that flows can leave them out.
+//! Stores the rows that the queries of flows return after `init` beside a server's initial data, so that flows can leave them out.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,11 +25,14 @@ pub fn needed_queries(plan: &Plan, server: &Server) -> IndexMap<String, Query> {
         Query::Command(words) => Query::Command(words.iter().map(|word| plan.expand(word, &server.name)).collect()),
         other => other.clone(),
     };
-    let needed = server.queries.iter().filter(|(name, _)| server.init.is_some() && is_end(name));
+    let needed = server
+        .queries
+        .iter()
+        .filter(|(name, _)| (server.init.is_some() || server.program.container.is_some()) && is_end(name));
     needed.map(|(name, query)| (name.clone(), expand(query))).collect()
 }
 
-/// Starts the server again and runs its queries. The image `data` must be complete, because a query may change the server's files.
+/// Starts the server again and runs its queries. The initial data in `data` must be complete, because a query may change the server's files.
 pub async fn store(run: &RunContext, node: &Rc<ServerNode>, data: &Path) -> io::Result<()> {
     let mut rows = Rows::new();
     for (name, query) in node.server.queries.clone() {
@@ -43,7 +46,7 @@ pub async fn store(run: &RunContext, node: &Rc<ServerNode>, data: &Path) -> io::
     fs::write(data.with_file_name(FILE), serde_json::to_vec(&rows)?)
 }
 
-/// Reads the rows of the image `data`.
+/// Reads the rows of the initial data in `data`.
 pub fn load(data: &Path) -> Result<Rows, String> {
     let path = data.with_file_name(FILE);
     let rows = fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));

@@ -1,9 +1,9 @@
 //! Runs real servers, such as databases, as nodes.
 //!
-//! Before a run, [`prepare`] finds each server's installation and its *image*: the data folder after `init`. The servers
+//! Before a run, [`prepare`] finds each server's installation and its *initial data*: the data folder after `init`. The servers
 //! start before all other nodes. At the end, their queries become facts.
 
-// Servers are installed on the real machine, and their images are real files.
+// Servers are installed on the real machine, and their initial data are real files.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 pub(crate) mod checks;
@@ -18,10 +18,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use host::BoxFuture;
+use images::Container;
 use oracle::FreshRead;
 use plan::{Plan, Server};
 use processes::Input;
-use servers::{Image, Installation, presets};
+use servers::{InitialData, Installation, presets};
 use trace::EventId;
 
 use self::checks::Check;
@@ -39,7 +40,8 @@ pub struct Prepared {
     /// `None` without a preset.
     installation: Option<Installation>,
     /// `None` for a server that begins without data.
-    image: Option<Image>,
+    initial: Option<InitialData>,
+    container: Option<Container>,
     rows: initial_rows::Rows,
 }
 
@@ -49,22 +51,33 @@ pub(crate) struct Servers {
     nodes: RefCell<Vec<Rc<ServerNode>>>,
     /// The checks that have run.
     checks: RefCell<Vec<Check>>,
-    /// The paths that programs have used. `None` unless an image is being created.
+    /// The paths that programs have used. `None` unless initial data is being created.
     pub(super) inputs: RefCell<Option<Vec<Input>>>,
 }
 
-/// Finds the installation of each server of the plan, and creates its image unless the cache has it. Each image is created
+/// Finds the installation of each server of the plan, and creates its initial data unless the cache has it. The data is created
 /// in a simulation of its own, so this must be called outside one.
 ///
 /// # Errors
 /// The reason, and a line with `help:`.
 pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
     let prepare = |server: &Server| {
-        let installation = server.preset.map(|it| Installation::find(presets::product(it), server)).transpose()?;
-        let has_image = server.preset.is_some() || server.init.is_some();
-        let image = has_image.then(|| init::image(plan, server, installation.clone())).transpose()?;
-        let rows = image.as_ref().map(|image| initial_rows::load(&image.data)).transpose()?.unwrap_or_default();
-        Ok(Prepared { installation, image, rows })
+        let mut container = super::prepared::container_of(&server.program)?;
+        let find = |product| match &container {
+            Some(container) => Ok(Installation::in_image(product, container.image.clone())),
+            None => Installation::find(product, server),
+        };
+        let installation = server.preset.map(presets::product).map(find).transpose()?;
+        let has_data = server.preset.is_some() || server.init.is_some();
+        let initial =
+            has_data.then(|| init::initial_data(plan, server, installation.clone(), container.clone())).transpose()?;
+        let rows = initial.as_ref().map(|initial| initial_rows::load(&initial.data)).transpose()?.unwrap_or_default();
+        if let Some((container, InitialData { data, .. })) = container.as_mut().zip(initial.as_ref()) {
+            let unreadable =
+                |error| format!("cannot read {}: {error}\nhelp: remove its folder from the cache", data.display());
+            container.image = container.image.clone().with_commit(data).map_err(unreadable)?;
+        }
+        Ok(Prepared { installation, initial, container, rows })
     };
     let named = |server: &Server| {
         let subject = format!("server `{}`", server.name);

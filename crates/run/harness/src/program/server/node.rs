@@ -1,22 +1,22 @@
 //! Runs the processes of one server, and knows whether the latest is ready.
 
-use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::rc::{Rc, Weak};
 use std::time::Duration;
 
-use host::{BoxFuture, Host};
+use host::{BoxFuture, Host, Time};
 use plan::{Plan, Server, ServerReady};
 use processes::{Failure, Folder, Severity, describe_obstacles};
 use regex_lite::Regex;
 use servers::presets::{self, Preset};
-use servers::{Image, Transcript};
+use servers::{InitialData, Transcript};
 use trace::{EventId, EventKind, Name};
 use tracer::{Input, ListeningPort};
 
 use super::Prepared;
 use super::client::Client;
 use crate::program::node::{Node, Owner};
-use crate::program::process;
+use crate::program::{process, readiness};
 use crate::run_state::RunContext;
 
 /// The folder in which a server without a preset keeps the data of its `init`.
@@ -28,7 +28,7 @@ pub struct ServerNode {
     pub server: Server,
     pub preset: Option<Box<dyn Preset>>,
     pub node: Rc<Node>,
-    image: Option<Image>,
+    initial: Option<InitialData>,
     status: Rc<Status>,
     /// Whether an exit before the server is ready ends the run: at the start, and after all faults.
     must_become_ready: Cell<bool>,
@@ -37,13 +37,16 @@ pub struct ServerNode {
 enum Sign {
     Port(u16),
     Line(Regex),
+    /// The line, while the server listens on the port. An entry script first runs the server for local clients only.
+    LineAndPort(Regex, u16),
+    Health,
 }
 
 struct Status {
     sign: Sign,
     stop_signal: Input,
     process: RefCell<Process>,
-    has_been_ready: Cell<bool>,
+    node: OnceCell<Weak<Node>>,
 }
 
 /// The server's latest process.
@@ -51,6 +54,9 @@ struct Status {
 struct Process {
     host: Option<Host>,
     is_ready: bool,
+    is_listening: bool,
+    /// The time of the latest line of [`Sign::LineAndPort`]. The ports of a step are known only after its lines.
+    line_time: Option<Time>,
     transcript: Transcript,
 }
 
@@ -61,7 +67,9 @@ impl Status {
 
     fn become_ready(&self, host: &Host, cause: EventId) {
         self.process.borrow_mut().is_ready = true;
-        self.has_been_ready.set(true);
+        let node = self.node.get().and_then(Weak::upgrade).expect("the node is running");
+        // Entry scripts do not sync the files of a first start, which a real server has had for long when it loses power.
+        node.needs_sync.set(!node.has_been_ready.replace(true) && node.container.is_some());
         host.emit(cause, EventKind::ServerReady);
     }
 }
@@ -69,14 +77,22 @@ impl Status {
 impl Owner for Status {
     fn on_line(&self, host: &Host, cause: EventId, line: &str) {
         self.process.borrow_mut().transcript.add(line);
-        if !self.is_ready() && matches!(&self.sign, Sign::Line(pattern) if pattern.is_match(line)) {
-            self.become_ready(host, cause);
+        if !self.is_ready()
+            && matches!(&self.sign, Sign::Line(pattern) | Sign::LineAndPort(pattern, _) if pattern.is_match(line))
+        {
+            self.process.borrow_mut().line_time = Some(host.now());
+            if matches!(self.sign, Sign::Line(_)) || self.process.borrow().is_listening {
+                self.become_ready(host, cause);
+            }
         }
     }
 
     fn on_listening(&self, host: &Host, cause: EventId, ports: &[ListeningPort]) {
-        let is_sign = |it: &ListeningPort| it.is_reachable && matches!(self.sign, Sign::Port(port) if port == it.port);
-        if !self.is_ready() && ports.iter().any(is_sign) {
+        let (Sign::Port(port) | Sign::LineAndPort(_, port)) = self.sign else { return };
+        let is_listening = ports.iter().any(|it| it.is_reachable && it.port == port);
+        self.process.borrow_mut().is_listening = is_listening;
+        let has_line = matches!(self.sign, Sign::Port(_)) || self.process.borrow().line_time == Some(host.now());
+        if !self.is_ready() && is_listening && has_line {
             self.become_ready(host, cause);
         }
     }
@@ -87,26 +103,40 @@ impl Owner for Status {
 }
 
 impl ServerNode {
-    pub fn new(plan: &Plan, server: &Server, Prepared { installation, image, .. }: Prepared) -> ServerNode {
+    pub fn new(
+        plan: &Plan,
+        server: &Server,
+        Prepared { installation, initial, container, .. }: Prepared,
+    ) -> ServerNode {
         let preset = server.preset.zip(installation).map(|(preset, it)| presets::new(preset, server.clone(), it));
-        let line = |pattern: &str| Sign::Line(Regex::new(pattern).expect("a validated scenario has valid patterns"));
+        let regex = |pattern: &str| Regex::new(pattern).expect("a validated scenario has valid patterns");
         let sign = match (&server.ready, &preset) {
+            _ if !server.program.health.is_empty() => Sign::Health,
             (Some(ServerReady::Port(port)), _) => Sign::Port(*port),
-            (Some(ServerReady::Output(pattern)), _) => line(pattern),
-            (None, Some(preset)) => line(preset.ready()),
+            (Some(ServerReady::Output(pattern)), _) => Sign::Line(regex(pattern)),
+            (None, Some(preset)) if container.is_some() => Sign::LineAndPort(regex(preset.ready()), server.port),
+            (None, Some(preset)) => Sign::Line(regex(preset.ready())),
             (None, None) => Sign::Port(server.port),
         };
-        let stop_signal = preset.as_ref().map_or(Input::Terminate, |preset| preset.stop_signal());
-        let status =
-            Rc::new(Status { sign, stop_signal, process: RefCell::default(), has_been_ready: Cell::default() });
-        let mut program = server.program.clone();
-        program.command.iter_mut().chain(program.env.values_mut()).for_each(|it| *it = plan.expand(it, &server.name));
-        program.command.extend(preset.iter().flat_map(|preset| preset.command()));
-        let node = Rc::new(Node::owned(Name::new(&server.name), &program, status.clone()));
-        ServerNode { server: server.clone(), preset, node, image, status, must_become_ready: Cell::default() }
+        let stop_signal =
+            preset.as_ref().filter(|_| container.is_none()).map_or(Input::Terminate, |preset| preset.stop_signal());
+        let status = Rc::new(Status { sign, stop_signal, process: RefCell::default(), node: OnceCell::new() });
+        let (mut program, expand) =
+            (server.program.clone(), |text: &mut String| *text = plan.expand(text, &server.name));
+        program.commands_mut().flatten().for_each(expand);
+        program.env.values_mut().for_each(expand);
+        if container.is_some() {
+            program.command.extend(preset.iter().flat_map(|preset| preset.container_arguments()));
+            program.env.extend(presets::container_variables(server));
+        } else {
+            program.command.extend(preset.iter().flat_map(|preset| preset.command()));
+        }
+        let node = Rc::new(Node::owned(Name::new(&server.name), &program, status.clone()).with_container(container));
+        status.node.get_or_init(|| Rc::downgrade(&node));
+        ServerNode { server: server.clone(), preset, node, initial, status, must_become_ready: Cell::default() }
     }
 
-    /// The name of the folder that the image holds.
+    /// The name of the folder that the initial data holds.
     pub fn data_folder(&self) -> &'static str {
         if self.preset.is_some() { presets::DATA } else { PLAIN_DATA }
     }
@@ -114,7 +144,7 @@ impl ServerNode {
     pub fn add_to(self: &Rc<Self>, run: &RunContext) {
         let programs = &run.state.programs;
         programs.nodes.borrow_mut().insert(self.node.name, self.node.clone());
-        for (name, state) in self.image.iter().flat_map(|image| &image.inputs) {
+        for (name, state) in self.initial.iter().flat_map(|initial| &initial.inputs) {
             programs.log.borrow_mut().add_input(&self.server.name, name.clone(), state.clone());
         }
         let (this, task_run) = (self.clone(), run.clone());
@@ -132,12 +162,21 @@ impl ServerNode {
     async fn run_process(self: &Rc<Self>, host: &Host, run: &RunContext) -> Result<(), Failure> {
         self.node.on_started(host);
         run.state.programs.directory(run).set_ports(self.node.name, Vec::new());
+        while !readiness::may_start(run, &self.node) {
+            host.sleep(Duration::from_nanos(POLL_NS)).await;
+        }
         let is_first = !self.node.has_run();
         let folder = self.node.folder(&run.state.programs)?;
-        if is_first {
+        if is_first && self.node.container.is_none() {
             let created = self.create_data(host, run, folder).await;
             created
                 .map_err(|error| self.failure("not-ready", Severity::Error, format!("got no data folder: {error}")))?;
+        }
+        if matches!(self.status.sign, Sign::Health) {
+            let status = self.status.clone();
+            readiness::spawn_health_checks(host, run, &self.node, move |host| {
+                status.become_ready(host, host.started())
+            });
         }
         let (exit, exited) = process::execute(host, run, &self.node, folder).await.map_err(|(_, failure)| failure)?;
         if self.must_become_ready.get() && !self.status.is_ready() {
@@ -149,8 +188,8 @@ impl ServerNode {
     }
 
     async fn create_data(self: &Rc<Self>, host: &Host, run: &RunContext, folder: &Folder) -> Result<(), String> {
-        match (&self.image, &self.preset) {
-            (Some(Image { data, .. }), _) => (folder.overlay.import_image(data, self.data_folder()))
+        match (&self.initial, &self.preset) {
+            (Some(InitialData { data, .. }), _) => (folder.overlay.import_image(data, self.data_folder()))
                 .map_err(|error| format!("cannot copy {}: {error}", data.display())),
             (None, Some(preset)) => preset.create(&Client::new(host.clone(), run.clone(), self.clone())).await,
             (None, None) => Ok(()),
@@ -168,12 +207,19 @@ impl ServerNode {
 
     /// Waits until the server is ready. Otherwise the run ends, and this future with it.
     pub async fn wait_until_ready(&self, run: &RunContext, timeout: Duration) {
+        for other in super::nodes(run).iter().filter(|it| self.node.program.depends_on.contains(&it.server.name)) {
+            Box::pin(other.wait_until_ready(run, timeout)).await;
+        }
         let deadline = run.world.now_ns() + timeout.as_nanos() as u64;
         while !self.status.is_ready() {
             if run.world.now_ns() >= deadline {
                 let sign = match &self.status.sign {
                     Sign::Port(port) => format!("listen on port {port} of 0.0.0.0"),
                     Sign::Line(pattern) => format!("print a line that matches '{pattern}'"),
+                    Sign::LineAndPort(pattern, port) => {
+                        format!("listen on port {port} of 0.0.0.0 and print a line that matches '{pattern}'")
+                    }
+                    Sign::Health => format!("pass `health` ({})", self.node.health_error.borrow()),
                 };
                 let reason = format!("it did not {sign} within {} s", timeout.as_secs());
                 return self.end_run(run, self.not_ready(run, &reason)).await;
@@ -185,7 +231,7 @@ impl ServerNode {
 
     fn not_ready(&self, run: &RunContext, reason: &str) -> Failure {
         let details = describe_obstacles(&run.state.programs.log.borrow(), &self.server.name) + &self.quote_output();
-        match self.status.has_been_ready.get() {
+        match self.node.has_been_ready.get() {
             true => self.failure("not-recovered", Severity::Violation, format!("did not recover: {reason}{details}")),
             false => self.failure("not-ready", Severity::Error, format!("did not start: {reason}{details}")),
         }
@@ -221,7 +267,8 @@ impl ServerNode {
         let (client, result) = (Client::new(host.clone(), run.clone(), self.clone()), Rc::new(Cell::new(None)));
         let (task_host, task_result) = (host.clone(), result.clone());
         host.spawn("client", async move {
-            let timed_out = |_| Err(format!("it did not end within {} s{}", timeout.as_secs(), client.quote_output()));
+            let timed_out =
+                |_| Err(format!("it did not end within {} s{}", timeout.as_secs(), client.exec.quote_output()));
             task_result.set(Some(task_host.timeout(timeout, work(&client)).await.unwrap_or_else(timed_out)));
         });
         loop {
