@@ -72,7 +72,7 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
     if !plan.original.is_selected() {
         return Ok(None);
     }
-    if !tracer::IS_SUPPORTED {
+    if !tracer::IS_SUPPORTED || !cfg!(target_arch = "x86_64") {
         return Err("an original broker runs in simulated time only on x86-64 Linux\n\
                     help: leave out --original, or use a Linux container"
             .into());

@@ -6,8 +6,8 @@ use std::time::Duration;
 /// A reason why a program cannot be started or continued. A program that exits or crashes is not an error.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// This is not Linux on x86-64.
-    #[error("programs run in simulated time only on x86-64 Linux")]
+    /// This is not Linux on x86-64 or arm64.
+    #[error("programs run in simulated time only on Linux, on x86-64 or arm64")]
     Unsupported,
     /// No executable file has the command's name.
     #[error("the program `{0}` was not found")]

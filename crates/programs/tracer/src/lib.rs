@@ -11,23 +11,23 @@ mod container;
 mod device;
 mod error;
 mod file_server;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod linux;
 mod types;
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 mod unsupported;
 
 pub use container::{AttributeTable, Attributes, ContainerProcess};
 pub use device::{Device, Keep, Losses};
 pub use error::Error;
 pub use file_server::{FileRequest, FileResponse, FileServer};
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use linux::{Cache, Overlay, Program};
 pub use types::{
     Access, Action, CacheUsage, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output,
     SocketReport, SocketTimeouts, Step, Stream, Watcher,
 };
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+#[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 pub use unsupported::{Cache, Overlay, Program};
 
 /// The path at which a program sees [`Options::dir`].
@@ -37,5 +37,5 @@ pub const WORKING_DIRECTORY: &str = "/odradek-work";
 /// real folder's parent at the same distance.
 pub const NESTED_WORKING_DIRECTORY: &str = "/odradek-parents/_5/_4/_3/_2/_1/odradek-work";
 
-/// Whether this build can run programs, which needs Linux on x86-64.
-pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));
+/// Whether this build can run programs, which needs Linux on x86-64 or arm64.
+pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")));

@@ -10,9 +10,9 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::OFlags;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::LiveProgram;
+use super::arch::Sysno;
 use super::inject::checked;
 use super::layout::{CONTROL_FD, MAX_FDS, SCRATCH};
 use super::memory::words;

@@ -8,15 +8,13 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use syscalls::Sysno;
-
 use super::LiveProgram;
+use super::arch::{ELF_MACHINE, Sysno};
 use super::initial_stack::{InitialStack, Value};
 use super::inject::checked;
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, PAGE_SIZE};
 use super::overlay::errno;
 use super::thread::Id;
-use super::x86_64::ELF_MACHINE;
 
 /// The size of a program header, in bytes.
 const HEADER_SIZE: u64 = 56;

@@ -9,15 +9,14 @@ use std::os::fd::{AsRawFd, OwnedFd};
 use rustix::buffer::spare_capacity;
 use rustix::event::epoll::{self, Event, EventData, EventFlags};
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::LiveProgram;
+use super::arch::{Sysno, epoll_event};
 use super::descriptors::NO_WAIT;
 use super::inject::checked;
 use super::layout::{MAX_FDS, SCRATCH};
 use super::sys::tracee::Tracee;
 use super::thread::Id;
-use super::x86_64::epoll_event;
 
 /// An entry of an instance's interest list.
 #[derive(Clone, Copy, Serialize, Deserialize)]

@@ -2,8 +2,8 @@
 
 use libc::sock_filter;
 
+use super::arch::{AUDIT_ARCHITECTURE, call_number};
 use super::calls::table::{Filter, ROWS};
-use super::x86_64::AUDIT_ARCHITECTURE;
 
 /// Offsets in `struct seccomp_data`.
 const NUMBER: u32 = 0;
@@ -53,8 +53,8 @@ pub fn filter(has_simulated_user: bool, stops_at_code: bool) -> Vec<sock_filter>
             }
             Filter::Refuse => vec![finish(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32)],
         };
-        for name in row.names {
-            program.push(if_equal(name.id() as u32, 0, decision.len() as u8));
+        for number in row.names.iter().copied().filter_map(call_number) {
+            program.push(if_equal(number as u32, 0, decision.len() as u8));
             program.extend(&decision);
         }
     }

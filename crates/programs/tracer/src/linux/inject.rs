@@ -2,9 +2,8 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::LiveProgram;
+use super::arch::{Sysno, call_number};
 use super::layout::RETURN_STUB;
 use super::sys::wait::Stop;
 use super::thread::Id;
@@ -25,13 +24,13 @@ impl LiveProgram {
         self.inject_with_stub(id, RETURN_STUB, call, arguments)
     }
 
-    /// Like [`LiveProgram::inject`], with a copy of [`super::x86_64::STUB_CODE`] at another address.
+    /// Like [`LiveProgram::inject`], with a copy of [`super::arch::STUB_CODE`] at another address.
     pub(super) fn inject_with_stub(&mut self, id: Id, stub: u64, call: Sysno, arguments: &[u64]) -> io::Result<i64> {
         let thread = self.thread(id);
         thread.has_new_registers = true;
         let (tracee, mut registers) = (thread.tracee, thread.registers);
-        registers.set_call(call.id() as u64, std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0)));
-        registers.set_instruction_pointer(stub);
+        let number = call_number(call).expect("the processor has each injected call");
+        registers.inject_call(number, std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0)), stub);
 
         // A pending signal must wait until the thread has its own registers again.
         let mask = tracee.signal_mask()?;
@@ -47,6 +46,6 @@ impl LiveProgram {
             }
         }
         tracee.set_signal_mask(mask)?;
-        Ok(tracee.registers()?.arguments()[0] as i64)
+        Ok(tracee.registers()?.injected_result())
     }
 }

@@ -6,21 +6,20 @@
 use std::io;
 
 use rand::Rng;
-use syscalls::Sysno;
 
 use super::LiveProgram;
+use super::arch::{STUB_CODE, Sysno};
 use super::initial_stack::{InitialStack, Value};
 use super::inject::{checked, unexpected};
 use super::layout::{EXECUTABLE, HEAP, INTERPRETER, MAPPINGS, MEMORY_FD, SHARED, SHARED_SIZE, STACK_SIZE, STACK_TOP};
 use super::sys::wait::Stop;
 use super::thread::{AddressSpace, Id};
-use super::x86_64::{ARCH_SET_CPUID, STUB_CODE};
 
 type Range = std::ops::Range<u64>;
 
 /// The mappings of the file that has `address`, from the text of `/proc/PID/maps`. Those without a name hold the zeroed data of the
 /// file before them.
-fn mappings_of_file_at(maps: &str, address: u64) -> Vec<Range> {
+pub fn mappings_of_file_at(maps: &str, address: u64) -> Vec<Range> {
     let mut owner = "";
     let parse = |line| {
         let mut fields = str::splitn(line, 6, ' ');
@@ -51,10 +50,9 @@ impl LiveProgram {
         let path = self.overlay.tree().canonical(&std::fs::read_link(format!("/proc/{}/exe", tracee.0))?);
         self.report_opened(path, false);
         self.map_shared_memory(id)?;
-        // Not every processor can make `cpuid` fault. The program then sees the real one, with `rdrand`.
-        self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0])?;
 
         let mut stack = InitialStack::read(tracee, registers.stack_pointer())?;
+        self.prepare_processor(id, &mut stack, &maps)?;
         let executable = self.thread(id).attempt.executable.take();
         executable.iter().for_each(|executable| executable.restore_arguments(&mut stack));
         if let Some(executable) = executable.as_ref().filter(|_| self.identity.container().is_some()) {

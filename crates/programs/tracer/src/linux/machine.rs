@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use super::arch::MACHINE_NAME;
 use super::clock::SECOND;
 use super::credentials::{Identity, LAST_CAPABILITY};
 use super::memory::words;
-use super::x86_64::MACHINE_NAME;
 use crate::WORKING_DIRECTORY;
 
 pub const PROCESSORS: u32 = 2;

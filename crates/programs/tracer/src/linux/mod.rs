@@ -1,5 +1,6 @@
-//! Runs programs on x86-64 Linux.
+//! Runs programs on Linux.
 
+mod arch;
 mod cache;
 mod calls;
 mod checkpoint;
@@ -20,6 +21,7 @@ mod memory;
 mod network;
 mod overlay;
 mod program;
+mod random_instructions;
 mod scheduler;
 mod shared_fd;
 mod slack;
@@ -29,7 +31,6 @@ mod sys;
 mod thread;
 mod vdso;
 mod watchdog;
-mod x86_64;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -71,7 +72,7 @@ pub struct LiveProgram {
     schedule: ChaCha8Rng,
     /// The source of the program's random bytes.
     random: ChaCha8Rng,
-    /// Whether `rdrand` and `rdseed` are replaced, because `cpuid` cannot hide them.
+    /// Whether the processor's instructions for random numbers are replaced, because they cannot be hidden.
     replaces_random: bool,
     unseeded_files: Vec<PathBuf>,
     futex_waits: u64,

@@ -50,9 +50,9 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use rand::RngExt;
 use rustix::event::PollFd;
-use syscalls::Sysno;
 
 use super::LiveProgram;
+use super::arch::{Emulated, Sysno, faulting, random_instructions};
 use super::calls::{Call, Response};
 use super::clock::{UPTIME_NS, call_time};
 use super::descriptors::poll_now;
@@ -60,8 +60,6 @@ use super::inject::unexpected;
 use super::spin::Probe;
 use super::sys::wait::Stop;
 use super::thread::{Attempt, Id, State, Thread, Wait};
-use super::x86_64::faulting;
-use super::x86_64::instructions::Instruction;
 use crate::{Next, Watcher};
 
 /// The simulated time after which a busy program returns control, so that it does not run far ahead of its peers.
@@ -201,10 +199,11 @@ impl LiveProgram {
                     return Ok(());
                 }
                 Stop::Signal(libc::SIGSTOP) => probes = true,
-                Stop::Signal(libc::SIGSEGV) if self.replaces_random && self.emulate_random_instruction(id)? => {}
+                Stop::Signal(random_instructions::SIGNAL)
+                    if self.replaces_random && self.emulate_random_instruction(id)? => {}
                 Stop::Signal(libc::SIGSEGV) => match self.emulate_instruction(id)? {
-                    Some(Instruction::Cpuid) => {}
-                    Some(Instruction::Rdtsc | Instruction::Rdtscp) => {
+                    Some(Emulated::ProcessorQuery) => {}
+                    Some(Emulated::ClockReading) => {
                         *calls += 1;
                         return Ok(());
                     }

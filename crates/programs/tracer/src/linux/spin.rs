@@ -10,11 +10,11 @@ use std::io;
 use rand::RngExt;
 
 use super::LiveProgram;
+use super::arch::shows_stepping;
 use super::clock::call_time;
 use super::sys::tracee::Tracee;
 use super::sys::wait::Stop;
 use super::thread::Id;
-use super::x86_64::shows_stepping;
 
 /// The number of instructions within which a cycle is found.
 const MAX_STEPS: usize = 2000;
@@ -26,8 +26,8 @@ const PIECE: u64 = 256;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct State {
     /// The general registers, of which the first is the instruction pointer.
-    general: [u64; 19],
-    vector: [u8; 512],
+    general: Vec<u64>,
+    vector: Vec<u8>,
 }
 
 /// The result of stepping through a thread's instructions.
@@ -46,7 +46,7 @@ fn state_of(tracee: Tracee) -> io::Result<State> {
 
 /// The memory that the registers of a cycle point to, which shows a counter that never enters a register.
 fn memory_near(tracee: Tracee, cycle: &[State]) -> Vec<Option<[u8; PIECE as usize]>> {
-    let values = cycle.iter().flat_map(|state| state.general);
+    let values = cycle.iter().flat_map(|state| state.general.iter().copied());
     let pieces: BTreeSet<u64> =
         values.flat_map(|it| [it.saturating_sub(PIECE), it, it.saturating_add(PIECE)]).map(|it| it / PIECE).collect();
     pieces.into_iter().map(|piece| tracee.read(piece * PIECE).ok()).collect()
@@ -118,7 +118,7 @@ impl LiveProgram {
         }
         tracee.step()?;
         match self.wait(id)? {
-            // A breakpoint of the program has the code SI_KERNEL.
+            // A breakpoint of the program has another code.
             Stop::Signal(libc::SIGTRAP) if i32::from(tracee.signal_info()?[8]) == libc::TRAP_TRACE => {
                 *state = state_of(tracee)?;
                 Ok(None)

@@ -16,8 +16,8 @@ use rand_chacha::ChaCha8Rng;
 use rustix::fs::{Access, MemfdFlags, fstat, memfd_create};
 use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
 use rustix::pipe::{PipeFlags, pipe_with};
-use syscalls::Sysno;
 
+use super::arch::{STUB_CODE, Sysno, check_machine, random_instructions};
 use super::calls::shared_memory::Segments;
 use super::calls::unix_sockets::UnixSockets;
 use super::clock::SimulatedClock;
@@ -33,8 +33,6 @@ use super::sys::spawn::{Child, FailedStep, spawn};
 use super::sys::wait::{Group, Stop};
 use super::thread::{FIRST_ID, INIT_ID, Process, Thread};
 use super::watchdog::Watchdog;
-use super::x86_64::STUB_CODE;
-use super::x86_64::faulting::can_cpuid_fault;
 use super::{LiveProgram, filter, vdso};
 use crate::{Error, Exit, Options, Stream};
 
@@ -77,13 +75,14 @@ impl LiveProgram {
     }
 
     fn fork(path: &Path, options: &Options, overlay: &Overlay, identity: &Identity) -> io::Result<LiveProgram> {
+        check_machine()?;
         let memory = shared_memory()?;
         let page = SharedPage::map(memory.as_fd(), CLOCK_PAGE - SHARED)?;
         let (control, their_control) = socketpair(AddressFamily::UNIX, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
         let (stdin, stdout, stderr) =
             (File::open("/dev/null")?, pipe_with(PipeFlags::CLOEXEC)?, pipe_with(PipeFlags::CLOEXEC)?);
         let variables = options.env.iter().map(|(name, value)| [name.as_bytes(), value.as_bytes()].join(&b'='));
-        let replaces_random = !can_cpuid_fault();
+        let replaces_random = random_instructions::need_replacing();
         let child = Child {
             path: CString::new(path.as_os_str().as_bytes())?,
             arguments: options.command.iter().map(|word| CString::new(word.as_bytes())).collect::<Result<_, _>>()?,

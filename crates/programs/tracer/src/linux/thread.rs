@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use rustix::event::PollFlags;
 use serde::{Deserialize, Serialize};
 
+use super::arch::Registers;
 use super::calls::durability::OpenFile;
 use super::calls::signals::Origin;
 use super::calls::timers::{SignalTimer, Timer};
@@ -18,7 +19,6 @@ use super::overlay::Listed;
 use super::shared_fd::SharedFd;
 use super::slack::TimerSlack;
 use super::sys::tracee::Tracee;
-use super::x86_64::Registers;
 use crate::Exit;
 
 /// The id that the program sees for a thread. A process has the id of its first thread.

@@ -2,8 +2,8 @@
 //!
 //! The library has one segment in which offsets equal addresses, as Go's loader requires.
 
-use super::x86_64::ELF_MACHINE;
-use super::x86_64::vdso_code::{CODE, FUNCTION_SIZE, FUNCTIONS};
+use super::arch::ELF_MACHINE;
+use super::arch::vdso_code::{CODE, FUNCTION_SIZE, FUNCTIONS, VERSION};
 
 const DYNAMIC: u64 = 0x100;
 const HASH: u64 = 0x200;
@@ -14,7 +14,7 @@ const STRINGS: u64 = 0x380;
 pub const TEXT: u64 = 0x400;
 const SYMBOL_SIZE: u64 = 24;
 /// The library's name and the version of its symbols, each with its ELF hash.
-const NAMES: [(&str, u64); 2] = [("linux-vdso.so.1", 0x0dee_bfa1), ("LINUX_2.6", 0x03ae_75f6)];
+const NAMES: [(&str, u64); 2] = [("linux-vdso.so.1", 0x0dee_bfa1), VERSION];
 
 /// Appends little-endian fields, each given as its value and its size in bytes.
 fn put(image: &mut Vec<u8>, fields: &[(u64, usize)]) {

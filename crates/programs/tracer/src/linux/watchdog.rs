@@ -10,14 +10,13 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use syscalls::Sysno;
-
+use super::arch::call_name;
 use super::sys::tracee::Tracee;
 use super::sys::wait::kill_group;
 use crate::Error;
 
 const INTERVAL: Duration = Duration::from_millis(200);
-/// The unit of the times in `/proc/PID/stat`, which is fixed on x86-64.
+/// The unit of the times in `/proc/PID/stat`, which is fixed on both processors.
 const TICK: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
@@ -120,7 +119,7 @@ impl Observation {
         let (is_asleep, cpu_time) = parse_stat(&read("stat")?)?;
         self.asleep = if is_asleep { self.asleep + INTERVAL } else { Duration::ZERO };
         if self.asleep >= limit {
-            let call = read("syscall").and_then(|text| Sysno::new(text.split(' ').next()?.parse().ok()?));
+            let call = read("syscall").and_then(|text| call_name(text.split(' ').next()?.parse().ok()?));
             return Some(Error::Blocked(call.map_or("unknown", |call| call.name()).to_owned()));
         }
         (cpu_time.saturating_sub(*self.first_cpu_time.get_or_insert(cpu_time)) >= limit).then_some(Error::Spins(limit))

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
-#include <immintrin.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <net/if.h>
@@ -36,6 +35,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "processor.h"
 
 /* Prints an expression with its value, or with the error if that is -1. */
 #define SHOW(expression) (errno = 0, show(#expression, (long)(expression)))
@@ -492,7 +493,10 @@ static void user(void) {
     puts(getpwuid(getuid())->pw_name);
 }
 
-__attribute__((target("rdrnd"))) static void processor_random(void) {
+#ifdef __x86_64__
+__attribute__((target("rdrnd")))
+#endif
+static void processor_random(void) {
     unsigned short small;
     unsigned medium;
     unsigned long long large;

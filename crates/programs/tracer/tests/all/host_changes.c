@@ -12,6 +12,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "processor.h"
+
 int main(int count, char **words) {
     char text[64] = "";
     struct stat status;

@@ -23,7 +23,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include <x86intrin.h>
+
+#include "processor.h"
 
 static long milliseconds(clockid_t clock) {
     struct timespec time;

@@ -21,7 +21,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <xmmintrin.h>
+
+#include "processor.h"
 
 #define SHOW(expression) (errno = 0, show(#expression, (long)(expression)))
 

@@ -34,6 +34,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "processor.h"
+
 /* The headers may be older than these calls. */
 #ifndef SYS_fchmodat2
 #define SYS_fchmodat2 452
@@ -217,6 +219,26 @@ static void names(void) {
     CALL(SYS_chdir, "f"), SHOW(access("j", F_OK));
 }
 
+static void count(int signal) { ++*text; }
+
+static void named_pipes(void) {
+    struct stat status;
+    CALL(SYS_mknod, "first", S_IFIFO | 0600), CALL(SYS_mknodat, AT_FDCWD, "pipe", S_IFIFO | 0666), SHOW(mkfifo("pipe", 0600));
+    SHOW(stat("pipe", &status)), SHOW(S_ISFIFO(status.st_mode)), SHOW(open("pipe", O_WRONLY | O_NONBLOCK));
+    /* Either end may come first, and a writer may leave without a byte. */
+    for (int round = 0; round < 4; round++) {
+        int child = fork();
+        if (!child) usleep(round % 2 * 50000), _exit(write(open("pipe", O_WRONLY | O_CREAT | O_TRUNC, 0600), "ab", round / 2 * 2));
+        usleep(25000);
+        int reader = open("pipe", O_RDONLY);
+        SHOW(fcntl(reader, F_GETFL) & O_NONBLOCK), SHOW(read(reader, text, 9)), SHOW(read(reader, text, 9));
+        SHOW(status_of(child)), close(reader);
+    }
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = count}, 0), ualarm(50000, 50000);
+    int interrupted = open("pipe", O_RDONLY) == -1 && errno == EINTR;
+    ualarm(0, 0), SHOW(interrupted), SHOW(open("pipe", O_WRONLY | O_NONBLOCK));
+}
+
 static void attributes(void) {
     struct stat status;
     struct statx extended;
@@ -281,8 +303,6 @@ static void processes(void) {
     CALL(SYS_setpgid, 0, 0), SHOW(syscall(SYS_getpgrp) == getpid()), SHOW(syscall(SYS_getpgid, 0) == getpid());
 }
 
-static void count(int signal) { ++*text; }
-
 static void signals(void) {
     uint64_t set = 1 << (SIGUSR1 - 1), pending, none = 0, action[4];
     /* Each handler ends with SYS_rt_sigreturn. */
@@ -325,6 +345,7 @@ static void users(void) {
     CALL(SYS_setgid, group), CALL(SYS_setregid, -1, group), CALL(SYS_setresgid, group, -1, -1), SHOW(syscall(SYS_setfsgid, group) == group);
     MAKE(SYS_getgroups), SHOW(syscall(SYS_setgroups, 0, 0L) == -1 || !user);
     CALL(SYS_capget, &(struct __user_cap_header_struct){_LINUX_CAPABILITY_VERSION_3}, text);
+    CALL(SYS_capset, &(struct __user_cap_header_struct){_LINUX_CAPABILITY_VERSION_3}, text);
 }
 
 /* Linux has these calls, so only the traced program runs this function. Prints the time that they take, in microseconds. */
@@ -346,6 +367,6 @@ int main(int count, char **arguments) {
     setbuf(stdout, 0);
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(memory) CASE(futexes) CASE(descriptors) CASE(polls) CASE(sockets) CASE(files) CASE(names) CASE(attributes) CASE(clocks)
-    CASE(timers) CASE(processes) CASE(signals) CASE(identity) CASE(users) CASE(absent)
+    CASE(timers) CASE(processes) CASE(signals) CASE(identity) CASE(users) CASE(named_pipes) CASE(absent)
     return 9;
 }

@@ -8,7 +8,7 @@ use tracer::Program;
 use crate::comparison::{STARTS, assert_same_as_native, trace};
 use crate::harness::compile;
 
-fn executable() -> &'static Path {
+pub fn executable() -> &'static Path {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
     PATH.get_or_init(|| compile("table").canonicalize().unwrap())
 }
@@ -18,6 +18,7 @@ const REFUSED: &[(&str, &str)] = &[
     ("memory", "the state of a call of mlockall"),
     ("descriptors", "a descriptor of anon_inode:inotify"),
     ("names", "a removed file that is still in use"),
+    ("named_pipes", "an open named pipe"),
     ("attributes", "the state of a call of setxattr"),
 ];
 
@@ -41,7 +42,7 @@ fn calls_on_descriptors_have_the_results_of_linux() {
 
 #[test]
 fn calls_on_files_have_the_results_of_linux() {
-    assert_as_on_linux(&["files", "names", "attributes"]);
+    assert_as_on_linux(&["files", "names", "attributes", "named_pipes"]);
 }
 
 #[test]

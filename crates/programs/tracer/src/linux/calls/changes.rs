@@ -3,12 +3,11 @@
 use std::io;
 use std::path::PathBuf;
 
-use syscalls::Sysno;
-
 use super::operands::Effect;
 use super::paths::Passed;
 use super::{Call, Response, SUCCESS};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::overlay::{Content, Entry, Kind, Tree, errno, is_virtual, reversed_names};
 
 /// A copy that is removed again if its call fails.

@@ -4,8 +4,6 @@ use std::fs::Metadata;
 use std::io;
 use std::path::PathBuf;
 
-use syscalls::Sysno::*;
-
 use super::credentials::use_option;
 use super::durability::descriptor_path;
 use super::operands::{Effect, operands};
@@ -13,6 +11,7 @@ use super::paths::{Passed, or_failure};
 use super::{Call, Response, SUCCESS, failure};
 use crate::Attributes;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::credentials::{Capability, Credentials};
 use crate::linux::overlay::{Entry, Kind, REAL_MODE, errno};
 use crate::linux::thread::Id;

@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno::*;
-
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::credentials::{Capability, Credentials, IdKind, LAST_CAPABILITY};
 use crate::linux::thread::Id;
 

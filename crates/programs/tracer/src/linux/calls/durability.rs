@@ -6,11 +6,11 @@ use std::io;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno::*;
 
 use super::transfer::Buffers;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::clock::UPTIME_NS;
 use crate::linux::disk::{Disk, Mapping, Number};
 use crate::linux::inject::checked;

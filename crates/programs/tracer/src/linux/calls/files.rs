@@ -4,11 +4,10 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use syscalls::Sysno;
-
 use super::operands::{Operand, operands};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::Descriptor;
 use crate::linux::layout::{MAX_FDS, SCRATCH};
 use crate::linux::machine::{self, Replacement};

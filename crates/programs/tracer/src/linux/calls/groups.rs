@@ -1,10 +1,9 @@
 //! Simulates process groups and sessions. In the kernel all processes stay in one group, so that they can be killed
 //! together.
 
-use syscalls::Sysno;
-
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::thread::{INIT_ID, Id};
 
 impl LiveProgram {

@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno::*;
-
 use super::{Call, Response, SUCCESS};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::machine::{self, PROCESSORS};
 
 /// The option of `prctl` that returns the auxiliary vector.

@@ -4,12 +4,11 @@ use std::fs::Metadata;
 use std::io;
 use std::path::Path;
 
-use syscalls::Sysno::{creat, link, linkat, truncate, utime, utimensat, utimes};
-
 use super::Call;
 use super::operands::Effect;
 use super::paths::Passed;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::{creat, link, linkat, truncate, utime, utimensat, utimes};
 use crate::linux::clock::SECOND;
 use crate::linux::disk::{Change, Number, Retained};
 use crate::linux::overlay::{Entry, Kind};

@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::layout::{MAX_FDS, SCRATCH, STACK_SIZE};
 use crate::linux::memory::words;
 

@@ -4,11 +4,10 @@ use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
-use syscalls::Sysno;
-
 use super::{Call, Response};
 use crate::Access;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::inject::checked;
 use crate::linux::memory::words;
 use crate::linux::overlay::{DEVICES, Kind, Listed, errno};

@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::{Call, Response};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::thread::{State, Wait};
 
 /// The second argument with which a call that may wait for a lock fails instead.

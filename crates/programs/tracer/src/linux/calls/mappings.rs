@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::{MAP_32BIT, Sysno};
 use crate::linux::layout::{HEAP, MAPPINGS, PAGE_SIZE};
 use crate::linux::thread::Id;
 
@@ -30,7 +29,7 @@ impl LiveProgram {
             return Ok(super::failure(libc::EOPNOTSUPP));
         }
         self.before_mapping(call)?;
-        if call.int(3) & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE | libc::MAP_32BIT) != 0 {
+        if call.int(3) & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE | MAP_32BIT) != 0 {
             return Ok(Response::Execute);
         }
         let hint = hint - hint % PAGE_SIZE;

@@ -40,11 +40,11 @@ mod wait_all;
 
 use std::io;
 
-use syscalls::Sysno::{self, *};
-
 use self::paths::or_failure;
 use self::table::{Checkpoint, Row, Time};
 use super::LiveProgram;
+use super::arch::Sysno::{self, *};
+use super::arch::call_name;
 use super::credentials::Identity;
 use super::descriptors::Descriptor;
 use super::sys::tracee::Tracee;
@@ -71,7 +71,7 @@ impl Call {
             thread: id,
             tracee: thread.tracee,
             number: registers.call_number(),
-            name: Sysno::new(registers.call_number() as usize),
+            name: call_name(registers.call_number()),
             arguments: registers.arguments(),
             is_retry: thread.attempt.is_retry,
         }

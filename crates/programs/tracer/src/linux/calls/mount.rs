@@ -4,12 +4,11 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use syscalls::Sysno::*;
-
 use super::locks::{is_locking, without_waiting};
 use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::overlay::Mount;
 use crate::linux::thread::Wait;
 use crate::{FileRequest, FileResponse};

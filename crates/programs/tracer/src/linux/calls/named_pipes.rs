@@ -8,12 +8,12 @@ use std::path::Path;
 use rustix::event::PollFlags;
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, SpliceFlags, pipe_with, tee};
-use syscalls::Sysno;
 
 use super::operands::operands;
 use super::paths::Passed;
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::ready_events;
 use crate::linux::inject::checked;
 use crate::linux::overlay::{Entry, Kind};

@@ -9,11 +9,11 @@ use std::os::fd::OwnedFd;
 use rustix::event::PollFlags;
 use rustix::fs::fstat;
 use rustix::net::{SendFlags, send};
-use syscalls::Sysno::*;
 
 use super::transfer::Buffers;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::descriptors::ready_events;
 use crate::linux::layout::SCRATCH;
 

@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 
 const F_SETOWN_EX: i32 = 15;
 const F_GETOWN_EX: i32 = 16;

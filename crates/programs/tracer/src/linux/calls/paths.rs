@@ -7,11 +7,10 @@ use std::io;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
-use syscalls::Sysno::*;
-
 use super::operands::{Effect, Operand, operands};
 use super::status::reads_status;
 use super::{Call, Response, SUCCESS, failure};
+use crate::linux::arch::Sysno::*;
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
 use crate::linux::overlay::{Caller, Entry, Kind, errno, starts_at_parent};

@@ -3,17 +3,16 @@
 use std::io;
 
 use rustix::event::{PollFd, PollFlags};
-use syscalls::Sysno;
 
 use super::paths::or_failure;
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::{Sysno, epoll_event};
 use crate::linux::descriptors::{Descriptor, poll_now};
 use crate::linux::layout::MAX_FDS;
 use crate::linux::memory::Fraction;
 use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
-use crate::linux::x86_64::epoll_event;
 
 /// The events that `select` tests for each of its three sets, and those that make it report a descriptor.
 const SELECT_EVENTS: [(PollFlags, PollFlags); 3] = [

@@ -3,12 +3,11 @@
 
 use std::io;
 
-use syscalls::Sysno::*;
-
 use super::operands::{Effect, operands};
 use super::status::FileStatus;
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::credentials::Ids;
 use crate::linux::layout::{MAPPINGS, STACK_TOP};
 use crate::linux::machine::{self, Replacement};

@@ -2,18 +2,16 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::futex::Scope;
 use super::operands::operands;
 use super::{Call, Response, SUCCESS, failure};
 use crate::Exit;
 use crate::linux::LiveProgram;
+use crate::linux::arch::{Sysno, clone_arguments};
 use crate::linux::executable::Executable;
 use crate::linux::inject::unexpected;
 use crate::linux::sys::wait::Stop;
 use crate::linux::thread::{INIT_ID, Id, Process, State, Thread, Wait};
-use crate::linux::x86_64::clone_arguments;
 
 impl LiveProgram {
     pub(super) fn create_thread(&mut self, call: Call) -> io::Result<Response> {
@@ -66,7 +64,8 @@ impl LiveProgram {
         let tracee = self.thread(parent).tracee;
         tracee.resume_until_return()?;
         match self.wait(parent)? {
-            Stop::CallReturned => self.thread(parent).registers = tracee.registers()?,
+            // The thread keeps its registers from the start of the call, because arm64 shows a false x7 at this stop.
+            Stop::CallReturned => {}
             other => return Err(unexpected(other)),
         }
         self.thread(parent).complete(child.into());

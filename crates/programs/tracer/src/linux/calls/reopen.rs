@@ -7,10 +7,10 @@ use std::os::fd::AsRawFd;
 use std::path::Path;
 
 use rustix::fs::{Mode, OFlags};
-use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::inject::checked;
 use crate::linux::overlay::{Content, Kind};
 
@@ -84,7 +84,9 @@ impl LiveProgram {
             let mut run = |name, arguments: &[u64]| self.inject(call.thread, name, arguments);
             let flags = checked(run(Sysno::fcntl, &[fd, libc::F_GETFL as u64])?)?;
             // If the copy has been removed or made unreadable since, the descriptor keeps the original's content.
-            let Ok(new) = u64::try_from(run(Sysno::open, &[path, flags as u64])?) else { continue };
+            let Ok(new) = u64::try_from(run(Sysno::openat, &[libc::AT_FDCWD as u64, path, flags as u64])?) else {
+                continue;
+            };
             let offset = run(Sysno::lseek, &[fd, 0, libc::SEEK_CUR as u64])?;
             run(Sysno::lseek, &[new, offset as u64, libc::SEEK_SET as u64])?;
             let closes_on_exec = run(Sysno::fcntl, &[fd, libc::F_GETFD as u64])? != 0;

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::io;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::inject::checked;
 use crate::linux::layout::{MEMORY_FD, PAGE_SIZE, SHARED_SIZE};
 use crate::linux::memory::words;

@@ -5,11 +5,11 @@
 use std::io;
 
 use rustix::event::PollFlags;
-use syscalls::Sysno;
 
 use super::signals::pending_signals;
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::inject::checked;
 use crate::linux::layout::SCRATCH;

@@ -5,10 +5,10 @@
 use std::io;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno::{self, *};
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::{self, *};
 use crate::linux::layout::SCRATCH;
 use crate::linux::memory::{Fraction, words};
 use crate::linux::sys::tracee::{SignalInfo, Tracee};

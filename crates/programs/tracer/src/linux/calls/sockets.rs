@@ -5,10 +5,10 @@ use std::net::SocketAddrV4;
 
 use rustix::event::PollFlags;
 use rustix::net::{RecvFlags, recv};
-use syscalls::Sysno;
 
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::network::{Family, Kind, NAME_SERVER, SocketState};

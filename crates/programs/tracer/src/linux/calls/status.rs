@@ -6,17 +6,17 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use rustix::fs::{major, makedev, minor};
-use syscalls::Sysno::{fstat, lstat, newfstatat, stat, statx};
 
 use super::durability::descriptor_path;
 use super::{Call, Response, SUCCESS};
 use crate::Attributes;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::{fstat, lstat, newfstatat, stat, statx};
+use crate::linux::arch::encode_status;
 use crate::linux::clock::SECOND;
 use crate::linux::disk::{Number, Times};
 use crate::linux::layout::PAGE_SIZE;
 use crate::linux::memory::{halves, words};
-use crate::linux::x86_64::encode_status;
 
 /// The major number of the simulated devices, from the range that Linux reserves for local use. The minor number is 0
 /// for the disk, and 1 for `/dev/shm`: MariaDB never syncs a log that is on the same device as that folder.

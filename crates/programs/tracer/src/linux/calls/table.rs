@@ -4,13 +4,12 @@
 use std::io;
 use std::sync::LazyLock;
 
-use syscalls::Sysno::{self, *};
-
 use self::Checkpoint::{ForbiddenIf, Saved, Stateless};
 use super::operands::Effect::{Change, Create, Move, Read, Remove, Truncate, Watch};
 use super::operands::{Operand, opening};
 use super::{Call, Response, SUCCESS, unsaved};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::{self, *};
 use crate::linux::overlay::LastLink::{Follow, Inspect, Keep};
 
 type Handler = fn(&mut LiveProgram, Call) -> io::Result<Response>;

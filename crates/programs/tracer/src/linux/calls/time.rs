@@ -2,10 +2,9 @@
 
 use std::io;
 
-use syscalls::Sysno;
-
 use super::{Call, Response};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::clock::SECOND;
 use crate::linux::memory::Fraction;
 use crate::linux::thread::Wait;

@@ -4,11 +4,11 @@ use std::io;
 
 use rustix::event::PollFlags;
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::signals::{FIRST_REAL_TIME_SIGNAL, Origin};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::clock::SECOND;
 use crate::linux::descriptors::{Descriptor, ready_events};
 use crate::linux::memory::Fraction;

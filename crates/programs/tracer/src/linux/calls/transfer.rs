@@ -7,11 +7,11 @@ use std::os::unix::fs::FileExt;
 
 use rand::Rng;
 use rustix::event::PollFlags;
-use syscalls::Sysno;
 
 use super::durability::descriptor_path;
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::network::{Kind, SocketState, Writability};
 use crate::linux::shared_fd::SharedFd;

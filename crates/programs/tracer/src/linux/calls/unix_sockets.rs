@@ -16,7 +16,6 @@ use rustix::event::PollFlags;
 use rustix::fs::{AtFlags, Mode, OFlags};
 use rustix::io::Errno;
 use rustix::net::{self, AddressFamily, SendFlags, SocketAddrUnix, SocketFlags, SocketType};
-use syscalls::Sysno::{self, *};
 
 use super::durability::descriptor_path;
 use super::operands::{Effect, Operand};
@@ -25,14 +24,16 @@ use super::transfer::{Buffers, may_wait};
 use super::{Call, Response, SUCCESS};
 use crate::Output;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::{self, *};
 use crate::linux::descriptors::{Descriptor, is_blocking, ready_events};
 use crate::linux::layout::SCRATCH;
 use crate::linux::overlay::{LastLink, errno};
 use crate::linux::shared_fd::SharedFd;
 use crate::linux::thread::Wait;
 
-/// The sockets of optional daemons. The C library tries the first for each lookup, and libuuid the second for each UUID.
-const OPTIONAL_DAEMONS: [&[u8]; 2] = [b"/nscd/socket", b"/uuidd/request"];
+/// The sockets of optional daemons. The C library tries the first for each lookup, libuuid the second for each UUID, and
+/// servers in Go the third at their start.
+const OPTIONAL_DAEMONS: [&[u8]; 3] = [b"/nscd/socket", b"/uuidd/request", b"/systemd/journal/socket"];
 const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 const MAX_ADDRESS: usize = size_of::<libc::sockaddr_un>();
 /// The time between attempts to reach a socket whose queue is full, for which the kernel has no event.

@@ -1,13 +1,11 @@
 //! Recognises the calls that leave state in the kernel which a checkpoint can neither read nor notice.
 
-use syscalls::Sysno;
-
 use super::Call;
 use super::files::ATTRIBUTE_REQUESTS;
 use crate::linux::LiveProgram;
+use crate::linux::arch::{ARCH_CODES_WITH_STATE, Sysno, clone_arguments};
 use crate::linux::checkpoint::THREAD_FLAGS;
 use crate::linux::descriptors::Descriptor;
-use crate::linux::x86_64::{ARCH_CODES_WITH_STATE, clone_arguments};
 
 const F_SETSIG: i32 = 10;
 /// The options of `prctl` that only read, that the tracer simulates, or whose state is saved or changes no result.

@@ -4,10 +4,9 @@
 
 use std::io;
 
-use syscalls::Sysno::*;
-
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno::*;
 use crate::linux::machine::USER_ID;
 
 /// The id with which a call leaves a user or a group as it is.

@@ -7,11 +7,11 @@ use std::os::fd::OwnedFd;
 use rustix::event::PollFlags;
 use rustix::net::SocketType;
 use rustix::net::sockopt::socket_type;
-use syscalls::Sysno;
 
 use super::transfer::{Buffers, may_wait, message_flags};
 use super::{Call, Response};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::descriptors::{Descriptor, ready_events};
 
 /// The offsets of `msg_namelen`, `msg_controllen` and `msg_flags` in a `msghdr`.

@@ -5,12 +5,12 @@ use std::io;
 use std::os::fd::AsFd;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::open_files::OpenFiles;
 use super::remote::Remote;
 use super::{number_after, refuse};
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::epoll::{Interest, data_of, take_events};
 use crate::linux::layout::MAX_FDS;
 use crate::linux::memory::words;

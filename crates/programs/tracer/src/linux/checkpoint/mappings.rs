@@ -8,13 +8,13 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileExt, MetadataExt};
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::memory_files::{MemoryFiles, is_anonymous, memfd_name};
 use super::pages::{PageWriter, Pages};
 use super::refuse;
 use super::remote::Remote;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::inject::checked;
 use crate::linux::layout::{MAPPINGS, MEMORY_FD, PAGE_SIZE, SCRATCH, SHARED, SHARED_SIZE};
 use crate::linux::memory::parse_words;

@@ -28,7 +28,6 @@ use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use self::descriptors::SavedDescriptor;
 use self::mappings::Mapping;
@@ -39,12 +38,13 @@ use self::processes::SavedProcess;
 use self::remote::Remote;
 use self::threads::SavedThread;
 use super::LiveProgram;
+use super::arch::faulting;
 use super::credentials::Identity;
 use super::layout::MEMORY_FD;
 use super::overlay::{Overlay, SavedTree};
 use super::sys::tracee::Tracee;
 use super::thread::{Id, Process, Thread};
-use super::x86_64::faulting;
+use crate::linux::arch::Sysno;
 
 /// The flags of `clone` for a thread.
 pub const THREAD_FLAGS: i32 =

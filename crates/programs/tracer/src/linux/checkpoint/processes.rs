@@ -4,12 +4,12 @@ use std::fs;
 use std::io;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::number_after;
 use super::remote::Remote;
 use super::threads::pending_signals;
 use crate::linux::LiveProgram;
+use crate::linux::arch::Sysno;
 use crate::linux::calls::limits::real_limits;
 use crate::linux::inject::checked;
 use crate::linux::layout::SCRATCH;

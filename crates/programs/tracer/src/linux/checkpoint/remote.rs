@@ -7,14 +7,13 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
-use syscalls::Sysno;
 
+use crate::linux::arch::{Registers, Sysno, call_number};
 use crate::linux::inject::{checked, unexpected};
 use crate::linux::layout::{CONTROL_FD, RETURN_STUB, SCRATCH};
 use crate::linux::memory::words;
 use crate::linux::sys::tracee::Tracee;
 use crate::linux::sys::wait::{Group, Stop};
-use crate::linux::x86_64::Registers;
 
 /// A thread that has stopped at a call, and runs only the tracer's stub.
 pub struct Remote<'a> {
@@ -31,7 +30,7 @@ impl Remote<'_> {
     pub fn call(&mut self, name: Sysno, arguments: &[u64]) -> io::Result<u64> {
         self.begin(name, arguments)?;
         self.run_until(self.tracee, Stop::Call)?;
-        let result = checked(self.tracee.registers()?.arguments()[0] as i64);
+        let result = checked(self.tracee.registers()?.injected_result());
         result.map(|result| result as u64).map_err(|error| io::Error::other(format!("{name} failed: {error}")))
     }
 
@@ -72,8 +71,10 @@ impl Remote<'_> {
 
     fn begin(&mut self, name: Sysno, arguments: &[u64]) -> io::Result<()> {
         let arguments = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
-        self.registers.set_call(name.id() as u64, arguments);
-        self.registers.set_instruction_pointer(RETURN_STUB);
+        let number = call_number(name).expect("the processor has each injected call");
+        // On arm64, a container's filter would judge the next call, such as `clone`, by the first of these arguments.
+        self.registers.set_call(number, [0; 6]);
+        self.registers.inject_call(number, arguments, RETURN_STUB);
         // A thread on its alternate signal stack could not change that stack.
         self.registers.set_stack_pointer(0);
         self.tracee.set_registers(&self.registers)

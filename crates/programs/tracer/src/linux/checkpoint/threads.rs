@@ -3,18 +3,17 @@
 use std::io;
 
 use serde::{Deserialize, Serialize};
-use syscalls::Sysno;
 
 use super::remote::Remote;
 use super::{number_after, refuse};
 use crate::linux::LiveProgram;
+use crate::linux::arch::{EXTENDED_REGISTERS, Sysno};
 use crate::linux::calls::signals::FIRST_REAL_TIME_SIGNAL;
 use crate::linux::inject::checked;
 use crate::linux::layout::SCRATCH;
 use crate::linux::memory::words;
 use crate::linux::sys::tracee::Tracee;
 use crate::linux::thread::{Id, State};
-use crate::linux::x86_64::EXTENDED_REGISTERS;
 
 /// The results with which the kernel marks a call that it will restart, from `ERESTART_RESTARTBLOCK` to `ERESTARTSYS`.
 const RESTART_RESULTS: std::ops::RangeInclusive<i64> = -516..=-512;
@@ -22,7 +21,7 @@ const RESTART_RESULTS: std::ops::RangeInclusive<i64> = -516..=-512;
 /// The state of a thread besides its general registers, which are in the tracer's own state.
 #[derive(Serialize, Deserialize)]
 pub struct SavedThread {
-    extended_registers: Vec<u8>,
+    extended_registers: Vec<Vec<u8>>,
     signal_mask: u64,
     pending: Vec<i32>,
     /// A `stack_t`.
@@ -73,7 +72,9 @@ impl LiveProgram {
         }
         checked(self.inject(id, Sysno::prctl, &[libc::PR_GET_NAME as u64, SCRATCH])?)?;
         Ok(SavedThread {
-            extended_registers: tracee.register_set(EXTENDED_REGISTERS.0, EXTENDED_REGISTERS.1)?,
+            extended_registers: Result::from_iter(
+                EXTENDED_REGISTERS.map(|(set, size)| tracee.register_set(set, size)),
+            )?,
             signal_mask: tracee.signal_mask()?,
             pending: pending_signals(&tracee.status()?, "SigPnd:")?,
             signal_stack: [address, flags & !(libc::SS_ONSTACK as u64), size],
@@ -94,7 +95,9 @@ impl SavedThread {
 
     /// Restores the rest, after the last call in this thread.
     pub fn finish(&self, tracee: Tracee) -> io::Result<()> {
-        tracee.set_register_set(EXTENDED_REGISTERS.0, &self.extended_registers)?;
+        for ((set, _), bytes) in EXTENDED_REGISTERS.into_iter().zip(&self.extended_registers) {
+            tracee.set_register_set(set, bytes)?;
+        }
         tracee.set_signal_mask(self.signal_mask)?;
         self.pending.iter().try_for_each(|signal| tracee.signal_thread(*signal))
     }

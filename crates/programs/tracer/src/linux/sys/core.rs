@@ -7,7 +7,7 @@ use std::rc::{Rc, Weak};
 
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-use crate::linux::x86_64::faulting;
+use crate::linux::arch::faulting;
 
 thread_local! {
     static CORE: RefCell<Weak<Core>> = const { RefCell::new(Weak::new()) };

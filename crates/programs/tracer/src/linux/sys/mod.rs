@@ -1,4 +1,4 @@
-//! Wraps the system calls that have no safe interface. All `unsafe` code of the crate is in this module, except for that of `x86_64/`.
+//! Wraps the system calls that have no safe interface. All `unsafe` code of the crate is in this module, except for that of `arch/`.
 
 #![allow(unsafe_code)]
 

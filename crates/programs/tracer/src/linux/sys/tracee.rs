@@ -4,7 +4,8 @@ use std::io;
 use std::mem::MaybeUninit;
 
 use super::check;
-use crate::linux::x86_64::Registers;
+#[cfg(target_arch = "x86_64")]
+use crate::linux::arch::Registers;
 
 /// The bytes of a `siginfo_t`.
 pub type SignalInfo = [u8; 128];
@@ -67,9 +68,9 @@ impl Tracee {
         self.request(libc::PTRACE_SINGLESTEP as _, 0, 0)
     }
 
-    /// The x87 and SSE registers, in the format of `fxsave`.
-    pub fn vector_registers(self) -> io::Result<[u8; 512]> {
-        self.get(libc::PTRACE_GETFPREGS as _, 0)
+    /// The first 512 bytes of the floating-point registers: the format of `fxsave` on x86-64, and v0 to v31 on arm64.
+    pub fn vector_registers(self) -> io::Result<Vec<u8>> {
+        self.register_set(libc::NT_PRFPREG as u64, 512)
     }
 
     /// The registers of one of the kernel's sets, which has at most `capacity` bytes.
@@ -90,10 +91,12 @@ impl Tracee {
         Ok(buffer.iov_len)
     }
 
+    #[cfg(target_arch = "x86_64")]
     pub fn registers(self) -> io::Result<Registers> {
         self.get(libc::PTRACE_GETREGS as _, 0)
     }
 
+    #[cfg(target_arch = "x86_64")]
     pub fn set_registers(self, registers: &Registers) -> io::Result<()> {
         self.set(libc::PTRACE_SETREGS as _, 0, registers)
     }

@@ -12,6 +12,8 @@ use crate::linux::sys::shared::Page;
 pub const FUNCTION_SIZE: usize = 64;
 /// The symbols, in the order of their code.
 pub const FUNCTIONS: [&str; 4] = ["__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time", "__vdso_getcpu"];
+/// The version of the symbols, with its ELF hash.
+pub const VERSION: (&str, u64) = ("LINUX_2.6", 0x03ae_75f6);
 /// The position in [`CODE`] of the replacement for the start of the C library's `syscall`.
 pub const SYSCALL_START: usize = 6 * FUNCTION_SIZE;
 const CODE_SIZE: usize = 7 * FUNCTION_SIZE;

@@ -4,9 +4,11 @@ use std::arch::x86_64::{__cpuid_count, CpuidResult};
 use std::io;
 use std::sync::LazyLock;
 
-use super::Registers;
+use super::{ARCH_SET_CPUID, Registers};
 use crate::linux::LiveProgram;
+use crate::linux::arch::{Emulated, Sysno};
 use crate::linux::clock::READING_NS;
+use crate::linux::initial_stack::InitialStack;
 use crate::linux::thread::Id;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -54,8 +56,14 @@ fn mask_cpuid(leaf: u32, subleaf: u32, mut result: CpuidResult) -> CpuidResult {
 }
 
 impl LiveProgram {
+    /// Prepares a process before its first instruction.
+    pub(in crate::linux) fn prepare_processor(&mut self, id: Id, _: &mut InitialStack, _maps: &str) -> io::Result<()> {
+        // Not every processor can make `cpuid` fault. The program then sees the real one, with `rdrand`.
+        self.inject(id, Sysno::arch_prctl, &[ARCH_SET_CPUID, 0]).map(drop)
+    }
+
     /// Emulates the instruction at which a thread got SIGSEGV, or returns `None` if it is not one of ours.
-    pub(in crate::linux) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Instruction>> {
+    pub(in crate::linux) fn emulate_instruction(&mut self, id: Id) -> io::Result<Option<Emulated>> {
         let tracee = self.thread(id).tracee;
         let Registers(mut registers) = tracee.registers()?;
         let byte = |index| tracee.read::<1>(registers.rip + index as u64).ok().map(|[byte]| byte);
@@ -76,6 +84,6 @@ impl LiveProgram {
         }
         registers.rip += instruction.length();
         tracee.set_registers(&Registers(registers))?;
-        Ok(Some(instruction))
+        Ok(Some(if instruction == Instruction::Cpuid { Emulated::ProcessorQuery } else { Emulated::ClockReading }))
     }
 }

@@ -7,20 +7,13 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 
 use super::length::instruction_length;
+use crate::linux::random_instructions::Sites;
 
 const OPCODE: [u8; 2] = [0x0f, 0xc7];
 /// The number of bytes that are searched at once.
 const CHUNK: u64 = 1 << 20;
 /// The start of `.eh_frame_hdr` as all linkers write it: version 1, and a table of 32-bit offsets.
 const TABLE_FORMAT: [u8; 4] = [1, 0x1b, 0x03, 0x3b];
-
-#[derive(Clone, Default)]
-pub struct Sites {
-    /// The positions of the opcodes in the file.
-    pub offsets: Vec<u64>,
-    /// Whether a match looks like an instruction, but could not be confirmed.
-    pub may_be_incomplete: bool,
-}
 
 #[derive(Clone, Copy)]
 struct Segment {

@@ -1,17 +1,21 @@
-//! Holds the code that depends on the processor: registers, machine code, and the instructions that the tracer emulates.
+//! Supports x86-64.
 
 mod c_library;
 pub mod faulting;
-pub mod instructions;
-mod random_instructions;
+mod instructions;
+pub mod random_instructions;
 mod registers;
 pub mod vdso_code;
 
+use std::io;
+
+pub use libc::MAP_32BIT;
 use rustix::event::epoll;
 
 pub use self::registers::Registers;
-use super::calls::status::FileStatus;
-use super::memory::halves;
+use super::Sysno;
+use crate::linux::calls::status::FileStatus;
+use crate::linux::memory::halves;
 
 /// The architecture in `struct seccomp_data`.
 pub const AUDIT_ARCHITECTURE: u32 = 0xc000_003e;
@@ -20,17 +24,30 @@ pub const ELF_MACHINE: u64 = 62;
 /// The machine that `uname` reports.
 pub const MACHINE_NAME: &str = "x86_64";
 /// The code of `arch_prctl` that lets `cpuid` run (1) or fault (0).
-pub const ARCH_SET_CPUID: u64 = 0x1012;
+const ARCH_SET_CPUID: u64 = 0x1012;
 /// The codes of `arch_prctl` that leave state outside the registers: the mode of `cpuid`, permissions for AMX, a mapping of the
 /// kernel's vDSO, tagged addresses and a shadow stack.
 pub const ARCH_CODES_WITH_STATE: [u64; 8] = [ARCH_SET_CPUID, 0x1023, 0x1025, 0x2001, 0x2002, 0x2003, 0x4002, 0x5001];
 /// The set of registers that has all but the general ones (`NT_X86_XSTATE`), and a size in bytes that it does not exceed.
-pub const EXTENDED_REGISTERS: (u64, usize) = (0x202, 16 << 10);
+pub const EXTENDED_REGISTERS: [(u64, usize); 1] = [(0x202, 16 << 10)];
 
 /// `mov rdi, rax; mov eax, SYS_sched_yield; syscall`: reports the result in a second call, so an injection takes one stop. The
 /// second call is a real one, because a container's own filter would reject an invented number before it stops.
 pub const STUB_CODE: [u8; 16] =
     [0x48, 0x89, 0xc7, 0xb8, libc::SYS_sched_yield as u8, 0, 0, 0, 0x0f, 0x05, 0, 0, 0, 0, 0, 0];
+
+/// Every kernel for this processor can give a program the fixed addresses of `layout.rs`.
+pub fn check_machine() -> io::Result<()> {
+    Ok(())
+}
+
+pub fn call_name(number: u64) -> Option<Sysno> {
+    Sysno::new(number as usize)
+}
+
+pub fn call_number(name: Sysno) -> Option<u64> {
+    Some(name.id() as u64)
+}
 
 /// Whether the instruction that begins with these bytes would show the program the processor's flag for stepping, as `syscall`
 /// and `pushf` do.

@@ -59,6 +59,17 @@ impl Registers {
         [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9] = arguments;
     }
 
+    /// Replaces the call with one that returns into the stub at this address.
+    pub fn inject_call(&mut self, number: u64, arguments: [u64; 6], stub: u64) {
+        self.set_call(number, arguments);
+        self.0.rip = stub;
+    }
+
+    /// The result of an injected call, at the stop in the stub.
+    pub fn injected_result(&self) -> i64 {
+        self.0.rdi as i64
+    }
+
     /// The result of a call that has returned.
     pub fn result(&self) -> i64 {
         self.0.rax as i64
@@ -76,9 +87,9 @@ impl Registers {
 
     /// The values that decide a thread's course, beginning with the instruction pointer.
     #[rustfmt::skip]
-    pub fn values(&self) -> [u64; 19] {
+    pub fn values(&self) -> Vec<u64> {
         let it = &self.0;
-        [
+        vec![
             it.rip, it.eflags, it.fs_base, it.rax, it.rbx, it.rcx, it.rdx, it.rsi, it.rdi, it.rbp, it.rsp, it.r8, it.r9, it.r10,
             it.r11, it.r12, it.r13, it.r14, it.r15,
         ]
