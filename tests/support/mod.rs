@@ -76,6 +76,8 @@ pub fn odradek_with_stdin(folder: &Path, arguments: &[&str], input: &[u8]) -> Ou
 pub fn command(folder: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"));
     command.args(arguments).current_dir(folder).env_remove("CARGO").env_remove("GITHUB_STEP_SUMMARY");
+    // No test may depend on this machine's images, or reach a registry.
+    command.env("ODRADEK_IMAGE_TOOL", "none");
     command
 }
 

@@ -68,7 +68,12 @@ impl Collected {
 /// The options without any choice of the user: only the environment of this process.
 pub fn default_options() -> Options {
     let as_text = |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
-    Options { environment: std::env::vars_os().filter_map(as_text).collect(), ..Options::default() }
+    // Only a shell keeps PWD current, and compose names a project after its folder.
+    let current = std::env::current_dir().ok().filter(|folder| {
+        std::env::var_os("PWD").and_then(|it| Path::new(&it).canonicalize().ok()).as_ref() != Some(folder)
+    });
+    let variables = std::env::vars_os().chain(current.map(|folder| ("PWD".into(), folder.into())));
+    Options { environment: variables.filter_map(as_text).collect(), ..Options::default() }
 }
 
 /// A file that the user named.

@@ -61,13 +61,16 @@ impl Key {
 /// The tables and kinds of fault that every system has, but that each queue broker applies with code of its own.
 const APPLIED_BY_QUEUE_BROKERS: [&str; 5] = ["chaos", "hold", "add-member", "remove-member", "slow-consumer"];
 
+/// The sections whose keys are written in the table of a service.
+const OF_PROGRAMS: [&str; 2] = ["program", "container"];
+
 /// Returns the keys that need a case for this system. Kafka's cases cover the keys that all systems apply with the same code.
 pub fn keys(system: System) -> Vec<Key> {
     let mut keys = accepted_keys(system);
     if system != System::Kafka {
         let is_shared = |table: &&scenario::TableForm| System::Kafka.tables().any(|it| std::ptr::eq(it, *table));
         let shared: Vec<&str> = system.tables().filter(is_shared).map(|table| table.name).collect();
-        let is_own = |key: &Key| !shared.contains(&key.table) && key.section != "program";
+        let is_own = |key: &Key| !shared.contains(&key.table) && !OF_PROGRAMS.contains(&key.section);
         keys.retain(|key| is_own(key) || APPLIED_BY_QUEUE_BROKERS.contains(&key.section));
     }
     keys
@@ -77,8 +80,7 @@ pub fn keys(system: System) -> Vec<Key> {
 pub fn accepted_keys(system: System) -> Vec<Key> {
     let of_tables = system.keys().map(|key| {
         let section = if key.table.is_empty() { "scenario" } else { key.table };
-        // The keys of a program are written in a service's table.
-        let table = if key.table == "program" { "consumer" } else { key.table };
+        let table = if OF_PROGRAMS.contains(&key.table) { "consumer" } else { key.table };
         Key { group: Group::Table, section, table, name: key.name }
     });
     let of_faults = scenario::FAULTS.iter().flat_map(|form| {

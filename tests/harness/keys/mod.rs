@@ -158,15 +158,17 @@ fn assert_foreign_keys_are_refused(system: System) {
     for (section, key) in sections {
         let Some(case) = cases.of(key).first() else { continue };
         // The cases of `[fault]` use the kind `crash`, and so may have its parameters.
-        let shared = match (section, key.group) {
-            ("fault", _) => "crash",
-            (_, Group::Fault) => "fault",
-            ("producer" | "consumer" | "processor" | "service", _) => "program",
-            ("program", _) => "consumer",
-            _ => section,
+        let shared: &[&str] = match (section, key.group) {
+            ("fault", _) => &["crash"],
+            (_, Group::Fault) => &["fault"],
+            ("producer" | "consumer" | "processor" | "service", _) => &["program", "container"],
+            ("program" | "container", _) => &["consumer", "program", "container"],
+            ("server", _) => &["container"],
+            _ => &[],
         };
         let is_own = |name: &str| {
-            let is_listed = keys.iter().any(|it| it.name == name && [section, shared].contains(&it.section));
+            let is_listed =
+                keys.iter().any(|it| it.name == name && (it.section == section || shared.contains(&it.section)));
             // A variant may hold the file's tables.
             is_listed || (matches!(key.table, "" | "variant") && tables.contains(name))
         };

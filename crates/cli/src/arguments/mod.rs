@@ -427,6 +427,9 @@ pub struct New {
     /// With --from: the broker to simulate if the file has several: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", requires = "from")]
     pub cluster: Option<String>,
+    /// With --from: run the programs and databases of this machine, even if their images can be had.
+    #[arg(long, requires = "from")]
+    pub no_images: bool,
     /// A topic or queue that the service reads; repeat the option, or separate names with commas.
     #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',')]
     pub reads: Vec<String>,

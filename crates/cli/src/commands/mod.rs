@@ -16,6 +16,7 @@ pub mod install;
 pub mod likelihood;
 pub mod new;
 mod new_from;
+mod new_images;
 pub mod plan;
 pub mod replay;
 pub mod report;

@@ -60,7 +60,8 @@ pub(super) fn search_variant(system: scenario::System, text: &str, keeps_cluster
 
 /// Writes a scenario to a path in [`FOLDER`] that does not exist yet.
 pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
-    fs::create_dir_all(FOLDER).map_err(|error| CliError::file(Path::new(FOLDER), "create", &error))?;
+    let folder = path.parent().unwrap_or(Path::new(FOLDER));
+    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
     let file = OpenOptions::new().write(true).create_new(true).open(path);
     let mut file = file.map_err(|error| CliError::file(path, "create", &error))?;
     file.write_all(text.as_bytes()).map_err(|error| CliError::file(path, "write", &error))

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use deployment::application::{Application, EntryKind, Machine, MissingCommand};
+use deployment::application::{Application, EntryKind, Machine, MissingCommand, listed_files};
 use deployment::{Input, Options};
 use scenario::{Problem, Scenario};
 
@@ -29,13 +29,17 @@ pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError>
         cluster: arguments.cluster.clone(),
         ..deployment_files::default_options()
     };
-    let application = Application::read(&inputs(&arguments.from)?, &Disk, &options);
+    let inputs = inputs(&arguments.from, &options)?;
+    let application = Application::read(&inputs, &Disk, &options);
     let mut application = application.map_err(|message| CliError::input(format!("error: {message}")))?;
     for given in &arguments.command {
         let form = || Problem::with_help("expected SERVICE=COMMAND", "write --command api=\"python api.py\"");
         let parts = given.split_once('=').filter(|(service, _)| !service.is_empty() && !service.contains(' '));
         let result = parts.ok_or_else(form).and_then(|(service, line)| application.set_command(service, line));
         result.map_err(|problem| CliError::problem(Path::new("--command"), &problem))?;
+    }
+    if !arguments.no_images {
+        super::new_images::use_images(&mut application, arguments, &inputs).inspect(|advice| errln!("note: {advice}"));
     }
     if io::stdin().is_terminal() && io::stderr().is_terminal() {
         ask(&mut application)?;
@@ -56,14 +60,20 @@ pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError>
             if first.source.is_empty() { String::new() } else { format!("\nthe line would be: {}", first.source) };
         return Err(CliError::input(format!("error: the scenario would be invalid: {}{line}", first.message)));
     }
+    for (file, content) in
+        application.files().iter().filter(|(file, content)| fs::read_to_string(file).ok().as_ref() != Some(content))
+    {
+        create(file, content)?;
+    }
     create(path, &text)?;
     application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     print_summary(&application, path)?;
     Ok(Status::Good)
 }
 
-/// Reads the named files. A folder stands for its compose file and that file's override, as for `docker compose`.
-fn inputs(paths: &[PathBuf]) -> Result<Vec<Input>, CliError> {
+/// Reads the named files. As for `docker compose`, a folder stands for those of `COMPOSE_FILE`, or for its compose file and that
+/// file's override.
+fn inputs(paths: &[PathBuf], options: &Options) -> Result<Vec<Input>, CliError> {
     let current = env::current_dir().unwrap_or_default();
     let mut files = Vec::new();
     // Relative paths keep the scenario valid on other machines.
@@ -74,6 +84,10 @@ fn inputs(paths: &[PathBuf]) -> Result<Vec<Input>, CliError> {
             unnamed.inspect(|it| {
                 errln!("warning: {} is not read\nhelp: add --from {0}, or name the folder", it.display())
             });
+            continue;
+        }
+        if let listed @ [_, ..] = &listed_files(path, &Disk, options)[..] {
+            files.extend_from_slice(listed);
             continue;
         }
         let main = USUAL_NAMES.iter().map(|name| path.join(name)).find(|file| file.is_file()).ok_or_else(|| {
@@ -135,11 +149,16 @@ fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
     let (mut out, path, summary) = (io::stdout().lock(), path.display(), application.summary());
     let width = summary.iter().map(|(service, _)| service.len()).max().unwrap_or(0);
     writeln!(out, "wrote {path}")?;
+    application
+        .files()
+        .keys()
+        .try_for_each(|file| writeln!(out, "wrote {}", state::one_line(&file.display().to_string())))?;
     for (service, part) in summary {
         writeln!(out, "{}", state::printable(&format!("  {service:width$}  {}", part.replace('\n', " "))))?;
     }
     writeln!(out, "note:  the file has the values of all variables, so look for secrets before you commit it")?;
     match application.has_services() {
+        true if !application.has_host_services() => writeln!(out, "next:  complete the parts marked \"to fill in\"")?,
         true => writeln!(out, "next:  install the services' libraries, and complete the parts marked \"to fill in\"")?,
         false => writeln!(out, "next:  add your service, and complete the other parts marked \"to fill in\"")?,
     }

@@ -77,6 +77,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "writes-outside" => format!("writes outside its working folder, to {subject}"),
         "mapped-file" => format!("lost power, but kept all unsynced data of the mapped file {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
+        "unused-port" => format!("does not listen on its port {subject}, which nothing has tried to reach"),
         "killed-after-grace" => format!("was killed {subject} after SIGTERM"),
         "sigterm-not-forwarded" => format!("ended at SIGTERM without passing it on to its child {subject}"),
         "removed-request" => format!("was refused {subject}, which Kafka 4.0 removed"),
@@ -153,7 +154,10 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
              the program has a setting for it, let it write the file without `mmap`."
         }
         "output-omitted" => "Lower the program's log level.",
-        "killed-after-grace" => "Let the program exit on SIGTERM, or raise `grace`.",
+        "unused-port" => "Remove its `port`.",
+        "killed-after-grace" => {
+            "Let the program exit on SIGTERM, or raise `grace`. Process 1 of a container needs a handler for that, or `init_process = true`."
+        }
         "sigterm-not-forwarded" => {
             "The child was killed before its handler could run. In a shell, start it with `exec`."
         }

@@ -1,13 +1,20 @@
 //! Describes a whole application as a compose file starts it, and writes the scenario of `odradek new --from`.
 
 mod cluster;
+pub(crate) mod images;
+mod startup;
 mod write;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use scenario::{Problem, ServerPreset, System};
 
 pub(crate) use self::cluster::{ClusterTables, Table};
+use self::images::ContainerSpec;
+pub use self::images::{FoundImage, WantedImage};
+pub(crate) use self::startup::{Startup, health_command};
+pub use crate::formats::compose::listed_files;
 use crate::{Files, Input, Location, Message, Options};
 
 /// Gives access to the machine on which the application's programs will run.
@@ -39,6 +46,7 @@ pub struct Application {
     pub(crate) start: Location,
     pub(crate) cluster: Option<ClusterTables>,
     pub(crate) components: Vec<Component>,
+    pub(crate) files: BTreeMap<PathBuf, String>,
     /// The warnings that concern no single component.
     pub(crate) warnings: Vec<Message>,
 }
@@ -56,6 +64,10 @@ pub(crate) struct Component {
     pub role: Role,
     /// The process, which counts for [`Role::Service`] and [`Role::Init`].
     pub process: Process,
+    pub startup: Startup,
+    /// `None` if the service cannot run from its image, or has been given a command.
+    pub container: Option<ContainerSpec>,
+    pub uses_image: bool,
     pub warnings: Vec<Message>,
 }
 
@@ -65,6 +77,8 @@ pub(crate) enum Role {
     /// A job that prepares the data of the server with this name in the compose file.
     Init(String),
     Server(Box<Server>),
+    /// A server without a preset, which runs from its image.
+    OtherServer,
     Mail,
     Registry,
     /// The reason follows "because". With `matters`, the application may not work without the service.
@@ -92,6 +106,8 @@ pub(crate) struct Process {
     pub command: Result<Vec<String>, String>,
     /// The container's own command; may be empty.
     pub original: Vec<String>,
+    /// The health check, or the reason why it cannot run.
+    pub health: Result<Vec<String>, String>,
     pub dir: PathBuf,
     pub env: Vec<(String, String)>,
     /// The entries of the key `volumes`.
@@ -140,7 +156,7 @@ impl Application {
         };
         self.components
             .iter()
-            .filter(|it| matches!(it.role, Role::Service | Role::Init(_)))
+            .filter(|it| matches!(it.role, Role::Service | Role::Init(_)) && !it.uses_image)
             .filter_map(missing)
             .collect()
     }
@@ -165,6 +181,7 @@ impl Application {
                 return Err(Problem::new(format!("`{service}` is a server or a stub, and needs no command")));
             }
         }
+        (component.container, component.uses_image) = (None, false);
         Ok(())
     }
 
@@ -188,6 +205,9 @@ impl Application {
             port: None,
             role: Role::Service,
             process: Process::of(command, PathBuf::new(), Vec::new()),
+            startup: Startup::default(),
+            container: None,
+            uses_image: false,
             warnings: vec![Message::new(self.start.clone(), text).help(help)],
         });
         Ok(())
@@ -201,7 +221,7 @@ impl Application {
                 let text = format!("`{}` is left out, because {reason}", component.service);
                 vec![Message::new(component.location.clone(), text)]
             }
-            _ => component.warnings.clone(),
+            _ => [component.warnings.clone(), self.startup_warnings(component)].concat(),
         };
         let mut warnings = self.warnings.clone();
         warnings.extend(self.components.iter().flat_map(of_component));
@@ -215,7 +235,9 @@ impl Application {
         let brokers = self.cluster.iter().flat_map(|cluster| {
             cluster.services.iter().map(|name| (name.clone(), format!("[cluster], {}", cluster.system.title())))
         });
-        let part = |Component { role, process, .. }: &Component| match role {
+        let part = |it @ Component { role, process, .. }: &Component| match role {
+            Role::OtherServer => "[[server]]".to_owned(),
+            Role::Service if it.uses_image => "[[service]]".to_owned(),
             Role::Service => format!("[[service]], {}", process.command.as_deref().unwrap_or_default().join(" ")),
             Role::Init(server) => format!("`init` of {server}"),
             Role::Server(server) => format!("[[server]], {}", server.preset),
@@ -223,7 +245,9 @@ impl Application {
             Role::Registry => "[[stub]], schema-registry".to_owned(),
             Role::LeftOut { reason, .. } => format!("left out: {reason}"),
         };
-        brokers.chain(self.components.iter().map(|it| (it.service.clone(), part(it)))).collect()
+        let image =
+            |it: &Component| it.image().map(|spec| format!(", from the image {}", spec.image)).unwrap_or_default();
+        brokers.chain(self.components.iter().map(|it| (it.service.clone(), part(it) + &image(it)))).collect()
     }
 
     /// Whether the scenario has a `[[service]]`.
@@ -231,9 +255,19 @@ impl Application {
         self.components.iter().any(|it| matches!(it.role, Role::Service))
     }
 
+    /// Whether any `[[service]]` is a program of this machine.
+    pub fn has_host_services(&self) -> bool {
+        self.components.iter().any(|it| matches!(it.role, Role::Service) && !it.uses_image)
+    }
+
+    /// The files that the scenario needs and the caller must write, by their paths from the current folder.
+    pub fn files(&self) -> &BTreeMap<PathBuf, String> {
+        &self.files
+    }
+
     /// Whether the scenario has neither a broker, nor a server, nor a service.
     pub fn is_empty(&self) -> bool {
-        self.cluster.is_none() && !self.components.iter().any(|it| matches!(it.role, Role::Service | Role::Server(_)))
+        self.cluster.is_none() && !self.components.iter().any(|it| matches!(it.role, Role::Service) || it.is_server())
     }
 
     /// The text of the scenario. `base` leads from the scenario's folder to the current one. The scenario is invalid
@@ -251,6 +285,14 @@ fn quote(word: &str) -> String {
 
 impl Process {
     pub(crate) fn of(command: Vec<String>, dir: PathBuf, env: Vec<(String, String)>) -> Process {
-        Process { command: Ok(command), original: Vec::new(), dir, env, volumes: Vec::new(), count: 1 }
+        Process {
+            command: Ok(command),
+            health: Ok(Vec::new()),
+            original: Vec::new(),
+            dir,
+            env,
+            volumes: Vec::new(),
+            count: 1,
+        }
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use plan::write::{key, string_array, text};
 use scenario::ServerPreset;
 
+use super::images::ContainerSpec;
 use super::{Application, Component, Process, Role, Server, Table};
 use crate::formats::compose::application::join;
 
@@ -18,8 +19,7 @@ const NOTHING_SHARED: &str = "[]    # outside these, it changes only copies of y
 
 pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> String {
     let writer = Writer { application, base };
-    let mut out =
-        comment(&format!("Runs the services of {} in simulated time, without containers.", application.start.file));
+    let mut out = comment(&format!("Runs the services of {} in simulated time.", application.start.file));
     out += USAGE;
     out += &writer.remarks();
     out += &format!("\nschema = 1\nname   = {}\n", text(name));
@@ -27,8 +27,11 @@ pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> St
     let of_cluster = application.cluster.iter().flat_map(|cluster| &cluster.tables);
     out.extend(of_cluster.map(Table::render));
     out.extend(writer.servers().map(|(component, server)| writer.server(component, server).render()));
+    let others = application.components.iter().filter(|it| matches!(it.role, Role::OtherServer));
+    out.extend(others.map(|component| writer.program("[[server]]", component).render()));
     out.extend(application.components.iter().filter_map(stub).map(|table| table.render()));
-    out.extend(writer.services().map(|component| writer.service(component).render()));
+    let services = application.components.iter().filter(|it| matches!(it.role, Role::Service));
+    out.extend(services.map(|component| writer.program("[[service]]", component).render()));
     out += &writer.examples();
     out += "\n[phases]\nwarmup = \"15s\"\n";
     let chaos = writer.resumed_at() + 15;
@@ -67,8 +70,9 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
+    /// The services that are no jobs.
     fn services(&self) -> impl Iterator<Item = &Component> {
-        self.application.components.iter().filter(|it| matches!(it.role, Role::Service))
+        self.application.components.iter().filter(|it| matches!(it.role, Role::Service) && !it.startup.is_job)
     }
 
     fn servers(&self) -> impl Iterator<Item = (&Component, &Server)> {
@@ -103,20 +107,22 @@ impl Writer<'_> {
     }
 
     fn server(&self, component: &Component, server: &Server) -> Table {
-        let table = Table::new("[[server]]", &format!("this machine's installation, in place of {}", server.image));
+        let remark = format!("this machine's installation, in place of {}", server.image);
+        let table = Table::new("[[server]]", if component.uses_image { "" } else { &remark });
         let table = table.text("name", &component.name).text("preset", &server.preset.to_string());
         let table = table.optional("port", component.port.filter(|port| *port != server.preset.port()));
         let table = table.list("aliases", &component.aliases);
         let table = server.account.iter().fold(table, |table, (key, value)| table.text(key, value));
-        let table = table.map("settings", &texts(&server.settings));
+        let table = self.application.with_startup(table.map("settings", &texts(&server.settings)), component);
         let is_job = |job: &&Component| matches!(&job.role, Role::Init(name) if *name == component.service);
         let job = self.application.components.iter().find(is_job).map(|job| &job.process);
-        let table = match job.or(server.init_script.as_ref()) {
-            Some(Process { command, dir, env, volumes, .. }) => {
+        let table = match (component.image(), job.or(server.init_script.as_ref())) {
+            (Some(spec), _) => self.container(table, spec).map("env", &texts(&spec.env)),
+            (_, Some(Process { command, dir, env, volumes, .. })) => {
                 let table = table.text("dir", &self.path(dir)).list("volumes", volumes);
                 table.list("init.command", command.as_deref().unwrap_or_default()).map("init.env", &texts(env))
             }
-            None => table.list("init", &server.init_files.iter().map(|file| self.path(file)).collect::<Vec<_>>()),
+            _ => table.list("init", &server.init_files.iter().map(|file| self.path(file)).collect::<Vec<_>>()),
         };
         let query = match server.preset {
             ServerPreset::Redis => "SMEMBERS orders",
@@ -128,13 +134,36 @@ impl Writer<'_> {
         table.optional("# queries", is_queried.then_some(example))
     }
 
-    fn service(&self, Component { name, aliases, port, process, .. }: &Component) -> Table {
-        let table = Table::new("[[service]]", "").text("name", name);
-        let table = table.optional("count", (process.count > 1).then_some(process.count));
-        let table = table.list("command", process.command.as_deref().unwrap_or_default());
-        let table = table.text("dir", &self.path(&process.dir)).optional("port", *port);
-        let table = table.value("shared_folders", NOTHING_SHARED).list("volumes", &process.volumes);
-        table.list("aliases", aliases).map("env", &texts(&process.env))
+    /// The table of a service, or of a server without a preset.
+    fn program(
+        &self,
+        header: &str,
+        component @ Component { name, aliases, port, process, startup, .. }: &Component,
+    ) -> Table {
+        let table = Table::new(header, "").text("name", name);
+        let table = table.optional("count", (process.count > 1 && !component.is_server()).then_some(process.count));
+        let port = port.filter(|_| !startup.is_job);
+        let (table, env) = match component.image() {
+            Some(spec) => (self.container(table, spec).optional("port", port), &spec.env),
+            None => {
+                let table = table.list("command", process.command.as_deref().unwrap_or_default());
+                let table = table.text("dir", &self.path(&process.dir)).optional("port", port);
+                (table.value("shared_folders", NOTHING_SHARED).list("volumes", &process.volumes), &process.env)
+            }
+        };
+        self.application.with_startup(table, component).list("aliases", aliases).map("env", &texts(env))
+    }
+
+    fn container(&self, table: Table, spec: &ContainerSpec) -> Table {
+        let table =
+            table.text("image", &spec.image).optional("entrypoint", spec.entrypoint.as_deref().map(string_array));
+        let table =
+            spec.keys.iter().fold(table.list("command", &spec.command), |table, (key, value)| table.text(key, value));
+        let table = table
+            .optional("init_process", spec.has_init.then_some(true))
+            .optional("grace", spec.grace.as_deref().map(text));
+        let dir = spec.volumes.iter().any(|volume| volume.contains(':')).then(|| text(&self.path(Path::new(""))));
+        table.optional("dir", dir).list("volumes", &spec.volumes)
     }
 
     /// The tables that the compose file cannot give, as comments.
@@ -191,7 +220,7 @@ impl Writer<'_> {
                     .text("node", "broker-1")
                     .text("down", "3s")
             }),
-            self.servers().next().map(|_| {
+            self.application.components.iter().find(|it| it.is_server()).map(|_| {
                 let table =
                     fault("\"power-loss\" would also drop what they have not synced", self.resumed_at() + 10, "crash");
                 table.text("node", "servers").text("down", "4s")

@@ -7,7 +7,7 @@ use odradek_deployment::application::{Application, EntryKind, Machine};
 use odradek_deployment::{Files, Input, Options};
 use scenario::{Plan, Query, Scenario, Server, ServerInit, System};
 
-const KAFKA: &str = "
+pub const KAFKA: &str = "
   kafka:
     image: apache/kafka:4.0.0
     container_name: events
@@ -17,7 +17,7 @@ const KAFKA: &str = "
       KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka:9093
       KAFKA_ADVERTISED_LISTENERS: IN://kafka:29092,OUT://localhost:19092
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1";
-const DATABASE: &str = "\n  db:\n    image: postgres:16";
+pub const DATABASE: &str = "\n  db:\n    image: postgres:16";
 const API: &str = "\n  api:\n    build: api";
 
 /// Files in memory, of which those that begin with `#!` are executable.
@@ -54,25 +54,25 @@ fn read_with(services: &[&str], files: &[(&str, &str)], options: &Options) -> Ap
     Application::read(&[input], &machine, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn read(services: &[&str], files: &[(&str, &str)]) -> Application {
+pub fn read(services: &[&str], files: &[(&str, &str)]) -> Application {
     read_with(services, files, &Options::default())
 }
 
-fn text(application: &Application) -> String {
+pub fn text(application: &Application) -> String {
     application.scenario("shop", Path::new(".."))
 }
 
-fn parse(text: &str) -> Plan {
+pub fn parse(text: &str) -> Plan {
     Scenario::parse("", text).and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// The plan, after a service has been added.
-fn plan(mut application: Application) -> Plan {
+pub fn plan(mut application: Application) -> Plan {
     application.set_command("added", "run").unwrap();
     parse(&text(&application))
 }
 
-fn strings(items: &[impl ToString]) -> Vec<String> {
+pub fn strings(items: &[impl ToString]) -> Vec<String> {
     items.iter().map(ToString::to_string).collect()
 }
 
@@ -80,14 +80,14 @@ fn account(Server { user, password, name, port, database, .. }: &Server) -> Stri
     format!("{user}:{password}@{name}:{port}/{database}")
 }
 
-fn assert_warns(application: &Application, expected: &str) {
+pub fn assert_warns(application: &Application, expected: &str) {
     let warnings = application.warnings();
     assert!(warnings.iter().any(|it| it.text.contains(expected)), "{expected}: {warnings:#?}");
     assert!(text(application).lines().any(|line| line.starts_with("# Warning: ") && line.contains(expected)));
 }
 
 /// The command of `api` with this Dockerfile, or the reason why it is missing.
-fn command(dockerfile: &str, files: &[&str]) -> Result<String, String> {
+pub fn command(dockerfile: &str, files: &[&str]) -> Result<String, String> {
     let content = |path: &str| if path.ends_with(".sh") { "#!/bin/sh\nexec \"$@\"" } else { "" };
     let files: Vec<_> =
         files.iter().map(|path| (*path, content(path))).chain([("api/Dockerfile", dockerfile)]).collect();
@@ -252,7 +252,7 @@ fn a_service_gets_its_variables_port_replicas_and_a_valid_name() {
     let dockerfile = "FROM base\nENV A=image B=image\nWORKDIR /app\nCOPY . .\nCMD sleep 1";
     let application =
         read(&[service], &[("api/Dockerfile", dockerfile), ("api.env", "B=file"), ("api/rules.json", "")]);
-    assert_warns(&application, "TOKEN of `worker-1` is left out");
+    assert_warns(&application, "is empty in TOKEN of `worker-1`");
     let plan = plan(application);
     let program = plan.program("worker_1").unwrap();
     assert_eq!(format!("{:?}", program.env), r#"{"A": "image", "B": "file", "RULES": "rules.json"}"#);

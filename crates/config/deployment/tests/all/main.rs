@@ -2,6 +2,7 @@
 
 mod activemq;
 mod application;
+mod application_images;
 mod bad_input;
 mod commands;
 mod compose;

@@ -87,6 +87,14 @@ pub fn check_start(run: &RunContext, service: &str, cause: EventId) {
     if let Some((node, port)) = nodes.find(|node| node.has_run()).and_then(|node| Some((node, node.program.port?))) {
         let name = node.name;
         let (ports, seconds) = (programs.directory(run).ports_of(name), run.world.now_ns() / 1_000_000_000);
+        // A compose file often publishes a port for a worker that has none.
+        if ports.is_empty()
+            && node.has_used_network.get()
+            && !programs.directory(run).addressed.borrow().contains(service)
+            && run.world.is_up(name)
+        {
+            return node.warn(run, cause, "unused-port", &port.to_string());
+        }
         node.fail(run, cause, Failure::never_listened(name.as_str(), (port, seconds), &ports, &programs.log.borrow()));
     }
 }

@@ -26,6 +26,8 @@ pub struct Directory {
     endpoints: Vec<(Endpoint, Cell<usize>)>,
     /// The ports of each node's latest process.
     ports: RefCell<Map<Name, Vec<ListeningPort>>>,
+    /// The endpoints that a program or a caller has tried to reach.
+    pub addressed: RefCell<Set<String>>,
 }
 
 impl Directory {
@@ -39,6 +41,7 @@ impl Directory {
             hosts: hosts.filter(|name| seen.insert(name.clone())).collect(),
             endpoints: endpoints.into_iter().map(|endpoint| (endpoint, Cell::new(0))).collect(),
             ports: RefCell::default(),
+            addressed: RefCell::default(),
         }
     }
 
@@ -133,7 +136,11 @@ impl Route {
             let by_name = endpoint.name.eq_ignore_ascii_case(host).then_some(port);
             Some((endpoint, turn, follow(&endpoint.aliases, endpoint.port, (host, port)).or(by_name)?))
         });
-        let matching: Vec<_> = matching.collect();
+        let mut matching: Vec<_> = matching.collect();
+        if matching.len() > 1 && host != LOCALHOST {
+            // Several owners share a name such as host.docker.internal, each with its own ports.
+            matching.retain(|(it, ..)| it.aliases.iter().any(|alias| alias.host == host && alias.port == Some(port)));
+        }
         // A program that does not listen on its own port yet must not reach another instance there.
         let own = matching.iter().find(|(it, ..)| host == LOCALHOST && it.nodes.iter().any(|it| it == from.as_str()));
         if let Some((endpoint, _, port)) = own {
@@ -160,6 +167,7 @@ impl Route {
         if run.plan.stub(&endpoint.name).is_some() {
             return Route::to_component(run, (first.as_str(), port));
         }
+        run.state.programs.directory(run).addressed.borrow_mut().insert(endpoint.name.clone());
         let problem = match run.state.programs.directory(run).is_reachable(first, port) {
             Some(false) => Some("loopback-only"),
             None if endpoint.port.is_some_and(|declared| declared != port) => Some("address-refused"),
@@ -217,6 +225,7 @@ pub async fn connect(
 
 /// Whether other nodes can connect to this port of the endpoint, as far as its programs decide that.
 pub fn is_listening(run: &RunContext, endpoint: &Endpoint, port: u16) -> bool {
+    run.state.programs.directory(run).addressed.borrow_mut().insert(endpoint.name.clone());
     let listens = |node: &String| run.state.programs.directory(run).is_reachable(Name::new(node), port) == Some(true);
     run.plan.stub(&endpoint.name).is_some() || endpoint.nodes.iter().any(listens)
 }

@@ -9,6 +9,7 @@ mod commands;
 mod container;
 mod declaration;
 mod editor;
+mod env_file;
 mod environment;
 mod evidence;
 mod growth;
@@ -29,6 +30,7 @@ mod topics;
 mod variable;
 mod variables;
 mod volumes;
+mod words;
 mod zookeeper;
 
 use std::rc::Rc;
@@ -38,15 +40,16 @@ use self::container::{Container, Program};
 use self::declaration::Document;
 use self::editor::Editor;
 use self::project::Project;
+pub use self::project::listed_files;
 use super::{File, Format};
-use crate::Message;
 use crate::reader::{Broker, Reader};
+use crate::{Input, Message};
 
 pub(super) const FORMAT: Format = Format { name: "compose file", recognises: choice::recognises, read };
 
 fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
-    let Choice { files: chosen, doubt } = choice::choose(files)?;
-    let document = |file: &&File<'_>| Document::parse(Rc::new(file.input.clone())).map(Rc::new);
+    let (chosen, doubt) = choose(files, reader)?;
+    let document = |input: &Rc<Input>| Document::parse(input.clone()).map(Rc::new);
     let mut project = Project::load(chosen.iter().map(document).collect::<Result<_, Message>>()?, reader)?;
     let containers = std::mem::take(&mut project.services).into_iter().map(|service| Container::new(service, reader));
     let containers: Vec<Container> = containers.collect::<Result<_, _>>()?;
@@ -58,7 +61,7 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     if broker.is_none() {
         evidence::check_inactive(&project.inactive, reader);
         let help = "a broker has an image of Kafka, RabbitMQ or ActiveMQ, or variables such as KAFKA_PROCESS_ROLES";
-        reader.warnings.push(Message::new(chosen[0].input.at(1), "this compose file starts no broker").help(help));
+        reader.warnings.push(Message::new(chosen[0].at(1), "this compose file starts no broker").help(help));
     }
     for file in files.iter().filter(|file| !project.has_file(&file.input.path)) {
         let message = Message::new(file.input.at(1), "this compose file is read only where another refers to it");
@@ -68,6 +71,20 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
         }
     }
     Ok(())
+}
+
+/// Returns the files to merge, and [`Choice::doubt`].
+fn choose(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(Vec<Rc<Input>>, Option<Message>), Message> {
+    let root =
+        files.iter().map(|file| source::folder(&file.input.path)).min_by_key(|folder| folder.components().count());
+    let root = root.filter(|_| files.iter().all(|file| file.input.is_from_folder));
+    let listed = root.map(|root| listed_files(&root, reader.files, reader.options)).unwrap_or_default();
+    if listed.is_empty() {
+        let Choice { files, doubt } = choice::choose(files)?;
+        return Ok((files.iter().map(|file| Rc::new(file.input.clone())).collect(), doubt));
+    }
+    let load = |path: &std::path::PathBuf| source::require(path, FORMAT.name, &files[0].input.at(1), reader);
+    Ok((listed.iter().map(load).collect::<Result<_, _>>().map_err(|error| error.help("correct COMPOSE_FILE"))?, None))
 }
 
 /// Reads the brokers among the containers, and returns their kind.

@@ -1,4 +1,4 @@
-//! Reads the `volumes`, `tmpfs` and `configs` of a service.
+//! Reads the `volumes`, `tmpfs`, `configs` and `secrets` of a service.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,6 +24,8 @@ pub(super) struct Mount {
     /// The attribute of the service that declares the mount.
     pub attribute: String,
     pub item: Node,
+    /// The text of a config or a secret that has no file.
+    pub content: Option<String>,
 }
 
 #[derive(PartialEq)]
@@ -42,7 +44,10 @@ impl Mounts {
             let location = item.location.clone();
             match parse(attribute, item, context).filter(|(_, target)| !target.contains(UNKNOWN)) {
                 Some((source, target)) => {
-                    let mount = Mount { source, location, attribute: attribute.to_owned(), item: item.clone() };
+                    let name = context.text(item.get("source").unwrap_or(item));
+                    let content = name.and_then(|name| context.content_of(attribute, &name.value));
+                    let mount =
+                        Mount { content, source, location, attribute: attribute.to_owned(), item: item.clone() };
                     self.by_target.insert(join(Path::new("/"), target), mount);
                 }
                 None => {
@@ -103,10 +108,12 @@ fn parse(attribute: &str, item: &Node, context: &Context) -> Option<(Source, Str
     match (attribute, context.text(item).map(|text| text.value)) {
         ("volumes_from", _) => None,
         ("tmpfs", short) => Some((Source::Memory, short?.split(':').next()?.to_owned())),
-        ("configs", short) => {
+        ("configs" | "secrets", short) => {
             let name = short.or_else(|| field("source"))?;
-            let file = context.config_file(&name).map_or(UNKNOWN.to_string(), |file| file.value);
-            Some((Source::Bind(join(&context.folder, file)), field("target").unwrap_or(name)))
+            let file = context.declared(&[attribute, &name, "file"]).map_or(UNKNOWN.to_string(), |file| file.value);
+            let target = Path::new(if attribute == "secrets" { "/run/secrets" } else { "/" })
+                .join(field("target").unwrap_or(name));
+            Some((Source::Bind(join(&context.folder, file)), target.display().to_string()))
         }
         (_, Some(short)) => match short.rsplit_once(":/") {
             Some((name, target)) => Some((source(name), target.split(':').next()?.to_owned())),

@@ -12,8 +12,9 @@ use super::source::{self, folder, join};
 use super::variables::{Text, Variables};
 use crate::reader::Reader;
 use crate::syntax::yaml::Node;
-use crate::{Input, Location, Message};
+use crate::{Files, Input, Location, Message, Options};
 
+const NAME_VARIABLE: &str = "COMPOSE_PROJECT_NAME";
 const MAX_SERVICES: usize = 1000;
 const MAX_INCLUDES: usize = 100;
 /// The maximum length of a chain of `extends`.
@@ -33,9 +34,15 @@ impl Context {
         node.text().map(|raw| self.variables.interpolate(raw, &node.location))
     }
 
-    /// The file of a config that the top level declares.
-    pub fn config_file(&self, name: &str) -> Option<Text> {
-        self.text(self.document.roots.iter().find_map(|root| root.path(&["configs", name, "file"]))?)
+    /// A value at the top level of the file, such as the `file` of a config.
+    pub fn declared(&self, path: &[&str]) -> Option<Text> {
+        self.text(self.document.roots.iter().find_map(|root| root.path(path))?)
+    }
+
+    /// The text of one of the `configs` or `secrets` that has no file.
+    pub fn content_of(&self, section: &str, name: &str) -> Option<String> {
+        let of_variable = || self.variables.get(&self.declared(&[section, name, "environment"])?.value).cloned();
+        self.declared(&[section, name, "content"]).or_else(of_variable)?.or_empty()
     }
 
     /// Resolves a scalar that is a path.
@@ -50,9 +57,34 @@ pub(super) fn one_or_many(node: &Node) -> &[Node] {
     if node.text().is_some() { std::slice::from_ref(node) } else { node.items() }
 }
 
+/// The name of a project: that of the variable, of the last file with one, or of the folder.
+fn project_name(documents: &[Rc<Document>], variables: &Variables, folder: &Path) -> String {
+    let value = |name| variables.get(name).and_then(Text::or_empty).filter(|value| !value.is_empty());
+    let declared = documents.iter().flat_map(|document| &document.roots).rev().find_map(|root| root.get("name"));
+    let declared = declared.and_then(|node| variables.interpolate(node.text()?, &node.location).or_empty());
+    let of_folder =
+        join(value("PWD").unwrap_or_default().as_ref(), folder).file_name().unwrap_or_default().display().to_string();
+    let mut name = value(NAME_VARIABLE).or(declared).unwrap_or(of_folder).to_lowercase();
+    name.retain(|it| it.is_ascii_alphanumeric() || matches!(it, '-' | '_'));
+    name.trim_start_matches(['-', '_']).to_owned()
+}
+
+/// The files that `COMPOSE_FILE` names for the project in a folder, in the environment or in its `.env`. Empty if it is not set.
+pub fn listed_files(folder: &Path, files: &dyn Files, options: &Options) -> Vec<PathBuf> {
+    let path = join(folder, ".env");
+    // The project reports a file that cannot be read.
+    let file = Input { text: files.read(&path).ok().flatten().unwrap_or_default(), path, is_from_folder: false };
+    let variables = Variables::of_process(options, &file.at(1)).with_file(&file);
+    let [list, separator] =
+        ["${COMPOSE_FILE:-}", "${COMPOSE_PATH_SEPARATOR:-:}"].map(|it| variables.interpolate(it, &file.at(1)).value);
+    list.split(&separator).filter(|name| !name.is_empty()).map(|name| join(folder, name)).collect()
+}
+
 /// The merged files.
 #[derive(Default)]
 pub(super) struct Project {
+    /// The name with which compose tags the images that it builds.
+    pub name: String,
     /// The services that start, in the order of their first declaration.
     pub services: Vec<Service>,
     /// The services that are in no active profile.
@@ -73,6 +105,9 @@ impl Project {
         let mut project = Project::default();
         let (start, folder) = (documents[0].input.at(1), folder(&documents[0].input.path));
         let variables = project.with_dot_env(Variables::of_process(reader.options, &start), &folder, &start, reader)?;
+        project.name = project_name(&documents, &variables, &folder);
+        let variables =
+            Rc::new(variables.with_defaults([(NAME_VARIABLE.to_owned(), Text::literal(&project.name, start.clone()))]));
         let mut profiles = reader.options.profiles.clone();
         if profiles.is_empty() {
             let listed = variables.interpolate("${COMPOSE_PROFILES:-}", &start).value;

@@ -11,7 +11,7 @@ use super::mounts::Mounts;
 use super::project::{Context, one_or_many};
 use super::source::{self, join};
 use super::variable::{Style, Variable};
-use super::variables::{Text, Variables};
+use super::variables::{Text, UNKNOWN, Variables};
 use crate::formats::images::Reference;
 use crate::reader::Reader;
 use crate::syntax::yaml::{Entry, Node};
@@ -44,6 +44,8 @@ pub(super) struct Service {
 /// The value of `command` or `entrypoint`.
 pub(super) struct CommandLine {
     pub words: Vec<String>,
+    /// The words with each variable without a value as empty, and the warning for such a variable.
+    pub completed: (Vec<String>, Option<Message>),
     /// Whether each word is an item of a list.
     pub is_list: bool,
     pub location: Location,
@@ -54,6 +56,7 @@ struct EnvFile {
     path: Text,
     folder: PathBuf,
     is_required: bool,
+    is_raw: bool,
     variables: Rc<Variables>,
 }
 
@@ -110,7 +113,7 @@ impl Service {
                 }
                 "environment" => self.merge_environment(node, context),
                 "env_file" => self.env_files.extend(one_or_many(node).iter().filter_map(|it| env_file(it, context))),
-                "volumes" | "tmpfs" | "configs" | "volumes_from" => self.mounts.merge(key, node, context),
+                "volumes" | "tmpfs" | "configs" | "secrets" | "volumes_from" => self.mounts.merge(key, node, context),
                 "entrypoint" => self.entrypoint = command_line(node, context),
                 "command" => self.command = command_line(node, context),
                 "profiles" => self.profiles = texts(node).into_iter().map(|profile| profile.value).collect(),
@@ -173,7 +176,8 @@ impl Service {
         let mut set = |name: &str, value: Option<&str>, location: &Location, node: &Node, style| {
             let Some(parent) = context.document.parent(node) else { return };
             // A variable without a value takes that of compose's own environment.
-            let text = context.variables.interpolate(value.unwrap_or(&format!("${{{name}}}")), location);
+            let mut text = context.variables.interpolate(value.unwrap_or(&format!("${{{name}}}")), location);
+            text.is_absent |= value.is_none() && context.variables.get(name).is_none();
             let (file, nodes) = (context.document.input.clone(), Some((node.clone(), parent.node.clone())));
             let variable =
                 Variable { text, style, file, block: parent.location.clone(), block_id: id_of(&parent.node), nodes };
@@ -194,8 +198,10 @@ impl Service {
 
     /// Adds the variables of `env_file` that `environment` does not set. Returns the error of a file that is missing.
     pub fn load_env_files(&mut self, reader: &mut Reader<'_>) -> Option<Message> {
-        let mut problem = None;
-        for file in self.env_files.iter().rev() {
+        let own = self.environment.iter().filter(|(_, it)| it.style != Style::File && !it.text.is_absent);
+        let own = Vec::from_iter(own.map(|(name, it)| (name.clone(), it.text.clone())));
+        let (mut problem, mut earlier) = (None, Vec::new());
+        for file in &self.env_files {
             let loaded = file.path.resolved().and_then(|path| {
                 let (path, reference) = (join(&file.folder, path), &file.path.location);
                 match file.is_required {
@@ -203,23 +209,27 @@ impl Service {
                     false => source::load(&path, "environment file", reference, reader),
                 }
             });
-            let Ok(Some(input)) = loaded.map_err(|error| problem = Some(error)) else { continue };
-            let block = input.at(1);
-            let block_id = (block.file.clone(), None);
-            self.blocks.insert(block_id.clone());
-            for (name, text) in file.variables.parse_file(&input).into_iter().rev() {
-                let (file, block, block_id) = (input.clone(), block.clone(), block_id.clone());
-                self.environment.entry(name).or_insert(Variable {
-                    text,
-                    style: Style::File,
-                    file,
-                    block,
-                    block_id,
-                    nodes: None,
-                });
+            let Ok(Some(input)) = loaded.map_err(|error| _ = problem.get_or_insert(error)) else { continue };
+            self.blocks.insert((input.at(1).file, None));
+            for (name, text) in file.variables.with_defaults(own.clone()).parse_file(&input, &earlier, file.is_raw) {
+                if self.environment.get(&name).is_none_or(|variable| variable.style == Style::File) {
+                    self.environment.insert(name.clone(), file_variable(text.clone(), &input));
+                }
+                earlier.push((name, text));
             }
         }
         problem
+    }
+
+    /// Gives the service the image and the variables of its Dockerfile.
+    pub fn set_base(&mut self, image: &str, variables: &BTreeMap<String, String>) {
+        let literal = |value: &str| Text::literal(value, self.location.clone());
+        self.image = Some(literal(image));
+        for (name, value) in variables {
+            self.environment
+                .entry(name.clone())
+                .or_insert_with(|| file_variable(literal(value), &self.declarations[0].document.input));
+        }
     }
 
     /// The value that gives the number of containers.
@@ -237,6 +247,17 @@ impl Service {
     }
 }
 
+fn file_variable(text: Text, file: &Rc<Input>) -> Variable {
+    Variable {
+        text,
+        style: Style::File,
+        file: file.clone(),
+        block: file.at(1),
+        block_id: (file.at(1).file, None),
+        nodes: None,
+    }
+}
+
 fn is_reset(node: &Node) -> bool {
     node.tag.as_deref() == Some("reset")
 }
@@ -247,19 +268,21 @@ fn env_file(node: &Node, context: &Context) -> Option<EnvFile> {
         path: context.text(node.get("path").unwrap_or(node))?,
         folder: context.folder.clone(),
         is_required: required.is_none_or(|required| !required.value.eq_ignore_ascii_case("false")),
+        is_raw: node.get("format").and_then(Node::text) == Some("raw"),
         variables: context.variables.clone(),
     })
 }
 
-/// Compose splits a string into words as a shell does, but runs no shell.
 fn command_line(node: &Node, context: &Context) -> Option<CommandLine> {
-    let words: Vec<String> = match context.text(node) {
-        Some(Text { value, .. }) => shlex::split(&value).unwrap_or_else(|| vec![value]),
-        None => node.items().iter().filter_map(|item| Some(context.text(item)?.value)).collect(),
-    };
+    let texts = Vec::from_iter(one_or_many(node).iter().filter_map(|item| context.text(item)));
+    let split = |value: String| node.text().and_then(|_| super::words::split(&value)).unwrap_or_else(|| vec![value]);
+    let words: Vec<String> = texts.iter().flat_map(|text| split(text.value.clone())).collect();
+    let problem = texts.iter().filter(|text| text.value.contains(UNKNOWN)).find_map(|text| text.resolved().err());
+    let completed = (texts.iter().flat_map(|text| split(text.value.replace(UNKNOWN, ""))).collect(), problem);
     let file = context.document.input.clone();
     (!words.is_empty()).then(|| CommandLine {
         words,
+        completed,
         is_list: node.text().is_none(),
         location: node.location.clone(),
         file,

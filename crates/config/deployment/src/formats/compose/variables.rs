@@ -1,4 +1,4 @@
-//! Interpolates variables such as `${NAME:-default}`, and reads them from `.env` files.
+//! Interpolates variables such as `${NAME:-default}`.
 
 use std::collections::BTreeMap;
 
@@ -19,6 +19,8 @@ pub(super) struct Text {
     pub raw: String,
     pub location: Location,
     problem: Option<Message>,
+    /// Whether compose has no value either, and does not take the unresolved variables as empty.
+    pub is_absent: bool,
     pub provider: Provider,
 }
 
@@ -41,12 +43,18 @@ impl Text {
             value,
             location,
             problem: None,
+            is_absent: false,
             provider: Provider::Line("{value}".to_owned()),
         }
     }
 
     pub fn resolved(&self) -> Result<&str, Message> {
         self.problem.clone().map_or(Ok(&self.value), Err)
+    }
+
+    /// The value that compose passes to a container, in which a variable without a value is empty.
+    pub fn or_empty(&self) -> Option<String> {
+        (!self.is_absent).then(|| self.value.replace(UNKNOWN, ""))
     }
 
     /// The value with the place to change it. `prefix` precedes the value in its line.
@@ -85,34 +93,22 @@ impl Variables {
 
     /// Adds the variables of a `.env` file. Those that are already set take precedence.
     pub fn with_file(&self, file: &Input) -> Variables {
-        let from_file = self.parse_file(file).into_iter().map(|(name, text)| (name, (text, true)));
-        Variables { values: from_file.chain(self.values.clone()).collect() }
+        self.with_defaults(self.parse_file(file, &[], false))
     }
 
-    /// Parses lines of the form `NAME=value`. A value may refer to these variables and to earlier lines.
-    pub fn parse_file(&self, file: &Input) -> Vec<(String, Text)> {
-        let (mut scope, mut parsed) = (self.clone(), Vec::new());
-        let mut lines = file.text.lines().zip(1..);
-        while let Some((line, number)) = lines.next() {
-            let line = line.trim().trim_start_matches("export ");
-            let Some((name, value)) = line.split_once(['=', ':']).filter(|_| !line.starts_with('#')) else { continue };
-            let (name, value) = (name.trim(), value.trim_start());
-            let quote = value.chars().next().filter(|first| matches!(first, '"' | '\''));
-            let value = match quote {
-                Some(quote) => read_quoted(&value[1..], quote, &mut lines.by_ref().map(|(line, _)| line)),
-                None => value.split(" #").next().unwrap_or(value).trim_end().to_owned(),
-            };
-            let location = file.at(number);
-            let text = match quote {
-                Some('\'') => Text::literal(value, location),
-                _ => scope.interpolate(&value, &location),
-            };
-            if !self.values.contains_key(name) {
-                scope.values.insert(name.to_owned(), (text.clone(), true));
-            }
-            parsed.push((name.to_owned(), text));
-        }
-        parsed
+    /// Adds variables of files, of which the last with a name counts. Those that are already set take precedence.
+    pub fn with_defaults(&self, defaults: impl IntoIterator<Item = (String, Text)>) -> Variables {
+        let defaults = defaults.into_iter().map(|(name, text)| (name, (text, true)));
+        Variables { values: defaults.chain(self.values.clone()).collect() }
+    }
+
+    pub fn get(&self, name: &str) -> Option<&Text> {
+        self.values.get(name).map(|(text, _)| text)
+    }
+
+    /// Sets a variable that a file gives.
+    pub fn set(&mut self, name: String, text: Text) {
+        self.values.insert(name, (text, true));
     }
 
     pub fn interpolate(&self, raw: &str, location: &Location) -> Text {
@@ -147,7 +143,7 @@ impl Variables {
                 return part;
             }
             text.value.push_str(&part.value);
-            text.problem = text.problem.or(part.problem);
+            (text.problem, text.is_absent) = (text.problem.or(part.problem), text.is_absent || part.is_absent);
             rest = remainder;
         }
         text.value.push_str(rest);
@@ -163,7 +159,10 @@ impl Variables {
             let message = Message::new(location.clone(), "invalid interpolation");
             return unknown(message.help("write ${NAME} or ${NAME:-default}, and $$ for a dollar sign"));
         }
-        let variable = self.values.get(name).filter(|(text, _)| !(operator.starts_with(':') && text.value.is_empty()));
+        let variable = self
+            .values
+            .get(name)
+            .filter(|(text, _)| !(operator.starts_with(':') && text.or_empty().is_some_and(|it| it.is_empty())));
         let argument = || self.expand(&modifier[operator.len()..], location, depth + 1);
         match (operator.trim_start_matches(':'), variable) {
             ("+", Some(_)) => argument(),
@@ -182,17 +181,20 @@ impl Variables {
                 }
                 default
             }
-            (_, None) => unknown(
-                Message::new(location.clone(), format!("the variable {name} has no value"))
-                    .help(format!("pass --var {name}=VALUE, or set it in the environment or in .env")),
-            ),
+            (operator, None) => Text {
+                is_absent: operator == "?",
+                ..unknown(
+                    Message::new(location.clone(), format!("the variable {name} has no value"))
+                        .help(format!("pass --var {name}=VALUE, or set it in the environment or in .env")),
+                )
+            },
         }
     }
 }
 
 fn unknown(problem: Message) -> Text {
     let text = Text::literal(UNKNOWN, problem.location.clone());
-    Text { problem: Some(problem), ..text }
+    Text { problem: Some(problem), is_absent: true, ..text }
 }
 
 /// The length of the variable's name with which `text` begins.
@@ -209,21 +211,4 @@ pub(super) fn split_at_closing_brace(text: &str) -> Option<(&str, &str)> {
         depth == 0
     })?;
     Some((&text[..end], &text[end + 1..]))
-}
-
-/// Reads a value from after its opening quote. The value may continue on further lines.
-fn read_quoted<'a>(first: &'a str, quote: char, further: &mut dyn Iterator<Item = &'a str>) -> String {
-    let mut value = String::new();
-    for line in std::iter::once(first).chain(further) {
-        let mut characters = line.chars().peekable();
-        while let Some(character) = characters.next() {
-            match character {
-                '\\' => value.push(characters.next_if(|next| [quote, '\\'].contains(next)).unwrap_or('\\')),
-                _ if character == quote => return value,
-                _ => value.push(character),
-            }
-        }
-        value.push('\n');
-    }
-    value
 }

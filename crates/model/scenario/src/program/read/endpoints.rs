@@ -113,7 +113,10 @@ fn check_alias(
     earlier: &[(String, Spanned<Alias>)],
 ) -> Result<(), Problem> {
     let conflict = |other: &str| {
-        Err(Problem::with_help(format!("`{alias}` leads to {other} already"), "a host name leads to one place"))
+        Err(Problem::with_help(
+            format!("`{alias}` leads to {other} already"),
+            "a host name leads to one place, unless each of its aliases has a port",
+        ))
     };
     let is_owner = |endpoint: &Endpoint| owner.trim_matches('`') == endpoint.name;
     if alias.port.is_some() && endpoints.iter().any(|it| is_owner(it) && it.port.is_none()) {
@@ -135,7 +138,7 @@ fn check_alias(
         return conflict(&format!("the node `{node}`"));
     }
     let collides = |(other, it): &&(String, Spanned<Alias>)| {
-        it.value == *alias || !is_local && other != owner && it.value.host == alias.host
+        it.value == *alias || other != owner && it.value.host == alias.host && it.value.port.and(alias.port).is_none()
     };
     earlier.iter().find(collides).map_or(Ok(()), |(other, _)| conflict(other))
 }

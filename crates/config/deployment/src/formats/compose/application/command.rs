@@ -14,10 +14,10 @@ use crate::syntax::shell::written_commands;
 const CODE: [&str; 11] = ["py", "js", "mjs", "cjs", "ts", "jar", "war", "dll", "rb", "php", "sh"];
 /// The words of a shell that may precede a command.
 const KEYWORDS: &str = "exec time";
-const BUILT_INS: &str = ": . [ [[ cd echo exit export set source test trap true false wait";
+const BUILT_INS: &str = ": . [ [[ cd echo exit export set source test trap true false ulimit umask unset wait";
 /// The programs that compile or download, which they cannot do in a run.
 const BUILD_TOOLS: &str = "mvn mvnw gradle gradlew sbt go cargo pip pip3 apt-get apk air CompileDaemon";
-/// The programs that only start the command after `--`, at once or when a server is up.
+/// The programs that only start a command: two at once, and the others that after `--` when a server is up.
 const WRAPPERS: [&str; 4] = ["tini", "dumb-init", "wait-for", "wait_for"];
 
 fn is_listed(list: &str, word: &str) -> bool {
@@ -52,7 +52,11 @@ fn script_of(words: &[String]) -> Option<&str> {
 /// Returns the command for [`FileSystem::dir`], or the reason why it cannot run there.
 pub(super) fn on_this_machine(words: &[String], files: &FileSystem<'_>) -> Result<Vec<String>, String> {
     let is_wrapped = words.first().is_some_and(|first| WRAPPERS.iter().any(|it| file_name(first).starts_with(it)));
-    let start = words.iter().position(|word| word == "--").filter(|_| is_wrapped).map_or(0, |index| index + 1);
+    let is_init = words.first().is_some_and(|first| WRAPPERS[..2].contains(&file_name(first)));
+    let options = words.iter().skip(1).take_while(|word| word.starts_with('-')).count();
+    let last_own =
+        words.iter().position(|word| word == "--").filter(|_| is_wrapped && !is_init).or(is_init.then_some(options));
+    let start = last_own.map_or(0, |index| index + 1);
     let words = &words[start..];
     if !files.is_built && files.mapped_workdir().is_none() {
         return Err(format!("its files are in the image {}", files.base_image.replace(UNKNOWN, "?")));

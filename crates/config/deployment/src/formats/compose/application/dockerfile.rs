@@ -10,6 +10,14 @@ use crate::{Location, Options};
 /// The maximum number of instructions. Each stage copies its base, so the work grows with their square.
 pub(super) const MAX_INSTRUCTIONS: usize = 1000;
 
+/// The base images whose entry point is a runtime, so that `CMD` has only its arguments.
+const ENTRY_POINTS: [(&str, &str); 4] = [
+    ("distroless/nodejs", "node"),
+    ("distroless/python3", "python3"),
+    ("distroless/java-base", ""),
+    ("distroless/java", "java -jar"),
+];
+
 /// An image that a Dockerfile builds.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Stage {
@@ -24,6 +32,8 @@ pub(super) struct Stage {
     /// Whether `ENTRYPOINT` has the shell form, which ignores the command.
     pub is_shell_entrypoint: bool,
     pub command: Vec<String>,
+    /// Whether this stage itself has `CMD`. `ENTRYPOINT` removes an inherited one.
+    has_own_command: bool,
     pub exposed: Vec<String>,
 }
 
@@ -54,8 +64,7 @@ pub(super) fn parse(text: &str, arguments: &BTreeMap<String, String>) -> Option<
                 let (base, name) = (words.next().unwrap_or_default(), words.nth(1).unwrap_or_default().to_lowercase());
                 let parent =
                     stages.iter().rfind(|stage| !base.is_empty() && stage.name == base.to_lowercase()).cloned();
-                stages
-                    .push(Stage { name, ..parent.unwrap_or(Stage { base, workdir: "/".into(), ..Stage::default() }) });
+                stages.push(Stage { name, has_own_command: false, ..parent.unwrap_or_else(|| Stage::of_image(base)) });
             }
             (_, Some((stage, earlier))) => stage.apply(&keyword, &rest, words, earlier),
             (_, None) => {}
@@ -65,6 +74,12 @@ pub(super) fn parse(text: &str, arguments: &BTreeMap<String, String>) -> Option<
 }
 
 impl Stage {
+    fn of_image(base: String) -> Stage {
+        let known = ENTRY_POINTS.iter().find(|(name, _)| base.contains(name));
+        let entrypoint = known.iter().flat_map(|(_, words)| words.split_whitespace()).map(str::to_owned).collect();
+        Stage { base, workdir: "/".into(), entrypoint, ..Stage::default() }
+    }
+
     fn apply(&mut self, keyword: &str, rest: &str, words: Vec<String>, earlier: &[Stage]) {
         match keyword {
             "WORKDIR" => self.workdir = join(&self.workdir, words.join(" ")),
@@ -77,8 +92,11 @@ impl Stage {
             },
             "COPY" | "ADD" => self.copy(&words, earlier),
             "EXPOSE" => self.exposed.extend(words),
-            "CMD" => self.command = command(rest),
-            "ENTRYPOINT" => (self.entrypoint, self.is_shell_entrypoint) = (command(rest), list(rest).is_none()),
+            "CMD" => (self.command, self.has_own_command) = (command(rest), true),
+            "ENTRYPOINT" => {
+                (self.entrypoint, self.is_shell_entrypoint) = (command(rest), list(rest).is_none());
+                self.command.retain(|_| self.has_own_command);
+            }
             _ => {}
         }
     }

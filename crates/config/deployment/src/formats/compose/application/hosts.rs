@@ -17,12 +17,16 @@ const RESERVED: &str = "broker brokers zk zookeepers zk-leader controller contro
 const NODE_STEMS: [&str; 4] = ["broker", "zk", "controller", "store"];
 /// The usual ports of the debuggers of Java, Node.js, Python and Go.
 const DEBUG_PORTS: [u16; 5] = [5005, 9229, 5678, 2345, 40000];
+/// The names that Docker and Podman give the machine.
+const GATEWAYS: [&str; 2] = ["host.docker.internal", "host.containers.internal"];
 const SMTP_PORTS: [u16; 5] = [25, 587, 1025, 2500, 2525];
 
 /// Hands out each host name once.
 pub(super) struct Hosts {
     /// The names of all services, and the aliases so far.
     taken: BTreeSet<String>,
+    /// The names by which services address the machine, and so each other's published ports.
+    gateways: BTreeSet<String>,
 }
 
 impl Hosts {
@@ -35,7 +39,18 @@ impl Hosts {
             _ => port(inspected, all),
         });
         taken.extend(ports.map(|port| format!("localhost:{port}")));
-        Hosts { taken }
+        let services = || all.iter().map(|it| it.service);
+        let is_used = |name: &&str| {
+            services().any(|it| it.mentions(name) || it.environment.values().any(|it| it.text.value.contains(name)))
+        };
+        let declared = services().flat_map(extra_hosts).filter(|(_, is_gateway)| *is_gateway).map(|(name, _)| name);
+        Hosts { taken, gateways: GATEWAYS.into_iter().filter(is_used).map(str::to_owned).chain(declared).collect() }
+    }
+
+    /// The aliases under which some ports of a container are published.
+    fn at_gateways(&self, service: &Service, targets: &[u16]) -> Vec<String> {
+        let ports = targets.iter().flat_map(|target| published_numbers(service, *target));
+        ports.flat_map(|port| self.gateways.iter().map(move |name| format!("{name}:{port}"))).collect()
     }
 
     /// The brokers' names, their advertised listeners, and their published ports.
@@ -47,14 +62,17 @@ impl Hosts {
             let ports = listeners.iter().map(|(_, port)| *port).filter(|port| *port != client_port(broker));
             let ports: Vec<u16> = ports.collect();
             aliases.extend(service.hosts.iter().filter(|host| !is_node_name(host)).cloned());
-            aliases.extend(listeners.iter().map(|(host, port)| match *port == client_port(broker) {
-                true => host.clone(),
-                false => format!("{host}:{port}"),
+            aliases.extend(listeners.iter().map(|(host, port)| {
+                match *port == client_port(broker) && !self.gateways.contains(host) {
+                    true => host.clone(),
+                    false => format!("{host}:{port}"),
+                }
             }));
             // A client may bootstrap at any name of a broker, with the port of any listener.
             let of_service = hosts.filter(|host| **host == service.name);
             aliases.extend(of_service.flat_map(|host| ports.iter().map(move |port| format!("{host}:{port}"))));
             aliases.extend(published(service, client_port(broker)));
+            aliases.extend(self.at_gateways(service, &[&ports[..], &[client_port(broker)]].concat()));
         }
         let is_own = |alias: &String| services.iter().any(|it| it.name.eq_ignore_ascii_case(alias));
         let mut seen = BTreeSet::new();
@@ -64,23 +82,16 @@ impl Hosts {
         aliases
     }
 
-    /// The name in the scenario, and the aliases. `port` is given if a program outside the compose file may use it.
-    pub fn of_component(
-        &mut self,
-        service: &Service,
-        all: &[Inspected<'_>],
-        port: Option<u16>,
-    ) -> (String, Vec<String>) {
+    /// The name in the scenario, and the aliases. Unless `is_program`, one outside the compose file may use the port.
+    pub fn of_component(&mut self, service: &Service, port: Option<u16>, is_program: bool) -> (String, Vec<String>) {
         let own = service.name.to_lowercase();
         let mut name = valid_name(&own);
         while name != own && !self.taken.insert(name.clone()) {
             name.push('_');
         }
-        let links = all.iter().flat_map(|other| other.service.items("links")).filter_map(|(link, _)| {
-            link.text()?.split_once(':').filter(|(target, _)| *target == service.name).map(|it| it.1.to_lowercase())
-        });
-        let others =
-            service.hosts.iter().cloned().chain(links).chain(port.into_iter().flat_map(|it| published(service, it)));
+        let local = port.filter(|_| !is_program).into_iter().flat_map(|port| published(service, port));
+        let at_gateways = self.at_gateways(service, port.as_slice());
+        let others = service.hosts.iter().cloned().chain(local).chain(at_gateways);
         let is_free = |host: &String| is_host(host) && !host.strip_prefix(&name).is_some_and(is_number_suffix);
         let aliases = others.filter(is_free).filter(|host| self.taken.insert(host.clone()) || *host == own);
         let aliases = aliases.filter(|host| *host != name).take(ALIASES).collect();
@@ -145,9 +156,39 @@ fn listeners(service: &Service) -> Vec<(String, u16)> {
 
 /// The aliases at `localhost` under which a port of the container is published with another number.
 fn published(service: &Service, target: u16) -> Vec<String> {
-    let ports = service.ports().filter(|port| number(&port.target) == Some(target));
-    let numbers = ports.filter_map(|port| number(&port.published)).filter(|port| *port != target);
-    numbers.map(|port| format!("localhost:{port}")).collect()
+    published_numbers(service, target).filter(|port| *port != target).map(|port| format!("localhost:{port}")).collect()
+}
+
+fn published_numbers(service: &Service, target: u16) -> impl Iterator<Item = u16> {
+    service.ports().filter(move |port| number(&port.target) == Some(target)).filter_map(|port| number(&port.published))
+}
+
+/// The names of `extra_hosts`, and whether each stands for the machine.
+pub(super) fn extra_hosts(service: &Service) -> impl Iterator<Item = (String, bool)> {
+    let listed = service.items("extra_hosts").filter_map(|(item, _)| item.text()?.split_once([':', '=']));
+    let entries = service
+        .attributes("extra_hosts")
+        .flat_map(|(node, _)| node.entries())
+        .map(|it| (&*it.key, it.node.text().unwrap_or("")));
+    listed.chain(entries).map(|(name, address)| (name.to_lowercase(), address == "host-gateway"))
+}
+
+/// Gives the services the names of `links` and `external_links`. Returns a warning for each link that leads to none of them.
+pub(super) fn add_links(services: &mut [Service]) -> Vec<Message> {
+    let items = services.iter().flat_map(|service| service.items("links").chain(service.items("external_links")));
+    let mut warnings = Vec::new();
+    for link in Vec::from_iter(items.filter_map(|(item, context)| context.text(item))) {
+        let text = link.value.to_lowercase();
+        let (target, alias) = text.split_once(':').unwrap_or((&text, &text));
+        match services.iter_mut().find(|service| service.hosts.contains(target)) {
+            Some(service) => _ = service.hosts.insert(alias.to_owned()),
+            None => warnings.push(
+                Message::new(link.location, format!("the link to `{target}` leads out of the compose file"))
+                    .help(format!("add a [[server]] or a [[stub]] named \"{alias}\"")),
+            ),
+        }
+    }
+    warnings
 }
 
 fn number(port: &str) -> Option<u16> {

@@ -2,18 +2,22 @@
 //! [`process`] describe them, and [`hosts`] gives them their names.
 
 mod command;
+mod contents;
 mod dockerfile;
 mod file_system;
 mod hosts;
+mod in_image;
 mod process;
 mod roles;
 mod servers;
+mod startup;
 mod volumes;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use self::contents::WithContents;
 use self::file_system::FileSystem;
 use self::hosts::Hosts;
 use self::roles::Kind;
@@ -24,6 +28,7 @@ use super::service::Service;
 use super::{choice, source};
 use crate::application::{Application, ClusterTables, Component, Machine, Role};
 use crate::formats::File;
+use crate::formats::images::Reference;
 use crate::reader::{Broker, Reader};
 use crate::{Input, Location, Message, Options};
 
@@ -42,10 +47,14 @@ struct Inspected<'a> {
 pub(crate) fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -> Result<Application, Message> {
     let reader = &mut Reader::new(machine, options);
     let mut project = Project::load(inputs.iter().map(document).collect::<Result<_, _>>()?, reader)?;
+    let machine = &WithContents::new(&mut project.services, machine);
+    reader.files = machine;
+    reader.warnings.extend(hosts::add_links(&mut project.services));
     let (mut containers, mut missing_files) = (Vec::new(), BTreeMap::new());
     for mut service in std::mem::take(&mut project.services) {
         let error = service.load_env_files(reader).map(|it| it.help("create it, or add its variables to the scenario"));
         missing_files.extend(error.map(|error| (service.name.clone(), error)));
+        adopt_broker_base(&mut service, machine);
         containers.push(Container::new(service, reader)?);
     }
     let all: Vec<Inspected<'_>> = containers.iter().map(|container| inspect(container, machine)).collect();
@@ -54,7 +63,10 @@ pub(crate) fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -
     let mut components = Vec::new();
     for inspected in all.iter().filter(|it| broker.is_none_or(|broker| it.kind != Kind::Broker(broker))) {
         let mut component = component(inspected, &all, &mut hosts);
-        component.warnings.extend(missing_files.remove(&component.service));
+        reader
+            .warnings
+            .extend(missing_files.remove(&component.service).filter(|_| !matches!(inspected.kind, Kind::Tool(_))));
+        component.container = in_image::read(inspected, &all, &project.name).filter(|_| component.process.count > 0);
         components.push(component);
     }
     roles::assign_jobs(&mut components, &all);
@@ -64,7 +76,22 @@ pub(crate) fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -
         let role = Role::LeftOut { reason, matters: false };
         components.push(Component { role, ..component(&inspected, &all, &mut hosts) });
     }
-    Ok(Application { start, cluster, components, warnings: std::mem::take(&mut reader.warnings) })
+    Ok(Application {
+        start,
+        cluster,
+        components,
+        files: machine.files.clone(),
+        warnings: std::mem::take(&mut reader.warnings),
+    })
+}
+
+/// Reads a broker that is built from its vendor's image, and keeps that image's command, as that image.
+fn adopt_broker_base(service: &mut Service, machine: &dyn Machine) {
+    let stage = FileSystem::of(service, machine).image;
+    let base = Reference::parse(&stage.base);
+    if (base.kafka().is_some() || base.is_rabbitmq()) && stage.command.is_empty() && stage.entrypoint.is_empty() {
+        service.set_base(&stage.base, &stage.env);
+    }
 }
 
 fn inspect<'a>(container: &'a Container, machine: &'a dyn Machine) -> Inspected<'a> {
@@ -165,13 +192,27 @@ fn component(inspected: &Inspected<'_>, all: &[Inspected<'_>], hosts: &mut Hosts
             left_out(&format!("a scenario has one kind of broker; --cluster {name} chooses this one"), true)
         }
         Kind::Tool(reason) => left_out(reason, false),
-        Kind::Unsupported(reason) => left_out(reason, true),
+        Kind::OtherServer => left_out(roles::NO_PRESET, true),
+        Kind::Unsupported(reason) | Kind::NeedsImage(reason) => left_out(reason, true),
     };
     if matches!(role, Role::Service | Role::LeftOut { .. }) {
         warnings = of_process;
     }
-    let (name, aliases) = hosts.of_component(service, all, port.filter(|_| !matches!(role, Role::Service)));
+    let (name, aliases) = hosts.of_component(service, port, matches!(role, Role::Service));
     warnings.extend(hosts::unreachable_addresses(service));
+    let startup = startup::read(service, all);
     let (service, location) = (service.name.clone(), service.location.clone());
-    Component { service, name, location, aliases, port, role, process, warnings }
+    Component {
+        service,
+        name,
+        location,
+        aliases,
+        port,
+        role,
+        process,
+        startup,
+        container: None,
+        uses_image: false,
+        warnings,
+    }
 }

@@ -3,7 +3,7 @@
 use scenario::ServerPreset;
 
 use super::file_system::FileSystem;
-use super::{Inspected, servers};
+use super::{Inspected, servers, startup};
 use crate::application::{Component, Role};
 use crate::formats::compose::container::{Container, Program};
 use crate::formats::compose::service::Service;
@@ -22,12 +22,16 @@ pub(super) enum Kind {
     Tool(&'static str),
     /// A service that the application may need, and the reason why it is left out.
     Unsupported(&'static str),
+    /// The same, for a service that is left out only without its image.
+    NeedsImage(&'static str),
+    /// A known server without a preset.
+    OtherServer,
     Program,
 }
 
 const USER_INTERFACE: Kind = Kind::Tool("it is a user interface");
 const MONITORING: Kind = Kind::Tool("it only monitors the others");
-const NO_PRESET: &str = "no preset runs this server; add a [[server]] with its `command`, or a [[stub]]";
+pub(super) const NO_PRESET: &str = "no preset runs this server; add a [[server]] with its `command`, or a [[stub]]";
 
 /// The kinds of images, each by the last parts of its repository.
 const IMAGES: &[(Kind, &str)] = &[
@@ -59,16 +63,16 @@ const IMAGES: &[(Kind, &str)] = &[
     ),
     (Kind::Tool("it is a command-line tool"), "kcat kafkacat cp-kcat cp-kafkacat ksqldb-cli cp-ksqldb-cli"),
     (
-        Kind::Unsupported("it is a web server or a proxy; address the services behind it directly"),
+        Kind::NeedsImage("it is a web server or a proxy; address the services behind it directly"),
         "nginx nginx-unprivileged httpd traefik caddy haproxy envoy kong pgbouncer proxysql",
     ),
     (
-        Kind::Unsupported("Kafka Connect, ksqlDB and the REST Proxy are not simulated"),
+        Kind::NeedsImage("Kafka Connect, ksqlDB and the REST Proxy are not simulated"),
         "debezium/connect debezium/server cp-kafka-connect cp-kafka-connect-base cp-server-connect kafka-connect
          cp-server-connect-datagen kafka-connect-datagen cp-ksqldb-server ksqldb-server cp-kafka-rest",
     ),
     (
-        Kind::Unsupported(NO_PRESET),
+        Kind::OtherServer,
         "elasticsearch opensearch solr meilisearch cassandra scylla clickhouse clickhouse-server cockroach mssql/server
          azure-sql-edge oracle-xe neo4j couchdb influxdb memcached nats eclipse-mosquitto minio localstack azurite
          keycloak consul vault etcd eventstore activemq-artemis",
@@ -106,11 +110,10 @@ pub(super) fn registry_port(service: &Service) -> u16 {
     given.and_then(|it| it.text.value.split(',').next()?.rsplit(':').next()?.trim().parse().ok()).unwrap_or(8081)
 }
 
-/// Finds the programs that run once, such as migrations, which a `[[service]]` would repeat. Each becomes the `init` of
-/// the only server that it uses, if that has none.
+/// Makes each job, such as a migration, the `init` of the only server that it uses, if that has none. Its result is then cached.
 pub(super) fn assign_jobs(components: &mut [Component], all: &[Inspected<'_>]) {
     let mut prepared = Vec::new();
-    for Inspected { service, .. } in all.iter().filter(|it| is_job(it.service, all)) {
+    for Inspected { service, .. } in all.iter().filter(|it| startup::read(it.service, all).is_job) {
         let servers = components.iter().filter_map(|component| match &component.role {
             Role::Server(server) if uses(service, &component.service) => Some((&component.service, server)),
             _ => None,
@@ -120,7 +123,8 @@ pub(super) fn assign_jobs(components: &mut [Component], all: &[Inspected<'_>]) {
                 prepared.push(name.clone());
                 Role::Init(name.clone())
             }
-            _ => Role::LeftOut { reason: "it runs only once; do its work in a server's `init`".into(), matters: true },
+            _ if components.iter().any(|it| it.service == service.name && it.process.command.is_ok()) => Role::Service,
+            _ => Role::LeftOut { reason: "it runs only once, and its command is not known".into(), matters: true },
         };
         if let Some(job) =
             components.iter_mut().find(|it| it.service == service.name && matches!(it.role, Role::Service))
@@ -128,14 +132,6 @@ pub(super) fn assign_jobs(components: &mut [Component], all: &[Inspected<'_>]) {
             job.role = role;
         }
     }
-}
-
-fn is_job(service: &Service, all: &[Inspected<'_>]) -> bool {
-    let dependencies = all.iter().flat_map(|other| other.service.attributes("depends_on"));
-    let mut conditions = dependencies.filter_map(|(node, _)| node.path(&[&service.name, "condition"])?.text());
-    let is_migration = |label: &String| ["migrat", "flyway", "liquibase"].iter().any(|word| label.contains(word));
-    conditions.any(|condition| condition == "service_completed_successfully")
-        || service.labels().iter().any(is_migration) && service.ports().next().is_none()
 }
 
 /// Whether a service depends on another, or has its name as the host in a variable.

@@ -108,10 +108,15 @@ fn arguments(preset: ServerPreset, service: &Service) -> Option<Vec<String>> {
         && option == "-c"
         && words[0].ends_with("sh")
     {
-        let is_start = |part: &&str| part.split_whitespace().take(3).any(|word| is_program(preset, word));
+        let is_start = |part: &&str| {
+            part.split_whitespace().take(3).any(|word| is_program(preset, word) || word.contains("entrypoint"))
+        };
         words = shlex::split(script.replace("\\\n", " ").split(['&', ';', '\n']).find(is_start)?)?;
     }
-    let start = words.iter().take(3).position(|word| is_program(preset, word))?;
+    // The image's entry script starts the server if it gets only options.
+    let is_script =
+        |index: usize| words[index].contains("entrypoint") && words.get(index + 1).is_none_or(|it| it.starts_with('-'));
+    let start = (0..words.len().min(3)).find(|index| is_program(preset, &words[*index]) || is_script(*index))?;
     // `psql -h postgres` names the server as an argument.
     words[..start].iter().all(|word| word == "exec" || word.contains("entrypoint")).then(|| words.split_off(start + 1))
 }
@@ -126,9 +131,9 @@ pub(super) fn kind(preset: ServerPreset, service: &Service) -> Kind {
     let is_replica = modes.any(|(_, mode)| !matches!(&*mode.text.value, "master" | "primary"))
         || ["--replicaof", "--slaveof", "--sentinel"].iter().any(|option| service.mentions(option));
     match arguments(preset, service) {
-        _ if is_replica => Kind::Unsupported("it is a replica, and a [[server]] has one node"),
+        _ if is_replica => Kind::NeedsImage("it is a replica, and a [[server]] has one node"),
         Some(_) => Kind::Server(preset),
-        None => Kind::Unsupported("its command does not start the database; do its work in a server's `init`"),
+        None => Kind::NeedsImage("its command does not start the database; do its work in a server's `init`"),
     }
 }
 
@@ -165,6 +170,9 @@ pub(super) fn read(
     if preset == Redis && is_bitnami {
         settings.push(("appendonly".to_owned(), "yes".to_owned()));
     }
+    if preset == Postgres && image.contains("debezium/") {
+        settings.push(("wal_level".to_owned(), "logical".to_owned()));
+    }
     let location = service.command.as_ref().map_or(&service.location, |line| &line.location);
     for (name, value) in options(preset, &arguments(preset, service).unwrap_or_default()) {
         // A shell expands the container's variables.
@@ -181,6 +189,13 @@ pub(super) fn read(
                 warnings.push(Message::new(location.clone(), text).help("write what matters in `settings`"));
             }
             "port" => port = Some(value),
+            // Redis adds the points of a repeated `save`.
+            "save" if !value.is_empty() && settings.iter().any(|(earlier, _)| *earlier == name) => {
+                settings
+                    .iter_mut()
+                    .filter(|(earlier, _)| *earlier == name)
+                    .for_each(|(_, points)| *points = format!("{points} {value}").trim().into());
+            }
             "requirepass" => password = Some(value),
             _ => {
                 settings.retain(|(earlier, _)| *earlier != name);

@@ -28,10 +28,9 @@ pub(super) fn read(inspected: &Inspected<'_>, all: &[Inspected<'_>], warnings: &
         if in_workdir.is_some() || workdir.starts_with(target) && workdir != "/" {
             volumes.insert(workdir, Some(".".to_owned()));
         }
-        let has_colon = found.iter().chain([&shown]).any(|path| path.contains(':'));
         match &mount.source {
             _ if target == workdir && workdir != "/" || target == "/dev/shm" => {}
-            _ if has_colon || target == "/" || SIMULATED.iter().any(|folder| target.starts_with(folder)) => {
+            _ if is_unusable(target) || found.iter().any(|path| path.contains(':')) => {
                 warn(format!("the mount at {shown} of `{name}` is not applied"), "let the service use another path");
             }
             Source::Bind(source) if source == target || in_workdir.is_some_and(|rest| join(&dir, rest) == *source) => {}
@@ -72,9 +71,55 @@ pub(super) fn read(inspected: &Inspected<'_>, all: &[Inspected<'_>], warnings: &
     volumes.into_iter().map(write).collect()
 }
 
+/// Returns the volumes of a service that runs from its image. Their sources start at the current folder.
+pub(super) fn of_container(
+    Inspected { service, files, .. }: &Inspected<'_>,
+    all: &[Inspected<'_>],
+    warnings: &mut Vec<Message>,
+) -> Vec<String> {
+    let (name, mut volumes) = (&service.name, Vec::new());
+    warnings.extend(service.mounts.unknown.iter().cloned());
+    for (target, mount) in service.mounts.by_target.iter().filter(|(target, _)| *target != "/dev/shm") {
+        let mut warn = |text: String| warnings.push(Message::new(mount.location.clone(), text));
+        let (shown, source) =
+            (target.display(), if let Source::Bind(source) = &mount.source { Some(source) } else { None });
+        if source
+            .into_iter()
+            .chain([target])
+            .any(|path| is_unusable(path) || path.extension().is_some_and(|it| it == "sock"))
+        {
+            warn(format!("the mount at {shown} of `{name}` is not applied"));
+            continue;
+        }
+        let found = source.filter(|source| files.machine.entry(source).is_some());
+        volumes.push(
+            found.map_or(shown.to_string(), |source| format!("{}:{shown}", Path::new(".").join(source).display())),
+        );
+        match &mount.source {
+            Source::Bind(_) if found.is_none() => {
+                warn(format!("the source of {shown} is not found, so `{name}` has a new volume there"))
+            }
+            Source::Memory => warn(format!("the tmpfs at {shown} of `{name}` is a volume, and so outlives a restart")),
+            Source::Named(volume) if count_users(&mount.source, all) > 1 => {
+                warn(format!("each node of `{name}` has its own copy of the volume `{volume}`"));
+            }
+            _ => {}
+        }
+    }
+    volumes
+}
+
+/// Whether `volumes` cannot have a path.
+fn is_unusable(path: &Path) -> bool {
+    path.to_string_lossy().contains(':') || path == "/" || SIMULATED.iter().any(|folder| path.starts_with(folder))
+}
+
 /// The number of programs' containers that mount a source.
 fn count_users(source: &Source, all: &[Inspected<'_>]) -> u64 {
-    let services = all.iter().filter(|other| other.kind == Kind::Program).map(|other| other.service);
+    let services = all
+        .iter()
+        .filter(|other| matches!(other.kind, Kind::Program | Kind::NeedsImage(_) | Kind::OtherServer))
+        .map(|other| other.service);
     let users = services.filter(|service| service.mounts.by_target.values().any(|mount| mount.source == *source));
     users.map(|service| service.replicas().map_or(1, |count| u64::from(count.value))).sum()
 }

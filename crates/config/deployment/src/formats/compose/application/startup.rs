@@ -1,0 +1,51 @@
+//! Reads the order in which services start: `depends_on`, `healthcheck`, and which services run only once.
+
+use std::collections::BTreeMap;
+
+use super::Inspected;
+use crate::application::Startup;
+use crate::formats::compose::project::one_or_many;
+use crate::formats::compose::service::Service;
+
+/// The words in the names of services that prepare something and end.
+const JOB_WORDS: [&str; 6] = ["init", "setup", "seed", "create", "createbucket", "createbuckets"];
+
+pub(super) fn read(service: &Service, all: &[Inspected<'_>]) -> Startup {
+    let is_awaited =
+        |condition| all.iter().any(|other| conditions(other.service).get(&service.name) == Some(&condition));
+    let is_migration = |label: &String| ["migrat", "flyway", "liquibase"].iter().any(|word| label.contains(word));
+    let is_preparation = service.labels().iter().any(is_migration)
+        || service.name.split(['-', '_']).any(|word| JOB_WORDS.contains(&word));
+    let is_restarted = service.attribute("restart").is_some_and(|it| matches!(&*it.value, "always" | "unless-stopped"));
+    Startup {
+        depends_on: conditions(service)
+            .into_iter()
+            .map(|(name, condition)| (name, condition == "service_healthy"))
+            .collect(),
+        is_job: is_awaited("service_completed_successfully")
+            || is_preparation && !is_restarted && service.ports().next().is_none(),
+    }
+}
+
+/// The condition for each service that this one depends on.
+fn conditions(service: &Service) -> BTreeMap<String, &str> {
+    let listed = service.items("depends_on").filter_map(|(item, context)| Some((context.text(item)?.value, "")));
+    let entries = service.attributes("depends_on").flat_map(|(node, _)| node.entries());
+    listed
+        .chain(
+            entries.map(|it| (it.key.to_string(), it.node.get("condition").and_then(|node| node.text()).unwrap_or(""))),
+        )
+        .collect()
+}
+
+/// The words of the health check, which begin with `CMD`, `CMD-SHELL` or `NONE`. `None` if the image's own applies.
+pub(super) fn health_test(service: &Service) -> Option<Vec<String>> {
+    let field =
+        |key| service.attributes("healthcheck").filter_map(|(node, context)| Some((node.get(key)?, context))).last();
+    if field("disable").is_some_and(|(node, _)| node.text() == Some("true")) {
+        return Some(vec!["NONE".to_owned()]);
+    }
+    let (test, context) = field("test")?;
+    let words = one_or_many(test).iter().filter_map(|word| context.text(word)?.or_empty());
+    Some(test.text().map(|_| "CMD-SHELL".to_owned()).into_iter().chain(words).collect())
+}
