@@ -255,7 +255,7 @@ fn a_service_gets_its_variables_port_replicas_and_a_valid_name() {
     assert_warns(&application, "is empty in TOKEN of `worker-1`");
     let plan = plan(application);
     let program = plan.program("worker_1").unwrap();
-    assert_eq!(format!("{:?}", program.env), r#"{"A": "image", "B": "file", "RULES": "rules.json"}"#);
+    assert_eq!(format!("{:?}", program.env), r#"{"A": "image", "B": "file", "RULES": "rules.json", "TOKEN": ""}"#);
     assert_eq!(
         (program.port, strings(&program.aliases), plan.services[0].count),
         (Some(8000), strings(&["worker-1"]), 2)

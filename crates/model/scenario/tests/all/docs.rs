@@ -19,6 +19,7 @@ const REFERENCE_PAGES: &[&str] = &[
     "crash-points",
     "scenario",
     "programs",
+    "images",
     "servers",
     "original",
     "faults",
