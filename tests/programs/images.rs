@@ -14,6 +14,7 @@ use crate::support::command;
 
 const SERVICE: &str = r#"
 phases = { warmup = "1s", chaos = "4s", settle = "2s" }
+expect.never = ["events(fact) > 9"]
 [[service]]
 name = "app"
 image = "./oci"

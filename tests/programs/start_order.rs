@@ -4,6 +4,7 @@ use super::script::run;
 
 const SERVICES: &str = r#"
 phases = { warmup = "8s", chaos = "2s", settle = "2s" }
+expect.never = ["events(fact) > 1"]
 service = [
     { name = "app", command = ["sh", "-c", "echo app; sleep 99"], depends_on = ["api"], facts.ran = '(app)' },
     { name = "api", command = ["sh", "-c", "sleep 2; touch up; sleep 99"], health = ["cat", "up"], depends_on = ["migrate"] },
@@ -44,6 +45,7 @@ fn an_order_that_cannot_be_kept_is_refused() {
 fn a_shared_host_name_is_routed_by_port_and_a_port_that_nobody_uses_gets_a_warning() {
     let scenario = r#"
         phases = { warmup = "1s", chaos = "1s", settle = "1s" }
+        expect.never = ["events(fact) > 2"]
         stub = [{ name = "a", aliases = ["host.docker.internal:81"] }, { name = "b", aliases = ["host.docker.internal:82"] }]
         service = [{ name = "app", command = ["bash", "app.sh"], port = 9000 }]"#;
     let script = r"for port in 82 81; do printf 'GET /%s HTTP/1.1\r\n\r\n' $port >/dev/tcp/host.docker.internal/$port; sleep 1; done; sleep 99";

@@ -18,6 +18,12 @@ pub struct Source {
 }
 
 impl Source {
+    /// The text that a file will have. Its folder exists.
+    pub fn unwritten(path: &Path, text: &str) -> Source {
+        let folder = runner::files::output::folder_of(path).canonicalize().unwrap_or_default();
+        Source { name: path.display().to_string(), text: text.to_owned(), folder }
+    }
+
     /// Resolves `path`, in this order: `-` for standard input; a file; a scenario name, such as `mail` for
     /// `scenarios/mail.toml`; a built-in scenario.
     ///
@@ -56,7 +62,7 @@ impl Source {
 }
 
 /// Reads a file that a scenario names.
-fn read_named_file(path: &Path, limit: u64) -> Result<String, String> {
+pub fn read_named_file(path: &Path, limit: u64) -> Result<String, String> {
     let bytes = input::file::bytes(path, limit);
     let bytes = bytes.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())?;
     encoding::decode(&bytes).map_err(|reason| format!("{}: {reason}", path.display()))

@@ -11,7 +11,7 @@ use prost_reflect::MessageDescriptor;
 use serde_json::Value;
 
 use crate::avro::Avro;
-use crate::protobuf::{self, Protobuf};
+use crate::protobuf;
 use crate::registry::{MAGIC_BYTE, Registry};
 use crate::{EncodeError, Part};
 
@@ -42,6 +42,7 @@ pub struct Generator {
 enum Encoder {
     Avro(Box<Avro>),
     Protobuf(MessageDescriptor),
+    PlainProtobuf(MessageDescriptor),
 }
 
 impl Generator {
@@ -58,7 +59,8 @@ impl Generator {
         }
         let encoder = input.schema.as_ref().map(|schema| match input.format {
             Format::Avro => Avro::parse(&schema.text, &[]).map(|avro| Encoder::Avro(Box::new(avro))),
-            _ => Protobuf::parse(&schema.text, &[])?.message(schema.message.as_deref()).map(Encoder::Protobuf),
+            Format::PlainProtobuf => protobuf::message_of(schema).map(Encoder::PlainProtobuf),
+            _ => protobuf::message_of(schema).map(Encoder::Protobuf),
         });
         let encoder = encoder.transpose().map_err(|reason| EncodeError::new(Part::Schema, reason))?;
         let id = || Registry::new(plan).register_producer(producer, &input).expect("the producer has a schema");
@@ -99,6 +101,7 @@ impl Generator {
         Ok(Record {
             key: encode(input.key_format, values.fill("{key}"), Part::Key)?,
             value: match &self.schema {
+                Some((_, encoder @ Encoder::PlainProtobuf(_))) => encoder.encode(&text)?,
                 Some((id, encoder)) => [&[MAGIC_BYTE][..], &id.to_be_bytes(), &encoder.encode(&text)?].concat(),
                 None => encode(input.format, text, Part::Value)?,
             },
@@ -115,6 +118,7 @@ impl Encoder {
         match self {
             Encoder::Avro(avro) => avro.encode(&value),
             Encoder::Protobuf(message) => protobuf::encode(message, &value),
+            Encoder::PlainProtobuf(message) => protobuf::encode_plain(message, &value),
         }
     }
 }

@@ -11,6 +11,7 @@ mod registry;
 mod tests;
 
 pub use generator::{Generator, Record};
+pub use protobuf::plain_decoder;
 pub use registry::{Registry, Response, SCHEMA_ID_HEADER, Unsupported};
 
 /// A part of a producer's table that cannot be encoded.

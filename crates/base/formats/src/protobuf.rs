@@ -94,10 +94,28 @@ impl Protobuf {
             let child = descriptor.child_messages().nth(index()?)?;
             descriptor = child;
         }
-        let options = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
-        let message = DynamicMessage::decode(descriptor, bytes).ok()?;
-        message.serialize_with_options(serde_json::value::Serializer, &options.stringify_64_bit_integers(false)).ok()
+        decode_plain(descriptor, bytes)
     }
+}
+
+/// Decodes a message that has no indexes before it.
+pub(crate) fn decode_plain(descriptor: MessageDescriptor, bytes: &[u8]) -> Option<Value> {
+    let options = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
+    let message = DynamicMessage::decode(descriptor, bytes).ok()?;
+    message.serialize_with_options(serde_json::value::Serializer, &options.stringify_64_bit_integers(false)).ok()
+}
+
+/// The message that a producer writes.
+pub(crate) fn message_of(schema: &plan::input::Schema) -> Result<MessageDescriptor, String> {
+    Protobuf::parse(&schema.text, &[])?.message(schema.message.as_deref())
+}
+
+/// Returns the function that gives the JSON form of a value, if a producer writes plain Protobuf to this topic or queue.
+pub fn plain_decoder(plan: &plan::Plan, topic: &str) -> Option<impl Fn(&[u8]) -> Option<Value> + use<>> {
+    let mut inputs = plan.producers.iter().filter(|it| it.topic == topic).filter_map(|it| plan.inputs.get(&it.name));
+    let message =
+        message_of(inputs.find(|it| it.format == plan::input::Format::PlainProtobuf)?.schema.as_ref()?).ok()?;
+    Some(move |bytes: &[u8]| decode_plain(message.clone(), bytes))
 }
 
 fn is_too_deep(text: &str) -> bool {
@@ -110,15 +128,17 @@ fn is_too_deep(text: &str) -> bool {
 
 /// Encodes the message indexes, and a value in Protobuf's JSON mapping.
 pub(crate) fn encode(descriptor: &MessageDescriptor, value: &Value) -> Result<Vec<u8>, EncodeError> {
-    let message =
-        DynamicMessage::deserialize(descriptor.clone(), value).map_err(|it| locate(descriptor, value, &it))?;
     // A descriptor's path has a field number before each index. The first message is abbreviated to no indexes.
     let indexes: Vec<u64> = descriptor.path().iter().skip(1).step_by(2).map(|index| *index as u64).collect();
     let indexes = if indexes == [0] { Vec::new() } else { indexes };
     let mut out = Vec::new();
     [indexes.len() as u64].iter().chain(&indexes).for_each(|number| encode_varint(number * 2, &mut out));
-    out.extend(encode_fields(&message)?);
+    out.extend(encode_plain(descriptor, value)?);
     Ok(out)
+}
+
+pub(crate) fn encode_plain(descriptor: &MessageDescriptor, value: &Value) -> Result<Vec<u8>, EncodeError> {
+    encode_fields(&DynamicMessage::deserialize(descriptor.clone(), value).map_err(|it| locate(descriptor, value, &it))?)
 }
 
 /// Finds the field that causes an error, which the library does not name.

@@ -7,12 +7,14 @@ use crate::{Body, Invalid, ResponseHead};
 /// The limit for a response with its body, in bytes.
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
 
-/// A complete response, without its headers.
+/// A complete response.
 #[derive(PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Response {
     /// The status code.
     pub status: u16,
+    /// The names and values, in their order.
+    pub headers: Vec<(String, bytes::Bytes)>,
     /// The body, joined from its chunks.
     pub body: Vec<u8>,
 }
@@ -20,7 +22,7 @@ pub struct Response {
 impl Response {
     /// Creates a response.
     pub fn new(status: u16, body: Vec<u8>) -> Response {
-        Response { status, body }
+        Response { status, headers: Vec::new(), body }
     }
 }
 
@@ -70,7 +72,8 @@ impl ResponseParser {
             self.bytes.advance(head.length);
             // Interim responses precede the final one.
             if head.status >= 200 {
-                self.current = Some((Response::new(head.status, Vec::new()), Body::of_response(&head, self.is_head)?));
+                let body = Body::of_response(&head, self.is_head)?;
+                self.current = Some((Response { status: head.status, headers: head.headers, body: Vec::new() }, body));
             }
         }
     }
@@ -90,7 +93,8 @@ mod tests {
     fn parse(method: &str, text: &str, size: usize) -> (Result<Response, ResponseError>, bool) {
         let mut parser = ResponseParser::new(method);
         let early = text.as_bytes().chunks(size).find_map(|piece| parser.push(piece).transpose());
-        early.map_or_else(|| (parser.finish(), true), |result| (result, false))
+        let (result, needs_close) = early.map_or_else(|| (parser.finish(), true), |result| (result, false));
+        (result.map(|it| Response::new(it.status, it.body)), needs_close)
     }
 
     #[test]
@@ -109,11 +113,7 @@ mod tests {
             ("HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n", 200, "", false),
         ] {
             for size in 1..=text.len() {
-                assert_eq!(
-                    parse(method, text, size),
-                    (Ok(Response { status, body: body.into() }), needs_close),
-                    "{text}"
-                );
+                assert_eq!(parse(method, text, size), (Ok(Response::new(status, body.into())), needs_close), "{text}");
             }
         }
     }

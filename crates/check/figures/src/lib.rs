@@ -6,3 +6,4 @@ pub mod kafka;
 pub mod outcome;
 pub mod story;
 pub mod text;
+pub mod way;

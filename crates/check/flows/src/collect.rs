@@ -8,7 +8,7 @@ use trace::Name;
 
 use crate::contents::Contents;
 use crate::history::History;
-use crate::item::{End, Envelope, Item, Location, Progress, Stamp};
+use crate::item::{End, Item, Location, Progress, Stamp};
 use crate::part::{IdReader, Selection};
 use crate::{Fact, initial};
 
@@ -80,7 +80,7 @@ impl FinishedRun<'_> {
     pub(crate) fn inputs(&self, flow: &Flow) -> End {
         let mut end = self.end(flow, &flow.from, Side::Input);
         if self.is_query(&flow.from) {
-            self.add_origins(&flow.from, &mut end.items);
+            self.add_origins(&flow.from, &mut end.items, &mut Vec::new());
             // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
             if self.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
                 initial::make_optional(&mut end, &IdReader::new(flow.part(0)));
@@ -97,19 +97,23 @@ impl FinishedRun<'_> {
         end
     }
 
-    fn end(&self, flow: &Flow, place: &FlowEnd, side: Side) -> End {
+    pub(crate) fn end(&self, flow: &Flow, place: &FlowEnd, side: Side) -> End {
         let mut end = match place {
             FlowEnd::Facts(name) => self.facts(name, side, &IdReader::new(flow.part(0))),
             FlowEnd::Messages(name) => (self.messages)(Name::new(name), flow, side),
         };
-        // Flows read a value in Confluent's wire format as its JSON form.
+        // Flows read a value that has a schema as its JSON form.
+        let plain = formats::plain_decoder(self.plan, &place.to_string());
+        let decode = |value: Bytes| {
+            plain.as_ref().map_or_else(|| self.contents.schemas.borrow().to_json(&value), |decode| decode(&value))
+        };
         for item in &mut end.items {
             let schema_id = item.envelope.headers.iter().rfind(|(name, _)| name == formats::SCHEMA_ID_HEADER);
             let value = item
                 .value
                 .as_ref()
                 .map(|value| schema_id.map_or(value.clone(), |(_, id)| [&**id, value].concat().into()));
-            if let Some(json) = value.and_then(|value| self.contents.schemas.borrow().to_json(&value)) {
+            if let Some(json) = value.and_then(decode) {
                 item.value = Some(json.to_string().into());
             }
         }
@@ -193,24 +197,22 @@ impl FinishedRun<'_> {
     }
 
     fn initial_rows(&self, query: &str, server: Name) -> Vec<Item> {
-        let item = |row: &String| Item {
-            key: Some(row.clone().into()),
-            value: Some(row.clone().into()),
-            envelope: Envelope::default(),
-            location: Location::Row { server, has_origin: false },
-            stored: Stamp::default(),
-            progress: Progress::Optional,
-        };
-        self.contents.initial_rows.borrow().get(query).into_iter().flatten().map(item).collect()
+        self.contents.initial_rows.borrow().get(query).into_iter().flatten().map(|row| Item::row(server, row)).collect()
     }
 
     /// Gives each row the stamp of its input in a flow that leads to the query, since a row has no time of its own.
-    fn add_origins(&self, query: &FlowEnd, rows: &mut [Item]) {
-        for flow in self.plan.flows.iter().filter(|flow| !self.is_query(&flow.from)) {
+    /// `visited` has the queries whose rows are not used, which ends a cycle of flows.
+    fn add_origins(&self, query: &FlowEnd, rows: &mut [Item], visited: &mut Vec<FlowEnd>) {
+        visited.push(query.clone());
+        for flow in &self.plan.flows {
             let Some(index) = flow.destinations().position(|to| to == query) else { continue };
             let (input_id, row_id) = (IdReader::new(flow.part(0)), IdReader::new(flow.part(1 + index)));
-            let mut origins = BTreeMap::new();
-            for input in self.end(flow, &flow.from, Side::Input).items {
+            let (mut origins, mut inputs) = (BTreeMap::new(), self.end(flow, &flow.from, Side::Input).items);
+            if self.is_query(&flow.from) && !visited.contains(&flow.from) {
+                self.add_origins(&flow.from, &mut inputs, visited);
+            }
+            for input in inputs.into_iter().filter(|it| !matches!(it.location, Location::Row { has_origin: false, .. }))
+            {
                 input_id.ids(&input).into_iter().flatten().for_each(|id| _ = origins.entry(id).or_insert(input.stored));
             }
             for row in rows.iter_mut() {

@@ -99,7 +99,7 @@ impl Contents {
     /// Reports a message that a client publishes. `message` is its id in the broker's events. `publish` is called only if the plan
     /// has flows.
     pub fn add_publish(&self, plan: &Plan, message: u64, publish: impl FnOnce() -> Publish) {
-        if !plan.flows.is_empty() {
+        if plan.keeps_contents() {
             self.publishes.borrow_mut().entry(message).or_default().push(publish());
         }
     }

@@ -116,6 +116,18 @@ pub struct Item {
 }
 
 impl Item {
+    /// A row that has no time, and needs no output.
+    pub(crate) fn row(server: Name, row: &str) -> Item {
+        Item {
+            key: Some(row.to_owned().into()),
+            value: Some(row.to_owned().into()),
+            envelope: Envelope::default(),
+            location: Location::Row { server, has_origin: false },
+            stored: Stamp::default(),
+            progress: Progress::Optional,
+        }
+    }
+
     /// Whether the item is a caller's request that may have been carried out, and has no response that says so.
     pub(crate) fn is_unanswered(&self) -> bool {
         matches!((self.location, self.progress), (Location::Request(_), Progress::Optional))

@@ -15,6 +15,7 @@ mod describe;
 mod fact;
 mod history;
 mod initial;
+pub mod inventory;
 mod item;
 mod journey;
 mod order;

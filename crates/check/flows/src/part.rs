@@ -226,7 +226,7 @@ fn add_texts(json: &Value, path: &[String], found: &mut Vec<Option<Text>>) {
 }
 
 /// Parses JSON, and keeps the digits of long integers by reading them as strings.
-fn parse(json: &[u8]) -> Option<Value> {
+pub fn parse(json: &[u8]) -> Option<Value> {
     let (mut text, mut rest, mut is_in_string) = (Vec::with_capacity(json.len()), json, false);
     while let Some(first) = rest.first() {
         let length = match first {

@@ -97,7 +97,7 @@ pub enum Command {
     Verdict(Control),
     /// List the scenarios in this folder and those built in.
     Scenarios(Scenarios),
-    /// Write a commented scenario to start from.
+    /// Write a commented scenario, and with --learn its checks.
     New(New),
     /// Explain a key, a setting, an error or a word of the output.
     Explain(Explain),
@@ -445,6 +445,18 @@ pub struct New {
     /// Let inputs share a few keys, and require that the outputs keep their order within each key.
     #[arg(long, requires = "reads", conflicts_with = "port")]
     pub ordered: bool,
+    /// Run the application without faults, follow a few inputs, and write the checks. Without --from and --command, this completes the existing scenario.
+    #[arg(long, conflicts_with_all = ["topics", "ordered"])]
+    pub learn: bool,
+    /// With --learn: the sample input, as a curl command, FILE.http#REQUEST or OPENAPI-FILE#OPERATION. If it is repeated, the last is the input, and the others set it up, as a login does.
+    #[arg(long, value_name = "REQUEST", requires = "learn", conflicts_with_all = ["reads", "path"])]
+    pub request: Vec<String>,
+    /// With --learn: the sample input, as a message to a topic, a queue or EXCHANGE:ROUTING_KEY. The body may be @FILE.
+    #[arg(long, value_name = "DESTINATION=BODY", requires = "learn", conflicts_with_all = ["request", "port", "reads"])]
+    pub message: Option<String>,
+    /// With --message: send its JSON as plain Protobuf, with the first message of this .proto file or the named one.
+    #[arg(long, value_name = "FILE[#MESSAGE]", requires = "message")]
+    pub proto: Option<String>,
 }
 
 fn system(name: &str) -> Result<scenario::System, String> {

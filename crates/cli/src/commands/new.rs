@@ -4,9 +4,10 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::Path;
 
+use learn::samples::Sample;
 use scenario::{ProgramTemplate, Scenario};
 
-use super::program;
+use super::{new_learn, program};
 use crate::Status;
 use crate::arguments::New;
 use crate::error::CliError;
@@ -14,7 +15,7 @@ use crate::kafka::import;
 
 const FOLDER: &str = "scenarios";
 
-/// Writes `scenarios/NAME.toml`. Fails if the file exists.
+/// Writes `scenarios/NAME.toml`. Fails if the file exists, unless `--learn` completes it.
 pub fn new(arguments: &New) -> Result<Status, CliError> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if arguments.name.is_empty() || !arguments.name.chars().all(is_allowed) {
@@ -24,17 +25,31 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         )));
     }
     let path = Path::new(FOLDER).join(format!("{}.toml", arguments.name));
-    if !arguments.from.is_empty() {
-        return super::new_from::new_from(arguments, &path);
+    let sample = new_learn::sample(arguments)?;
+    if arguments.learn && arguments.from.is_empty() && arguments.command.is_empty() {
+        return new_learn::complete(&path, None, sample.as_ref());
+    } else if (arguments.learn || !arguments.from.is_empty()) && path.symlink_metadata().is_ok() {
+        // No question is asked and no run is made in vain.
+        let other = if arguments.learn { ", or leave out --from and --command to complete that file" } else { "" };
+        return Err(CliError::input(format!(
+            "error: {} exists already\nhelp: choose another name{other}",
+            path.display()
+        )));
+    } else if !arguments.from.is_empty() {
+        return super::new_from::new_from(arguments, &path, sample.as_ref());
     }
     let text = match (&arguments.topics, &arguments.command[..]) {
         (Some(path), _) => import::topics(arguments, path)?,
         (None, []) => arguments.system.template(&arguments.name),
-        (None, [command]) => program_scenario(arguments, command)?,
+        (None, [command]) => program_scenario(arguments, command, sample.as_ref())?,
         (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),
     };
     // The settings of an imported cluster stay as they are, including its defaults.
-    create(&path, &(text.clone() + &search_variant(arguments.system, &text, arguments.topics.is_some())))?;
+    let whole = text.clone() + &search_variant(arguments.system, &text, arguments.topics.is_some());
+    if arguments.learn {
+        return new_learn::complete(&path, Some(&whole), sample.as_ref());
+    }
+    create(&path, &whole)?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     if arguments.command.is_empty() {
@@ -68,19 +83,27 @@ pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
 }
 
 /// Returns a valid scenario for the service that `command` starts.
-fn program_scenario(arguments: &New, command: &str) -> Result<String, CliError> {
+fn program_scenario(arguments: &New, command: &str, sample: Option<&Sample>) -> Result<String, CliError> {
     let command = scenario::split_command(command)
         .map_err(|problem| CliError::input(format!("error: --command: {}", problem.message)))?;
     let names = |given: &[String]| {
         let names = given.iter().enumerate().filter(|(index, name)| !given[..*index].contains(name));
         names.map(|(_, name)| name.trim().to_owned()).collect()
     };
-    let (reads, writes) = (names(&arguments.reads), names(&arguments.writes));
+    let (mut reads, writes, mut port) = (names(&arguments.reads), names(&arguments.writes), arguments.port);
+    match sample {
+        Some(Sample::Requests { input, .. }) => port = port.or(input.port()),
+        Some(Sample::Message(message)) if !message.destination.contains(':') => {
+            reads = vec![message.destination.clone()]
+        }
+        _ => {}
+    }
     let (system, name) = (arguments.system, arguments.name.clone());
     // The file is in scenarios/, below the folder in which the command works.
     let template = ProgramTemplate { system, name, command, dir: "..".into(), reads, writes };
     let path = arguments.path.as_deref().unwrap_or_default();
-    let text = match arguments.port {
+    let text = match port {
+        _ if arguments.learn => template.render_for_learning(port.map(|port| (port, path)), sample.is_some()),
         Some(port) => template.render_for_requests(port, path),
         None if arguments.ordered => template.render_ordered(),
         None => template.render(),

@@ -6,6 +6,7 @@ use std::{env, fs};
 
 use deployment::application::{Application, EntryKind, Machine, MissingCommand, listed_files};
 use deployment::{Input, Options};
+use learn::samples::Sample;
 use scenario::{Problem, Scenario};
 
 use super::new::create;
@@ -18,11 +19,7 @@ use crate::error::CliError;
 /// The files that compose looks for in a folder, in its order.
 const USUAL_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
-pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError> {
-    // No question is asked in vain.
-    if path.symlink_metadata().is_ok() {
-        return Err(CliError::input(format!("error: {} exists already\nhelp: choose another name", path.display())));
-    }
+pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) -> Result<Status, CliError> {
     let options = Options {
         profiles: arguments.profile.clone(),
         variables: arguments.var.iter().cloned().collect(),
@@ -51,7 +48,8 @@ pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError>
         return Err(CliError::problem(&arguments.from[0], &problem));
     }
     // The file is in scenarios/, below the current folder.
-    let text = application.scenario(&arguments.name, Path::new(".."));
+    let write = if arguments.learn { Application::scenario_without_examples } else { Application::scenario };
+    let text = write(&application, &arguments.name, Path::new(".."));
     let variant = application.system().map(|system| super::new::search_variant(system, &text, true));
     let text = text + variant.as_deref().unwrap_or("\n# [chaos]\n");
     if let Err(error) = Scenario::parse("", &text) {
@@ -65,8 +63,12 @@ pub(super) fn new_from(arguments: &New, path: &Path) -> Result<Status, CliError>
     {
         create(file, content)?;
     }
-    create(path, &text)?;
     application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
+    if arguments.learn {
+        print_parts(&application)?;
+        return super::new_learn::complete(path, Some(&text), sample);
+    }
+    create(path, &text)?;
     print_summary(&application, path)?;
     Ok(Status::Good)
 }
@@ -145,10 +147,10 @@ fn check_complete(missing: &[MissingCommand]) -> Result<(), CliError> {
     )))
 }
 
-fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
-    let (mut out, path, summary) = (io::stdout().lock(), path.display(), application.summary());
+/// Says what became of each service.
+fn print_parts(application: &Application) -> io::Result<()> {
+    let (mut out, summary) = (io::stdout().lock(), application.summary());
     let width = summary.iter().map(|(service, _)| service.len()).max().unwrap_or(0);
-    writeln!(out, "wrote {path}")?;
     application
         .files()
         .keys()
@@ -156,6 +158,13 @@ fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
     for (service, part) in summary {
         writeln!(out, "{}", state::printable(&format!("  {service:width$}  {}", part.replace('\n', " "))))?;
     }
+    Ok(())
+}
+
+fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
+    let (mut out, path) = (io::stdout().lock(), path.display());
+    writeln!(out, "wrote {path}")?;
+    print_parts(application)?;
     writeln!(out, "note:  the file has the values of all variables, so look for secrets before you commit it")?;
     match application.has_services() {
         true if !application.has_host_services() => writeln!(out, "next:  complete the parts marked \"to fill in\"")?,

@@ -52,6 +52,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         connections: application::connections(&events, &labels),
         cluster: &*cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
+        ways: figures::way::ways(&plan, &Vec::from_iter(&journeys)),
         journeys: &journeys,
         plan: if hides_passwords { &without_passwords } else { &text },
         hides_passwords,

@@ -1,6 +1,6 @@
 //! Derives the plans without faults, whose runs record the steps.
 
-use scenario::{Argument, Burst, Condition, Core, Duration, Fault, FaultKind, Plan, Program, Rate, Selector, Trigger};
+use scenario::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Rate, Selector, Trigger};
 use serde::{Deserialize, Serialize};
 use sim::{CheckKind, CheckRecord, Checks};
 
@@ -57,12 +57,8 @@ pub fn check(plan: &Plan) -> Result<(), String> {
 /// The scenario's services with little load. Its faults are left out, and so are the expectations that were written for them.
 pub fn without_faults(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
-    (plan.faults, plan.fault_steps, plan.reseeds, plan.notes, plan.buggify) = Default::default();
-    plan.original.upgrades.clear();
-    (plan.programs_start, plan.inputs_start, plan.inputs_stop) = (None, None, None);
-    (plan.restart_grid, plan.warmups) = (plan.restart_grid.or(Some(RESTART_GRID)), None);
-    (plan.bursts, plan.control, plan.core, plan.ends_early) = (Default::default(), Default::default(), Core::All, true);
-    (plan.expect.sometimes, plan.expect.violation) = Default::default();
+    plan.remove_faults();
+    (plan.restart_grid, plan.ends_early) = (plan.restart_grid.or(Some(RESTART_GRID)), true);
     plan.expect
         .never
         .retain(|condition| condition.comparisons().iter().all(|it| it.function.argument != Argument::Fault));

@@ -57,6 +57,21 @@ pub fn connections(events: &[Event], own_nodes: &Map<Name, String>) -> Connectio
     table
 }
 
+/// Renders each way as a line.
+pub fn ways(ways: &[Vec<figures::way::Stop>]) -> Markup {
+    html! {
+        @for way in ways { p {
+            @for (index, stop) in way.iter().enumerate() {
+                @if index > 0 { " → " }
+                @match &stop.failure {
+                    Some(failure) => b.bad { (stop.label) " (" (failure) ")" },
+                    None => (stop.label),
+                }
+            }
+        } }
+    }
+}
+
 /// Renders the sections that have any rows.
 pub fn render(record: &RunRecord, connections: &ConnectionTable) -> Markup {
     let callers = html! {

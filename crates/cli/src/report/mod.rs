@@ -58,6 +58,8 @@ pub struct Report<'a> {
     pub journeys: &'a [trace::Journey],
     /// The plan as TOML.
     pub plan: &'a str,
+    /// The chains of the flows.
+    pub ways: Vec<Vec<figures::way::Stop>>,
     /// Whether `plan` has asterisks for its passwords.
     pub hides_passwords: bool,
     /// The version and commit of the build that made the run. Empty if unknown.
@@ -95,6 +97,7 @@ pub fn html(report: &Report<'_>) -> String {
                     @if !report.build.is_empty() { "; odradek " (report.build) }
                 }
             }
+            @if !report.ways.is_empty() { (section("The way of an input", application::ways(&report.ways))) }
             @for it in report.journeys { (section(&format!("One message of the flow {}", it.flow), journey::render(it))) }
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes, report.system.is_some()))) }

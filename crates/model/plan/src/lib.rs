@@ -22,6 +22,7 @@ mod functions;
 mod grammar;
 pub mod input;
 pub mod kafka;
+mod learning;
 pub mod limits;
 pub mod link;
 pub mod location;
@@ -77,6 +78,8 @@ pub use kafka::{
     ALLOWANCES, APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, FLAWS, FUNCTIONS, Group, MARKS, SELECTORS,
     flaw,
 };
+#[doc(hidden)]
+pub use learning::{Learning, StoredTable};
 pub use model::{
     BrokerOverride, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic,

@@ -78,6 +78,9 @@ pub struct Plan {
     pub provisional_queues: Vec<String>,
     /// The entries of `expect.flows`.
     pub flows: Vec<crate::Flow>,
+    /// Set by `odradek new --learn`, and not a part of the plan's text.
+    #[doc(hidden)]
+    pub learning: Option<crate::Learning>,
     /// The default properties of links.
     pub network: Network,
     /// The default properties of disks.
@@ -150,9 +153,21 @@ impl Plan {
         self.inputs_stop.map_or(self.phases.producers_stop(), |at| self.phases.chaos_starts().plus(at))
     }
 
+    /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.
+    #[doc(hidden)]
+    pub fn remove_faults(&mut self) {
+        (self.faults, self.fault_steps, self.reseeds, self.notes, self.buggify) = Default::default();
+        (self.programs_start, self.inputs_start, self.inputs_stop, self.warmups, self.bursts) = Default::default();
+        (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
+        self.core = Core::All;
+    }
+
     /// The time from the start of the run before which no built-in producer or caller sends.
     #[doc(hidden)]
     pub fn start_of_inputs(&self) -> crate::Duration {
+        if self.learning == Some(crate::Learning::Start) {
+            return crate::limits::PHASE;
+        }
         self.inputs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
     }
 

@@ -44,6 +44,8 @@ pub struct Calls {
     pub recovery_vacuity: Option<String>,
     /// The beginning and the result of the latest request that has finished and was not accepted.
     pub last_failure: Option<(u64, String)>,
+    /// The reason why the set-up requests have not finished.
+    pub setup_failure: Option<String>,
     /// The number of unanswered requests by their last error.
     errors: Map<ResponseError, u64>,
     /// The beginning of the first body with each status.
@@ -114,12 +116,8 @@ impl Calls {
             _ => Outcome::Failed,
         };
         self.requests[call as usize].end = Some((now, outcome));
-        match last {
-            Ok(_) if is_accepted => {}
-            Ok(Response { status, body, .. }) => {
-                self.last_failure = Some((open.began_at, format!("status {status}{}", quote(body))))
-            }
-            Err(error) => self.last_failure = Some((open.began_at, format!("no response: {error}"))),
+        if !is_accepted {
+            self.last_failure = Some((open.began_at, describe_attempt(last)));
         }
         match last {
             Ok(_) if is_accepted => {
@@ -156,7 +154,7 @@ impl Calls {
             (Some((status, count)), _) => format!("{count} got status {status}{}", self.bodies[status]),
             (None, Some((error, count))) => format!("{count} got no response: {error}"),
             (None, None) => {
-                return NEVER_BEGAN.into();
+                return self.setup_failure.clone().unwrap_or_else(|| NEVER_BEGAN.into());
             }
         };
         let success = status.filter(|(status, _)| **status < 400);
@@ -166,8 +164,16 @@ impl Calls {
     }
 }
 
+/// The status with the beginning of the body, or the reason why there is no response.
+pub fn describe_attempt(attempt: &Attempt) -> String {
+    match attempt {
+        Ok(Response { status, body, .. }) => format!("status {status}{}", quote(body)),
+        Err(error) => format!("no response: {error}"),
+    }
+}
+
 /// The end of a sentence that has the beginning of a body, on one line.
-fn quote(body: &[u8]) -> String {
+pub(crate) fn quote(body: &[u8]) -> String {
     let text = String::from_utf8_lossy(body).split_whitespace().collect::<Vec<_>>().join(" ");
     let start: String = text.chars().take(MAX_QUOTED_CHARACTERS).collect();
     match start.len() {

@@ -6,7 +6,9 @@ pub mod acceptance;
 mod calls;
 mod request;
 mod results;
+mod session;
 
-pub use calls::{Attempt, Calls};
+pub use self::session::Session;
+pub use calls::{Attempt, Calls, describe_attempt};
 pub use request::{Request, identity};
 pub use results::{CallerRecord, CallerResult};

@@ -7,6 +7,8 @@ use plan::{Caller, HttpUrl, Plan};
 use serde_json::Value;
 use trace::Name;
 
+use crate::Session;
+
 /// The size of a response above which it is not part of a fact, in bytes.
 const MAX_FACT_RESPONSE_BYTES: usize = 64 << 10;
 
@@ -23,7 +25,8 @@ pub struct Request {
 
 impl Request {
     /// Renders a request with these values for its placeholders.
-    pub fn new(caller: &Caller, url: &HttpUrl, values: &Placeholders) -> Request {
+    pub fn new(caller: &Caller, url: &HttpUrl, values: &Placeholders, session: &Session) -> Request {
+        let (values, cookie) = (&session.extend(values), session.cookie());
         let (target, authority) = (values.fill(&url.target), url.authority());
         let fields = caller.fields.as_ref().map(|fields| fields.to_json(values));
         let body = fields.or_else(|| caller.body.as_ref().map(|body| values.fill(body))).unwrap_or_default();
@@ -31,7 +34,9 @@ impl Request {
         let is_json = body.trim_start().starts_with(['{', '[']);
         let content_type = if is_json { "application/json" } else { "text/plain; charset=utf-8" };
         let defaults = [("Host", authority.as_str()), ("User-Agent", "odradek"), ("Accept", "*/*")].into_iter();
-        let defaults = defaults.chain(has_body.then_some(("Content-Type", content_type)));
+        let defaults = defaults
+            .chain(has_body.then_some(("Content-Type", content_type)))
+            .chain(cookie.as_deref().map(|it| ("Cookie", it)));
 
         let mut head = format!("{} {target} HTTP/1.1\r\n", caller.method);
         for (name, value) in defaults.filter(|(name, _)| !caller.headers.keys().any(|it| it.eq_ignore_ascii_case(name)))
@@ -75,7 +80,10 @@ pub fn identity(plan: &Plan, node: Name, call: u64) -> Option<Bytes> {
     let caller = plan.caller(service_of(node))?;
     let mut url = caller.parse_url(plan).ok()?;
     url.host = caller.target(plan)?.name;
-    let bytes = |call| Request::new(caller, &url, &Placeholders::new(plan.warmup_seed(), node.as_str(), call, 0)).bytes;
+    let bytes = |call| {
+        Request::new(caller, &url, &Placeholders::new(plan.warmup_seed(), node.as_str(), call, 0), &Session::default())
+            .bytes
+    };
     Some(bytes(call)).filter(|own| *own != bytes(call + 1))
 }
 
@@ -90,7 +98,7 @@ mod tests {
         );
         let plan: Plan = scenario::Scenario::parse("s.toml", &text).unwrap().resolve(1, None).unwrap();
         let caller = &plan.callers[0];
-        Request::new(caller, &caller.parse_url(&plan).unwrap(), &Placeholders::new(1, "c-0", 7, 0))
+        Request::new(caller, &caller.parse_url(&plan).unwrap(), &Placeholders::new(1, "c-0", 7, 0), &Session::default())
     }
 
     #[test]

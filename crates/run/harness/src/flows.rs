@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 pub use flows::{
     Contents, End, Envelope, FlowRecord, FlowResult, Headers, History, IdReader, Item, Location, PartitionContents,
-    Progress, Publish, Side, Stamp, StoredRecord, ends, workers,
+    Progress, Publish, Side, Stamp, StoredRecord, ends, inventory, workers,
 };
 use flows::{Fact, FinishedRun};
 use plan::{Flow, Plan};
@@ -45,19 +45,19 @@ impl Sources<'_> {
         move |hash| by_original.get(&self.failing.original_hash(hash)).copied()
     }
 
-    /// Like [`check`], with the steps of the programs for the journeys.
-    pub(crate) fn check_with_steps(&self, steps: &steps::Log) -> Vec<FlowResult> {
+    /// Calls `read` with these sources and the steps of the programs.
+    pub(crate) fn with_steps<T>(&self, steps: &steps::Log, read: impl FnOnce(&FinishedRun<'_>) -> T) -> T {
         let Sources { plan, history, folds, contents, facts, services_keep_running, .. } = *self;
         let messages = &|name, flow: &Flow, side| {
             let end = folds.iter().find_map(|fold| fold.flow_end(self, name, flow, side));
             end.expect("only a scenario with a cluster can name a topic or a queue")
         };
         let backlog = folds.iter().find_map(|fold| fold.backlog());
-        flows::check(&FinishedRun { plan, history, contents, facts, messages, backlog, steps, services_keep_running })
+        read(&FinishedRun { plan, history, contents, facts, messages, backlog, steps, services_keep_running })
     }
 }
 
 /// Judges the plan's flows after the final read.
 pub fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
-    sources.check_with_steps(&steps::Log::default())
+    sources.with_steps(&steps::Log::default(), flows::check)
 }

@@ -143,7 +143,7 @@ impl Judge {
             history: ConditionHistory::new(&plan, &components),
             findings: Vec::new(),
             facts: Vec::new(),
-            flow_history: (!plan.flows.is_empty()).then(flows::History::default),
+            flow_history: plan.keeps_contents().then(flows::History::default),
             served_readers: ServedReaders::default(),
             flows: Vec::new(),
             checks: None,
@@ -441,7 +441,14 @@ impl Judge {
                 router: &state.queueing.router,
                 services_keep_running: cluster.is_some_and(|cluster| !cluster.stops_services_for_final_read()),
             };
-            *flows = sources.check_with_steps(&run_state.programs.steps.log.borrow());
+            *flows = sources.with_steps(&run_state.programs.steps.log.borrow(), |run| {
+                if run.plan.learning.is_some() {
+                    let topics: sorted::Set<Name> = state.partitions.keys().map(|it| it.topic).collect();
+                    let names = topics.into_iter().chain(state.queueing.queues.keys().copied());
+                    run_state.programs.inventory.borrow_mut().add_run(run, names);
+                }
+                flows::check(run)
+            });
             flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
         }
         *checks = crate::program::server::checks::judge(&self.0.plan, run_state, findings);

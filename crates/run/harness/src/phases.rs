@@ -35,6 +35,8 @@ pub struct RunData {
     pub user_services: Vec<String>,
     /// The output, warnings and files of the programs.
     pub program_log: ProgramLog,
+    /// `None` unless the plan has `learning`.
+    pub inventory: Option<flows::inventory::Inventory>,
     /// The reason why a program ended the run early.
     pub(crate) program_failure: Option<Failure>,
     /// The results of the callers, by name.
@@ -200,6 +202,15 @@ fn stop_producers(run: &RunContext) {
     }
 }
 
+/// The inventory, with the failure that has ended the run among its problems.
+fn take_inventory(run: &RunContext, failure: Option<&Failure>) -> flows::inventory::Inventory {
+    let mut inventory = run.state.programs.inventory.take();
+    if let Some(Failure::Start(message) | Failure::Run { message, .. }) = failure {
+        inventory.problems.insert(String::new(), message.clone());
+    }
+    inventory
+}
+
 /// Runs the final checks and stops the world.
 fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
     run.original.iter().for_each(|original| original.on_end(&run));
@@ -236,6 +247,7 @@ fn finish(run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRea
         user_services: run.user_services.services.keys().cloned().collect(),
         results,
         program_log: run.state.programs.log.take(),
+        inventory: run.plan.learning.map(|_| take_inventory(&run, program_failure.as_ref())),
         program_failure,
         callers: run.state.callers.results(),
         conflicting_queue: run.state.programs.conflicting_queue.take(),

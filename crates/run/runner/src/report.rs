@@ -44,6 +44,8 @@ pub struct Report {
     pub lacks_confirms: bool,
     /// The output, warnings and files of the programs, if the plan has any.
     pub programs: Option<ProgramReport>,
+    /// `None` unless the plan has `learning`.
+    pub inventory: Option<sim::Inventory>,
     /// The abstract states and transitions of the run, if the job asked for them.
     pub coverage: Option<Coverage>,
     /// The flaws whose switch the run has read, if the job asked for coverage.
@@ -74,6 +76,7 @@ impl Report {
         Report {
             record,
             warnings: Vec::new(),
+            inventory: None,
             title: String::new(),
             story: Vec::new(),
             services: Vec::new(),

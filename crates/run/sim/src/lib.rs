@@ -37,6 +37,8 @@ pub use harness::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusio
 pub use harness::component::ExternalNodeFn;
 pub use harness::coverage::{Coverage, ReachedState};
 pub use harness::flows::FlowRecord;
+#[doc(hidden)]
+pub use harness::flows::inventory::Inventory;
 pub use harness::judge::initial_state;
 pub use harness::measures::Measures;
 pub use harness::options::{Extras, RunOptions};

@@ -61,6 +61,9 @@ pub struct DetailedOutcome {
     pub consulted_flaws: Vec<&'static str>,
     /// The facts that limit the meaning of the verdict.
     pub warnings: Vec<RunWarning>,
+    /// `None` unless the plan has `learning`.
+    #[doc(hidden)]
+    pub inventory: Option<crate::Inventory>,
 }
 
 /// Runs a plan in a simulated world.
@@ -170,13 +173,13 @@ fn run_detailed(
     }
     let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
     let (measures, programs) = (run_data.measures, run_data.program_log.clone());
-    let mut warnings = std::mem::take(&mut run_data.warnings);
+    let (mut warnings, inventory) = (std::mem::take(&mut run_data.warnings), run_data.inventory.take());
     let outcome = conclude(plan, options, run_data);
     if original.is_some() {
         warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
     }
     let warnings = warnings.into_iter().map(RunWarning::of).collect();
-    Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings })
+    Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings, inventory })
 }
 
 /// Runs the plan, and again without each provisional queue that a program declares differently.

@@ -11,7 +11,8 @@ use trace::{Event, EventKind, Name, Partition, Phase};
 
 /// The history of the topics that flows name.
 pub(crate) struct TopicHistory {
-    topics: Set<Name>,
+    /// `None` for all.
+    topics: Option<Set<Name>>,
     partitions: Map<Partition, PartitionHistory>,
     /// Whether the final read has begun.
     is_verifying: bool,
@@ -33,12 +34,18 @@ struct PartitionHistory {
 
 impl TopicHistory {
     pub fn new(plan: &Plan) -> TopicHistory {
-        TopicHistory { topics: flows::ends(plan), partitions: Map::new(), is_verifying: false }
+        TopicHistory {
+            topics: plan.learning.is_none().then(|| flows::ends(plan)),
+            partitions: Map::new(),
+            is_verifying: false,
+        }
     }
 
     pub fn observe(&mut self, event: &Event) {
         self.is_verifying |= matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Verify });
-        if let Some(partition) = event.kind.partition().filter(|it| self.topics.contains(&it.topic)) {
+        if let Some(partition) =
+            event.kind.partition().filter(|it| self.topics.as_ref().is_none_or(|topics| topics.contains(&it.topic)))
+        {
             self.partitions.entry(partition).or_default().observe(partition, event, self.is_verifying);
         }
     }

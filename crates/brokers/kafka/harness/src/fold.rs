@@ -42,7 +42,7 @@ impl KafkaFold {
         let metadata_nodes = plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default();
         KafkaFold {
             metadata_nodes: metadata_nodes.iter().map(|node| Name::new(node)).collect(),
-            flows: (!plan.flows.is_empty()).then(|| TopicHistory::new(plan)),
+            flows: plan.keeps_contents().then(|| TopicHistory::new(plan)),
             ..KafkaFold::default()
         }
     }

@@ -29,7 +29,7 @@ impl<D> QueueFold<D> {
     /// Creates the fold for a run of `plan`.
     pub fn new(plan: &Plan, detector: D) -> QueueFold<D> {
         let (takeovers, client_errors, reached_limits) = Default::default();
-        let flows = (!plan.flows.is_empty()).then(|| QueueHistory::new(plan));
+        let flows = plan.keeps_contents().then(|| QueueHistory::new(plan));
         QueueFold { detector, takeovers, client_errors, reached_limits, flows }
     }
 }

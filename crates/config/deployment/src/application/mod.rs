@@ -273,7 +273,12 @@ impl Application {
     /// The text of the scenario. `base` leads from the scenario's folder to the current one. The scenario is invalid
     /// while a command is missing.
     pub fn scenario(&self, name: &str, base: &Path) -> String {
-        write::scenario(self, name, base)
+        write::scenario(self, name, base, true)
+    }
+
+    /// Like [`Application::scenario`], without the comments that are to be filled in.
+    pub fn scenario_without_examples(&self, name: &str, base: &Path) -> String {
+        write::scenario(self, name, base, false)
     }
 }
 

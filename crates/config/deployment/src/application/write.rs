@@ -17,8 +17,8 @@ const USAGE: &str = "\
 ";
 const NOTHING_SHARED: &str = "[]    # outside these, it changes only copies of your files";
 
-pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> String {
-    let writer = Writer { application, base };
+pub(super) fn scenario(application: &Application, name: &str, base: &Path, has_examples: bool) -> String {
+    let writer = Writer { application, base, has_examples };
     let mut out = comment(&format!("Runs the services of {} in simulated time.", application.start.file));
     out += USAGE;
     out += &writer.remarks();
@@ -32,13 +32,13 @@ pub(super) fn scenario(application: &Application, name: &str, base: &Path) -> St
     out.extend(application.components.iter().filter_map(stub).map(|table| table.render()));
     let services = application.components.iter().filter(|it| matches!(it.role, Role::Service));
     out.extend(services.map(|component| writer.program("[[service]]", component).render()));
-    out += &writer.examples();
+    out.extend(has_examples.then(|| writer.examples()));
     out += "\n[phases]\nwarmup = \"15s\"\n";
     let chaos = writer.resumed_at() + 15;
     out += &format!("chaos  = \"{chaos}s\"                      # fault times count from its start\n");
     out += "settle = \"70s\"\n";
     out.extend(writer.faults().iter().map(Table::render));
-    out + &writer.flows()
+    out + &if has_examples { writer.flows() } else { "\n[expect]\n".to_owned() }
 }
 
 fn comment(line: &str) -> String {
@@ -67,6 +67,7 @@ fn stub(component: &Component) -> Option<Table> {
 struct Writer<'a> {
     application: &'a Application,
     base: &'a Path,
+    has_examples: bool,
 }
 
 impl Writer<'_> {
@@ -129,7 +130,7 @@ impl Writer<'_> {
             ServerPreset::MongoDb => r#"{"find": "orders"}"#,
             _ => "select id from orders",
         };
-        let is_queried = self.queried_server().is_some_and(|it| it.name == component.name);
+        let is_queried = self.has_examples && self.queried_server().is_some_and(|it| it.name == component.name);
         let example = format!("{{ stored = {} }}    # to fill in: at the end, each row is a fact", text(query));
         table.optional("# queries", is_queried.then_some(example))
     }

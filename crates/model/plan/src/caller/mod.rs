@@ -42,6 +42,8 @@ pub struct Caller {
     pub fact: String,
     /// The statuses with which the target accepts a request. Empty for 200 to 299.
     pub accepted: Vec<u16>,
+    /// The requests before the first. Only their URL, method, headers and body count.
+    pub setup: Vec<Caller>,
 }
 
 impl Caller {
@@ -63,6 +65,7 @@ impl Caller {
             retries: 0,
             backoff: Duration::from_secs(1),
             accepted: Vec::new(),
+            setup: Vec::new(),
         }
     }
 

@@ -18,7 +18,8 @@ pub struct HttpUrl {
 }
 
 impl HttpUrl {
-    pub(super) fn parse(text: &str) -> Result<HttpUrl, Problem> {
+    #[doc(hidden)]
+    pub fn parse(text: &str) -> Result<HttpUrl, Problem> {
         let invalid = |message: &str, help: &str| Problem::with_help(format!("`url` {message}"), help);
         let form = "write for example \"{url:api}/orders\", or \"http://api:8080/orders\"";
         let (scheme, rest) = text.split_once("://").ok_or_else(|| invalid("must begin with http://", form))?;

@@ -86,10 +86,11 @@ impl Field {
     }
 
     /// Whether a template gives a number for every record: it has digits, `{n}`, `{k}` and `{millis}`, and optionally a
-    /// sign and a decimal point.
+    /// sign and a decimal point. A value of a response is assumed to be a number.
     pub fn is_number_template(template: &str) -> bool {
         let digits = ["{n}", "{k}", "{millis}"].iter().fold(template.to_owned(), |text, name| text.replace(name, "0"));
         json_number(&digits).is_some()
+            || super::SetupResponse::placeholders(template).any(|name| name.len() + 2 == template.len())
     }
 
     fn to_toml(&self) -> String {

@@ -2,12 +2,15 @@
 
 mod fields;
 mod placeholders;
+mod responses;
 mod write;
 
 use std::collections::BTreeMap;
 
 pub use fields::{Field, Fields};
 pub use placeholders::Placeholders;
+#[doc(hidden)]
+pub use responses::SetupResponse;
 pub(crate) use write::write;
 
 /// The content of a producer's records, where [`Producer`](crate::Producer) cannot describe it. With `fields` or
@@ -52,11 +55,13 @@ pub enum Format {
     Avro,
     /// JSON becomes Protobuf, in Confluent's wire format.
     Protobuf,
+    /// JSON becomes Protobuf, without a prefix.
+    PlainProtobuf,
 }
 
 impl Format {
     /// Every format with its name.
-    pub const NAMES: [(&'static str, Format); 7] = [
+    pub const NAMES: [(&'static str, Format); 8] = [
         ("text", Format::Text),
         ("hex", Format::Hex),
         ("base64", Format::Base64),
@@ -64,6 +69,7 @@ impl Format {
         ("long", Format::Long),
         ("avro", Format::Avro),
         ("protobuf", Format::Protobuf),
+        ("plain-protobuf", Format::PlainProtobuf),
     ];
 
     /// The value of `format`.
@@ -73,7 +79,7 @@ impl Format {
 
     /// Whether the format encodes JSON with a schema.
     pub fn needs_schema(self) -> bool {
-        matches!(self, Format::Avro | Format::Protobuf)
+        matches!(self, Format::Avro | Format::Protobuf | Format::PlainProtobuf)
     }
 }
 

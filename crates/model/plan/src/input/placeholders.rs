@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use super::SetupResponse;
 use crate::random::{hash_name, mix};
 
 /// The values of the placeholders for one record or request.
@@ -12,6 +13,7 @@ pub struct Placeholders {
     uuid: u128,
     epoch_millis: u64,
     key: Option<(u32, String)>,
+    responses: Vec<SetupResponse>,
 }
 
 impl Placeholders {
@@ -26,7 +28,7 @@ impl Placeholders {
         let random = u128::from(high) << 64 | u128::from(mix(high));
         // Version 4 and variant 10 (RFC 9562), which strict parsers check.
         let uuid = random & !(0xf << 76 | 0x3 << 62) | (0x4 << 76 | 0x2 << 62);
-        Placeholders { client: client.to_owned(), n, uuid, epoch_millis, key: None }
+        Placeholders { client: client.to_owned(), n, uuid, epoch_millis, key: None, responses: Vec::new() }
     }
 
     /// Adds `{k}` and `{key}`. The key is rendered from `template`.
@@ -34,6 +36,12 @@ impl Placeholders {
         self.key = Some((k, String::new()));
         self.key = Some((k, self.fill(template)));
         self
+    }
+
+    /// Adds `{response:PATH}`.
+    #[doc(hidden)]
+    pub fn with_responses(self, responses: Vec<SetupResponse>) -> Placeholders {
+        Placeholders { responses, ..self }
     }
 
     /// Replaces each placeholder in `template`. Braces around anything else stay as they are.
@@ -62,7 +70,7 @@ impl Placeholders {
             }
             ("timestamp", _) => out.write_str(&iso_8601(self.epoch_millis)),
             ("millis", _) => write!(out, "{}", self.epoch_millis),
-            _ => return false,
+            _ => return SetupResponse::find(&self.responses, name).map(|value| out.push_str(&value)).is_some(),
         }
         .is_ok()
     }

@@ -116,11 +116,7 @@ impl Plan {
                 }
             }
         }
-        for caller in &mut self.callers {
-            visit_table(&mut caller.headers, visit);
-            caller.body.iter_mut().chain([&mut caller.url]).for_each(|text| visit(text, false));
-            caller.fields.iter_mut().for_each(|fields| visit_fields(fields, visit));
-        }
+        self.callers.iter_mut().for_each(|caller| visit_caller(caller, visit));
         self.stubs.iter_mut().flat_map(|stub| &mut stub.routes).for_each(|route| visit(&mut route.body, false));
         visit_table(&mut self.original.config, visit);
     }
@@ -137,6 +133,13 @@ fn visit_command(words: &mut [String], visit: Visitor<'_>) {
         previous.clone_from(word);
         visit(word, is_secret);
     }
+}
+
+fn visit_caller(caller: &mut crate::Caller, visit: Visitor<'_>) {
+    visit_table(&mut caller.headers, visit);
+    caller.body.iter_mut().chain([&mut caller.url]).for_each(|text| visit(text, false));
+    caller.fields.iter_mut().for_each(|fields| visit_fields(fields, visit));
+    caller.setup.iter_mut().for_each(|request| visit_caller(request, visit));
 }
 
 fn visit_fields(fields: &mut Fields, visit: Visitor<'_>) {

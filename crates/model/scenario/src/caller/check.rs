@@ -1,5 +1,7 @@
 //! Checks the callers against the rest of the plan: the places to which their URLs lead, and their volume.
 
+use plan::input::{Fields, SetupResponse};
+
 use crate::diagnostic::unknown;
 use crate::document::Item;
 use crate::report::Report;
@@ -10,6 +12,10 @@ pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) {
     let has_errors = !report.is_empty();
     for (caller, table) in plan.callers.iter().zip(document.elements("caller")).filter(|_| !has_errors) {
         report.check(table.get("url").unwrap_or(table).span, check_url(plan, caller));
+        for (request, table) in caller.setup.iter().zip(table.elements("setup")) {
+            report.check(table.get("url").unwrap_or(table).span, check_url(plan, request));
+        }
+        report.check(table.span, check_responses(caller.setup.first().unwrap_or(caller)));
         report.check(table.get("rate").unwrap_or(table).span, check_volume(plan, caller));
     }
 }
@@ -40,6 +46,15 @@ fn check_url(plan: &Plan, caller: &Caller) -> Result<(), Problem> {
         )),
         _ => Ok(()),
     }
+}
+
+/// The first request of a caller cannot use a response.
+fn check_responses(first: &Caller) -> Result<(), Problem> {
+    let texts = first.headers.values().chain(&first.body).chain([&first.url]).map(String::as_str);
+    let name =
+        texts.chain(first.fields.iter().flat_map(Fields::templates)).flat_map(SetupResponse::placeholders).next();
+    let help = "add the request that returns this value to the start of `setup`";
+    name.map_or(Ok(()), |name| Err(Problem::with_help(format!("no request precedes `{{{name}}}`"), help)))
 }
 
 fn check_volume(plan: &Plan, caller: &Caller) -> Result<(), Problem> {

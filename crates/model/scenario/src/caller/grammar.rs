@@ -14,6 +14,7 @@ pub(crate) static KEYS: &[Key] = &[
     key("caller", "fields", "{ id = \"o-{n}\", total = 12 }", "The body as a JSON object, with the types and the nesting of a producer's `fields`."),
     key("caller", "body", "\"id=o-{n}&total=12\"", "Instead of `fields`: the body as a text."),
     key("caller", "headers", "{ Idempotency-Key = \"{uuid}\" }", "Further headers. `Content-Type` defaults to `application/json` for a body in JSON, and otherwise to `text/plain`."),
+    key("caller", "setup", "[{ url = \"{url:api}/login\", fields = { user = \"ann\" } }]", "Requests before the first, such as a login, each with `url`, `method`, `headers`, and `fields` or `body`. Later requests send their cookies, and `{response:token}` is the field `token` of their responses."),
     key("caller", "timeout", "\"2s\"", "The limit for one attempt, from its connect to the end of its response; default: 5s."),
     key("caller", "retries", "3", "The number of times that the same request is sent again after no response, or after status 408, 429 or 5xx; default: 0."),
     key("caller", "backoff", "\"200ms\"", "The time between two attempts; default: 1s."),

@@ -24,21 +24,11 @@ fn caller(reader: &mut Reader, mut table: Table<'_>) -> Option<Caller> {
     let name = table.required::<Spanned<String>>("name", &mut reader.report);
     let count = integer(reader, &mut table, "count", (1, limits::CALLERS as i64)).map_or(1, |count| count as u32);
     let name = name.map(|name| declare_client(reader, name, count)).unwrap_or_default();
-    let url = table.required::<Spanned<String>>("url", &mut reader.report).map(|url| {
-        note_placeholders(reader, &url.value, url.span);
-        template(reader, url)
-    });
+    let caller = request(reader, &mut table);
     let rate = table.required::<Rate>("rate", &mut reader.report);
     crate::bursts::read(reader, &mut table, &name);
     let first_delay = delay(reader, &mut table, "delay");
-    let fields = crate::input::fields::fields(&mut table, &Placeholders::NAMES, &mut reader.report);
-    let body = table.optional("body", &mut reader.report).map(|body| template(reader, body));
-    if table.has("fields") && table.has("body") {
-        reader.report.error(table.key_span("body"), Problem::new("`fields` and `body` are mutually exclusive"));
-    }
-    let method = stubs::text(reader, &mut table, "method", check_method).map(|method| method.to_ascii_uppercase());
-    let method = method.or((fields.is_some() || body.is_some()).then(|| "POST".to_owned()));
-    let headers = headers(reader, &mut table);
+    let setup = setup(reader, &mut table);
     let timeout = delay(reader, &mut table, "timeout");
     if timeout == Some(Duration::ZERO) {
         reader.report.error(table.value_span("timeout"), Problem::new("`timeout` must be longer than 0s"));
@@ -51,15 +41,43 @@ fn caller(reader: &mut Reader, mut table: Table<'_>) -> Option<Caller> {
     reader.names.callers.insert(name.clone());
     table.finish(&mut reader.report);
 
-    let mut caller = Caller::new(name, url?, rate?);
-    (caller.count, caller.fields, caller.body, caller.headers, caller.fact) = (count, fields, body, headers, fact);
-    caller.method = method.unwrap_or(caller.method);
+    let mut caller = caller?;
+    (caller.name, caller.count, caller.rate, caller.fact, caller.setup) = (name, count, rate?, fact, setup);
     caller.delay = first_delay.unwrap_or(caller.delay);
     caller.timeout = timeout.unwrap_or(caller.timeout);
     caller.retries = retries.map_or(caller.retries, |retries| retries as u32);
     caller.backoff = backoff.unwrap_or(caller.backoff);
     caller.accepted = accepted;
     Some(caller)
+}
+
+/// Reads the keys that a caller shares with its set-up requests.
+fn request(reader: &mut Reader, table: &mut Table<'_>) -> Option<Caller> {
+    let url = table.required::<Spanned<String>>("url", &mut reader.report).map(|url| {
+        note_placeholders(reader, &url.value, url.span);
+        template(reader, url)
+    });
+    let fields = crate::input::fields::fields(table, &Placeholders::NAMES, &mut reader.report);
+    let body = table.optional("body", &mut reader.report).map(|body| template(reader, body));
+    if table.has("fields") && table.has("body") {
+        reader.report.error(table.key_span("body"), Problem::new("`fields` and `body` are mutually exclusive"));
+    }
+    let method = stubs::text(reader, table, "method", check_method).map(|method| method.to_ascii_uppercase());
+    let method = method.or((fields.is_some() || body.is_some()).then(|| "POST".to_owned()));
+    let headers = headers(reader, table);
+    let mut request = Caller::new(String::new(), url?, Rate { count: 1, per: Duration::from_secs(1) });
+    (request.method, request.fields, request.body, request.headers) =
+        (method.unwrap_or(request.method), fields, body, headers);
+    Some(request)
+}
+
+fn setup(reader: &mut Reader, caller: &mut Table<'_>) -> Vec<Caller> {
+    let (tables, mut requests) = (caller.tables("setup", &mut reader.report), Vec::new());
+    for mut table in limit(reader, tables, "set-up requests", limits::CALLERS) {
+        requests.extend(request(reader, &mut table));
+        table.finish(&mut reader.report);
+    }
+    requests
 }
 
 fn accepted(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u16> {

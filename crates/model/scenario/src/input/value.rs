@@ -124,7 +124,7 @@ fn schema(table: &mut Table<'_>, format: Format, report: &mut Report) -> Option<
     }
     let mut message = None;
     let text = files::content(&entry.item, "schema", report, |table, report| {
-        message = (format == Format::Protobuf).then(|| table.optional("message", report)).flatten();
+        message = (format != Format::Avro).then(|| table.optional("message", report)).flatten();
     })?;
     Some(Schema::new(text, message))
 }

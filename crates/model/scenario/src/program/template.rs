@@ -121,16 +121,30 @@ impl ProgramTemplate {
         self.render_with(Some((port, path)), false)
     }
 
+    /// Like [`ProgramTemplate::render`], without flows. `address` is the port and the path for requests. With `has_sample`, the
+    /// caller of this function adds the input.
+    #[doc(hidden)]
+    pub fn render_for_learning(&self, address: Option<(u16, &str)>, has_sample: bool) -> String {
+        self.render_parts(address, false, !has_sample).0 + "\n[expect]\n"
+    }
+
     fn render_with(&self, address: Option<(u16, &str)>, is_ordered: bool) -> String {
+        let mut out = self.render_parts(address, is_ordered, true);
+        self.flows(address.is_some(), is_ordered, &mut out);
+        out.0
+    }
+
+    fn render_parts(&self, address: Option<(u16, &str)>, is_ordered: bool, has_inputs: bool) -> Lines {
         let mut out = Lines::default();
         self.head(&mut out);
         (self.parts().destinations)(self, &mut out);
-        self.inputs(is_ordered, &mut out);
-        address.iter().for_each(|(_, path)| self.caller(path, &mut out));
+        if has_inputs {
+            self.inputs(is_ordered, &mut out);
+            address.iter().for_each(|(_, path)| self.caller(path, &mut out));
+        }
         self.service(address.map(|(port, _)| port), &mut out);
         self.faults(&mut out);
-        self.flows(address.is_some(), is_ordered, &mut out);
-        out.0
+        out
     }
 
     fn parts(&self) -> &'static TemplateParts {

@@ -391,6 +391,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         network,
         disk,
         phases,
+        learning: None,
         ends_early: reader.ends_early,
         programs_start: reader.programs_start,
         inputs_start: reader.inputs_start,

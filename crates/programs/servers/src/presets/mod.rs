@@ -4,10 +4,11 @@ mod mongodb;
 mod mysql;
 mod postgres;
 mod redis;
+mod redis_keys;
 
 use host::BoxFuture;
 use indexmap::IndexMap;
-use plan::{Server, ServerPreset};
+use plan::{Server, ServerPreset, StoredTable};
 
 use crate::client::Client;
 use crate::installation::{Installation, Product};
@@ -47,6 +48,9 @@ pub trait Preset {
 
     /// Returns the rows of a query, each as the id of a fact.
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>>;
+
+    /// Lists the tables of all databases, except those of the product itself.
+    fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>>;
 
     /// The signal at which the server shuts down without waiting for its clients.
     fn stop_signal(&self) -> tracer::Input {
@@ -118,6 +122,12 @@ fn settings<'a>(defaults: &[(&'a str, &'a str)], server: &'a Server) -> IndexMap
 
 fn words(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
+}
+
+/// Converts rows with the columns `database` and `identifier`.
+fn sql_tables(rows: &[String]) -> Vec<StoredTable> {
+    let tables = rows.iter().flat_map(|row| serde_json::from_str::<StoredTable>(row));
+    tables.map(|table| StoredTable { query: format!("select * from {}", table.identifier), ..table }).collect()
 }
 
 /// An SQL statement as the table `odradek_query`. The line break ends a comment.

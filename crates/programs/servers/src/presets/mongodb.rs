@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use formats::bson;
 use formats::bson::Value;
-use plan::Server;
+use plan::{Server, StoredTable};
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, port_option, settings, words};
 
@@ -137,6 +137,24 @@ impl Preset for MongoDb {
         })
     }
 
+    fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
+        Box::pin(async move {
+            let (mut session, mut tables) = (Session(client.connect().await?), Vec::new());
+            session.wait_for_primary(client).await?;
+            let databases = session.send(client, ADMIN, Value::of("listDatabases", Value::Integer(1))).await?;
+            for database in names(databases.get("databases")).filter(|it| ![ADMIN, "config", "local"].contains(it)) {
+                let reply = session.send(client, database, Value::of("listCollections", Value::Integer(1))).await?;
+                for identifier in
+                    names(reply.get("cursor").get("firstBatch")).map(|it| serde_json::Value::from(it).to_string())
+                {
+                    let query = format!(r#"{{"find": {identifier}}}"#);
+                    tables.push(StoredTable { database: database.to_owned(), identifier, query, expires: false });
+                }
+            }
+            Ok(tables)
+        })
+    }
+
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
         Box::pin(async move {
             let (mut command, mut rows) = (check_command(serde_json::from_str(text))?, Vec::new());
@@ -162,6 +180,14 @@ impl Preset for MongoDb {
             }
         })
     }
+}
+
+/// The field `name` of each document in an array.
+fn names(array: &Value) -> impl Iterator<Item = &str> {
+    array
+        .elements()
+        .iter()
+        .filter_map(|it| if let Value::Text(name) = it.get("name") { Some(name.as_str()) } else { None })
 }
 
 fn check_command(parsed: serde_json::Result<Value>) -> Result<Value, String> {

@@ -1,7 +1,7 @@
 //! Runs MariaDB or MySQL, with its command-line client.
 
 use indexmap::IndexMap;
-use plan::Server;
+use plan::{Server, StoredTable};
 
 use super::{Client, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
@@ -27,6 +27,9 @@ const DEFAULTS: [(&str, &str); 7] = [
 /// A small redo log keeps the initial data small.
 const MARIADB_DEFAULTS: [(&str, &str); 1] = [("innodb-log-file-size", "8M")];
 const MYSQL_DEFAULTS: [(&str, &str); 2] = [("loose-innodb-redo-log-capacity", "8M"), ("loose-mysqlx", "0")];
+const TABLES: &str = "select table_schema as `database`, concat('`', replace(table_name, '`', '``'), '`') as identifier \
+                      from information_schema.tables where table_type = 'BASE TABLE' \
+                      and table_schema not in ('mysql', 'sys', 'performance_schema')";
 
 pub struct MySql {
     pub server: Server,
@@ -99,6 +102,10 @@ impl Preset for MySql {
 
     fn run_file<'a>(&'a self, client: &'a dyn Client, path: &'a str, _: &'a str) -> Step<'a, ()> {
         Box::pin(async move { self.mysql(client, &self.server.database, path).await.map(drop) })
+    }
+
+    fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
+        Box::pin(async move { Ok(super::sql_tables(&self.query(client, &self.server.database, TABLES).await?)) })
     }
 
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {

@@ -1,6 +1,6 @@
 //! Runs PostgreSQL, with `initdb` and `psql`.
 
-use plan::Server;
+use plan::{Server, StoredTable};
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
@@ -22,6 +22,10 @@ const DEFAULTS: [(&str, &str); 5] = [
     ("min_wal_size", "80MB"),
     ("max_wal_size", "1GB"),
 ];
+const DATABASES: &str = "select datname from pg_database where datallowconn and not datistemplate order by 1";
+/// The objects of `initdb` have ids below 16384.
+const TABLES: &str = "select current_database() as database, oid::regclass::text as identifier from pg_class \
+                      where oid >= 16384 and relkind in ('r', 'p') and relpersistence <> 't' and not relispartition order by 2";
 
 pub struct Postgres {
     pub server: Server,
@@ -90,6 +94,16 @@ impl Preset for Postgres {
 
     fn run_file<'a>(&'a self, client: &'a dyn Client, path: &'a str, _: &'a str) -> Step<'a, ()> {
         Box::pin(async move { self.psql(client, &self.server.database, ["--file", path]).await.map(drop) })
+    }
+
+    fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
+        Box::pin(async move {
+            let (mut tables, own) = (Vec::new(), &self.server.database);
+            for database in self.psql(client, own, ["--command", DATABASES]).await?.lines() {
+                tables.extend(super::sql_tables(&self.query(client, database, TABLES).await?));
+            }
+            Ok(tables)
+        })
     }
 
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {

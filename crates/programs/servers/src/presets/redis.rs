@@ -1,9 +1,9 @@
 //! Runs Redis or Valkey, with its command-line client.
 
-use plan::Server;
+use plan::{Server, StoredTable};
 use serde_json::{Value, json};
 
-use super::{Client, DATA, Installation, Preset, Product, Step, data_path, settings, words};
+use super::{Client, DATA, Installation, Preset, Product, Step, data_path, redis_keys, settings, words};
 
 pub static PRODUCT: Product = Product {
     title: "Redis or Valkey",
@@ -89,6 +89,12 @@ impl Preset for Redis {
 
     fn save<'a>(&'a self, client: &'a dyn Client) -> Step<'a, ()> {
         Box::pin(async move { self.send(client, &self.server.database, "SAVE").await.map(drop) })
+    }
+
+    fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
+        Box::pin(
+            async move { Ok(redis_keys::tables(&self.query(client, &self.server.database, redis_keys::LIST).await?)) },
+        )
     }
 
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {

@@ -164,7 +164,7 @@ fn a_listener_of_ipv6_takes_remote_clients_unless_it_is_for_ipv6_only() {
 
 #[test]
 fn a_unix_socket_shows_the_user_of_its_peer() {
-    assert_passes("peer_credentials");
+    Container::new(executable).start("peer_credentials", Stepping::Plain).finish();
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Runs callers: built-in clients that send HTTP requests, and report each accepted one as a fact.
 
+mod exchange;
 mod node;
 mod recovery;
+mod setup;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -9,7 +11,7 @@ use std::rc::Rc;
 
 pub use callers::CallerRecord;
 pub(crate) use callers::CallerResult;
-use callers::Calls;
+use callers::{Calls, Session};
 use host::{BoxFuture, Host};
 use plan::program::Endpoint;
 use plan::{Caller, HttpUrl, Plan};
@@ -31,9 +33,18 @@ pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
     plan.callers.iter().map(|caller| {
         let url = caller.parse_url(plan).expect("the reader has checked the URL");
         let target = caller.target(plan).expect("the reader has checked the host");
-        let (calls, ready_at, hosts) = Default::default();
-        Rc::new(CallerComponent(Rc::new(CallerClient { caller: caller.clone(), url, target, calls, ready_at, hosts })))
-            as _
+        let (calls, ready_at, hosts, session) = Default::default();
+        let needs_setup = Cell::new(!caller.setup.is_empty());
+        Rc::new(CallerComponent(Rc::new(CallerClient {
+            caller: caller.clone(),
+            url,
+            target,
+            calls,
+            ready_at,
+            hosts,
+            session,
+            needs_setup,
+        }))) as _
     })
 }
 
@@ -66,6 +77,8 @@ struct CallerClient {
     url: HttpUrl,
     target: Endpoint,
     calls: RefCell<Calls>,
+    session: RefCell<Session>,
+    needs_setup: Cell<bool>,
     /// The time at which the target was first seen listening, in nanoseconds.
     ready_at: Cell<Option<u64>>,
     /// The latest process of each node.

@@ -4,13 +4,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use callers::{Attempt, Request};
-use host::{CloseReason, ConnectFailure, Host};
-use http1::{ResponseParser, framing as http_framing};
+use host::Host;
 use plan::input::Placeholders;
 use trace::{EventId, EventKind, Name};
 
-use super::{CallerClient, MAX_OPEN_CALLS};
-use crate::program::connect;
+use super::{CallerClient, MAX_OPEN_CALLS, exchange, setup};
 use crate::run_state::RunContext;
 
 /// The interval at which a node looks whether its target listens.
@@ -27,7 +25,11 @@ struct Process {
 pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance: u32) {
     client.hosts.borrow_mut().insert(host.name(), host.clone());
     client.abandon(&run, &host, "the caller was stopped");
-    while run.world.now_ns() < run.plan.start_of_inputs().nanos() || !client.may_begin(&run) {
+    if instance == 0 && !client.caller.setup.is_empty() {
+        host.spawn("setup", setup::run(host.clone(), run.clone(), client.clone()));
+    }
+    while run.world.now_ns() < run.plan.start_of_inputs().nanos() || !client.may_begin(&run) || client.needs_setup.get()
+    {
         host.sleep(POLL_INTERVAL).await;
     }
     let interval = Duration::from_nanos(client.caller.rate.interval().nanos());
@@ -84,7 +86,7 @@ impl Process {
             original.unwrap_or(call),
             host.wall().max(0) as u64,
         );
-        let request = Request::new(&client.caller, &client.url, &values);
+        let request = Request::new(&client.caller, &client.url, &values, &client.session.borrow());
         calls.begin(host.name(), request.id.clone(), run.world.now_ns());
         let process = self.clone();
         host.spawn("request", async move { process.call(call, request).await });
@@ -132,41 +134,18 @@ impl Process {
     /// Sends the request on a new connection. `cause` becomes the attempt's latest event.
     async fn attempt(&self, call: u64, request: &Request, cause: &mut EventId) -> Attempt {
         let Process { host, run, client } = self;
-        let address = (if client.url.is_local() { "localhost" } else { &client.url.host }, client.url.port);
-        let mut connection =
-            connect(run, host, address, http_framing(), *cause).await.map_err(|failure| match failure {
-                ConnectFailure::TimedOut => "timed out",
-                ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
-            })?;
+        let connection = exchange::connect(run, host, &client.url, *cause).await?;
         client.calls.borrow_mut().on_sent(call);
         run.state.contents.connected_attempts.borrow_mut().insert(*cause);
-        *cause = connection.sender.send(*cause, request.bytes.clone()).await.map_err(describe_close)?;
-        let mut parser = ResponseParser::new(&client.caller.method);
-        let mut response = loop {
-            let frame = connection.receiver.next().await;
-            *cause = frame.as_ref().map_or_else(|_| connection.receiver.last_event(), |frame| frame.cause);
-            match frame {
-                Ok(frame) => match parser.push(&frame.bytes)? {
-                    Some(response) => break response,
-                    None => continue,
-                },
-                Err(CloseReason::PeerClosed) => break parser.finish()?,
-                Err(reason) => return Err(describe_close(reason)),
-            }
-        };
+        let mut response = exchange::send(connection, &client.caller.method, request, cause).await?;
+        if matches!(response.status, 401 | 403) && !client.caller.setup.is_empty() {
+            client.needs_setup.set(true);
+        }
         client.calls.borrow_mut().on_status(call, response.status);
         // Verdicts quote the body of a refusal.
         if !client.caller.accepts(response.status) {
             response.body = run.state.programs.secrets.hide(String::from_utf8_lossy(&response.body).into()).into();
         }
         Ok(response)
-    }
-}
-
-fn describe_close(reason: CloseReason) -> http1::ResponseError {
-    match reason {
-        CloseReason::Reset => "connection reset",
-        CloseReason::TimedOut => "timed out",
-        _ => "connection closed",
     }
 }

@@ -17,7 +17,7 @@ pub fn was_declared(state: &ClusterState, name: &str) -> bool {
 /// Fails the run if no program has declared a topic or queue that the scenario names and leaves to them.
 pub(crate) fn check_undeclared(run: &RunContext, judge: &Judge, cause: EventId) {
     let RunContext { plan, state, .. } = run;
-    if plan.undeclared.is_empty() {
+    if plan.undeclared.is_empty() || plan.learning.is_some() {
         return;
     }
     judge.catch_up();

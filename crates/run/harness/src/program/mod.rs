@@ -80,6 +80,8 @@ pub(crate) struct Programs {
     /// The first failure, with its node and its event.
     failure: SetOnce<(Name, EventId, Failure)>,
     pub log: RefCell<ProgramLog>,
+    /// Complete only if the plan has `learning`.
+    pub inventory: RefCell<flows::inventory::Inventory>,
     /// The provisional queue whose declaration by a program has ended the run.
     pub conflicting_queue: RefCell<Option<String>>,
     /// Whether a fault has begun, which may explain why a program exits.
@@ -124,7 +126,7 @@ impl Programs {
             self.originals.unobserved_ports.borrow_mut().insert(node.program.service.clone(), route.port());
         }
         let target = crate::service_rows::service_of(route.first_node());
-        if target != node.program.service && run.plan.program(target).is_some() && !run.plan.flows.is_empty() {
+        if target != node.program.service && run.plan.program(target).is_some() && run.plan.keeps_contents() {
             self.log.borrow_mut().indirect.insert(node.program.service.clone());
         }
     }
@@ -256,14 +258,15 @@ pub(crate) async fn stop_all(run: &RunContext, cause: EventId) {
 /// instances replace each other, so one that has is enough.
 fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
     let required = run.listeners.iter().find_map(|listener| Some((listener.required_address?, listener.port)));
-    let Some(address) = required else { return };
+    // Without inputs, a program may have no reason to connect.
+    let Some(address) = required.filter(|_| run.plan.learning.is_none()) else { return };
     let works =
         |service: &str| nodes.iter().any(|node| node.program.service == service && node.has_reached_broker.get());
     let is_exempt = |service: &str| {
         run.plan.program(service).is_none()
             || run.plan.service(service).is_some()
             || run.plan.producers.iter().any(|it| it.name == service && it.topic.is_empty())
-                && !run.plan.flows.is_empty()
+                && run.plan.keeps_contents()
             || run.state.programs.log.borrow().indirect.contains(service)
     };
     let is_idle = |service: &str| !works(service) && !is_exempt(service);

@@ -156,10 +156,14 @@ impl Node {
         }
     }
 
-    pub fn on_listening(&self, ports: &[ListeningPort]) {
+    pub fn on_listening(&self, run: &RunContext, ports: &[ListeningPort]) {
         for port in ports.iter().filter(|it| it.is_reachable).map(|it| it.port) {
             self.has_used_network.set(true);
             self.has_listened.set(self.has_listened.get() || self.program.port == Some(port));
+            run.state.programs.inventory.borrow_mut().ports.insert((self.program.service.clone(), port));
+            if self.program.port.is_none_or(|declared| declared == port) {
+                self.note_start(run);
+            }
         }
     }
 
@@ -244,6 +248,7 @@ impl Node {
         self.has_exited_by_itself.set(true);
         if is_clean && (self.is_producer || self.program.is_job) {
             self.has_been_ready.set(true);
+            self.note_start(run);
             return self.has_finished.set(true);
         }
         let (programs, has_used_network) = (&run.state.programs, self.has_used_network.get());
@@ -296,13 +301,38 @@ impl Node {
         self.fail(run, event, failure);
     }
 
+    /// Stops the program for good and lets the run go on, so that one run finds the problems of all services.
+    fn give_up(&self, run: &RunContext, cause: EventId, message: String) {
+        run.state.programs.inventory.borrow_mut().problems.entry(self.program.service.clone()).or_insert(message);
+        self.has_finished.set(true);
+        let (world, name) = (run.world.clone(), self.name);
+        run.world.spawn(async move { _ = world.kill(name, cause) });
+    }
+
+    /// Notes that the program has finished its start.
+    fn note_start(&self, run: &RunContext) {
+        run.state
+            .programs
+            .inventory
+            .borrow_mut()
+            .started
+            .entry(self.program.service.clone())
+            .or_insert(run.world.now_ns());
+    }
+
     /// Ends the run, unless another failure has.
     pub fn fail(&self, run: &RunContext, cause: EventId, mut failure: Failure) {
         if run.state.programs.has_failed() {
             return;
         }
         let (Failure::Start(message) | Failure::Run { message, .. }) = &mut failure;
-        run.state.programs.secrets.hide_all([message]);
+        run.state.programs.secrets.hide_all([&mut *message]);
+        if run.plan.learning.is_some()
+            && self.owner.is_none()
+            && run.state.programs.conflicting_queue.borrow().is_none()
+        {
+            return self.give_up(run, cause, message.clone());
+        }
         let event = match &failure {
             Failure::Start(_) => cause,
             Failure::Run { problem, message, .. } => {

@@ -97,8 +97,14 @@ pub fn update(
         lock.lock().map(|()| lock)
     };
     let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
-    let content = change()?;
-    OutputFile::open(path, kind).and_then(|file| file.commit_with(&content)).map_err(write_error)
+    replace(path, kind, &change()?)
+}
+
+/// Like [`write`](fn@write), for a file that the command has read.
+pub fn replace(path: &Path, kind: impl FileKind, content: &str) -> Result<(), CliError> {
+    OutputFile::open(path, kind)
+        .and_then(|file| file.commit_with(content))
+        .map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Fails if `path` is an input of this command.

@@ -38,6 +38,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Serialize, Deserialize)]
 struct Request {
     plan: String,
+    learning: Option<plan::Learning>,
     trace: Mode,
     trace_file: Option<PathBuf>,
     variant: Option<String>,
@@ -197,8 +198,8 @@ impl Process {
     ) -> JobResult {
         self.runs += 1;
         let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, .. } = job.clone();
-        let (plan, variant) = (plan.to_toml(), variant.map(str::to_owned));
-        let request = Request { plan, trace, trace_file, variant, is_measured, has_coverage, again, cache };
+        let (plan, learning, variant) = (plan.to_toml(), plan.learning, variant.map(str::to_owned));
+        let request = Request { plan, learning, trace, trace_file, variant, is_measured, has_coverage, again, cache };
         let line = serde_json::to_string(&request).map_err(|error| WorkerError::Runner(error.to_string()))? + "\n";
         let sent = self.input.write_all(line.as_bytes()).map_err(|_| RecvTimeoutError::Disconnected);
         match sent.and_then(|()| wait_for_result(&self.replies, job.timeout, usage, on_progress)) {

@@ -85,6 +85,7 @@ fn with_progress<T>(
 fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> {
     let cpu_before = cpu::process_seconds();
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
+    plan.learning = job.learning;
     if let Some(message) = crate::memory::refusal(&plan) {
         return Err(WorkerError::TooLarge(message));
     }
@@ -106,11 +107,12 @@ fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> 
     let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));
-    let DetailedOutcome { mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, .. } = result
-        .map_err(|error| match error {
-            RunError::Program(message) => WorkerError::Program(message),
-            other => WorkerError::Runner(other.to_string()),
-        })?;
+    let DetailedOutcome {
+        mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, inventory, ..
+    } = result.map_err(|error| match error {
+        RunError::Program(message) => WorkerError::Program(message),
+        other => WorkerError::Runner(other.to_string()),
+    })?;
     outcome.record.wall_seconds = wall_seconds;
     programs::files::record(&mut plan, &log, start_time);
     let mut traced_violations = 0;
@@ -121,7 +123,8 @@ fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> 
     }
     let programs = ProgramReport::of(&plan, &outcome.record, &log, start_time);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
-    let report = Report { measures, programs, coverage, consulted_flaws, warnings, ..Report::of(&plan, &outcome) };
+    let report =
+        Report { measures, programs, coverage, consulted_flaws, warnings, inventory, ..Report::of(&plan, &outcome) };
     let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
     let warmup_seconds = progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64());
     Ok(Report { traced_violations, warmup_seconds, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })

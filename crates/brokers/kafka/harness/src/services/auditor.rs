@@ -85,7 +85,7 @@ fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
 /// An upper bound of the audit's duration, even if nothing can be read.
 fn audit_timeout(plan: &Plan) -> Duration {
     let partitions: u32 = plan.topics.iter().map(|topic| plan.max_partitions(topic)).sum();
-    let reads = if plan.flows.is_empty() { partitions } else { 2 * partitions };
+    let reads = if plan.keeps_contents() { 2 * partitions } else { partitions };
     READ_TIMEOUT * ((reads + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }
 
@@ -125,7 +125,7 @@ pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
         let furthest =
             reads.into_iter().max_by_key(|(read, _)| (read.error.is_none(), read.records.last().map(|last| last.0)));
         let Some((read, source)) = furthest else { continue };
-        if flows::ends(plan).contains(&partition.topic) {
+        if plan.learning.is_some() || flows::ends(plan).contains(&partition.topic) {
             state.contents.set_partition(partition, read_contents(&host, source.clone(), &read).await);
         }
         audit.reads.borrow_mut().push(read);

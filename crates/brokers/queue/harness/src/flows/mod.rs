@@ -18,6 +18,8 @@ use self::from_clients::FromClients;
 #[derive(Default)]
 pub(crate) struct QueueHistory {
     ends: Set<Name>,
+    /// Whether the other queues are included too.
+    has_all: bool,
     /// By queue and message id.
     messages: BTreeMap<(Name, u64), MessageHistory>,
     /// Takes the place of `messages` on an original broker.
@@ -57,7 +59,12 @@ struct Entry {
 impl QueueHistory {
     pub fn new(plan: &Plan) -> QueueHistory {
         let from_clients = plan.original.is_selected().then(|| FromClients::new(plan));
-        QueueHistory { ends: flows::ends(plan), from_clients, ..QueueHistory::default() }
+        QueueHistory {
+            ends: flows::ends(plan),
+            has_all: plan.learning.is_some(),
+            from_clients,
+            ..QueueHistory::default()
+        }
     }
 
     /// Applies an event of a queue broker or its clients. `before` is the cluster state before that event.
@@ -105,7 +112,7 @@ impl QueueHistory {
     fn observe_queue(&mut self, kind: &EventKind, stamp: Stamp) {
         let new_entry = |id| Entry { id, enqueued: stamp, was_seen: false, removal: None };
         match *kind {
-            EventKind::MessageEnqueued { queue, entry, message, .. } if self.ends.contains(&queue) => {
+            EventKind::MessageEnqueued { queue, entry, message, .. } if self.has_all || self.ends.contains(&queue) => {
                 self.messages.entry((queue, message)).or_default().entries.push(new_entry(entry));
             }
             // A broker can end between storing a message and reporting it.

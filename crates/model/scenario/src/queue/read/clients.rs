@@ -102,7 +102,10 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
         return (String::new(), queue.value);
     }
     let Some(exchange) = exchange else { return Default::default() };
-    report.check(exchange.span, names.check_exchange(&exchange.value));
+    // A program may declare the exchange. Until then, the producer's channel is closed and it tries again.
+    if !names.has_programs || exchange.value.is_empty() {
+        report.check(exchange.span, names.check_exchange(&exchange.value));
+    }
     let span = table.value_span("routing_key");
     check_placeholders(&routing_key, span, &["k"], report);
     report.check(span, check_short_string("routing_key", &with_largest_key(&routing_key)));

@@ -34,6 +34,9 @@ fn unroutable(plan: &Plan, producer: &Producer, publisher: &Publisher) -> Option
     if exchange.is_empty() && plan.undeclared.contains(&producer.topic) {
         return None;
     }
+    if !exchange.is_empty() && plan.queueing.exchange(exchange).is_none() && !plan.undeclared.is_empty() {
+        return None;
+    }
     let has_no_route =
         |k: &u32| plan.queueing.route(exchange, &publisher.routing_key_for(*k), &publisher.headers_for(*k)).is_empty();
     let key = publisher.routing_key_for(publisher.examined_keys(producer.keys).find(has_no_route)?);

@@ -265,7 +265,7 @@ impl<'a> Process<'a> {
         }
         let address = |it: &ListeningPort| (it.port, it.is_reachable);
         if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
-            self.node.on_listening(&ports);
+            self.node.on_listening(self.run, &ports);
             self.programs().directory(self.run).set_ports(self.node.name, ports.clone());
             self.node.owner.iter().for_each(|owner| owner.on_listening(self.host, self.connections.cause(), &ports));
             self.ports = ports;

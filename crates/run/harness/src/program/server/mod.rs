@@ -10,6 +10,7 @@ pub(crate) mod checks;
 mod client;
 mod init;
 mod initial_rows;
+mod inventory;
 mod node;
 mod queries;
 
@@ -129,6 +130,9 @@ impl Component for AllServers {
         Box::pin(async move {
             for node in nodes(run) {
                 queries::run_all(run, &node).await;
+                if run.plan.learning.is_some() {
+                    inventory::add_tables(run, &node).await;
+                }
             }
             for node in nodes(run) {
                 node.stop(run, cause).await;

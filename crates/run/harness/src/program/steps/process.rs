@@ -144,7 +144,7 @@ impl<'a> ProcessSteps<'a> {
                 let occurrence = (time, connection.map(|(_, peer)| peer));
                 all.counts.borrow_mut().add(&self.node.program.service, &step, is_received, timeout_ms, occurrence);
             }
-            if !plan.flows.is_empty() {
+            if plan.keeps_contents() {
                 let (event, node, process) = (world.last_event(), self.node.name, self.host.started());
                 all.log.borrow_mut().add(LoggedStep { step, at, event, node, process, connection, is_received });
             }

@@ -3,6 +3,7 @@
 mod canvas;
 mod cards;
 mod input;
+mod ways;
 mod wires;
 
 use egui::Ui;
@@ -17,6 +18,7 @@ use input::Offer;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    ways::ui(scene, ui);
     let (rect, _) = ui.allocate_exact_size(ui.available_size().max(egui::Vec2::ZERO), egui::Sense::hover());
     let (model, view, focus) = (scene.model, scene.view, scene.view.focus);
     let fork_time = fork_time(model, focus.event);

@@ -1,0 +1,125 @@
+//! Adds tables and keys to a scenario's text, and keeps its lines and comments.
+
+use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, TableLike, Value};
+
+/// The text of a scenario. Its methods expect one that is valid.
+#[derive(Clone)]
+pub struct Document {
+    toml: DocumentMut,
+    has_crlf: bool,
+}
+
+const VALID: &str = "the scenario is valid";
+const GENERATED: &str = "the generated TOML is valid";
+
+fn comment(indent: &str, text: &str) -> String {
+    format!("{indent}# {}\n{indent}", text.replace(char::is_control, " "))
+}
+
+/// The tables of an array in either of its forms.
+fn tables(item: Option<&mut Item>) -> Vec<&mut dyn TableLike> {
+    match item {
+        Some(Item::ArrayOfTables(array)) => array.iter_mut().map(|it| it as _).collect(),
+        Some(Item::Value(Value::Array(array))) => {
+            array.iter_mut().filter_map(Value::as_inline_table_mut).map(|it| it as _).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Appends a table to an array in either of its forms.
+fn push(array: &mut Item, remark: &str, mut table: Table) {
+    if let Item::ArrayOfTables(array) = array {
+        table.decor_mut().set_prefix(format!("\n{}", comment("", remark)));
+        return array.push(table);
+    }
+    let array = array.as_array_mut().expect(VALID);
+    let before = array.trailing().as_str().unwrap_or_default().trim_end().to_owned();
+    array.push_formatted(
+        Value::from(table.into_inline_table()).decorated(format!("{before}\n{}", comment("    ", remark)), ""),
+    );
+    array.set_trailing_comma(true);
+    array.set_trailing("\n");
+}
+
+/// Parses the keys of a table. A table without a position follows the one before it.
+fn parse_table(keys: &str, position: Option<isize>) -> Table {
+    let mut table = keys.parse::<DocumentMut>().expect(GENERATED).into_table();
+    table.set_position(position);
+    let children = table.iter_mut().filter_map(|(_, item)| item.as_array_of_tables_mut());
+    children.flat_map(ArrayOfTables::iter_mut).for_each(|child| child.set_position(None));
+    table
+}
+
+/// Replaces or adds a text, and keeps the comment beside it.
+fn set(table: &mut dyn TableLike, key: &str, text: &str) {
+    let (item, mut value) = (table.entry(key).or_insert(text.into()), Value::from(text));
+    *value.decor_mut() = item.as_value().expect(VALID).decor().clone();
+    *item = value.into();
+}
+
+impl Document {
+    pub fn parse(text: &str) -> Result<Document, String> {
+        let toml = text.replace("\r\n", "\n").parse().map_err(|error| format!("error: {error}"))?;
+        Ok(Document { toml, has_crlf: text.contains("\r\n") })
+    }
+
+    pub fn text(&self) -> String {
+        self.toml.to_string().replace('\n', if self.has_crlf { "\r\n" } else { "\n" })
+    }
+
+    fn table(&mut self, name: &str) -> &mut dyn TableLike {
+        self.toml.entry(name).or_insert_with(toml_edit::table).as_table_like_mut().expect(VALID)
+    }
+
+    fn named(&mut self, array: &str, name: &str) -> Option<&mut dyn TableLike> {
+        tables(self.toml.get_mut(array))
+            .into_iter()
+            .find(|table| table.get("name").and_then(Item::as_str) == Some(name))
+    }
+
+    /// Adds `[[name]]` after those of its kind, or else before `[phases]`.
+    pub fn add_table(&mut self, name: &str, remark: &str, keys: &str) {
+        let phases = self.toml.get("phases").and_then(Item::as_table).and_then(Table::position);
+        let position = phases.filter(|_| !self.toml.contains_key(name)).map(|position| position - 1);
+        push(self.toml.entry(name).or_insert_with(toml_edit::array), remark, parse_table(keys, position));
+    }
+
+    pub fn set_warmup(&mut self, duration: &str) {
+        set(self.table("phases"), "warmup", duration);
+    }
+
+    /// Sets a key of the caller or producer with this name.
+    pub fn set_in_client(&mut self, name: &str, key: &str, text: &str) {
+        for array in ["caller", "producer"] {
+            self.named(array, name).into_iter().for_each(|table| set(table, key, text));
+        }
+    }
+
+    pub fn add_flow(&mut self, remark: &str, keys: &str) {
+        push(self.table("expect").entry("flows").or_insert(Array::new().into()), remark, parse_table(keys, None));
+    }
+
+    /// Adds an entry to `expect.allow`, also in the variants that replace that list.
+    pub fn allow(&mut self, signature: &str) {
+        self.table("expect").entry("allow").or_insert(Array::new().into()).as_array_mut().expect(VALID).push(signature);
+        let sets =
+            tables(self.toml.get_mut("variant")).into_iter().filter_map(|it| it.get_mut("set")?.as_table_like_mut());
+        sets.filter_map(|set| set.get_mut("expect.allow")?.as_array_mut()).for_each(|list| list.push(signature));
+    }
+
+    /// Adds an entry to a server's `queries` or `checks`. `value` is TOML.
+    pub fn add_query(&mut self, server: &str, kind: &str, name: &str, remark: &str, value: &str) {
+        let new = if self.toml["server"].is_array_of_tables() {
+            toml_edit::table()
+        } else {
+            toml_edit::InlineTable::new().into()
+        };
+        let item = self.named("server", server).expect(VALID).entry(kind).or_insert(new);
+        let (is_inline, table) = (item.is_value(), item.as_table_like_mut().expect(VALID));
+        table.insert(name, value.parse::<Value>().expect(GENERATED).into());
+        if let Some(mut key) = table.key_mut(name).filter(|_| !is_inline) {
+            key.leaf_decor_mut().set_prefix(comment("", remark));
+        }
+    }
+}

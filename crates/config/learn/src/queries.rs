@@ -1,0 +1,152 @@
+//! Writes queries and checks in the language of each server.
+
+use std::collections::BTreeSet;
+
+use flows::inventory::{Place, PlaceKind};
+use plan::write::text;
+use plan::{Plan, Query, Server, ServerPreset, StoredTable};
+use serde_json::{Value, json};
+
+use crate::columns::{FinalValue, Total};
+use crate::names::{column, leaf};
+
+/// The expression for a row in the script that reads a pattern of Redis keys.
+const REDIS_ROW: &str = "r[#r + 1] = cjson.encode({key = k, value = v})";
+
+/// A place with rows.
+#[derive(Clone, Copy)]
+pub struct Table<'a> {
+    pub server: &'a Server,
+    pub stored: &'a StoredTable,
+    preset: ServerPreset,
+}
+
+/// A query as the value of a key.
+pub fn to_toml(query: &Query) -> String {
+    let quote = |statement: &str| toml_edit::Value::from(statement).to_string();
+    match query {
+        Query::InDatabase { database, text: statement } => {
+            format!("{{ database = {}, query = {} }}", text(database), quote(statement))
+        }
+        Query::Text(statement) => quote(statement),
+        Query::Command(_) => unreachable!("no command is learned"),
+    }
+}
+
+/// The Lua expression for a field of `v`, which is a hash, or JSON as a text. `None` for a name that would need quotes.
+fn redis_field(field: &str) -> Option<String> {
+    match field.strip_prefix("value.") {
+        Some(name) if !name.chars().all(|it| it.is_ascii_alphanumeric() || "_-".contains(it)) => None,
+        Some(name) => Some(format!("(type(v) == 'table' and v or cjson.decode(v))['{name}']")),
+        None => (leaf(field) == "value").then(|| "v".to_owned()),
+    }
+}
+
+impl<'a> Table<'a> {
+    pub fn of(plan: &'a Plan, place: &'a Place) -> Option<Table<'a>> {
+        let PlaceKind::Rows(server, stored) = &place.kind else { return None };
+        let server = plan.servers.iter().find(|it| it.name == *server)?;
+        Some(Table { server, stored, preset: server.preset? })
+    }
+
+    fn is_sql(self) -> bool {
+        matches!(self.preset, ServerPreset::Postgres | ServerPreset::MySql)
+    }
+
+    fn query(self, text: String) -> Query {
+        let database = self.stored.database.clone();
+        if database == self.server.database { Query::Text(text) } else { Query::InDatabase { database, text } }
+    }
+
+    /// The column of a field in quotes, since its name may be a keyword.
+    fn column(self, field: &str) -> String {
+        let quote = if self.preset == ServerPreset::MySql { "`" } else { "\"" };
+        format!("{quote}{}{quote}", column(field).replace(quote, &quote.repeat(2)))
+    }
+
+    /// The query for all rows, with at least these fields.
+    pub fn select(self, fields: &BTreeSet<&str>) -> Query {
+        let StoredTable { identifier, query, .. } = self.stored;
+        self.query(if self.is_sql() && !fields.contains("value") {
+            let columns = BTreeSet::from_iter(fields.iter().map(|field| self.column(field)));
+            format!("select {} from {identifier}", Vec::from_iter(columns).join(", "))
+        } else if query.contains("'GET', k") && fields.iter().all(|field| *field == ".key") {
+            format!("KEYS {identifier}")
+        } else {
+            query.clone()
+        })
+    }
+
+    /// The query for the rows that end with another value. The value has no quotes in it.
+    pub fn check(self, &FinalValue { field, value, exceptions }: &FinalValue<'_>) -> Option<Query> {
+        let StoredTable { identifier, query, .. } = self.stored;
+        let skip = if exceptions == 0 { String::new() } else { format!(" limit 100 offset {exceptions}") };
+        Some(self.query(match self.preset {
+            ServerPreset::Postgres => format!("{query} where {} is distinct from '{value}'{skip}", self.column(field)),
+            ServerPreset::MySql => format!("{query} where not {} <=> '{value}'{skip}", self.column(field)),
+            ServerPreset::MongoDb => {
+                let values = Vec::from_iter(serde_json::from_str(value).into_iter().chain([Value::from(value)]));
+                format!(
+                    r#"{{"find": {identifier}, "filter": {}, "skip": {exceptions}}}"#,
+                    json!({column(field): {"$nin": values}})
+                )
+            }
+            _ if exceptions > 0 || !query.contains(REDIS_ROW) => return None,
+            _ => {
+                query.replace(
+                    REDIS_ROW,
+                    &format!("if tostring({}) ~= '{value}' then {REDIS_ROW} end", redis_field(field)?),
+                )
+            }
+        }))
+    }
+
+    /// The query that returns a row if a total disagrees with the rows of another table, of which `seeded` belong to no input. `None`
+    /// unless one statement can read both.
+    pub fn compare(
+        self,
+        &Total { field, initial, amount, .. }: &Total<'_>,
+        rows: Table<'_>,
+        seeded: usize,
+    ) -> Option<Query> {
+        let found =
+            format!("(select coalesce(sum({}), 0) as total from {}) a", self.column(field), self.stored.identifier);
+        let count = if seeded == 0 { "count(*)".to_owned() } else { format!("(count(*) - {seeded})") };
+        let expected = format!("(select {initial} + {amount} * {count} as expected from {}) b", rows.stored.identifier);
+        let is_beside =
+            self.is_sql() && (&self.server.name, &self.stored.database) == (&rows.server.name, &rows.stored.database);
+        is_beside.then(|| {
+            self.query(format!(
+                "select * from {found}, {expected} where abs(total - expected) > {}",
+                amount.abs() / 2.0
+            ))
+        })
+    }
+
+    /// The query that returns one row for each time that a total has moved by its amount.
+    pub fn count(self, &Total { field, initial, amount, .. }: &Total<'_>) -> Option<Query> {
+        let StoredTable { identifier, query, .. } = self.stored;
+        let times =
+            format!("(select round((sum({}) - {initial}) / {amount}) as n from {identifier}) a", self.column(field));
+        let finish = format!("for i = 1, ((s or {initial}) - {initial}) / {amount} + 0.5 do r[i] = i end return r");
+        Some(self.query(match self.preset {
+            ServerPreset::Postgres => format!("select generate_series(1, n::int) from {times}"),
+            ServerPreset::MySql => format!("select i from {times}, json_table(concat('[0', repeat(',0', n), ']'), '$[*]' columns (i for ordinality)) b where i > 1"),
+            ServerPreset::MongoDb => {
+                let times = json!({"$round": {"$divide": [{"$subtract": ["$sum", initial]}, amount]}});
+                let group = json!({"$group": {"_id": 0, "sum": {"$sum": format!("${}", column(field))}}});
+                let pipeline = json!([group, {"$project": {"i": {"$range": [0, times]}}}, {"$unwind": "$i"}]);
+                format!(r#"{{"aggregate": {identifier}, "pipeline": {pipeline}}}"#)
+            }
+            _ if query.contains(REDIS_ROW) => {
+                let add = format!("s = (s or 0) + ({} or 0)", redis_field(field)?);
+                query.replacen("local r =", "local r, s =", 1).replacen(REDIS_ROW, &add, 1).replacen("return r", &finish, 1)
+            }
+            _ => {
+                let command = [("GET ", "MGET"), ("HGETALL ", "HVALS")].into_iter().find(|it| query.starts_with(it.0))?.1;
+                let add = format!("for _, v in ipairs(redis.call('{command}', KEYS[1])) do s = v and (s or 0) + v end");
+                format!("EVAL \"local r, s = {{}} {add} {finish}\" 1 {identifier}")
+            }
+        }))
+    }
+}

@@ -1,0 +1,71 @@
+//! Lists the writes that no check covers, and explains why no input could be followed.
+
+use flows::inventory::{Inventory, Place, PlaceKind, ProgramStep};
+use indexmap::IndexSet;
+use plan::Plan;
+use steps::Role;
+
+use crate::way::{Way, exclusion, label, writes_rows};
+use crate::{RunResult, indented};
+
+/// The places that were written since the first input and are not covered, and the writes that have left nothing at any place.
+pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Place]) -> Vec<String> {
+    let start = plan.phases.chaos_starts().nanos();
+    let writes = Vec::from_iter(inventory.steps.iter().filter(|step| step.role == Role::Write && step.at >= start));
+    let is_covered =
+        |place: &&Place| ways.iter().map(|way| &way.stops[0].place).chain(covered).any(|it| std::ptr::eq(*it, *place));
+    let describe = |place: &Place| {
+        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
+        let is_written =
+            place.entries.iter().any(|it| it.at >= start) || writes.iter().any(|step| writes_rows(step, place));
+        let reason = match stop.map_or(exclusion(place), |stop| stop.exclusion) {
+            _ if stop.is_none() && !is_written => return None,
+            Some(kind) => format!("it seems to be {kind}"),
+            None if stop.is_some() => "the inputs arrive, but no flow to it holds".to_owned(),
+            None if place.entries.is_empty() => "it is empty at the end".to_owned(),
+            None => "not every input has an id there".to_owned(),
+        };
+        Some(format!("{}: {reason}", label(plan, place)))
+    };
+    let places = inventory.places.iter().filter(|place| !is_covered(place)).filter_map(describe);
+    // A request to another service is judged by that service's writes.
+    let others = writes.iter().filter(|step| {
+        plan.program(step.peer.rsplit_once('-').map_or("", |it| it.0)).is_none() && plan.stub(&step.peer).is_none()
+    });
+    let others = others.filter(|step| !inventory.places.iter().any(|place| has_effect(plan, step, place)));
+    IndexSet::<String>::from_iter(
+        places.chain(others.map(|it| format!("`{}` of {}: it leaves nothing that can be read", it.name, it.service))),
+    )
+    .into_iter()
+    .collect()
+}
+
+fn has_effect(plan: &Plan, step: &ProgramStep, place: &Place) -> bool {
+    let is_to_broker = plan.servers.iter().all(|server| server.name != step.peer);
+    writes_rows(step, place)
+        || (is_to_broker && place.kind == PlaceKind::Messages && place.entries.iter().any(|it| it.at >= step.at))
+}
+
+/// The error for a run in which the inputs were refused, or arrived nowhere.
+pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, hints }: &RunResult) -> String {
+    let (ways, hints) = (Way::all(plan, inventory), indented(inventory.problems.values().chain(hints)));
+    let mut refused = plan.callers.iter().filter(|caller| ways.iter().all(|way| way.source != caller.name));
+    if let Some(reason) = refused.find_map(|caller| failures.get(&caller.name)) {
+        return format!(
+            "error: the sample was refused: {reason}{hints}\n\
+             help: correct the sample, or give a login or other set-up as an earlier --request"
+        );
+    }
+    let searched = inventory.places.iter().filter(|place| !place.name.starts_with("__"));
+    let searched =
+        searched.map(|place| format!("{} ({})", label(plan, place), strings::counted(place.entries.len(), "item")));
+    let section = |title: &str, lines: String| if lines.is_empty() { lines } else { format!("\n{title}:{lines}") };
+    format!(
+        "error: no input could be followed to a destination, so no scenario is written{}{}{}{}\n\
+         help: write {{n}} or {{uuid}} into a value of the sample that the application stores or sends on",
+        section("searched", indented(searched)),
+        section("not searched", indented(&inventory.unread)),
+        section("written", indented(list(plan, &ways, inventory, &[]))),
+        section("the programs report", hints),
+    )
+}

@@ -1,0 +1,220 @@
+//! Follows the inputs of one caller or producer through the places of a run, also by the ids that the application gives them.
+
+use flows::inventory::{Entry, Inventory, Place, PlaceKind, ProgramStep};
+use plan::{FlowEnd, Plan, ServerPreset};
+use steps::Role;
+
+use crate::columns::Total;
+use crate::ids::{self, Id, Reader};
+use crate::names::has_any;
+use crate::plans::INTERVAL;
+
+/// The number of inputs below which equal values may be a coincidence.
+const MIN_INPUTS: usize = 3;
+
+/// The places that every input of one source has reached.
+pub struct Way<'a> {
+    /// The name of the caller or producer.
+    pub source: String,
+    /// The inputs themselves, and then the other places in the order of time.
+    pub stops: Vec<Stop<'a>>,
+    pub ids: Vec<Id>,
+    pub totals: Vec<Total<'a>>,
+    /// The steps since the first input.
+    pub steps: &'a [ProgramStep],
+}
+
+/// One place of a way.
+pub struct Stop<'a> {
+    pub place: &'a Place,
+    pub label: String,
+    /// The entries of each input.
+    pub entries: Vec<Vec<&'a Entry>>,
+    /// The reader for each of the way's ids that the place has.
+    pub readers: Vec<Option<Reader>>,
+    /// The step that brought the first input here.
+    pub write: Option<&'a ProgramStep>,
+    /// The reason why the place is no destination, such as `an outbox`.
+    pub exclusion: Option<&'static str>,
+}
+
+/// Names a place for a reader.
+pub fn label(plan: &Plan, place: &Place) -> String {
+    match &place.kind {
+        PlaceKind::Messages => plan.describe_end(&FlowEnd::Messages(place.name.clone())),
+        PlaceKind::Facts => plan.describe_end(&FlowEnd::Facts(place.name.clone())),
+        PlaceKind::Rows(server, _) => format!("{server}.{}", place.name),
+    }
+}
+
+/// The product that has a place with rows.
+pub fn preset(plan: &Plan, place: &Place) -> Option<ServerPreset> {
+    let PlaceKind::Rows(server, _) = &place.kind else { return None };
+    plan.servers.iter().find(|it| it.name == *server)?.preset
+}
+
+/// Whether a step writes to a place with rows. A script of Redis names its keys only in its content.
+pub fn writes_rows(step: &ProgramStep, place: &Place) -> bool {
+    let name = place.name.split('*').next().unwrap_or_default().to_lowercase();
+    let is_named = |word: &str| {
+        word.rsplit('.').next() == name.rsplit('.').next()
+            || (place.name.contains([':', '*']) && name.starts_with(word.trim_end_matches('*')))
+    };
+    matches!(&place.kind, PlaceKind::Rows(server, _) if *server == step.peer)
+        && step.role == Role::Write
+        && (step.name.to_lowercase().split(' ').nth(1).is_some_and(is_named)
+            || (step.name.starts_with("EVAL") && step.content.to_lowercase().contains(&name)))
+}
+
+/// The reason why the name or the kind of a place makes it no destination.
+pub fn exclusion(place: &Place) -> Option<&'static str> {
+    match &place.kind {
+        PlaceKind::Facts => None,
+        PlaceKind::Messages if has_any(&place.name, "changelog repartition") => Some("a topic of Kafka Streams"),
+        PlaceKind::Messages if has_any(&place.name, "dlq dlt dlx dead") => Some("a place for dead letters"),
+        PlaceKind::Messages if steps::labels::stable_name(&place.name).contains('*') => Some("temporary"),
+        PlaceKind::Rows(..) if has_any(&place.name, "outbox") => Some("an outbox"),
+        PlaceKind::Rows(_, table) if table.expires || has_any(&place.name, "cache cached lock") => Some("a cache"),
+        _ => has_any(&place.name, "log logging audit metric trace").then_some("a log"),
+    }
+}
+
+impl Stop<'_> {
+    pub fn has_rows(&self) -> bool {
+        matches!(self.place.kind, PlaceKind::Rows(..))
+    }
+
+    /// The number of entries that each input has, unless it varies.
+    pub fn count(&self) -> Option<usize> {
+        Some(self.entries[0].len()).filter(|count| self.entries.iter().all(|it| it.len() == *count))
+    }
+
+    /// The time at which the first input arrived. A row that a trigger or a procedure has written comes last.
+    fn time(&self) -> u64 {
+        if self.has_rows() { self.write.map_or(u64::MAX, |step| step.at) } else { self.entries[0][0].at }
+    }
+}
+
+impl<'a> Way<'a> {
+    /// The way of each caller and producer whose inputs were accepted.
+    pub fn all(plan: &Plan, inventory: &'a Inventory) -> Vec<Way<'a>> {
+        let start = plan.phases.chaos_starts().nanos();
+        let of_kind = |kind| inventory.places.iter().filter(move |place| place.kind == kind);
+        let callers =
+            plan.callers.iter().map(|it| (&it.name, of_kind(PlaceKind::Facts).find(|place| place.name == it.fact)));
+        // The inputs of an exchange are in the first queue that gets a message.
+        let first_time =
+            |place: &&Place| place.entries.iter().map(|it| it.at).find(|at| *at >= start).unwrap_or(u64::MAX);
+        let producers = plan.producers.iter().map(|it| {
+            match plan.queueing.publisher(&it.name).filter(|it| !it.exchange.is_empty()) {
+                Some(_) => (&it.name, of_kind(PlaceKind::Messages).min_by_key(first_time)),
+                None => (&it.name, of_kind(PlaceKind::Messages).find(|place| place.name == it.topic)),
+            }
+        });
+        let sources = Vec::from_iter(callers.chain(producers).filter_map(|(name, place)| Some((name, place?))));
+        let others = Vec::from_iter(
+            inventory.places.iter().filter(|place| !sources.iter().any(|it| std::ptr::eq(it.1, *place))),
+        );
+        let steps = &inventory.steps[inventory.steps.partition_point(|step| step.at < start)..];
+        let follow = |(name, place): (&String, &'a Place)| {
+            let inputs = Vec::from_iter(place.entries.iter().filter(|it| it.at >= start).map(|it| vec![it]));
+            let mut way = Way { source: name.clone(), stops: Vec::new(), ids: Vec::new(), totals: Vec::new(), steps };
+            way.add_stop(plan, place, Some(inputs).filter(|it| it.len() >= MIN_INPUTS)?);
+            way.follow(plan, others.clone());
+            way.exclude(plan);
+            Some(way)
+        };
+        sources.into_iter().filter_map(follow).collect()
+    }
+
+    fn add_stop(&mut self, plan: &Plan, place: &'a Place, entries: Vec<Vec<&'a Entry>>) {
+        let label = label(plan, place);
+        for id in
+            ids::fields(entries[0].iter().copied()).into_iter().filter_map(|field| Id::new(&label, field, &entries))
+        {
+            let is_known = |known: &Id| {
+                known.values == id.values
+                    && (!id.is_counter() || known.find_in(place).is_some_and(|it| it.field == id.field))
+            };
+            if !self.ids.iter().any(is_known) {
+                self.ids.push(id);
+            }
+        }
+        self.stops.push(Stop { place, label, entries, readers: Vec::new(), write: None, exclusion: None });
+    }
+
+    /// Searches the places for each id. A place that has one may add further ids.
+    fn follow(&mut self, plan: &Plan, mut places: Vec<&'a Place>) {
+        let mut searched = Vec::new();
+        while let Some(index) =
+            (0..self.ids.len()).filter(|it| !searched.contains(it)).min_by_key(|it| self.ids[*it].is_counter())
+        {
+            searched.push(index);
+            places.retain(|place| {
+                let Some(reader) = self.ids[index].find_in(place) else { return true };
+                let of_input = |value: &String| {
+                    place.entries.iter().filter(|it| reader.read(it).contains(&value.as_str())).collect()
+                };
+                self.add_stop(plan, place, self.ids[index].values.iter().map(of_input).collect());
+                false
+            });
+        }
+        let writes = self.writes_of(0);
+        for stop in &mut self.stops {
+            // Seeded rows may have a counter's values without belonging to the inputs.
+            let agrees = |id: &Id, reader: &Reader| {
+                stop.entries.iter().zip(&id.values).all(|(own, value)| reader.read(own[0]).contains(&value.as_str()))
+            };
+            stop.readers =
+                self.ids.iter().map(|id| id.find_in(stop.place).filter(|reader| agrees(id, reader))).collect();
+            stop.write = match stop.has_rows() {
+                true => writes.iter().copied().chain(self.steps).find(|step| writes_rows(step, stop.place)),
+                false => self
+                    .steps
+                    .iter()
+                    .chain(writes.iter().copied())
+                    .rfind(|step| step.role == Role::Write && step.at <= stop.time()),
+            };
+        }
+        self.stops[1..].sort_by_key(Stop::time);
+    }
+
+    /// The writes that contain an id of the input with this index.
+    fn writes_of(&self, input: usize) -> Vec<&'a ProgramStep> {
+        self.steps
+            .iter()
+            .filter(|step| self.ids.iter().any(|id| !id.is_counter() && step.content.contains(&id.values[input])))
+            .collect()
+    }
+
+    fn exclude(&mut self, plan: &Plan) {
+        let is_stored = self.stops.iter().any(|it| {
+            preset(plan, it.place).is_some_and(|it| it != ServerPreset::Redis) && exclusion(it.place).is_none()
+        });
+        for stop in &mut self.stops[1..] {
+            let is_copy = is_stored && preset(plan, stop.place) == Some(ServerPreset::Redis);
+            stop.exclusion = exclusion(stop.place).or(is_copy.then_some("a cache"));
+        }
+        // An application that keeps nothing else exists to write its log.
+        if self.stops[1..].iter().all(|it| it.exclusion.is_some() || it.place.kind == PlaceKind::Messages) {
+            self.stops.iter_mut().for_each(|stop| _ = stop.exclusion.take_if(|it| *it == "a log"));
+        }
+    }
+
+    pub fn input_count(&self) -> usize {
+        self.stops[0].entries.len()
+    }
+
+    pub fn has_destination(&self) -> bool {
+        !self.totals.is_empty() || self.stops[1..].iter().any(|stop| stop.exclusion.is_none())
+    }
+
+    /// A `rate` at which the services are at most about half busy.
+    pub fn sustainable_rate(&self) -> String {
+        let last = self.input_count() - 1;
+        let [first_done, last_done] = [0, last].map(|input| self.writes_of(input).last().map_or(0, |step| step.at));
+        let spacing = last_done.saturating_sub(first_done) / last as u64;
+        let has_fallen_behind = first_done > 0 && spacing > INTERVAL.nanos() * 5 / 4;
+        if has_fallen_behind { format!("{}/min", (30_000_000_000 / spacing).max(1)) } else { "1/s".to_owned() }
+    }
+}

@@ -1,0 +1,56 @@
+//! Marks the runs of `odradek new --learn`, and describes the tables that they find.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{FlowEnd, Plan, Terms};
+
+/// A run that lists all messages, facts and rows. Its services may fail without ending it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Learning {
+    /// No input is sent.
+    Start,
+    /// The inputs are sent as planned.
+    Inputs,
+}
+
+/// A table, a collection, or the Redis keys with one pattern.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StoredTable {
+    /// The database that has the table.
+    pub database: String,
+    /// The name as a query needs it, with quotes and a schema.
+    pub identifier: String,
+    /// The query for all rows.
+    pub query: String,
+    /// Whether the rows expire, as those of a cache do.
+    pub expires: bool,
+}
+
+impl Plan {
+    /// Whether a run keeps the contents of messages and steps.
+    #[doc(hidden)]
+    pub fn keeps_contents(&self) -> bool {
+        !self.flows.is_empty() || self.learning.is_some()
+    }
+
+    /// Names the end of a flow for a reader, as in `POST /orders`, `db.orders` or `topic orders`.
+    #[doc(hidden)]
+    pub fn describe_end(&self, end: &FlowEnd) -> String {
+        let name = match end {
+            FlowEnd::Messages(name) => return format!("{} {name}", Terms::of(self.system).topic),
+            FlowEnd::Facts(name) => name,
+        };
+        if let Some(caller) = self.callers.iter().find(|caller| caller.fact == *name) {
+            let target = caller.parse_url(self).map(|url| url.target).unwrap_or_default();
+            return format!("{} {}", caller.method, target.split('?').next().unwrap_or_default());
+        } else if let Some(server) = self.servers.iter().find(|server| server.queries.contains_key(name)) {
+            return format!("{}.{name}", server.name);
+        }
+        match self.stubs.iter().find(|stub| stub.facts().any(|fact| fact == name)) {
+            Some(stub) if stub.preset.is_some() => "mail".to_owned(),
+            Some(stub) => format!("request to {}", stub.name),
+            None => end.to_string(),
+        }
+    }
+}
