@@ -3,6 +3,7 @@
 import ctypes
 import json
 import os
+import re
 import resource
 import shlex
 import shutil
@@ -82,6 +83,14 @@ class Scenario:
         call([self.odradek, "new", *arguments], self.service, **self.variables)
         [self.file] = (self.service / "scenarios").glob("*.toml")
         self.file.write_text(f"{self.file.read_text()}\n{fragment}")
+
+    def learn(self) -> None:
+        """Replaces the file by its plan without queries and flows, and lets `odradek new --learn` complete that."""
+        plan = subprocess.check_output([self.odradek, "plan", self.file, *self.flags, "--toml"], text=True)
+        # A plan has a seed, and with `count = 1` it would forbid a second instance.
+        self.file.write_text(re.sub(r"(?m)^(flows = \[\n(  .*\n)*\]|queries\b.*|(schedule_)?seed = .*|count = 1)\n", "", plan))
+        self.flags = []
+        call([self.odradek, "new", self.file.stem, "--learn"], self.service, **self.variables)
 
     def execute(self, verb: str, *arguments: str) -> Finished:
         command = [self.odradek, verb, str(self.file), *self.flags, "--json", *arguments]

@@ -115,3 +115,23 @@ fn a_burst_adds_its_requests() {
     let burst = run("caller-burst", "", &format!("{SCENARIO}bursts = [{{ at = '1s', count = 7 }}]"));
     burst.assert_ends(0, &["browser 57 0 0"]);
 }
+
+#[test]
+fn a_value_of_a_set_up_request_is_sent_and_a_missing_one_or_a_refusal_is_quoted() {
+    let with_setup = |path: &str, field: &str| {
+        let scenario = SCENARIO.replace("o-{n}", &format!("o-{{n}}-{{response:{field}}}"));
+        let scenario = scenario.replace("routes = [", "routes = [{ path = '/login', body = '{\"user\":5}' },");
+        run("caller-setup", "", &format!("{scenario}setup = [{{ url = '{{url:api}}/{path}' }}]"))
+    };
+    assert_eq!(with_setup("login", "user").facts()[..2], ["api /login", r#"stored {"id":"o-0-5"}"#]);
+    with_setup("login", "name")
+        .assert_ends(1, &[r#"a value for {response:name}; the last one came with `{"user":5}`"#]);
+    with_setup("closed", "user")
+        .assert_ends(1, &["the set-up request GET http://api/closed got status 403 with `Log in first`"]);
+}
+
+#[test]
+fn the_set_up_requests_are_repeated_after_status_403() {
+    let scenario = SCENARIO.replace("{url:api}/orders", "{url:api}/closed") + "setup = [{ url = '{url:api}/orders' }]";
+    assert!(run("caller-login", "", &scenario).facts().iter().filter(|fact| *fact == "stored /orders").count() > 1);
+}

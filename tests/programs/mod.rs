@@ -16,6 +16,7 @@ mod images;
 mod incomplete;
 mod isolation;
 mod journey;
+mod learning;
 mod listening;
 mod management;
 mod messages;

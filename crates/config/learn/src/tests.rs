@@ -1,1 +1,185 @@
+//! Learns from inventories that are written by hand.
 
+use flows::inventory::{Entry, Inventory, PlaceKind, ProgramStep};
+use plan::{Learning, Plan, StoredTable};
+use steps::Role;
+
+use crate::{Learned, RunResult, Runner, learn};
+
+const SCENARIO: &str = r#"# The user's comment.
+schema = 1
+name = "s"
+intent = "A test."
+cluster = { brokers = 1, controllers = 1 }
+topic = [{ name = "orders", partitions = 1, replication = 1 }]
+service = [{ name = "api", command = ["api"], port = 80 }]
+stub = [{ name = "smtp", preset = "smtp" }]
+caller = [{ name = "buyers", url = "{url:api}/orders", rate = "1/s", fields = { email = "a{n}@b.org" } }]
+
+[[server]]   # another comment
+name   = "db"
+preset = "postgres"
+"#;
+const REQUEST: (&str, &str) = ("buyers", "{'email': 'aN@b.org'}");
+
+/// The places in the order of their writes. A row with `N` exists for each input, and any other from the start, with `T` as 100 less two
+/// for each input.
+struct Application<'a> {
+    places: &'a [(&'a str, &'a str)],
+    /// The flow that fails on further seeds.
+    failing: &'a str,
+}
+
+impl Runner for Application<'_> {
+    fn resolve(&mut self, text: &str, seed: u64) -> Result<Plan, String> {
+        scenario::Scenario::parse("s", text).and_then(|it| it.resolve(seed, None)).map_err(|error| error.to_string())
+    }
+
+    fn run(&mut self, _: &str, plan: &Plan) -> Result<RunResult, String> {
+        self.resolve(&plan.to_toml(), plan.seed)?;
+        let (mut inventory, inputs) =
+            (Inventory::default(), if plan.learning == Some(Learning::Inputs) { 6 } else { 0 });
+        for ((name, rows), at) in self.places.iter().zip(plan.phases.chaos_starts().nanos()..) {
+            let rows = rows.lines().flat_map(|row| {
+                (1..=if row.contains('N') { inputs } else { 1 }).map(|it| row.replace('N', &it.to_string()))
+            });
+            let rows =
+                Vec::from_iter(rows.map(|row| row.replace('\'', "\"").replace('T', &(100 - 2 * inputs).to_string())));
+            let (peer, name) = name.split_once('.').unwrap_or(("", name));
+            let table = StoredTable {
+                database: "postgres".into(),
+                identifier: name.into(),
+                query: format!("select * from {name}"),
+                expires: false,
+            };
+            let kind = match peer {
+                "db" => PlaceKind::Rows(peer.into(), table),
+                "topic" => PlaceKind::Messages,
+                _ => PlaceKind::Facts,
+            };
+            inventory.add(name.into(), kind, rows.iter().map(|row| Entry { at, ..Entry::of_row(row) }));
+            let (service, content) = ("api".to_owned(), rows.first().cloned().unwrap_or_default());
+            let step = ProgramStep {
+                at,
+                service,
+                peer: peer.into(),
+                name: format!("INSERT {name} to {peer}"),
+                role: Role::Write,
+                content,
+            };
+            inventory.steps.extend((!peer.is_empty()).then_some(step));
+        }
+        let failures =
+            plan.flows.iter().filter(|it| it.name() == self.failing).map(|it| (it.name(), "it is late".to_owned()));
+        Ok(RunResult { inventory, failures: failures.collect(), hints: Vec::new() })
+    }
+}
+
+fn learned(places: &[(&str, &str)]) -> Learned {
+    learn(SCENARIO, None, &mut Application { places, failing: "" }).unwrap()
+}
+
+#[track_caller]
+fn assert_has(learned: &Learned, parts: &[&str]) {
+    parts
+        .iter()
+        .for_each(|part| assert!(learned.text.replace('"', "").contains(part), "no `{part}` in:\n{}", learned.text));
+}
+
+#[test]
+fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_equal() {
+    let learned = learned(&[
+        REQUEST,
+        ("db.orders", "{'id': N, 'email': 'aN@b.org'}"),
+        ("db.outbox", "{'id': N, 'payload': {'orderId': N}}"),
+        ("topic.orders", "{'orderId': N}"),
+        ("db.visits", "{'id': N}"),
+        ("db.invoices", "{'id': N, 'order_id': N, 'number': 'inv-90N', 'status': 'paid', 'attempts': 1}"),
+        ("smtp", "{'subject': 'Your invoice inv-90N is due'}"),
+    ]);
+    assert_eq!(
+        learned.ways,
+        [r#"POST /orders -> db.orders (1 row) -> topic orders -> db.invoices (1 row, status "paid") -> mail"#]
+    );
+    assert_eq!(
+        learned.uncovered,
+        ["db.outbox: it seems to be an outbox", "db.visits: not every input has an id there"]
+    );
+    assert_has(
+        &learned,
+        &[
+            "from = fact(buyers), to = fact(orders), by = email, times = exactly-once, per = request",
+            "from = fact(orders), to = orders, by = { from = id, to = orderId }, times = at-least-once",
+            "to = order_id }, times = exactly-once",
+            r"to = { field = subject, pattern = '(inv-\d+)' }",
+            "select * from invoices where status is distinct from 'paid'",
+        ],
+    );
+}
+
+#[test]
+fn a_total_is_compared_with_the_rows_of_its_database_or_else_with_the_inputs() {
+    let stock = ("db.products", "{'stock': T, 'version': T, 'price': 3}");
+    let with_rows = learned(&[REQUEST, stock, ("db.orders", "{'email': 'aN@b.org'}")]);
+    assert_eq!(with_rows.ways, ["POST /orders -> db.orders (1 row) -> db.products (stock -2)"]);
+    assert_has(&with_rows, &["select 100 + -2 * count(*) as expected from orders"]);
+    assert_has(
+        &learned(&[REQUEST, stock]),
+        &["to = fact(products_stock), by = { pattern = ^() }, times = exactly-once"],
+    );
+}
+
+#[test]
+fn rows_that_the_application_seeds_need_neither_an_input_nor_an_output() {
+    let learned = learned(&[
+        REQUEST,
+        ("db.users", "{'email': 'root@b.org'}\n{'email': 'aN@b.org'}"),
+        ("topic.orders", "{'to': 'aN@b.org'}"),
+    ]);
+    assert_has(
+        &learned,
+        &["allow = [flow/unexpected/fact(buyers)/fact(users)]", r"where = { email = { pattern = 'a\d+@b\.org' } }"],
+    );
+}
+
+#[test]
+fn a_check_that_fails_on_another_seed_is_left_out_with_a_warning_and_the_last_one_gives_an_error() {
+    let (places, failing) =
+        ([REQUEST, ("db.users", REQUEST.1), ("topic.orders", REQUEST.1)], "fact(buyers) to fact(users)");
+    let learned = learn(SCENARIO, None, &mut Application { places: &places, failing }).unwrap();
+    assert_eq!(learned.ways, ["POST /orders -> topic orders"]);
+    assert_eq!(learned.warnings, ["the check of db.users is left out, because it failed without a fault: it is late"]);
+    assert!(
+        learn(SCENARIO, None, &mut Application { places: &places[..2], failing })
+            .is_err_and(|it| it.contains("db.users: it is late"))
+    );
+}
+
+#[test]
+fn an_input_that_reaches_only_a_cache_gives_an_error_with_the_places_that_were_searched() {
+    let error = learn(
+        SCENARIO,
+        None,
+        &mut Application { places: &[REQUEST, ("db.cache", REQUEST.1), ("db.users", "")], failing: "" },
+    )
+    .err()
+    .unwrap();
+    assert!(error.contains("db.users (0 items)") && error.contains("db.cache: it seems to be a cache"), "{error}");
+}
+
+#[test]
+fn the_lines_of_the_user_stay_in_every_form_of_toml_and_learning_again_changes_nothing() {
+    let flow = "from = 'orders', to = 'fact(smtp)', by = 'id'";
+    let endings = [
+        String::new(),
+        format!("queries.own = 'select 1'  # mine\n[expect]\nflows = [\n  {{ {flow} }},  # mine\n]\n"),
+        format!("[server.queries]\nusers = 'select 1'\n[[expect.flows]]\n{}\n", flow.replace(", ", "\n")),
+    ];
+    let application = &mut Application { places: &[REQUEST, ("db.users\" ; --", REQUEST.1)], failing: "" };
+    for text in endings.iter().flat_map(|it| ["\n", "\r\n"].map(|end| format!("{SCENARIO}{it}").replace('\n', end))) {
+        let new = learn(&text, None, application).unwrap().text;
+        let mut lines = new.split('\n');
+        assert!(new != text && text.split('\n').all(|line| lines.any(|it| it == line)), "{new}");
+        assert_eq!(learn(&new, None, application).unwrap().text, new);
+    }
+}

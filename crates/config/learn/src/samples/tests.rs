@@ -1,1 +1,98 @@
+use std::path::Path;
 
+use proptest::prelude::*;
+
+use super::{Sample, Uniqueness};
+
+const HTTP_FILE: &str = "@base = https://shop.example/v1\n\n### Log in\n# @name login\nPOST {{base}}/login HTTP/1.1\nAuthorization: Basic a b\n\n\
+    > {% client.global.set(\"user\", response.body.users[0]); %}\n\n### Order\nPOST {{base}}/orders\n  ?dry=no\n\
+    Authorization: Bearer {{login.response.body.$.token}}\n\n{\"id\": \"{{$guid}}\", \"user\": {{user}}}\n";
+const OPENAPI: &str = "openapi: 3.1.0
+servers: [{ url: 'http://localhost:{port}/', variables: { port: { default: 81 } } }]
+paths:
+  /shops/{shop}/orders:
+    parameters: [{ name: shop, in: path, example: a b }]
+    get: {}
+    post:
+      operationId: placeOrder
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/Order' } } } }
+      responses: { 201: {} }
+components:
+  Order:
+    allOf: [{ properties: { id: { type: string, readOnly: true }, email: { type: string, format: email } } }]
+    properties: { lines: { type: array, items: { type: [integer, 'null'], minimum: 3 } }, kind: { enum: [gift] } }";
+
+/// The keys of each request, on one line. Every file has the same text.
+fn keys(values: &[&str], file: &str, uniqueness: Uniqueness) -> Result<Vec<String>, String> {
+    let sample =
+        Sample::of_requests(&Vec::from_iter(values.iter().map(ToString::to_string)), &|_: &Path| Ok(file.to_owned()))?;
+    let Sample::Requests { setup, input } = sample else { unreachable!() };
+    let all = Vec::from_iter(setup.iter().chain([&input.with_unique_values(uniqueness)]).map(|it| it.keys()));
+    all.iter().for_each(|keys| _ = keys.parse::<toml_edit::DocumentMut>().expect(keys));
+    Ok(all.iter().map(|keys| keys.trim().replace('\n', "; ").replace('"', "'")).collect())
+}
+
+#[test]
+fn a_curl_command_keeps_its_method_headers_and_body() {
+    let command = "$ curl -sSXPUT localhost:81/a \\\r\n -u a:b -H 'Accept-Encoding: gzip' -d name=Ann --data-urlencode 'city=a b' | jq";
+    let headers = "headers = { Authorization = 'Basic YTpi', Content-Type = 'application/x-www-form-urlencoded' }";
+    let expected =
+        format!("method = 'PUT'; url = 'http://localhost:81/a'; {headers}; body = 'name=Ann7310{{n}}&city=a%20b'");
+    assert_eq!(keys(&[command], "", Uniqueness::IdsAndTexts).unwrap(), [expected]);
+}
+
+#[test]
+fn values_that_may_refer_to_existing_data_are_changed_last() {
+    let body = r#"{"email": "a@b.org", "lines": [{"id": 5}], "orderId": 1, "sku": "tea", "type": "gift", "z": 12345678901234567890123}"#;
+    let changed = Uniqueness::ALL.map(|uniqueness| {
+        let keys = keys(&["curl a/orders --json @order.json"], body, uniqueness).unwrap().concat();
+        assert!(keys.contains("'12345678901234567890123'"), "{keys}");
+        let fields = keys.split_once("fields = { ").unwrap().1.split(", ").filter(|it| it.contains("{n}"));
+        Vec::from_iter(fields.filter_map(|it| it.split(' ').next())).join(" ")
+    });
+    assert_eq!(changed, ["email orderId", "orderId", "", "email lines orderId sku"]);
+}
+
+#[test]
+fn a_request_of_an_http_file_follows_those_whose_responses_it_uses() {
+    let expected = [
+        "method = 'POST'; url = 'http://shop.example/v1/login'; headers = { Authorization = 'Basic YTpi' }",
+        "method = 'POST'; url = 'http://shop.example/v1/orders?dry=no'; headers = { Authorization = 'Bearer {response1:token}' }; \
+         fields = { id = '{uuid}', user = { '$number' = '{response1:users.0}' } }",
+    ];
+    assert_eq!(keys(&["a.http#order"], HTTP_FILE, Uniqueness::Most).unwrap(), expected);
+    assert_eq!(keys(&["A.HTTP#1", "A.HTTP#2"], &HTTP_FILE.replace('\n', "\r\n"), Uniqueness::Most).unwrap(), expected);
+}
+
+#[test]
+fn an_operation_of_openapi_gets_its_examples_and_otherwise_values_of_its_types() {
+    let expected = "method = 'POST'; url = 'http://localhost:81/shops/a%20b/orders'; fields = { email = 'user7310{n}@example.org', kind = 'gift', lines = [3] }";
+    for name in ["api.yaml", "api.YML#placeOrder", "api.yaml#post /shops/{shop}/orders"] {
+        assert_eq!(keys(&[name], OPENAPI, Uniqueness::IdsAndTexts).unwrap(), [expected]);
+    }
+}
+
+#[test]
+fn a_sample_that_cannot_be_sent_as_written_is_refused_with_the_reason() {
+    for (value, file, reason) in [
+        ("curl -F a=@b localhost", "", "'-F'"),
+        ("curl 'localhost", "", "unclosed quote"),
+        ("curl localhost/{{token}}", "", "{{token}} has no value"),
+        ("a.http", HTTP_FILE, "#2  POST {{base}}/orders, Order"),
+        ("a.http", "@a = {{a}}\nGET {{a}}", "depends on itself"),
+        ("a.yaml", &OPENAPI.replace("'#/", "'other.yaml#/"), "is not in this file"),
+        ("a.json", "{}", "it has no request"),
+    ] {
+        let error = keys(&[value], file, Uniqueness::None).unwrap_err();
+        assert!(error.contains(reason), "{error}");
+    }
+}
+
+proptest! {
+    #[test]
+    fn a_damaged_sample_gives_an_error_or_valid_keys(kind in 0..3_usize, at in 0..600_usize, length in 0..9_usize, new in "[{}$#@:=ü\"'\n\\\\ \\[]{0,4}") {
+        let (name, text) = [("a.http#2", HTTP_FILE), ("a.yaml", OPENAPI), ("a.sh", "curl a/b?c=d -H 'A: b' -d '{\"id\": \"0123456789abcd\"}'")][kind];
+        let text = [&text[..at % text.len()], &new, text.get(at % text.len() + length..).unwrap_or_default()].concat();
+        _ = keys(&[name], &text, Uniqueness::Most);
+    }
+}
