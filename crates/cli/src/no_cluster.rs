@@ -86,6 +86,7 @@ mod tests {
             cluster: &*cluster,
             why: None,
             journeys: &[],
+            ways: Vec::new(),
             plan: "",
             hides_passwords: false,
             build: "",

@@ -70,7 +70,7 @@ def generate(random: Random) -> dict[str, str]:
 
 def as_keys(it: Table) -> Table:
     """Translates a service of the normalised compose file into a scenario's keys."""
-    mounts = [(f"{Path(mount['source']).name}:" if mount["type"] == "bind" else "") + mount["target"] for mount in it.get("volumes", [])]
+    mounts = [(f"./{Path(mount['source']).name}:" if mount["type"] == "bind" else "") + mount["target"] for mount in it.get("volumes", [])]
     replicas = it.get("deploy", {}).get("replicas", 1)
     return {
         **{key: it.get(key) for key in ["image", "command", "entrypoint", "stop_signal"]},

@@ -303,6 +303,7 @@ mod tests {
     fn a_report_is_self_contained_and_escapes_all_text() {
         let record = record();
         let report = Report {
+            ways: Vec::new(),
             record: &record,
             system: Some(System::default()),
             intent: "<b>intent</b>",

@@ -94,7 +94,12 @@ impl<'a> Checks<'a> {
             counted(entries.len(), "input"),
             counted(entries.concat().len(), "row")
         );
-        FlowEnd::Facts(self.add_query(table, "queries", &place.name, &remark, table.select(&fields)))
+        // A scenario cannot leave a topic or queue to its programs if a fact has the same name.
+        let mut places = all.iter().flatten().flat_map(|link| link.ends).map(|(stop, _)| stop.place);
+        let is_taken = places.any(|it| it.kind == PlaceKind::Messages && it.name == place.name)
+            || plan.undeclared.contains(&place.name);
+        let name = format!("{}{}", place.name, if is_taken { "_rows" } else { "" });
+        FlowEnd::Facts(self.add_query(table, "queries", &name, &remark, table.select(&fields)))
     }
 
     /// Adds a flow, unless the user has one between its ends. Returns whether it did.

@@ -44,9 +44,12 @@ pub fn final_values<'a>(way: &Way<'_>, stop: &Stop<'a>) -> Vec<FinalValue<'a>> {
     let final_value = |field: &'a String| {
         let value = common_value(&rows, field)
             .filter(|it| !it.is_empty() && it.chars().all(|it| it.is_alphanumeric() || " _-".contains(it)))?;
-        let is_sent = input.fields.iter().any(|(name, values)| !name.starts_with("response") && values.contains(value));
-        let is_state =
-            has_any(field, "status state") || (is_updated(field) && !value.contains(|it: char| it.is_ascii_digit()));
+        let is_sent = input.fields.iter().any(|(name, values)| {
+            !name.starts_with("response") && values.contains(value) && (value != "1" || leaf(name) == leaf(field))
+        });
+        let is_flag = value == "1" && !has_any(field, &format!("{BOOKKEEPING} count try delivery"));
+        let is_state = has_any(field, "status state")
+            || (is_updated(field) && (is_flag || !value.contains(|it: char| it.is_ascii_digit())));
         let exceptions = stop.place.entries.iter().filter(|row| common_value(&[row], field) != Some(value)).count();
         (is_state && !is_sent && !is_time(value)).then_some(FinalValue { field, value, exceptions })
     };
@@ -76,7 +79,10 @@ pub fn add_totals<'a>(ways: &mut [Way<'a>], before: &Inventory, after: &'a Inven
         let total = |field: &'a String| {
             let (initial, last) = (rounded(sum(initial_rows, field)?), rounded(sum(&place.entries, field)?));
             let amount = rounded((last - initial) / way.input_count() as f64);
-            (amount != 0.0 && rounded(amount * 100.0).fract() == 0.0 && !generates_ids(place, way, last))
+            // The first input may have created the row, with a value that later ones leave as it is.
+            let is_copy =
+                way.stops[0].entries[0][0].fields.values().flatten().any(|it| it.parse() == Ok(last - initial));
+            (amount != 0.0 && !is_copy && rounded(amount * 100.0).fract() == 0.0 && !generates_ids(place, way, last))
                 .then_some(Total { place, field, initial, amount })
         };
         if place.entries.len() < initial_rows.len() + way.input_count() / 2 {

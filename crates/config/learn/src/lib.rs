@@ -90,7 +90,7 @@ pub fn learn(text: &str, sample: Option<&Sample>, runner: &mut dyn Runner) -> Re
             ways.iter().find(|way| way.has_destination() && source.as_ref().is_none_or(|it| *it == way.source))
         {
             source.iter().for_each(|name| document.set_in_client(name, "rate", &way.sustainable_rate()));
-            return keep_those_that_hold(&document, &plan, &ways, &run.inventory, runner)
+            return keep_those_that_hold(&document, &plan, &ways, &run, runner)
                 .map(|learned| Learned { start_seconds: start.seconds, ..learned });
         }
         first_error.get_or_insert_with(|| uncovered::explain_failure(&plan, &run));
@@ -114,7 +114,7 @@ fn keep_those_that_hold(
     document: &Document,
     plan: &Plan,
     ways: &[Way<'_>],
-    inventory: &Inventory,
+    run @ RunResult { inventory, .. }: &RunResult,
     runner: &mut dyn Runner,
 ) -> Result<Learned, String> {
     let (mut rejected, mut hints) = (BTreeMap::new(), Vec::new());
@@ -137,6 +137,7 @@ fn keep_those_that_hold(
             plan.input_sources().filter(|name| !ways.iter().any(|way| way.source == **name && way.has_destination()));
         let warnings = lost.map(|name| format!("the inputs of {name} were found nowhere, so nothing checks them"));
         let warnings = warnings
+            .chain(uncovered::unchecked_readers(ways, &checks.covered, &run.hints))
             .chain(inventory.unread.iter().map(|place| format!("not searched: {place}")))
             .chain(rejected.iter().map(|(label, reason)| {
                 format!("the check of {label} is left out, because it failed without a fault: {reason}")

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use flows::inventory::{Entry, PlaceKind};
 use plan::write::{key, string_array, text};
-use steps::Role;
 
 use crate::ids::{Id, Reader, regex};
 use crate::names::is_id;
@@ -40,11 +39,7 @@ pub fn links<'a>(way: &'a Way<'a>, is_rejected: impl Fn(&str) -> bool) -> Vec<Li
 /// its message, even if the request has failed. It does not oblige it to store another row.
 fn closeness(way: &Way<'_>, from: &Stop<'_>, to: &Stop<'_>) -> u8 {
     let writer = to.write.map(|step| &step.service);
-    let delivery = format!(" from {}", from.place.name);
-    let is_read = way
-        .steps
-        .iter()
-        .any(|it| it.role == Role::Input && Some(&it.service) == writer && it.name.ends_with(&delivery));
+    let is_read = way.readers_of(from).any(|service| Some(service) == writer);
     match from.has_rows() {
         true if to.has_rows() => 0,
         true => 1 + u8::from(from.write.map(|step| &step.service) == writer),
@@ -104,7 +99,7 @@ impl<'a> Link<'a> {
         let [(from, input), (to, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
         let by = if input == output { input } else { format!("{{ from = {input}, to = {output} }}") };
         let is_once = to.has_rows() && to.count() == Some(1);
-        let identifies = is_id(&self.id.field) || self.id.field == "response";
+        let identifies = (is_id(&self.id.field) && !self.id.field.ends_with(".key")) || self.id.field == "response";
         let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
             // Without an id from its client, a service cannot recognise a repeated request.
             (PlaceKind::Facts, _) if is_once && (!identifies || self.id.field.starts_with("response")) => {

@@ -80,6 +80,12 @@ impl Start {
             Sample::Message(message) => {
                 if self.has_topics() {
                     declare_topic(document, &self.plan, &message.destination, "The topic of the sample.");
+                } else if !self.programs_declare_queues() && self.plan.queueing.queue(&message.destination).is_none() {
+                    document.add_table(
+                        "queue",
+                        "The queue of the sample.",
+                        &format!("name = {}\n", plan::write::text(&message.destination)),
+                    );
                 }
                 document.add_table(
                     "producer",
@@ -116,6 +122,11 @@ impl Start {
         let mut request = Request { url: format!("http://{service}:{port}{}", url.target), ..request.clone() };
         request.set_default_header("Host", &url.authority());
         Ok((service.clone(), request.keys()))
+    }
+
+    /// Whether a declaration of the scenario could contradict that of a program.
+    fn programs_declare_queues(&self) -> bool {
+        self.plan.system.keys_of("queue").any(|key| key.name == "provisional")
     }
 
     fn has_topics(&self) -> bool {

@@ -108,8 +108,8 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
     assert_has(
         &learned,
         &[
-            "from = fact(buyers), to = fact(orders), by = email, times = exactly-once, per = request",
-            "from = fact(orders), to = orders, by = { from = id, to = orderId }, times = at-least-once",
+            "from = fact(buyers), to = fact(orders_rows), by = email, times = exactly-once, per = request",
+            "from = fact(orders_rows), to = orders, by = { from = id, to = orderId }, times = at-least-once",
             "to = order_id }, times = exactly-once",
             r"to = { field = subject, pattern = '(inv-\d+)' }",
             "select * from invoices where status is distinct from 'paid'",

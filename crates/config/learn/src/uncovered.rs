@@ -40,6 +40,32 @@ pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Pl
     .collect()
 }
 
+/// Warns of each service that reads the inputs from a broker and writes to no covered place, since it could lose them unnoticed.
+pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], hints: &[String]) -> Vec<String> {
+    let stops = || ways.iter().flat_map(|way| way.stops.iter().map(move |stop| (way, stop)));
+    let is_checked = |way: &Way<'_>, service: &str| {
+        let first_writes = way
+            .stops
+            .iter()
+            .filter(|stop| covered.iter().any(|it| std::ptr::eq(*it, stop.place)))
+            .filter_map(|stop| stop.write);
+        let of_rows = way.steps.iter().filter(|step| covered.iter().any(|place| writes_rows(step, place)));
+        first_writes.chain(of_rows).any(|step| step.service == service)
+    };
+    let readers = stops()
+        .flat_map(|(way, stop)| way.readers_of(stop).filter(|it| !is_checked(way, it)).map(|it| (it, &stop.label)));
+    let describe = |(service, label)| {
+        format!(
+            "{service} reads {label}, and no check covers its work. If it prints a line for each input, give it `facts` and learn again"
+        )
+    };
+    let mut warnings = Vec::from_iter(IndexSet::<_>::from_iter(readers).into_iter().map(describe));
+    warnings.extend(
+        (!warnings.is_empty() && !hints.is_empty()).then(|| format!("the programs report:{}", indented(hints))),
+    );
+    warnings
+}
+
 fn has_effect(plan: &Plan, step: &ProgramStep, place: &Place) -> bool {
     let is_to_broker = plan.servers.iter().all(|server| server.name != step.peer);
     writes_rows(step, place)

@@ -201,6 +201,15 @@ impl<'a> Way<'a> {
         }
     }
 
+    /// The service of each delivery from a topic or queue.
+    pub fn readers_of(&self, stop: &Stop<'_>) -> impl Iterator<Item = &'a String> + use<'a> {
+        let delivery = Some(format!(" from {}", stop.place.name)).filter(|_| stop.place.kind == PlaceKind::Messages);
+        let steps = self.steps.iter().filter(move |step| {
+            step.role == Role::Input && delivery.as_ref().is_some_and(|it| step.name.ends_with(it))
+        });
+        steps.map(|step| &step.service)
+    }
+
     pub fn input_count(&self) -> usize {
         self.stops[0].entries.len()
     }

@@ -23,7 +23,7 @@ pub enum Error {
     /// The machine does not let a process trace its own child.
     #[error("this machine forbids {feature}: {source}")]
     Forbidden {
-        /// `ptrace` or `seccomp`.
+        /// `ptrace`, `seccomp` or `process_vm_readv`.
         feature: &'static str,
         /// The operating system's error.
         source: io::Error,

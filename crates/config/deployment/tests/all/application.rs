@@ -258,7 +258,7 @@ fn a_service_gets_its_variables_port_replicas_and_a_valid_name() {
     assert_eq!(format!("{:?}", program.env), r#"{"A": "image", "B": "file", "RULES": "rules.json", "TOKEN": ""}"#);
     assert_eq!(
         (program.port, strings(&program.aliases), plan.services[0].count),
-        (Some(8000), strings(&["worker-1"]), 2)
+        (Some(8000), strings(&["worker-1", "localhost:80"]), 2)
     );
 }
 

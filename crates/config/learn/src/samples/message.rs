@@ -44,10 +44,11 @@ impl Message {
             Some((exchange, key)) => format!("exchange = {}\nrouting_key = {}\n", text(exchange), text(key)),
             None => format!("{} = {}\n", plan::Terms::of(system).topic, text(destination)),
         };
-        let of_system = match system {
-            System::Kafka => &format!("{delay}key = \"{{uuid}}\"\n"),
+        let has_key = |name| system.keys_of("producer").any(|key| key.name == name);
+        let of_system = match () {
+            _ if has_key("delay") => &format!("{delay}key = \"{{uuid}}\"\n"),
             _ if !format.is_empty() => "",
-            System::ActiveMq => "message_type = \"text\"\n",
+            _ if has_key("message_type") => "message_type = \"text\"\n",
             _ if body.starts_with(['{', '[']) => "properties = { content_type = \"application/json\" }\n",
             _ => "",
         };

@@ -30,6 +30,7 @@ use super::overlay::{Caller, Entry, Kind, Overlay};
 use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
+use super::sys::tracee::Tracee;
 use super::sys::wait::{Group, Stop};
 use super::thread::{FIRST_ID, INIT_ID, Process, Thread};
 use super::watchdog::Watchdog;
@@ -38,6 +39,9 @@ use crate::{Error, Exit, Options, Stream};
 
 impl LiveProgram {
     pub(super) fn start(options: &Options, overlay: &Overlay, identity: &Identity) -> Result<LiveProgram, Error> {
+        // Before version 23, Docker's default profile permits `ptrace` and not this call.
+        let own_memory = Tracee(std::process::id() as i32).read::<1>(std::ptr::from_ref(options) as u64);
+        own_memory.map_err(|source| Error::Forbidden { feature: "process_vm_readv", source })?;
         overlay.tree().on_program_started();
         let is_container = identity.container().is_some();
         assert_eq!(is_container, overlay.tree().container.is_some(), "a container's program needs a container's files");

@@ -201,7 +201,9 @@ impl Service {
         let own = self.environment.iter().filter(|(_, it)| it.style != Style::File && !it.text.is_absent);
         let own = Vec::from_iter(own.map(|(name, it)| (name.clone(), it.text.clone())));
         let (mut problem, mut earlier) = (None, Vec::new());
-        for file in &self.env_files {
+        // A file that is named again keeps its first position.
+        let mut seen = BTreeSet::new();
+        for file in self.env_files.iter().filter(|file| seen.insert(join(&file.folder, &file.path.value))) {
             let loaded = file.path.resolved().and_then(|path| {
                 let (path, reference) = (join(&file.folder, path), &file.path.location);
                 match file.is_required {

@@ -82,14 +82,14 @@ impl Hosts {
         aliases
     }
 
-    /// The name in the scenario, and the aliases. Unless `is_program`, one outside the compose file may use the port.
-    pub fn of_component(&mut self, service: &Service, port: Option<u16>, is_program: bool) -> (String, Vec<String>) {
+    /// The name in the scenario, and the aliases. A sample request, or a program outside the compose file, may use a published port.
+    pub fn of_component(&mut self, service: &Service, port: Option<u16>) -> (String, Vec<String>) {
         let own = service.name.to_lowercase();
         let mut name = valid_name(&own);
         while name != own && !self.taken.insert(name.clone()) {
             name.push('_');
         }
-        let local = port.filter(|_| !is_program).into_iter().flat_map(|port| published(service, port));
+        let local = port.into_iter().flat_map(|port| published(service, port));
         let at_gateways = self.at_gateways(service, port.as_slice());
         let others = service.hosts.iter().cloned().chain(local).chain(at_gateways);
         let is_free = |host: &String| is_host(host) && !host.strip_prefix(&name).is_some_and(is_number_suffix);

@@ -198,7 +198,7 @@ fn component(inspected: &Inspected<'_>, all: &[Inspected<'_>], hosts: &mut Hosts
     if matches!(role, Role::Service | Role::LeftOut { .. }) {
         warnings = of_process;
     }
-    let (name, aliases) = hosts.of_component(service, port, matches!(role, Role::Service));
+    let (name, aliases) = hosts.of_component(service, port);
     warnings.extend(hosts::unreachable_addresses(service));
     let startup = startup::read(service, all);
     let (service, location) = (service.name.clone(), service.location.clone());

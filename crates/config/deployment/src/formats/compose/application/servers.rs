@@ -77,11 +77,12 @@ fn product(preset: ServerPreset) -> Product {
             prefixes: &["MONGO"],
             accounts: &[
                 ("MONGO_INITDB_ROOT_USERNAME", "MONGO_INITDB_ROOT_PASSWORD"),
+                ("MONGODB_INITDB_ROOT_USERNAME", "MONGODB_INITDB_ROOT_PASSWORD"),
                 ("MONGODB_USERNAME", "MONGODB_PASSWORD"),
                 ("MONGODB_ROOT_USER", "MONGODB_ROOT_PASSWORD"),
                 ("", "MONGODB_ROOT_PASSWORD"),
             ],
-            databases: &["MONGO_INITDB_DATABASE", "MONGODB_DATABASE"],
+            databases: &["MONGO_INITDB_DATABASE", "MONGODB_INITDB_DATABASE", "MONGODB_DATABASE"],
             ports: &["MONGODB_PORT_NUMBER"],
             script: "",
         },
