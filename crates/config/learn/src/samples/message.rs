@@ -47,9 +47,12 @@ impl Message {
         let has_key = |name| system.keys_of("producer").any(|key| key.name == name);
         let of_system = match () {
             _ if has_key("delay") => &format!("{delay}key = \"{{uuid}}\"\n"),
-            _ if !format.is_empty() => "",
-            _ if has_key("message_type") => "message_type = \"text\"\n",
-            _ if body.starts_with(['{', '[']) => "properties = { content_type = \"application/json\" }\n",
+            // ActiveMQ passes a message of an AMQP client to other protocols with its framing.
+            _ if has_key("message_type") && format.is_empty() => "client = \"jms\"\nmessage_type = \"text\"\n",
+            _ if has_key("message_type") => "client = \"jms\"\n",
+            _ if format.is_empty() && body.starts_with(['{', '[']) => {
+                "properties = { content_type = \"application/json\" }\n"
+            }
             _ => "",
         };
         address + of_system + format + &unique::content_key("template", &body)
