@@ -137,6 +137,7 @@ fn result_of(Report { record, inventory, programs, .. }: Report) -> RunResult {
     RunResult {
         inventory: inventory.unwrap_or_default(),
         failures: failures.collect(),
-        hints: warnings.chain(errors).collect(),
+        warnings: warnings.collect(),
+        errors: errors.collect(),
     }
 }

@@ -50,8 +50,10 @@ pub struct RunResult {
     pub inventory: Inventory,
     /// The reason for each check that did not hold, by the name of its flow, query, caller or oracle.
     pub failures: BTreeMap<String, String>,
-    /// The programs' warnings and errors, which may explain a failure.
-    pub hints: Vec<String>,
+    /// The warnings about programs, such as a refused connection.
+    pub warnings: Vec<String>,
+    /// The programs' lines with an error, which may explain a failure.
+    pub errors: Vec<String>,
 }
 
 /// The result of [`learn`].
@@ -128,7 +130,7 @@ fn keep_those_that_hold(
             let plan = without_faults(&runner.resolve(&text, seed)?);
             let run = runner.run("trying the checks", &plan)?;
             if checks.reject_failed(&run.failures, &mut rejected) {
-                hints = run.hints;
+                hints = [run.warnings, run.errors].concat();
                 continue 'rounds;
             }
             failures.extend(run.failures);
@@ -137,7 +139,8 @@ fn keep_those_that_hold(
             plan.input_sources().filter(|name| !ways.iter().any(|way| way.source == **name && way.has_destination()));
         let warnings = lost.map(|name| format!("the inputs of {name} were found nowhere, so nothing checks them"));
         let warnings = warnings
-            .chain(uncovered::unchecked_readers(ways, &checks.covered, &run.hints))
+            .chain(uncovered::unchecked_readers(ways, &checks.covered, &run.errors))
+            .chain(run.warnings.clone())
             .chain(inventory.unread.iter().map(|place| format!("not searched: {place}")))
             .chain(rejected.iter().map(|(label, reason)| {
                 format!("the check of {label} is left out, because it failed without a fault: {reason}")

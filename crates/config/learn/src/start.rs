@@ -40,7 +40,7 @@ impl Start {
         if !run.inventory.problems.is_empty() {
             return Err(format!(
                 "error: the application does not start:{}",
-                indented(run.inventory.problems.values().chain(&run.hints))
+                indented(run.inventory.problems.values().chain(&run.warnings).chain(&run.errors))
             ));
         }
         let subscriptions =

@@ -71,7 +71,7 @@ impl Runner for Application<'_> {
         }
         let failures =
             plan.flows.iter().filter(|it| it.name() == self.failing).map(|it| (it.name(), "it is late".to_owned()));
-        Ok(RunResult { inventory, failures: failures.collect(), hints: Vec::new() })
+        Ok(RunResult { inventory, failures: failures.collect(), ..RunResult::default() })
     }
 }
 

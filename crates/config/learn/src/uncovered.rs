@@ -41,7 +41,7 @@ pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Pl
 }
 
 /// Warns of each service that reads the inputs from a broker and writes to no covered place, since it could lose them unnoticed.
-pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], hints: &[String]) -> Vec<String> {
+pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], errors: &[String]) -> Vec<String> {
     let stops = || ways.iter().flat_map(|way| way.stops.iter().map(move |stop| (way, stop)));
     let is_checked = |way: &Way<'_>, service: &str| {
         let first_writes = way
@@ -61,7 +61,7 @@ pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], hints: &[String])
     };
     let mut warnings = Vec::from_iter(IndexSet::<_>::from_iter(readers).into_iter().map(describe));
     warnings.extend(
-        (!warnings.is_empty() && !hints.is_empty()).then(|| format!("the programs report:{}", indented(hints))),
+        (!warnings.is_empty() && !errors.is_empty()).then(|| format!("the programs report:{}", indented(errors))),
     );
     warnings
 }
@@ -73,8 +73,9 @@ fn has_effect(plan: &Plan, step: &ProgramStep, place: &Place) -> bool {
 }
 
 /// The error for a run in which the inputs were refused, or arrived nowhere.
-pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, hints }: &RunResult) -> String {
-    let (ways, hints) = (Way::all(plan, inventory), indented(inventory.problems.values().chain(hints)));
+pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, warnings, errors }: &RunResult) -> String {
+    let (ways, hints) =
+        (Way::all(plan, inventory), indented(inventory.problems.values().chain(warnings).chain(errors)));
     let mut refused = plan.callers.iter().filter(|caller| ways.iter().all(|way| way.source != caller.name));
     if let Some(reason) = refused.find_map(|caller| failures.get(&caller.name)) {
         return format!(

@@ -337,3 +337,16 @@ fn each_mount_of_a_service_becomes_a_volume_or_a_warning_and_no_folder_is_shared
         assert!(text.contains(part), "no `{part}` in {text}");
     }
 }
+
+#[test]
+fn a_mail_catcher_listens_on_the_port_of_its_variable() {
+    let mail = "\n  mail: { image: axllent/mailpit, environment: { MP_SMTP_BIND_ADDR: '0.0.0.0:26' } }";
+    assert_eq!(plan(read(&[KAFKA, mail], &[])).stubs[0].port, 26);
+}
+
+#[test]
+fn a_file_of_variables_that_is_named_again_keeps_its_first_position() {
+    let api = "\n  api: { build: ., command: sleep 1, env_file: [a.env, b.env, ./a.env] }";
+    let files = [("Dockerfile", "FROM base"), ("a.env", "A=a"), ("b.env", "A=b")];
+    assert_eq!(plan(read(&[api], &files)).programs[0].env["A"], "b");
+}

@@ -209,7 +209,12 @@ pub(super) fn port(Inspected { service, files, .. }: &Inspected<'_>, all: &[Insp
 
 /// The port of a mail catcher for SMTP. Other addresses of it are those of its web interface.
 pub(super) fn smtp_port(service: &Service, all: &[Inspected<'_>], default: u16) -> u16 {
-    addressed_ports(service, all).into_iter().find(|port| SMTP_PORTS.contains(port)).unwrap_or(default)
+    let names = ["MP_SMTP_BIND_ADDR", "MH_SMTP_BIND_ADDR", "MAILDEV_SMTP_PORT", "SMTP_PORT"];
+    let configured =
+        names.iter().find_map(|name| number(service.environment.get(*name)?.text.value.rsplit(':').next()?));
+    configured
+        .or_else(|| addressed_ports(service, all).into_iter().find(|port| SMTP_PORTS.contains(port)))
+        .unwrap_or(default)
 }
 
 /// The port of each `HOST:PORT` by which another program's variable names a service.
