@@ -16,6 +16,10 @@ fn comment(indent: &str, text: &str) -> String {
     format!("{indent}# {}\n{indent}", text.replace(char::is_control, " "))
 }
 
+fn prefix_of(table: &Table) -> String {
+    table.decor().prefix().and_then(|it| it.as_str()).unwrap_or_default().to_owned()
+}
+
 /// The tables of an array in either of its forms.
 fn tables(item: Option<&mut Item>) -> Vec<&mut dyn TableLike> {
     match item {
@@ -30,7 +34,8 @@ fn tables(item: Option<&mut Item>) -> Vec<&mut dyn TableLike> {
 /// Appends a table to an array in either of its forms.
 fn push(array: &mut Item, remark: &str, mut table: Table) {
     if let Item::ArrayOfTables(array) = array {
-        table.decor_mut().set_prefix(format!("\n{}", comment("", remark)));
+        let prefix = format!("{}\n{}", prefix_of(&table), comment("", remark));
+        table.decor_mut().set_prefix(prefix);
         return array.push(table);
     }
     let array = array.as_array_mut().expect(VALID);
@@ -80,9 +85,29 @@ impl Document {
 
     /// Adds `[[name]]` after those of its kind, or else before `[phases]`.
     pub fn add_table(&mut self, name: &str, remark: &str, keys: &str) {
+        let last = self
+            .toml
+            .get(name)
+            .and_then(Item::as_array_of_tables)
+            .and_then(|it| it.iter().filter_map(Table::position).max());
         let phases = self.toml.get("phases").and_then(Item::as_table).and_then(Table::position);
         let position = phases.filter(|_| !self.toml.contains_key(name)).map(|position| position - 1);
-        push(self.toml.entry(name).or_insert_with(toml_edit::array), remark, parse_table(keys, position));
+        let mut table = parse_table(keys, position);
+        table.decor_mut().set_prefix(last.or(position).and_then(|it| self.take_comments_after(it)).unwrap_or_default());
+        push(self.toml.entry(name).or_insert_with(toml_edit::array), remark, table);
+    }
+
+    /// Removes the comments that end the table at a position. The parser gives them to the next header.
+    fn take_comments_after(&mut self, position: isize) -> Option<String> {
+        let tables = self.toml.iter_mut().flat_map(|(_, item)| match item {
+            Item::ArrayOfTables(array) => array.iter_mut().collect(),
+            other => Vec::from_iter(other.as_table_mut()),
+        });
+        let next = tables.filter(|it| it.position() > Some(position)).min_by_key(|it| it.position())?;
+        let prefix = prefix_of(next);
+        let (comments, rest) = prefix.split_at(format!("\n{prefix}").find("\n\n")?);
+        next.decor_mut().set_prefix(rest);
+        Some(comments.to_owned())
     }
 
     pub fn set_warmup(&mut self, duration: &str) {
@@ -110,8 +135,10 @@ impl Document {
 
     /// Adds an entry to a server's `queries` or `checks`. `value` is TOML.
     pub fn add_query(&mut self, server: &str, kind: &str, name: &str, remark: &str, value: &str) {
+        let mut dotted = Table::new();
+        dotted.set_dotted(true);
         let new = if self.toml["server"].is_array_of_tables() {
-            toml_edit::table()
+            Item::Table(dotted)
         } else {
             toml_edit::InlineTable::new().into()
         };

@@ -148,12 +148,13 @@ impl Start {
     }
 }
 
-/// Declares a topic as the broker would create it. Returns false if the plan has it.
+/// Declares a topic with as many replicas as the others have, and otherwise as the broker would create it. Returns false if the plan has it.
 fn declare_topic(document: &mut Document, plan: &Plan, name: &str, comment: &str) -> bool {
     let is_new = plan.topics.iter().all(|topic| topic.name != name);
     if is_new {
         let [partitions, replication] =
             ["num.partitions", "default.replication.factor"].map(|it| plan.cluster.broker_config(1).integer(it));
+        let replication = plan.topics.iter().map(|topic| i64::from(topic.replication)).max().unwrap_or(replication);
         document.add_table(
             "topic",
             comment,

@@ -183,3 +183,12 @@ fn the_lines_of_the_user_stay_in_every_form_of_toml_and_learning_again_changes_n
         assert_eq!(learn(&new, None, application).unwrap().text, new);
     }
 }
+
+#[test]
+fn a_new_table_follows_the_comments_of_the_table_before_it() {
+    let mut document = crate::Document::parse("[[server]]\nname = 'db'\n# port = 1\n\n# Times\n[phases]\n").unwrap();
+    document.add_table("caller", "New.", "name = 'a'\n");
+    document.add_query("db", "queries", "q", "Learned.", "'x'");
+    let expected = "[[server]]\nname = 'db'\n# Learned.\nqueries.q = 'x'\n# port = 1\n\n# New.\n[[caller]]\nname = 'a'\n\n# Times\n[phases]\n";
+    assert_eq!(document.text(), expected);
+}

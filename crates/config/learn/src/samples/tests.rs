@@ -88,6 +88,12 @@ fn a_sample_that_cannot_be_sent_as_written_is_refused_with_the_reason() {
     }
 }
 
+#[test]
+fn deeply_nested_json_is_sent_as_a_text() {
+    let body = format!("{}1{}", r#"{"a":"#.repeat(100), "}".repeat(100));
+    assert!(keys(&["curl a --json @file"], &body, Uniqueness::Most).unwrap()[0].contains("; body = "));
+}
+
 proptest! {
     #[test]
     fn a_damaged_sample_gives_an_error_or_valid_keys(kind in 0..3_usize, at in 0..600_usize, length in 0..9_usize, new in "[{}$#@:=ü\"'\n\\\\ \\[]{0,4}") {

@@ -9,6 +9,8 @@ use crate::names::{has_any, is_id, words};
 
 /// The digits before `{n}`, which keep a number from equalling a counter.
 pub const BASE: &str = "7310";
+/// The nesting above which JSON is written as a text, since the parser of TOML has a limit.
+const MAX_DEPTH: usize = 8;
 /// The words for the things whose ids belong to one input.
 const OWN: &str = "event message request correlation transaction idempotency external order payment track tracking";
 const ENVELOPES: &str = "data payload body event message";
@@ -60,9 +62,14 @@ fn to_field(json: &Value) -> Field {
     }
 }
 
+fn depth(json: &Value) -> usize {
+    let parts = json.as_array().into_iter().flatten().chain(json.as_object().into_iter().flat_map(|it| it.values()));
+    parts.map(|part| 1 + depth(part)).max().unwrap_or(0)
+}
+
 /// The key `fields` for a JSON object, and otherwise the key with this name.
 pub fn content_key(name: &str, template: &str) -> String {
-    match parse(template).as_ref().map(to_field) {
+    match parse(template).filter(|json| depth(json) <= MAX_DEPTH).as_ref().map(to_field) {
         Some(Field::Table(fields)) => format!("fields = {}\n", fields.to_toml()),
         _ => format!("{name} = {}\n", plan::write::text(template)),
     }

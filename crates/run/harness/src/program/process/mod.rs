@@ -37,7 +37,7 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     run.state.programs.directory(&run).set_ports(node.name, Vec::new());
     let is_due =
         || run.state.topics_ready.get().is_some() && run.world.now_ns() >= run.plan.start_of_programs().nanos();
-    while !(is_due() && readiness::may_start(&run, &node)) && !node.is_stopping() {
+    while !(node.is_stopping() || (is_due() && readiness::may_start(&run, &node))) {
         host.sleep(SETUP_INTERVAL).await;
     }
     let is_started_by_fault = !node.has_exited_by_itself.take() && run.state.programs.has_had_faults.get();
