@@ -55,6 +55,13 @@ fn with_the_learned_flow_only_the_service_that_acknowledges_first_fails_and_the_
 }
 
 #[test]
+fn a_slow_service_gets_inputs_at_half_its_speed() {
+    let script = project("slow", &SERVICE.replace("|| continue", "|| continue; sleep 2"), SCENARIO);
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["-> request to payments"]);
+    assert!(fs::read_to_string(script.path("service/scenarios/s.toml")).unwrap().contains(r#"rate = "14/m""#));
+}
+
+#[test]
 fn a_sample_in_plain_protobuf_is_followed_by_its_field() {
     let script = project("protobuf", SERVICE, SCENARIO);
     fs::write(script.path("service/a.proto"), "syntax = 'proto3'; message Other {} message Order { string id = 1; }")

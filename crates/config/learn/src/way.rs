@@ -224,6 +224,6 @@ impl<'a> Way<'a> {
         let [first_done, last_done] = [0, last].map(|input| self.writes_of(input).last().map_or(0, |step| step.at));
         let spacing = last_done.saturating_sub(first_done) / last as u64;
         let has_fallen_behind = first_done > 0 && spacing > INTERVAL.nanos() * 5 / 4;
-        if has_fallen_behind { format!("{}/min", (30_000_000_000 / spacing).max(1)) } else { "1/s".to_owned() }
+        if has_fallen_behind { format!("{}/m", (30_000_000_000 / spacing).max(1)) } else { "1/s".to_owned() }
     }
 }
