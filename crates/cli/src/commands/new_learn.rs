@@ -95,13 +95,11 @@ struct Runs<'a> {
 }
 
 impl Runs<'_> {
-    /// The scenario without any variant.
+    /// The scenario, with its first variant if it is complete only with one.
     fn scenario(&self, text: &str) -> Result<Scenario, CliError> {
         let mut scenario = Source::unwritten(self.path, text).parse(&Options::default())?;
-        if scenario.variants_have_tables() && scenario.needs_variant() {
-            return Err(CliError::input(
-                "error: --learn cannot complete a scenario whose variants declare its parts\nhelp: copy one variant into a file of its own",
-            ));
+        if scenario.needs_variant() {
+            scenario = scenario.with_variant(&scenario.variants[0].name)?;
         }
         containers::resolve_scenario(&mut scenario).map(|()| scenario)
     }

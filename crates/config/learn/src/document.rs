@@ -73,6 +73,12 @@ impl Document {
         self.toml.to_string().replace('\n', if self.has_crlf { "\r\n" } else { "\n" })
     }
 
+    /// Whether a variant has tables of its own for the parts that learning reads or changes.
+    pub fn has_parts_in_variants(&mut self) -> bool {
+        let parts = ["cluster", "server", "service", "caller", "producer", "consumer", "processor"];
+        tables(self.toml.get_mut("variant")).iter().any(|variant| parts.iter().any(|part| variant.contains_key(part)))
+    }
+
     fn table(&mut self, name: &str) -> &mut dyn TableLike {
         self.toml.entry(name).or_insert_with(toml_edit::table).as_table_like_mut().expect(VALID)
     }

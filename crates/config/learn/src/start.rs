@@ -26,7 +26,11 @@ impl Start {
     /// Fails with the problems of all services that do not start. Lengthens the document's warm-up if that is too short.
     pub fn measure(document: &mut Document, sample: Option<&Sample>, runner: &mut dyn Runner) -> Result<Start, String> {
         let plan = runner.resolve(&document.text(), 1)?;
-        if plan.programs.is_empty() {
+        if document.has_parts_in_variants() {
+            return Err("error: --learn cannot complete a scenario whose variants declare its parts\n\
+                        help: copy one variant into a file of its own"
+                .into());
+        } else if plan.programs.is_empty() {
             return Err("error: the scenario has no program of yours to learn from\nhelp: add --from with a compose file, or --command".into());
         } else if sample.is_none() && plan.callers.is_empty() && plan.producers.is_empty() {
             return Err("error: the scenario has no input\nhelp: add --request \"curl localhost:8080/orders --json ...\", or --message 'orders={...}'".into());

@@ -192,3 +192,16 @@ fn a_new_table_follows_the_comments_of_the_table_before_it() {
     let expected = "[[server]]\nname = 'db'\n# Learned.\nqueries.q = 'x'\n# port = 1\n\n# New.\n[[caller]]\nname = 'a'\n\n# Times\n[phases]\n";
     assert_eq!(document.text(), expected);
 }
+
+#[test]
+fn a_variant_may_have_faults_of_its_own_but_no_server() {
+    let with = |table: &str| {
+        let text = format!("{SCENARIO}[[variant]]\nname = 'a'\ndefault = true\n{table}");
+        learn(&text, None, &mut Application { places: &[REQUEST, ("db.users", REQUEST.1)], failing: "" }).err()
+    };
+    assert_eq!(with("[variant.chaos]\ngap = '4s'"), None);
+    assert!(
+        with("[[variant.server]]\nname = 'other'\npreset = 'redis'")
+            .is_some_and(|it| it.contains("variants declare its parts"))
+    );
+}
