@@ -61,7 +61,7 @@ pub enum Format {
 
 impl Format {
     /// Every format with its name.
-    pub const NAMES: [(&'static str, Format); 8] = [
+    pub const ALL: &'static [(&'static str, Format)] = &[
         ("text", Format::Text),
         ("hex", Format::Hex),
         ("base64", Format::Base64),
@@ -72,9 +72,12 @@ impl Format {
         ("plain-protobuf", Format::PlainProtobuf),
     ];
 
+    /// The first seven entries of [`Format::ALL`]. The length is part of the type, so this array cannot grow.
+    pub const NAMES: [(&'static str, Format); 7] = *Self::ALL.first_chunk().expect("formats are never removed");
+
     /// The value of `format`.
     pub fn name(self) -> &'static str {
-        Self::NAMES[self as usize].0
+        Self::ALL[self as usize].0
     }
 
     /// Whether the format encodes JSON with a schema.

@@ -18,7 +18,7 @@ const DEFAULT_VALUE: Size = Size(100);
 pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> String {
     // A broker without `key_format` sends no keys: they only group its messages, by `{k}`.
     let is_sent = table.grammar(reader.report.system).any(|key| key.name == "key_format");
-    let formats: Vec<_> = Format::NAMES.into_iter().filter(|(_, format)| !format.needs_schema()).collect();
+    let formats: Vec<_> = Format::ALL.iter().copied().filter(|(_, format)| !format.needs_schema()).collect();
     let format = format(table, "key_format", &formats, &mut reader.report);
     let key = table.optional::<Spanned<String>>("key", &mut reader.report).map(|Spanned { value, span }| {
         let names = if is_sent { [&["k"][..], &Placeholders::NAMES].concat() } else { vec!["k"] };
@@ -46,7 +46,7 @@ pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, producer: &str) 
     });
     let fields = fields::fields(table, &Placeholders::NAMES_WITH_KEY, report);
     let samples = samples(table, report).unwrap_or_default();
-    let format = format(table, "format", &Format::NAMES, report);
+    let format = format(table, "format", Format::ALL, report);
     let schema = schema(table, format, report);
     let given: Vec<&str> =
         ["value", "template", "fields", "samples"].into_iter().filter(|key| table.has(key)).collect();
