@@ -138,7 +138,7 @@ impl Inventory {
         let topics = topics.map(|name| FlowEnd::Messages(name.to_string()));
         for end in topics.chain(facts.into_iter().map(FlowEnd::Facts)) {
             let flow = Flow::new(end.clone(), end.clone(), FlowKey::Value, Times::AtLeastOnce);
-            // A message that nobody has read is no output unless the final read includes its queue.
+            // An unread message is not an output unless the final read includes its queue.
             let (name, kind, side) = match end {
                 FlowEnd::Messages(name) => (name, PlaceKind::Messages, Side::Input),
                 FlowEnd::Facts(name) => (name, PlaceKind::Facts, Side::Output),
