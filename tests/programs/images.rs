@@ -116,6 +116,7 @@ fn the_cached_init_of_a_server_is_repeated_when_a_bound_file_changes() {
 fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
     let script = with_image("rebuilt", "echo first", SERVICE);
     odradek(&script, "run s.toml").assert_ends(0, &[]);
+    let plan = fs::read_to_string(script.path("service/runs/s/1/plan.toml")).unwrap();
     odradek(&script, "sweep s.toml --seeds 1..2").assert_ends(0, &["PASS"]);
     fs::remove_dir_all(script.path("service/oci")).unwrap();
     odradek(&script, "replay runs/s/1").assert_ends(0, &["the recorded version runs from the cache"]);
@@ -127,8 +128,11 @@ fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
             .contains("an image has changed since this run was recorded: ./oci was sha256:")
     );
     odradek(&script, "sweep s.toml --seeds 1..2").assert_ends(1, &["FAIL"]);
-    odradek(&script, &format!("run s.toml --set service.app.digest=\"{}\"", layout::digest(b"")))
-        .assert_ends(2, &["its digest is"]);
+    let cached = plan.split('"').find(|part| part.starts_with("sha256:")).unwrap();
+    for digest in [&layout::digest(b""), cached] {
+        odradek(&script, &format!("run s.toml --set service.app.digest=\"{digest}\""))
+            .assert_ends(2, &["its digest is"]);
+    }
 
     assert_eq!(odradek(&script, "images").text.matches("sha256:").count(), 2);
     odradek(&script, "images other").assert_ends(2, &["it is not in the cache"]);
@@ -161,4 +165,11 @@ fn new_uses_the_images_that_docker_has_and_prints_the_command_for_the_others() {
         .assert_ends(0, &["app [[service]], from the image service-app"]);
     odradek(&script, "new b --from compose.yml --command web= --no-images").assert_ends(2, &["--command app="]);
     assert_eq!(odradek(&script, "run s.toml").lines(), ["tagged"]);
+}
+
+#[test]
+fn settings_that_a_shell_would_not_pass_to_the_server_are_refused() {
+    let server = "[[server]]\nname = 'db'\npreset = 'redis'\nimage = './oci'\ncommand = ['sh', '-c', 'redis-server']";
+    let script = with_image("shell", "", &format!("{SERVICE}{server}\nsettings.appendonly = 'yes'"));
+    odradek(&script, "run s.toml").assert_ends(2, &["its `settings` would not reach the server"]);
 }

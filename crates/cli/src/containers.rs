@@ -46,8 +46,10 @@ pub fn resolve(plan: &mut Plan, is_recorded: bool) -> Result<Option<String>, Cli
     for program in plan.all_programs_mut().filter(|_| cfg!(target_os = "linux")) {
         let Some(keys) = &mut program.container else { continue };
         let (get, recorded) = (|digest| image(&keys.image, Path::new(&program.dir), digest), keys.digest.as_deref());
-        let found = match get(recorded.filter(|_| !is_recorded)) {
-            Err(error) if is_recorded && recorded.is_some() => get(recorded).inspect(|_| {
+        // The name is resolved first, because the cache may still have a digest that it no longer stands for.
+        let found = match get(None) {
+            Ok(image) if !is_recorded => images::check_digest(&image.digest, recorded).map(|()| image),
+            Err(error) if recorded.is_some() => get(recorded).inspect(|_| {
                 let (name, error) = (state::one_line(&keys.image), error.to_string());
                 errln!(
                     "warning: image `{name}`: {}; the recorded version runs from the cache",

@@ -27,6 +27,9 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     let path = Path::new(FOLDER).join(format!("{}.toml", arguments.name));
     let sample = new_learn::sample(arguments)?;
     if arguments.learn && arguments.from.is_empty() && arguments.command.is_empty() {
+        if arguments.system != scenario::System::default() {
+            errln!("warning: --system has no effect on {}, which has its own cluster", path.display());
+        }
         return new_learn::complete(&path, None, sample.as_ref());
     } else if (arguments.learn || !arguments.from.is_empty()) && path.symlink_metadata().is_ok() {
         // No question is asked and no run is made in vain.
@@ -92,7 +95,12 @@ fn program_scenario(arguments: &New, command: &str, sample: Option<&Sample>) -> 
     };
     let (mut reads, writes, mut port) = (names(&arguments.reads), names(&arguments.writes), arguments.port);
     match sample {
-        Some(Sample::Requests { input, .. }) => port = port.or(input.port()),
+        Some(Sample::Requests { input, .. }) if port.is_none() => {
+            port = input.port();
+            if port == Some(80) {
+                errln!("note: the sample leads to port 80; if your service listens on another, add --port");
+            }
+        }
         Some(Sample::Message(message)) if !message.destination.contains(':') => {
             reads = vec![message.destination.clone()]
         }

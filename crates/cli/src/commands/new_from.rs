@@ -58,10 +58,12 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
             if first.source.is_empty() { String::new() } else { format!("\nthe line would be: {}", first.source) };
         return Err(CliError::input(format!("error: the scenario would be invalid: {}{line}", first.message)));
     }
-    for (file, content) in
-        application.files().iter().filter(|(file, content)| fs::read_to_string(file).ok().as_ref() != Some(content))
-    {
-        create(file, content)?;
+    let is_used = |file: &Path| file.file_name().is_some_and(|name| text.contains(&*name.to_string_lossy()));
+    for (file, content) in application.files().iter().filter(|(file, _)| is_used(file)) {
+        if fs::read_to_string(file).ok().as_ref() != Some(content) {
+            create(file, content)?;
+            errln!("note: wrote {}, which has a config or a secret of the compose file", file.display());
+        }
     }
     application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     if arguments.learn {

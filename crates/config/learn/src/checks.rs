@@ -24,6 +24,8 @@ pub struct Checks<'a> {
     pub ways: Vec<String>,
     /// The places that have a check.
     pub covered: Vec<&'a Place>,
+    /// The covered places at which less is checked than the run has shown, each with the reason.
+    pub partly_covered: Vec<String>,
     pub has_flow: bool,
     /// The scenario's plan, to which the queries are added.
     plan: Plan,
@@ -35,8 +37,9 @@ pub struct Checks<'a> {
 
 impl<'a> Checks<'a> {
     pub fn write(document: Document, plan: &Plan, ways: &'a [Way<'a>], rejected: &Rejected) -> Checks<'a> {
-        let (lines, covered, has_flow, flows, subjects) = Default::default();
-        let mut checks = Checks { document, ways: lines, covered, has_flow, plan: plan.clone(), flows, subjects };
+        let (lines, covered, partly_covered, has_flow, flows, subjects) = Default::default();
+        let mut checks =
+            Checks { document, ways: lines, covered, partly_covered, has_flow, plan: plan.clone(), flows, subjects };
         let all = Vec::from_iter(ways.iter().map(|way| links(way, |label| rejected.contains_key(label))));
         for (way, links) in ways.iter().zip(&all) {
             let mut line = vec![way.stops[0].label.clone()];
@@ -130,6 +133,15 @@ impl<'a> Checks<'a> {
         );
         if self.add_flow(&ends, [&from.label, &to.label], &remark, &link.keys(way)) && has_other_outputs {
             self.document.allow(&format!("flow/unexpected/{}/{}", ends[0], ends[1]));
+        }
+        let own = Vec::from_iter(self.plan.flows.iter().filter(|flow| [&flow.from, &flow.to] == ends.each_ref()));
+        if !own.is_empty() && own.iter().all(|flow| link.is_stricter_than(flow)) {
+            let reason = "checks less than a learned one would; remove it and learn again";
+            self.partly_covered.push(format!("{}: your flow {} {reason}", to.label, own[0].name()));
+        }
+        if let Some(count @ 2..) = to.count().filter(|_| to.has_rows()) {
+            self.partly_covered
+                .push(format!("{}: each input left {count} rows, and the flow requires only one", to.label));
         }
         self.covered.push(to.place);
     }

@@ -91,8 +91,13 @@ pub fn learn(text: &str, sample: Option<&Sample>, runner: &mut dyn Runner) -> Re
         if let Some(way) =
             ways.iter().find(|way| way.has_destination() && source.as_ref().is_none_or(|it| *it == way.source))
         {
+            if let Some(reason) = way.confusion_with(&ways).filter(|_| sample.is_some()) {
+                return Err(format!(
+                    "error: {reason}\nhelp: give the sample other ids, such as with another prefix before {{n}}"
+                ));
+            }
             source.iter().for_each(|name| document.set_in_client(name, "rate", &way.sustainable_rate()));
-            return keep_those_that_hold(&document, &plan, &ways, &run, runner)
+            return keep_those_that_hold(&document, &plan, &ways, &run, sample.is_some(), runner)
                 .map(|learned| Learned { start_seconds: start.seconds, ..learned });
         }
         first_error.get_or_insert_with(|| uncovered::explain_failure(&plan, &run));
@@ -117,6 +122,7 @@ fn keep_those_that_hold(
     plan: &Plan,
     ways: &[Way<'_>],
     run @ RunResult { inventory, .. }: &RunResult,
+    has_new_input: bool,
     runner: &mut dyn Runner,
 ) -> Result<Learned, String> {
     let (mut rejected, mut hints) = (BTreeMap::new(), Vec::new());
@@ -135,11 +141,18 @@ fn keep_those_that_hold(
             }
             failures.extend(run.failures);
         }
+        if let Some((_, reason)) = failures.iter().find(|(name, _)| has_new_input && has_check(plan, name)) {
+            return Err(format!(
+                "error: with the sample, a check that the scenario has already fails without any fault: {reason}\n\
+                 help: adapt that check to the new input, or learn this sample in a scenario of its own"
+            ));
+        }
         let lost =
             plan.input_sources().filter(|name| !ways.iter().any(|way| way.source == **name && way.has_destination()));
         let warnings = lost.map(|name| format!("the inputs of {name} were found nowhere, so nothing checks them"));
         let warnings = warnings
             .chain(uncovered::unchecked_readers(ways, &checks.covered, &run.errors))
+            .chain(ways.iter().find_map(|way| way.confusion_with(ways)))
             .chain(run.warnings.clone())
             .chain(inventory.unread.iter().map(|place| format!("not searched: {place}")))
             .chain(rejected.iter().map(|(label, reason)| {
@@ -148,7 +161,7 @@ fn keep_those_that_hold(
             .chain(
                 failures.values().map(|reason| format!("the scenario does not pass even without a fault: {reason}")),
             );
-        let uncovered = uncovered::list(plan, ways, inventory, &checks.covered);
+        let uncovered = [uncovered::list(plan, ways, inventory, &checks.covered), checks.partly_covered].concat();
         return Ok(Learned { text, start_seconds: 0, ways: checks.ways, uncovered, warnings: warnings.collect() });
     }
     let reasons = rejected.iter().map(|(label, reason)| format!("{label}: {reason}")).chain(hints);
@@ -157,6 +170,10 @@ fn keep_those_that_hold(
          help: if that is a bug of the application, fix it first; otherwise write the flows by hand",
         indented(reasons)
     ))
+}
+
+fn has_check(plan: &Plan, name: &str) -> bool {
+    plan.flows.iter().any(|flow| flow.name() == name) || plan.servers.iter().any(|it| it.checks.contains_key(name))
 }
 
 /// Each text on lines of its own, below the line before it.

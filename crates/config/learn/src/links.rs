@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use flows::inventory::{Entry, PlaceKind};
 use plan::write::{key, string_array, text};
+use plan::{Flow, Times};
 
 use crate::ids::{Id, Reader, regex};
 use crate::names::is_id;
@@ -94,11 +95,21 @@ impl<'a> Link<'a> {
         by_shape.or_else(|| (foreign.len() <= MAX_EXCLUDED).then(by_values))
     }
 
+    fn times(&self) -> Times {
+        let (to, _) = self.ends[1];
+        if to.has_rows() && to.count() == Some(1) { Times::ExactlyOnce } else { Times::AtLeastOnce }
+    }
+
+    /// Whether a flow between the same ends permits something that this link would not.
+    pub fn is_stricter_than(&self, flow: &Flow) -> bool {
+        ![Times::ExactlyOnce, self.times()].contains(&flow.times) || (self.filter.is_none() && !flow.filters.is_empty())
+    }
+
     /// The flow's keys after `from` and `to`.
     pub fn keys(&self, way: &Way<'_>) -> String {
-        let [(from, input), (to, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
+        let [(from, input), (_, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
         let by = if input == output { input } else { format!("{{ from = {input}, to = {output} }}") };
-        let is_once = to.has_rows() && to.count() == Some(1);
+        let is_once = self.times() == Times::ExactlyOnce;
         let identifies = (is_id(&self.id.field) && !self.id.field.ends_with(".key")) || self.id.field == "response";
         let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
             // Without an id from its client, a service cannot recognise a repeated request.

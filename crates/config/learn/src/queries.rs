@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 use crate::columns::{FinalValue, Total};
 use crate::names::{column, leaf};
 
-/// The expression for a row in the script that reads a pattern of Redis keys.
-const REDIS_ROW: &str = "r[#r + 1] = cjson.encode({key = k, value = v})";
+const REDIS_ROW: &str = StoredTable::REDIS_ROW;
 
 /// A place with rows.
 #[derive(Clone, Copy)]
@@ -64,6 +63,11 @@ impl<'a> Table<'a> {
         format!("{quote}{}{quote}", column(field).replace(quote, &quote.repeat(2)))
     }
 
+    /// The sum of a field. PostgreSQL converts no text to a number by itself.
+    fn sum(self, field: &str) -> String {
+        format!("sum({}{})", self.column(field), if self.preset == ServerPreset::Postgres { "::numeric" } else { "" })
+    }
+
     /// The query for all rows, with at least these fields.
     pub fn select(self, fields: &BTreeSet<&str>) -> Query {
         let StoredTable { identifier, query, .. } = self.stored;
@@ -109,8 +113,7 @@ impl<'a> Table<'a> {
         rows: Table<'_>,
         seeded: usize,
     ) -> Option<Query> {
-        let found =
-            format!("(select coalesce(sum({}), 0) as total from {}) a", self.column(field), self.stored.identifier);
+        let found = format!("(select coalesce({}, 0) as total from {}) a", self.sum(field), self.stored.identifier);
         let count = if seeded == 0 { "count(*)".to_owned() } else { format!("(count(*) - {seeded})") };
         let expected = format!("(select {initial} + {amount} * {count} as expected from {}) b", rows.stored.identifier);
         let is_beside =
@@ -126,8 +129,7 @@ impl<'a> Table<'a> {
     /// The query that returns one row for each time that a total has moved by its amount.
     pub fn count(self, &Total { field, initial, amount, .. }: &Total<'_>) -> Option<Query> {
         let StoredTable { identifier, query, .. } = self.stored;
-        let times =
-            format!("(select round((sum({}) - {initial}) / {amount}) as n from {identifier}) a", self.column(field));
+        let times = format!("(select round(({} - {initial}) / {amount}) as n from {identifier}) a", self.sum(field));
         let finish = format!("for i = 1, ((s or {initial}) - {initial}) / {amount} + 0.5 do r[i] = i end return r");
         Some(self.query(match self.preset {
             ServerPreset::Postgres => format!("select generate_series(1, n::int) from {times}"),

@@ -7,7 +7,7 @@ use plan::{HttpUrl, Plan, Terms};
 use steps::Role;
 
 use crate::document::Document;
-use crate::samples::{Request, Sample, Uniqueness};
+use crate::samples::{Request, Sample, Uniqueness, with_unused_base};
 use crate::{Runner, indented, plans};
 
 const SECOND: u64 = 1_000_000_000;
@@ -76,6 +76,7 @@ impl Start {
                 let setup = setup.iter().map(|request| Ok(format!("\n[[setup]]\n{}", self.request(request)?.1)));
                 let setup = setup.collect::<Result<String, String>>()?;
                 let delay = delay(self.inventory.started.get(&service).copied().unwrap_or(0));
+                let keys = with_unused_base(&keys, &document.text());
                 document.add_table("caller", "The sample request.", &(head + &delay + &keys + &setup));
             }
             Sample::Message(_) if !self.plan.has_cluster() => {
@@ -91,11 +92,8 @@ impl Start {
                         &format!("name = {}\n", plan::write::text(&message.destination)),
                     );
                 }
-                document.add_table(
-                    "producer",
-                    "The sample message.",
-                    &(head + &message.keys(self.plan.system, uniqueness, &delay(0))),
-                );
+                let keys = with_unused_base(&message.keys(self.plan.system, uniqueness, &delay(0)), &document.text());
+                document.add_table("producer", "The sample message.", &(head + &keys));
             }
         }
         Ok(Some(name))

@@ -4,6 +4,7 @@ use flows::inventory::{Entry, Inventory, PlaceKind, ProgramStep};
 use plan::{Learning, Plan, StoredTable};
 use steps::Role;
 
+use crate::samples::Sample;
 use crate::{Learned, RunResult, Runner, learn};
 
 const SCENARIO: &str = r#"# The user's comment.
@@ -204,4 +205,34 @@ fn a_variant_may_have_faults_of_its_own_but_no_server() {
         with("[[variant.server]]\nname = 'other'\npreset = 'redis'")
             .is_some_and(|it| it.contains("variants declare its parts"))
     );
+}
+
+#[test]
+fn a_weaker_flow_of_the_user_and_further_rows_of_an_input_are_listed_as_not_covered() {
+    let application = &mut Application { places: &[REQUEST, ("db.users", REQUEST.1)], failing: "" };
+    let text = learn(SCENARIO, None, application).unwrap().text;
+    for (times, is_listed) in
+        [("'exactly-once'", false), ("'at-most-once'", true), ("'exactly-once', where = { email = 'a' }", true)]
+    {
+        let uncovered = learn(&text.replace("\"exactly-once\"", times), None, application).unwrap().uncovered;
+        assert_eq!(
+            uncovered.concat().contains("your flow fact(buyers) to fact(users) checks less"),
+            is_listed,
+            "{times}"
+        );
+    }
+    let two_rows = learned(&[REQUEST, ("db.ledger", &[REQUEST.1; 2].join("\n"))]);
+    assert_eq!(two_rows.uncovered, ["db.ledger: each input left 2 rows, and the flow requires only one"]);
+}
+
+#[test]
+fn a_further_sample_is_refused_if_it_has_the_ids_of_an_earlier_input_or_fails_an_earlier_check() {
+    let sample = Sample::of_requests(&["curl api/users -d email={n}".into()], &|_| unreachable!()).unwrap();
+    let (users, other) = (("db.users", REQUEST.1), "{'email': 'cN@d.org'}");
+    let text = learned(&[REQUEST, users]).text;
+    let error = |places: &[_], failing| learn(&text, Some(&sample), &mut Application { places, failing }).err();
+    let places = [REQUEST, ("input", other), users, ("db.guests", other)];
+    assert_eq!(error(&places, ""), None);
+    assert!(error(&places, "fact(buyers) to fact(users)").unwrap().contains("a check that the scenario has already"));
+    assert!(error(&[REQUEST, ("input", REQUEST.1), users], "").unwrap().contains("have the same ids"));
 }

@@ -218,6 +218,20 @@ impl<'a> Way<'a> {
         !self.totals.is_empty() || self.stops[1..].iter().any(|stop| stop.exclusion.is_none())
     }
 
+    /// Describes a place whose items count for the inputs of another way too, so that they prove neither.
+    pub fn confusion_with(&self, ways: &[Way<'_>]) -> Option<String> {
+        ways.iter().filter(|other| other.source != self.source).find_map(|other| {
+            let theirs = Vec::from_iter(other.stops[1..].iter().flat_map(|stop| stop.entries.concat()));
+            let is_shared = |entry: &&Entry| theirs.iter().any(|it| std::ptr::eq(*it, *entry));
+            let mut destinations = self.stops[1..].iter().filter(|stop| stop.exclusion.is_none());
+            let stop = destinations.find(|stop| stop.entries.iter().flatten().any(is_shared))?;
+            Some(format!(
+                "the inputs of {} and {} have the same ids, so {} may come from either",
+                self.source, other.source, stop.label
+            ))
+        })
+    }
+
     /// A `rate` at which the services are at most about half busy.
     pub fn sustainable_rate(&self) -> String {
         let last = self.input_count() - 1;

@@ -27,6 +27,11 @@ pub struct StoredTable {
     pub expires: bool,
 }
 
+impl StoredTable {
+    /// The Lua statement that adds a row in the query for a pattern of Redis keys. Learning derives other queries by replacing it.
+    pub const REDIS_ROW: &str = "r[#r + 1] = cjson.encode({key = k, value = v})";
+}
+
 impl Plan {
     /// Whether a run keeps the contents of messages and steps.
     #[doc(hidden)]

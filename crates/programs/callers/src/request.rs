@@ -26,7 +26,7 @@ pub struct Request {
 impl Request {
     /// Renders a request with these values for its placeholders.
     pub fn new(caller: &Caller, url: &HttpUrl, values: &Placeholders, session: &Session) -> Request {
-        let (values, cookie) = (&session.extend(values), session.cookie());
+        let (values, cookie) = (&session.extend(values), session.cookie(""));
         let (target, authority) = (values.fill(&url.target), url.authority());
         let fields = caller.fields.as_ref().map(|fields| fields.to_json(values));
         let body = fields.or_else(|| caller.body.as_ref().map(|body| values.fill(body))).unwrap_or_default();
@@ -43,7 +43,10 @@ impl Request {
         {
             head += &format!("{name}: {value}\r\n");
         }
-        head.extend(caller.headers.iter().map(|(name, value)| format!("{name}: {}\r\n", values.fill(value))));
+        for (name, value) in caller.headers.iter().map(|(name, value)| (name, values.fill(value))) {
+            let cookies = name.eq_ignore_ascii_case("cookie").then(|| session.cookie(&value)).flatten();
+            head += &format!("{name}: {}\r\n", cookies.unwrap_or(value));
+        }
         if has_body || !matches!(caller.method.as_str(), "GET" | "HEAD") {
             head += &format!("Content-Length: {}\r\n", body.len());
         }

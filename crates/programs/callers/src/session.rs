@@ -34,9 +34,14 @@ impl Session {
         values.clone().with_responses(self.responses.clone())
     }
 
-    /// The value of the header `Cookie`.
-    pub(crate) fn cookie(&self) -> Option<String> {
-        self.cookies.iter().map(|(name, value)| format!("{name}={value}")).reduce(|all, next| format!("{all}; {next}"))
+    /// The value of the header `Cookie`: the cookies of the scenario's own header that no response has set, and the session's.
+    pub(crate) fn cookie(&self, own: &str) -> Option<String> {
+        let is_kept = |cookie: &&str| {
+            !cookie.is_empty() && !self.cookies.contains_key(cookie.split('=').next().unwrap_or(cookie))
+        };
+        let own = own.split(';').map(str::trim).filter(is_kept).map(str::to_owned);
+        own.chain(self.cookies.iter().map(|(name, value)| format!("{name}={value}")))
+            .reduce(|all, next| format!("{all}; {next}"))
     }
 
     /// Explains the first placeholder of a request for which no response has a value.
@@ -46,5 +51,16 @@ impl Session {
         let last =
             self.responses.last().map(|it| format!("; the last one came{}", crate::calls::quote(it.body.as_bytes())));
         Some(format!("no response to `setup` has a value for {{{name}}}{}", last.unwrap_or_default()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cookie_of_the_login_replaces_only_the_scenarios_cookie_of_that_name() {
+        let session = Session { cookies: [("id".into(), "new".into())].into(), ..Session::default() };
+        assert_eq!(session.cookie("id=old; lang=en").unwrap(), "lang=en; id=new");
     }
 }

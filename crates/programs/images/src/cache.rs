@@ -186,7 +186,11 @@ fn write_json(path: &Path, value: &impl Serialize) -> io::Result<()> {
     fs::write(path, serde_json::to_vec(value)?)
 }
 
-fn check_digest(found: &str, wanted: Option<&str>) -> Result<(), ImageError> {
+/// Compares the digest of an image with the one that a scenario requires, if any.
+///
+/// # Errors
+/// If they differ.
+pub fn check_digest(found: &str, wanted: Option<&str>) -> Result<(), ImageError> {
     let other = wanted.filter(|wanted| *wanted != found);
     other.map_or(Ok(()), |wanted| Err(ImageError::OtherDigest { found: found.into(), wanted: wanted.into() }))
 }

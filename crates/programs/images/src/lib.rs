@@ -17,7 +17,7 @@ mod manifest;
 mod source;
 mod tool;
 
-pub use self::cache::{Cache, CacheEntry, Progress};
+pub use self::cache::{Cache, CacheEntry, Progress, check_digest};
 pub use self::container::Container;
 pub use self::error::ImageError;
 pub use self::image::{Config, Image};

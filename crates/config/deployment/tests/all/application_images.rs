@@ -140,3 +140,10 @@ fn the_files_of_a_folder_are_those_of_compose_file() {
         ["shop/a.yaml", "shop/b.yaml"].map(PathBuf::from)
     );
 }
+
+#[test]
+fn a_worker_is_no_job_although_its_name_has_the_word_of_one() {
+    let plan =
+        parse(&text(&with_images(&["\n  create-user-worker: {build: .}\n  api-init: {build: .}\nname: shop"], &[])));
+    assert_eq!(Vec::from_iter(plan.programs.iter().map(|it| it.is_job)), [false, true]);
+}

@@ -3,7 +3,8 @@
 use clap::{Arg, ArgAction, Command};
 
 use super::ReadFile;
-use super::request::{FORM, JSON, Request, basic};
+use super::request::{FORM, JSON, Request, basic, encode_template};
+use crate::ids::regex;
 
 /// The options with a value, as `SHORT/LONG`. The second line does not change the request.
 const OPTIONS: &str = "X/request H/header d/data /data-raw /data-binary /data-urlencode /json u/user b/cookie A/user-agent e/referer /url \
@@ -21,6 +22,11 @@ fn arguments(list: &'static str, action: ArgAction) -> impl Iterator<Item = Arg>
 
 pub fn parse(line: &str, read: ReadFile<'_>) -> Result<Request, String> {
     let line = line.trim_start_matches(['$', ' ']).replace("\r\n", "\n").replace("\\\n", " ");
+    if regex(r"\s-[\w-]+\s+\$'").is_match(&line) {
+        return Err(
+            "`curl`: the quotes $'...' are not supported\nhelp: write the value in plain quotes, or in a file".into()
+        );
+    }
     let words = shlex::split(&line).ok_or("the `curl` command has an unclosed quote")?;
     let options = arguments(OPTIONS, ArgAction::Append).chain(arguments(FLAGS, ArgAction::Count));
     let command = Command::new("curl").disable_help_flag(true).args(options).arg(Arg::new("address"));
@@ -34,10 +40,14 @@ pub fn parse(line: &str, read: ReadFile<'_>) -> Result<Request, String> {
     for data in ["data", "data-binary", "json"].into_iter().flat_map(values) {
         parts.push(data.strip_prefix('@').map_or(Ok(data.clone()), |path| read(path.as_ref()))?.trim().to_owned());
     }
-    parts.extend(values("data-urlencode").map(|data| match data.split_once('=') {
-        Some((name, value)) => format!("{name}={}", strings::percent_encode(value)),
-        None => strings::percent_encode(data),
-    }));
+    for data in values("data-urlencode") {
+        let (name, value) = match (data.split_once('='), data.split_once('@')) {
+            (Some((name, value)), _) => (name, value.to_owned()),
+            (None, Some((name, path))) => (name, read(path.as_ref())?),
+            (None, None) => ("", data.clone()),
+        };
+        parts.push(format!("{name}{}{}", if name.is_empty() { "" } else { "=" }, encode_template(&value)));
+    }
     values("header").try_for_each(|line| request.add_header(line))?;
     values("user").for_each(|account| request.set_default_header("Authorization", &basic(account)));
     values("user-agent").for_each(|name| request.set_default_header("User-Agent", name));

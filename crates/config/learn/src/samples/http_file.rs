@@ -8,6 +8,8 @@ use crate::ids::regex;
 
 /// The number of variables that one sample may replace, which ends a cycle.
 const MAX_REPLACEMENTS: usize = 200;
+/// The line that ends a request: a script, a file for the response, or an earlier response.
+const RESPONSE_HANDLER: &str = r"^(>\s*\{%|>\s*\S+\.js\s*$|(>>!?|<>)\s*\S+\s*$)";
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 
 struct File<'a> {
@@ -54,7 +56,8 @@ impl<'a> File<'a> {
         }
         let Some(first) = lines.peek() else { return };
         self.names.push([vec![first.trim().to_owned()], names].concat());
-        self.blocks.push(lines.take_while(|line| !line.starts_with('>') && !line.starts_with("<>")).collect());
+        let handles_response = regex(RESPONSE_HANDLER);
+        self.blocks.push(lines.take_while(|line| !handles_response.is_match(line)).collect());
         for found in
             regex(r#"global\.set\(\s*["']([\w-]+)["']\s*,\s*response\.body\.?([\w.\[\]]*)\s*\)"#).captures_iter(block)
         {
@@ -115,7 +118,7 @@ impl<'a> File<'a> {
             }
         }
         request.body = Vec::from_iter(lines).join("\n").trim().to_owned();
-        if let Some(path) = request.body.strip_prefix("< ") {
+        if let Some(path) = ["< ", "<@ "].iter().find_map(|prefix| request.body.strip_prefix(prefix)) {
             request.body = self.expand((self.read)(path.as_ref())?.trim(), requests)?;
         }
         Ok(request)

@@ -13,7 +13,7 @@ use std::path::Path;
 
 pub use self::message::Message;
 pub use self::request::Request;
-pub(crate) use self::unique::Uniqueness;
+pub(crate) use self::unique::{Uniqueness, with_unused_base};
 
 /// Returns the text of a file, or the reason why it cannot be read.
 pub type ReadFile<'a> = &'a dyn Fn(&Path) -> Result<String, String>;

@@ -5,8 +5,9 @@ use std::cell::Cell;
 use serde_json::{Map, Value, json};
 use strings::percent_encode;
 
-use super::request::{FORM, JSON, Request};
+use super::request::{FORM, JSON, Request, encode_template};
 use super::select;
+use crate::names::has_any;
 
 /// The nesting at which a recursive schema ends.
 const MAX_DEPTH: usize = 8;
@@ -31,7 +32,7 @@ fn plain(value: &Value) -> String {
 
 fn form(fields: &Value) -> String {
     Vec::from_iter(
-        entries(fields).map(|(name, value)| format!("{}={}", percent_encode(name), percent_encode(plain(value)))),
+        entries(fields).map(|(name, value)| format!("{}={}", percent_encode(name), encode_template(&plain(value)))),
     )
     .join("&")
 }
@@ -74,8 +75,8 @@ impl Api {
             let (name, value) = (plain(&parameter["name"]), self.example(parameter, 0)?);
             match plain(&parameter["in"]).as_str() {
                 "body" => body = value,
-                "path" => request.url = request.url.replace(&format!("{{{name}}}"), &percent_encode(plain(&value))),
-                _ if parameter["required"] != true => {}
+                "path" => request.url = request.url.replace(&format!("{{{name}}}"), &encode_template(&plain(&value))),
+                _ if parameter["required"] != true && !has_any(&name, "idempotency") => {}
                 "query" => query[name] = value,
                 "header" => request.set_default_header(&name, &plain(&value)),
                 other => {
@@ -120,19 +121,20 @@ impl Api {
         let given = [&node["example"], named, &node["examples"][0], &node["const"], &node["default"], &node["enum"][0]];
         if let Some(value) = given.into_iter().find(|it| !it.is_null() || depth > MAX_DEPTH) {
             return Ok(value.clone());
-        } else if let Some(schema) =
-            [&node["schema"], &node["oneOf"][0], &node["anyOf"][0]].into_iter().find(|it| !it.is_null())
-        {
+        }
+        let mut alternatives = elements(&node["oneOf"]).chain(elements(&node["anyOf"]));
+        if let Some(schema) = node.get("schema").or_else(|| alternatives.find(|it| it["type"] != "null")) {
             return inner(schema);
         }
-        Ok(match (plain(node["type"].get(0).unwrap_or(&node["type"])).as_str(), plain(&node["format"]).as_str()) {
+        let kind = elements(&node["type"]).find(|it| *it != "null").unwrap_or(&node["type"]);
+        Ok(match (plain(kind).as_str(), plain(&node["format"]).as_str()) {
             ("string", "uuid") => json!("00000000-0000-4000-8000-000000000001"),
             ("string", "email") => json!("user@example.org"),
             ("string", "date") => json!("2030-01-01"),
             ("string", "date-time") => json!("2030-01-01T00:00:00Z"),
             ("string", "uri") => json!("https://example.org/"),
             ("string", _) => json!("example"),
-            ("integer" | "number", _) => json!(node["minimum"].as_i64().unwrap_or(1).max(1)),
+            ("integer" | "number", _) => json!(node["minimum"].as_f64().map_or(1, |it| it.ceil() as i64).max(1)),
             ("boolean", _) => json!(true),
             ("array", _) => Value::from_iter(Some(inner(&node["items"])?).filter(|it| !it.is_null())),
             _ => self.object(node, depth + 1)?,
@@ -147,8 +149,10 @@ impl Api {
                 other => return Ok(other),
             }
         }
-        for (name, property) in entries(&schema["properties"]).filter(|(_, property)| property["readOnly"] != true) {
-            fields.extend(Some((name.clone(), self.example(property, depth)?)).filter(|it| !it.1.is_null()));
+        for (name, property) in entries(&schema["properties"]) {
+            if property["readOnly"] != true && self.resolve(property)?["readOnly"] != true {
+                fields.extend(Some((name.clone(), self.example(property, depth)?)).filter(|it| !it.1.is_null()));
+            }
         }
         Ok(fields.into())
     }

@@ -30,6 +30,14 @@ pub(super) fn basic(account: &str) -> String {
     format!("Basic {}", base64::engine::general_purpose::STANDARD.encode(account))
 }
 
+/// Percent-encodes a text, except for its variables and the placeholders that make it unique.
+pub(super) fn encode_template(text: &str) -> String {
+    let encode = |found: &Captures<'_>| {
+        found.name("other").map_or(found[0].to_owned(), |it| strings::percent_encode(it.as_str()))
+    };
+    regex(&format!(r"{VARIABLE}|\{{(?:n|uuid)\}}|(?s)(?<other>.)")).replace_all(text, encode).into_owned()
+}
+
 impl Request {
     /// The port of the URL.
     pub fn port(&self) -> Option<u16> {
@@ -59,9 +67,9 @@ impl Request {
         let mut unknown = None;
         let mut placeholder = |found: &Captures<'_>| match found[1].split(' ').next().unwrap_or_default() {
             "$uuid" | "$guid" | "$random.uuid" | "$randomUUID" => "{uuid}".to_owned(),
-            "$randomInt" => format!("{}{{n}}", unique::BASE),
+            // A range may be too small for unique values.
+            "$randomInt" if !found[1].contains(' ') => format!("{}{{n}}", unique::BASE),
             "$isoTimestamp" | "$datetime" => "{timestamp}".to_owned(),
-            "$timestamp" => "{millis}".to_owned(),
             name if follows_another && !name.starts_with('$') => format!("{{response:{name}}}"),
             _ => unknown.insert(found[0].to_owned()).clone(),
         };
@@ -94,6 +102,9 @@ impl Request {
             self.header("content-type").is_some_and(|it| it.starts_with(FORM)) && !self.body.starts_with(['{', '[']);
         match () {
             () if unique::is_marked(&self.url) || unique::is_marked(&self.body) => {}
+            () if uniqueness == Uniqueness::Path && uniqueness.in_path(path) != path => {
+                request.url = self.url.replacen(path, &uniqueness.in_path(path), 1)
+            }
             () if self.body.is_empty() && !query.is_empty() => {
                 request.url = format!("{path}?{}", uniqueness.in_form(query, subject))
             }

@@ -50,7 +50,7 @@ fn values_that_may_refer_to_existing_data_are_changed_last() {
         let fields = keys.split_once("fields = { ").unwrap().1.split(", ").filter(|it| it.contains("{n}"));
         Vec::from_iter(fields.filter_map(|it| it.split(' ').next())).join(" ")
     });
-    assert_eq!(changed, ["email orderId", "orderId", "", "email lines orderId sku"]);
+    assert_eq!(changed, ["email orderId", "orderId", "", "email lines orderId sku", ""]);
 }
 
 #[test]
@@ -81,11 +81,43 @@ fn a_sample_that_cannot_be_sent_as_written_is_refused_with_the_reason() {
         ("a.http", HTTP_FILE, "#2  POST {{base}}/orders, Order"),
         ("a.http", "@a = {{a}}\nGET {{a}}", "depends on itself"),
         ("a.yaml", &OPENAPI.replace("'#/", "'other.yaml#/"), "is not in this file"),
+        ("curl a --data-raw $'{}'", "", "$'...' are not supported"),
+        ("a.http", "GET a/{{$randomInt 1 5}}", "has no value"),
+        ("a.http", "GET a/{{$timestamp}}", "has no value"),
         ("a.json", "{}", "it has no request"),
     ] {
         let error = keys(&[value], file, Uniqueness::None).unwrap_err();
         assert!(error.contains(reason), "{error}");
     }
+}
+
+#[test]
+fn placeholders_files_and_less_common_forms_reach_the_request() {
+    let other_lines = |schema| OPENAPI.replace("{ type: [integer, 'null'], minimum: 3 }", schema);
+    for (value, file, part) in [
+        ("curl a --data-urlencode 'id=o {n}' --data-urlencode x@f", "a&b", "body = 'id=o%20{n}&x=a%26b'"),
+        ("curl -XPUT a/orders/o-1?v=2", "", "url = 'http://a/orders/o-7310{n}?v=2'"),
+        ("curl a:81", "", "url = 'http://a:81'"),
+        ("a.http", "POST a\n\nAnn wrote:\n> thank you\n> check.js", r"wrote:\n> thank you'"),
+        ("a.http", "POST a\n\n<@ a.http", "body = 'POST a"),
+        ("a.yaml", &OPENAPI.replace("a b", "'s-{n}'"), "/shops/s-{n}/orders"),
+        (
+            "a.yaml",
+            &OPENAPI.replace("a b }", "a }, { name: Idempotency-Key, in: header, example: k }"),
+            "Key = '{uuid}'",
+        ),
+        ("a.yaml", &other_lines("{ type: ['null', number], minimum: 9.5 }"), "lines = [10]"),
+        ("a.yaml", &other_lines("{ anyOf: [{ type: 'null' }, { type: boolean }] }"), "lines = [true]"),
+        ("a.yaml", &OPENAPI.replace("enum: [gift]", "$ref: '#/components/Order/allOf/0/properties/id'"), "org', lines"),
+    ] {
+        let keys = keys(&[value], file, Uniqueness::Path).unwrap().concat();
+        assert!(keys.contains(part), "no {part} in {keys}");
+    }
+}
+
+#[test]
+fn a_further_sample_gets_other_ids_than_the_earlier_ones() {
+    assert_eq!(super::with_unused_base("id = 'o-7310{n}'", "'o-7310{n}' 'p7311{n}'"), "id = 'o-7312{n}'");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::ids::{is_time, is_uuid, regex};
 use crate::names::{has_any, is_id, words};
 
 /// The digits before `{n}`, which keep a number from equalling a counter.
-pub const BASE: &str = "7310";
+pub const BASE: u32 = 7310;
 /// The nesting above which JSON is written as a text, since the parser of TOML has a limit.
 const MAX_DEPTH: usize = 8;
 /// The words for the things whose ids belong to one input.
@@ -28,11 +28,20 @@ pub enum Uniqueness {
     None,
     /// All ids and strings, except those from a fixed set.
     Most,
+    /// The id at the end of a request's path.
+    Path,
 }
 
 /// Whether the user has said which values differ.
 pub fn is_marked(template: &str) -> bool {
     template.contains("{n}") || template.contains("{uuid}")
+}
+
+/// Replaces [`BASE`] in the keys of a new input by digits that no earlier input of the scenario has.
+pub fn with_unused_base(keys: &str, scenario: &str) -> String {
+    let template = |base| format!("{base}{{n}}");
+    let unused = (BASE..u32::MAX).map(template).find(|it| !scenario.contains(it));
+    keys.replace(&template(BASE), &unused.expect("a scenario has fewer inputs"))
 }
 
 /// Parses JSON in which a placeholder may stand for a number. Such a number, and one that would be rounded, becomes a `$number`.
@@ -89,7 +98,8 @@ fn vary(name: &str, text: &str) -> String {
 
 impl Uniqueness {
     /// In the order in which they are tried.
-    pub const ALL: [Uniqueness; 4] = [Uniqueness::IdsAndTexts, Uniqueness::OwnIds, Uniqueness::None, Uniqueness::Most];
+    pub const ALL: [Uniqueness; 5] =
+        [Uniqueness::IdsAndTexts, Uniqueness::OwnIds, Uniqueness::None, Uniqueness::Most, Uniqueness::Path];
 
     /// Whether a field is changed. `subject` names the kind of input, and `is_own` is false in a part that may describe something else.
     fn changes(self, name: &str, text: Option<&str>, subject: &str, is_own: bool) -> bool {
@@ -102,7 +112,7 @@ impl Uniqueness {
             && match self {
                 Uniqueness::IdsAndTexts => is_own_id || is_text,
                 Uniqueness::OwnIds => is_own_id,
-                Uniqueness::None => false,
+                Uniqueness::None | Uniqueness::Path => false,
                 Uniqueness::Most => is_id(name) || is_free,
             }
     }
@@ -115,6 +125,15 @@ impl Uniqueness {
             _ => pair.to_owned(),
         };
         Vec::from_iter(form.split('&').map(pair)).join("&")
+    }
+
+    /// Changes the last segment of a URL without a query if that is an id, as in `PUT /orders/o-1`. It may name existing data.
+    pub fn in_path(self, url: &str) -> String {
+        let is_variable = |last: &str| last.contains(|it: char| it.is_ascii_digit()) && !last.contains('{');
+        match url.rsplit_once('/').filter(|(start, last)| !start.ends_with('/') && is_variable(last)) {
+            Some((start, last)) if self == Uniqueness::Path => format!("{start}/{}", vary("id", last)),
+            _ => url.to_owned(),
+        }
     }
 
     pub fn in_body(self, body: &str, subject: &str) -> String {

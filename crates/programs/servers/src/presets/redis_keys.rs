@@ -47,7 +47,8 @@ fn query(identifier: &str, kind: &str) -> Option<String> {
     let start = if kind == "hash" { "redis.setresp(3) " } else { "" };
     Some(format!(
         "EVAL \"{start}local r = {{}} for _, k in ipairs(redis.call('KEYS', ARGV[1])) do if redis.call('TYPE', k).ok == '{kind}' then \
-         for _, v in ipairs({values}) do r[#r + 1] = cjson.encode({{key = k, value = v}}) end end end return r\" 0 {identifier}"
+         for _, v in ipairs({values}) do {} end end end return r\" 0 {identifier}",
+        StoredTable::REDIS_ROW
     ))
 }
 

@@ -1,6 +1,7 @@
 //! Listens on the simulated network wherever a process's program does, and fails a service that never listens.
 
 use std::pin::pin;
+use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use host::{Connection, Framing, Host, Label};
@@ -9,10 +10,14 @@ use sorted::Map;
 use trace::{EventId, Protocol};
 use tracer::ListeningPort;
 
+use super::node::Node;
+use super::readiness;
 use crate::run_state::RunContext;
 
 /// The time that a program with a `port` has to begin listening, in nanoseconds, unless warm-up is longer.
 const START_NS: u64 = 60_000_000_000;
+/// The time between two looks at a program's `depends_on`, in nanoseconds.
+const POLL_NS: u64 = 1_000_000_000;
 
 /// The framing of a byte stream of any protocol. A frame is the bytes of one write.
 pub fn tcp_framing() -> Framing {
@@ -63,10 +68,15 @@ impl Listeners {
 }
 
 /// Ends the run early if a program has not listened on its `port` in time. Faults may delay its start, so after one
-/// the time counts from their healing.
+/// the time counts from their healing. The wait for its `depends_on` does not count.
 pub async fn watch_start(run: RunContext, service: String) {
     let RunContext { world, plan, state, .. } = &run;
-    world.sleep_until((plan.start_of_programs().nanos() + START_NS).max(plan.phases.chaos_starts().nanos())).await;
+    let is_waiting = |node: &Rc<Node>| node.program.service == service && !readiness::may_start(&run, node);
+    while state.programs.all_nodes().iter().any(is_waiting) && !state.services_stopped.get() {
+        world.sleep_until(world.now_ns() + POLL_NS).await;
+    }
+    let started = plan.start_of_programs().nanos().max(world.now_ns());
+    world.sleep_until((started + START_NS).max(plan.phases.chaos_starts().nanos())).await;
     if state.programs.has_had_faults.get() {
         world.sleep_until(plan.phases.settle_starts().nanos().saturating_add(START_NS)).await;
     }
@@ -77,7 +87,7 @@ pub async fn watch_start(run: RunContext, service: String) {
 
 /// Fails the run if no instance of a program has been ready, or has listened on its `port`. Its instances replace each other.
 pub fn check_start(run: &RunContext, service: &str, cause: EventId) {
-    super::readiness::check(run, service, cause);
+    readiness::check(run, service, cause);
     let programs = &run.state.programs;
     let nodes = programs.all_nodes();
     let mut nodes = nodes.iter().filter(|node| node.program.service == service);

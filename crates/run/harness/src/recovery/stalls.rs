@@ -59,15 +59,25 @@ impl ServedReaders {
     pub(super) fn find_stall(&self, plan: &Plan, flow: &Flow, timeline: &Timeline) -> Option<Finding> {
         let (FlowEnd::Messages(from), None) = (&flow.from, flow.within) else { return None };
         let (workers, standstills) = (workers(plan, flow), standstills(timeline));
-        self.periods.iter().filter(|((source, _), _)| source.as_str() == from).find_map(|((_, service), periods)| {
+        let stall =
+            |periods: &[ServedPeriod]| periods.iter().find_map(|it| Some((it.fault, stall_in(it, &standstills)?)));
+        let readers = || {
+            self.periods
+                .iter()
+                .filter(|((source, service), _)| source.as_str() == from && plan.program(service).is_some())
+        };
+        // If the scenario does not say which reader does the flow's work, all must have been served.
+        let is_any_reader = workers.is_empty() && readers().all(|(_, periods)| stall(periods).is_some());
+        readers().find_map(|((_, service), periods)| {
             let signature = format!("{}/{service}", Program::STALLED);
             let is_worker = plan.lasting_programs().len() == 1 || workers.iter().any(|it| it.name == *service);
-            if !is_worker || plan.program(service).is_none() || is_allowed(plan, &signature) {
+            if !(is_worker || is_any_reader) || is_allowed(plan, &signature) {
                 return None;
             }
-            let (fault, times) = periods.iter().find_map(|it| Some((it.fault, stall_in(it, &standstills)?)))?;
+            let (fault, times) = stall(periods)?;
+            let others = if is_worker { "" } else { ", or another service of the flow," };
             let summary = format!(
-                "{service} finished no input of {from} from {} to {}. A broker was down, but the others had taken over and could \
+                "{service}{others} finished no input of {from} from {} to {}. A broker was down, but the others had taken over and could \
                  serve it. If that delay is acceptable, set `within` in the flow {}",
                 seconds(times.start),
                 seconds(times.end),

@@ -56,6 +56,11 @@ pub(crate) struct Servers {
     pub(super) inputs: RefCell<Option<Vec<Input>>>,
 }
 
+/// Whether a command is a shell with a script that ignores further words.
+fn drops_arguments(command: &[String]) -> bool {
+    matches!(command, [shell, option, script, ..] if shell.ends_with("sh") && option.starts_with('-') && option.ends_with('c') && !script.contains("$@"))
+}
+
 /// Finds the installation of each server of the plan, and creates its initial data unless the cache has it. The data is created
 /// in a simulation of its own, so this must be called outside one.
 ///
@@ -64,6 +69,11 @@ pub(crate) struct Servers {
 pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
     let prepare = |server: &Server| {
         let mut container = super::prepared::container_of(&server.program)?;
+        if container.is_some() && !server.settings.is_empty() && drops_arguments(&server.program.command) {
+            return Err("its `settings` would not reach the server, because `command` is a shell script\n\
+                        help: write them as options in that script, or end the script with \"$0\" \"$@\""
+                .to_owned());
+        }
         let find = |product| match &container {
             Some(container) => Ok(Installation::in_image(product, container.image.clone())),
             None => Installation::find(product, server),

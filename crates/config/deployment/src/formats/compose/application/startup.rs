@@ -9,13 +9,17 @@ use crate::formats::compose::service::Service;
 
 /// The words in the names of services that prepare something and end.
 const JOB_WORDS: [&str; 6] = ["init", "setup", "seed", "create", "createbucket", "createbuckets"];
+/// The last words that show a lasting service all the same, as in `create-user-consumer`.
+const LASTING_WORDS: [&str; 7] = ["worker", "consumer", "listener", "processor", "handler", "service", "api"];
 
 pub(super) fn read(service: &Service, all: &[Inspected<'_>]) -> Startup {
     let is_awaited =
         |condition| all.iter().any(|other| conditions(other.service).get(&service.name) == Some(&condition));
     let is_migration = |label: &String| ["migrat", "flyway", "liquibase"].iter().any(|word| label.contains(word));
-    let is_preparation = service.labels().iter().any(is_migration)
-        || service.name.split(['-', '_']).any(|word| JOB_WORDS.contains(&word));
+    let mut words = service.name.rsplit(['-', '_']).peekable();
+    let is_lasting = words.peek().is_some_and(|last| LASTING_WORDS.contains(last));
+    let is_preparation =
+        service.labels().iter().any(is_migration) || !is_lasting && words.any(|word| JOB_WORDS.contains(&word));
     let is_restarted = service.attribute("restart").is_some_and(|it| matches!(&*it.value, "always" | "unless-stopped"));
     Startup {
         depends_on: conditions(service)
