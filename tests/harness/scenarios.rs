@@ -353,6 +353,7 @@ caught! {
     replication_factor_one: "hazards/replication-factor-one",
     last_replica_standing: "hazards/last-replica-standing",
     metadata_lost: "hazards/metadata-lost",
+    unflushed_voter: "hazards/unflushed-voter",
     stale_broker_epoch_isr_with_zookeeper: "hazards/stale-broker-epoch-isr",
     static_restart_orphans_partition: "hazards/static-restart-orphans-partition",
     producer_id_expires: "hazards/producer-id-expires",

@@ -57,6 +57,7 @@ const ROWS: &[Row] = &[
         initial-despite-committed old-incarnation"),
     ("quorum", "fenced-replica shutting-down-replica committed-cut two-leaders leader-lacks-committed
         commitment-back committed-differently metadata-lost inconsistent-leader epoch-back flushed-lost check-quorum
+        write-without-leader
         isr/not-proposed isr/stale-broker-epoch election/same-epoch election/not-eligible reassignment/not-in-sync"),
     ("quorum/elr", "kept dropped not-from-isr unclean-shutdown"),
     ("quorum/snapshot", "incomplete uncommitted wrong-epoch differs"),

@@ -42,6 +42,10 @@ pub async fn run_elections(metadata_log: Rc<MetadataLog>) {
             metadata_log.append_as_leader(vec![first], epoch, cause).await;
         }
         for voter in metadata_log.update_replica(cause, |replica, now| replica.poll_begin_quorum_epoch(now.time)) {
+            assert!(
+                metadata_log.is_leader_in(epoch),
+                "only this task starts an election, so none was won during its append"
+            );
             metadata_log.host.spawn("announcement", send_begin_quorum_epoch(metadata_log.clone(), voter, epoch, cause));
         }
         if preferred_successors(&metadata_log, epoch).is_some() && ended_epoch != epoch {

@@ -92,7 +92,8 @@ fn fetch_request(metadata_log: &MetadataLog) -> Request {
         .into()
 }
 
-/// Applies a Fetch response. Returns false if the peer is not the leader; its response may name the leader.
+/// Applies a Fetch response. Returns false if the peer is not the leader, or its epoch ends meanwhile. Its response may
+/// name the leader.
 async fn handle_fetch_response(
     metadata_log: &MetadataLog,
     peer: i32,
@@ -101,15 +102,21 @@ async fn handle_fetch_response(
 ) -> bool {
     let Some(data) = response.responses.first().and_then(|topic| topic.partitions.first()) else { return false };
     let leader = Some(data.current_leader.leader_id.0).filter(|leader| *leader >= 0);
-    let is_stale = metadata_log
-        .update_replica(cause, |replica, now| replica.observe_epoch(data.current_leader.leader_epoch, leader, now));
+    let epoch = data.current_leader.leader_epoch;
+    metadata_log.update_replica(cause, |replica, now| replica.observe_epoch(epoch, leader, now));
     metadata_log.persist_election_state().await;
-    if is_stale || ErrorCode::from_code(data.error_code) != ErrorCode::None || leader != Some(peer) {
+    let is_from_leader = ErrorCode::from_code(data.error_code) == ErrorCode::None && leader == Some(peer);
+    if !is_from_leader || !metadata_log.is_follower_in(epoch) {
         return false;
     }
     metadata_log.update_replica(cause, |replica, now| replica.handle_fetch_response(now.time));
     metadata_log.set_cause(cause);
-    metadata_log.append_as_follower(data.records.clone().unwrap_or_default(), diverging_epoch(data), cause).await;
+    metadata_log
+        .append_as_follower(data.records.clone().unwrap_or_default(), diverging_epoch(data), epoch, cause)
+        .await;
+    if !metadata_log.is_follower_in(epoch) {
+        return false;
+    }
     // The high watermark is about the leader's records. This log is only known to have them if the leader accepted the
     // fetch offset.
     if diverging_epoch(data).is_none() && data.snapshot_id.end_offset < 0 {
@@ -120,9 +127,10 @@ async fn handle_fetch_response(
 
 /// Fetches and installs the leader's snapshot if the response names one. Returns false if that fails.
 async fn fetch_snapshot(metadata_log: &MetadataLog, rpc: &mut Rpc, response: &FetchResponse, cause: EventId) -> bool {
-    let data = response.responses.first().and_then(|topic| topic.partitions.first()).map(|data| &data.snapshot_id);
-    let Some(id) = data.filter(|id| id.end_offset >= 0) else { return true };
-    let end = OffsetAndEpoch { epoch: id.epoch, offset: id.end_offset };
+    let data = response.responses.first().and_then(|topic| topic.partitions.first());
+    let Some(data) = data.filter(|data| data.snapshot_id.end_offset >= 0) else { return true };
+    let end = OffsetAndEpoch { epoch: data.snapshot_id.epoch, offset: data.snapshot_id.end_offset };
+    let epoch = data.current_leader.leader_epoch;
     let (mut bytes, mut cause) = (BytesMut::new(), cause);
     let max_bytes =
         metadata_log.host.buggify_threshold("thresholds/snapshot-chunk", i32::MAX as u64, 200..2_001, cause);
@@ -133,13 +141,13 @@ async fn fetch_snapshot(metadata_log: &MetadataLog, rpc: &mut Rpc, response: &Fe
         cause = reply.cause;
         let Response::FetchSnapshot(response) = &reply.response else { return false };
         let Some(chunk) = response.topics.first().and_then(|topic| topic.partitions.first()) else { return false };
-        if chunk.error_code != 0 || chunk.unaligned_records.is_empty() {
+        if chunk.error_code != 0 || chunk.unaligned_records.is_empty() || !metadata_log.is_follower_in(epoch) {
             return false;
         }
         bytes.extend_from_slice(&chunk.unaligned_records);
         metadata_log.update_replica(cause, |replica, now| replica.handle_fetch_response(now.time));
         if bytes.len() as i64 >= chunk.size {
-            return metadata_log.install_snapshot(end, bytes.freeze(), cause).await;
+            return metadata_log.install_snapshot(end, bytes.freeze(), epoch, cause).await;
         }
     }
 }

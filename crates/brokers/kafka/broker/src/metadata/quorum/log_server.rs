@@ -116,14 +116,15 @@ impl LogServer {
                 let known = self.progress.borrow().get(&follower).map_or(-1, |it| it.last_sent_high_watermark);
                 let has_update = metadata_log.end().offset > end.offset || metadata_log.high_watermark() > known;
                 let remaining = deadline - metadata_log.host.now();
-                if has_update || remaining.is_zero() || !metadata_log.with_replica(Replica::is_leader) {
+                if has_update || remaining.is_zero() || !metadata_log.is_leader_in(requested.current_leader_epoch) {
                     break;
                 }
                 if metadata_log.host.timeout(remaining, metadata_log.changed()).await.is_ok() {
                     cause = metadata_log.cause().max(cause);
                 }
             }
-            match metadata_log.with_replica(Replica::is_leader) {
+            // The fetch offset was validated against the log of that epoch only.
+            match metadata_log.is_leader_in(requested.current_leader_epoch) {
                 true => FetchPartitionData::default()
                     .with_records(Some(metadata_log.read(end.offset, i64::MAX).unwrap_or_default())),
                 false => refused(ErrorCode::NotLeaderOrFollower),

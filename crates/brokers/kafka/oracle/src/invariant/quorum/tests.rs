@@ -80,6 +80,13 @@ fn vote_for_a_shorter_or_older_log_is_reported() {
 }
 
 #[test]
+fn voter_that_appends_or_truncates_without_a_leader_is_reported() {
+    committed_run().stand(3, 2).append_metadata(3, 0, 1, 7).assert_violations(&["write-without-leader"]);
+    committed_run().stand(3, 2).truncate_metadata(3, 0).assert_violations(&["write-without-leader"]);
+    committed_run().stand(3, 2).become_quorum_follower(3, 2).append_metadata(3, 0, 1, 7).assert_passes();
+}
+
+#[test]
 fn leader_without_a_majority_of_votes_is_reported() {
     committed_run().stand(2, 2).vote(3, 2, 2).become_quorum_leader(2, 2).assert_passes();
     committed_run().stand(2, 2).become_quorum_leader(2, 2).assert_violations(&["vote/no-majority"]);

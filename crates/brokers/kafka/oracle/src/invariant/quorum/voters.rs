@@ -2,6 +2,7 @@
 //!
 //! - A voter grants one vote per epoch, also across restarts, and only to a candidate whose log is up to date.
 //! - A leader has the votes of a majority. Epochs do not go back, and flushed records survive a restart.
+//! - A voter without a leader, such as a candidate, neither appends nor truncates.
 //! - Only the leader advances the high watermark, and only to a record of its epoch that a majority has flushed.
 //! - A leader resigns when a majority no longer fetches from it (check-quorum).
 //!
@@ -24,7 +25,8 @@ type LogEnd = (i32, i64);
 struct Voter {
     id: i32,
     is_running: bool,
-    is_candidate: bool,
+    /// Whether the last change of role left the voter without a leader.
+    has_no_leader: bool,
     epoch: i32,
     /// The time at which the voter last started, stopped or changed its epoch.
     changed_at: u64,
@@ -37,7 +39,8 @@ struct Voter {
     /// The lowest `end` in this epoch. A vote is recorded only once it is on disk, and the log may grow meanwhile.
     lowest_end: Option<LogEnd>,
     flushed: i64,
-    /// The log end offset at startup. A leader counts these records although they may be only in the page cache.
+    /// The log end offset at startup. As in Kafka, a leader counts these records although they may be only in the page
+    /// cache. Their loss is still a violation (scenarios/hazards/unflushed-voter.toml).
     loaded_end: i64,
 }
 
@@ -99,13 +102,17 @@ impl Voters {
                 self.record_vote(event, *candidate, *epoch, findings);
             }
             EventKind::MetadataAppended { offset, records, epoch, .. } => {
+                self.check_has_leader(event, findings);
                 self.set_end(event.node, Some((*epoch, offset + i64::from(*records))));
                 // Real sockets have no phases, and their timers no bounds.
                 if ctx.world.phase.is_some() && logs.leader_of(*epoch) == Some(event.node) {
                     self.check_resignation(event, *epoch, findings);
                 }
             }
-            EventKind::MetadataTruncated { to } => self.cut(event.node, *to, logs.epoch_before(event.node, *to)),
+            EventKind::MetadataTruncated { to } => {
+                self.check_has_leader(event, findings);
+                self.cut(event.node, *to, logs.epoch_before(event.node, *to));
+            }
             EventKind::MetadataSnapshotLoaded { to } => self.cut(event.node, *to, logs.committed_epoch_before(*to)),
             EventKind::MetadataFlushed { to } => self.voter(event.node).flushed = *to,
             EventKind::NodeStopped { .. } => {
@@ -145,7 +152,7 @@ impl Voters {
             findings.raise(ViolationDraft::at(event, None, "flushed-lost", summary));
         }
         (voter.id, voter.epoch, voter.changed_at) = (id, epoch, event.at);
-        (voter.is_running, voter.is_candidate) = (true, false);
+        (voter.is_running, voter.has_no_leader) = (true, false);
         (voter.end, voter.lowest_end) = (Some((last_epoch, log_end)), Some((last_epoch, log_end)));
         (voter.flushed, voter.loaded_end) = (voter.flushed.min(log_end), log_end);
     }
@@ -159,7 +166,7 @@ impl Voters {
         if epoch != voter.epoch {
             (voter.epoch, voter.lowest_end, voter.changed_at) = (epoch, voter.end, event.at);
         }
-        voter.is_candidate = role == QuorumRole::Candidate;
+        voter.has_no_leader = matches!(role, QuorumRole::Unattached | QuorumRole::Candidate | QuorumRole::Resigned);
         let (id, end) = (voter.id, voter.end);
         if role == QuorumRole::Candidate {
             // A candidate that stops before its vote is on disk may stand in the same epoch again.
@@ -202,14 +209,17 @@ impl Voters {
         }
     }
 
+    fn check_has_leader(&self, event: &Event, findings: &mut Findings) {
+        let (voter, node) = (&self.voters[&event.node], event.node);
+        if voter.has_no_leader {
+            let summary = format!("{node} changes its metadata log, though it has no leader in epoch {}", voter.epoch);
+            findings.raise(ViolationDraft::at(event, None, "write-without-leader", summary));
+        }
+    }
+
     fn set_end(&mut self, node: Name, end: Option<LogEnd>) {
         let voter = self.voter(node);
         (voter.end, voter.lowest_end) = (end, voter.lowest_end.min(end));
-        // A late Fetch response may still extend a candidate's log.
-        let key = Some((voter.epoch, voter.id)).filter(|_| voter.is_candidate);
-        if let Some(candidacy) = key.and_then(|key| self.candidacies.get_mut(&key)) {
-            candidacy.end = candidacy.end.zip(end).map(|(before, now)| before.max(now));
-        }
     }
 
     fn cut(&mut self, node: Name, to: i64, last_epoch: Option<i32>) {

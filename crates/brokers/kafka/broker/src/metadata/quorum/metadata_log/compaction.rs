@@ -111,15 +111,19 @@ impl MetadataLog {
         }
     }
 
-    /// Replaces the log with the leader's snapshot. Returns false if the snapshot is corrupt or not ahead of the high
-    /// watermark.
-    pub async fn install_snapshot(&self, end: OffsetAndEpoch, bytes: Bytes, cause: EventId) -> bool {
+    /// Replaces the log with the snapshot of the leader of `epoch`. Returns false if the snapshot is corrupt or not ahead
+    /// of the high watermark, or that epoch has ended.
+    pub async fn install_snapshot(&self, end: OffsetAndEpoch, bytes: Bytes, epoch: i32, cause: EventId) -> bool {
         self.exit_if_committed(end.offset, cause).await;
         let snapshot = Snapshot { end, bytes };
         if snapshot.image().is_none() || end.offset <= self.high_watermark() {
             return false;
         }
         let _one_at_a_time = self.append_lock.lock().await;
+        if !self.is_follower_in(epoch) {
+            return false;
+        }
+        // The epoch may end during the write. The snapshot has only committed records, so it is valid in any later one.
         self.store_snapshot(snapshot).await;
         if reset_to_snapshot(&mut self.log.borrow_mut(), end).is_err() {
             self.halt().await;

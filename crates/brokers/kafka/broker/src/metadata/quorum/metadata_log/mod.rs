@@ -55,7 +55,8 @@ pub struct MetadataLog {
 }
 
 impl MetadataLog {
-    /// Opens the log, the latest snapshot and the election state of node `id`.
+    /// Opens the log, the latest snapshot and the election state of node `id`. As in Kafka, the recovered log is not
+    /// flushed (scenarios/hazards/unflushed-voter.toml).
     ///
     /// # Errors
     /// If the disk fails, or the log's prefix is missing and no snapshot covers it.
@@ -181,6 +182,12 @@ impl MetadataLog {
         self.with_replica(|replica| replica.is_leader() && replica.epoch() == epoch)
     }
 
+    /// Whether this replica is in `epoch` and knows another node as its leader. Kafka handles a response on one thread;
+    /// here other tasks can change the epoch at each await, so callers check again after one.
+    pub fn is_follower_in(&self, epoch: i32) -> bool {
+        self.leader().is_some() && self.with_replica(Replica::epoch) == epoch
+    }
+
     /// The leader's id and address, if it is known and is not this node.
     pub fn leader(&self) -> Option<(i32, Address)> {
         let leader = self.with_replica(Replica::leader).filter(|leader| *leader != self.id)?;
@@ -254,9 +261,10 @@ impl MetadataLog {
             }
         }
         self.change_notify.notify_waiters();
+        let end = self.end();
         self.flush().await;
-        let end = self.end().offset;
-        self.update_end_offset(self.id, end, cause);
+        assert_eq!(self.end(), end, "the log changed during the leader's flush");
+        self.update_end_offset(self.id, end.offset, cause);
         self.is_leader_in(epoch)
     }
 
@@ -283,9 +291,19 @@ impl MetadataLog {
         self.log.borrow().epochs().epoch_of(offset).unwrap_or(0)
     }
 
-    /// Truncates to the diverging epoch, if any, and then appends the leader's records.
-    pub async fn append_as_follower(&self, records: Bytes, diverging: Option<OffsetAndEpoch>, cause: EventId) {
+    /// Truncates to the diverging epoch, if any, and then appends the records of the leader of `epoch`. Does nothing if
+    /// that epoch has ended.
+    pub async fn append_as_follower(
+        &self,
+        records: Bytes,
+        diverging: Option<OffsetAndEpoch>,
+        epoch: i32,
+        cause: EventId,
+    ) {
         let _one_at_a_time = self.append_lock.lock().await;
+        if !self.is_follower_in(epoch) {
+            return;
+        }
         if let Some(leader_epoch_end) = diverging {
             let own = self.log.borrow().epoch_end(leader_epoch_end.epoch);
             let to = leader_epoch_end.offset.min(own.end_offset);
@@ -299,6 +317,7 @@ impl MetadataLog {
         if records.is_empty() {
             return;
         }
+        assert!(self.is_follower_in(epoch), "epoch {epoch} ended between the truncation and the append");
         // Records that do not continue the log are dropped and fetched again.
         let appended = self.log.borrow_mut().append_as_follower(records);
         for batch in appended.unwrap_or_default() {
