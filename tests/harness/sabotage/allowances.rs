@@ -9,12 +9,13 @@ use super::harm::Harm;
 use crate::support::{file, run, runs_all_seeds};
 
 /// The rows of the default sample, each with one harm.
-const SAMPLE: [(&str, Harm); 7] = [
+const SAMPLE: [(&str, Harm); 8] = [
     ("stray-log", Harm::DroppedRecord),
     ("late-update-metadata", Harm::StuckConsumer),
     ("superseded-registration", Harm::SilentProducer),
     ("position-in-a-deleted-topic", Harm::HungConsumer),
     ("overtaken-retry", Harm::SilentProducer),
+    ("reused-leader-epoch", Harm::StuckConsumer),
     ("partitioned", Harm::CrashLoop),
     ("async-send", Harm::DroppedRecord),
 ];

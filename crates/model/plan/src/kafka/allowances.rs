@@ -192,6 +192,14 @@ declare_allowances! {
         lasts: "the leader epoch of that election",
         releases: Releases::ZooKeeper,
     }
+    "reused-leader-epoch" {
+        meaning: "A leader that loses power while no controller works may lead again in the same epoch, with a \
+            shorter log. A follower whose log then ends inside one of its new batches never replicates again.",
+        effects: [Writes, Reads, Replication],
+        scope: "that follower, and the partition's clients if the ISR is too small without it",
+        lasts: "until the follower's log is truncated or deleted",
+        releases: Releases::ZooKeeper,
+    }
     "old-address" {
         meaning: "A client finds no broker once all that it knows have new addresses. With ZooKeeper, followers \
             keep the old address of a leader that moves during a controller failover.",

@@ -9,6 +9,7 @@ use wire::batch::HEADER_LENGTH;
 use wire::kafka::ErrorCode;
 
 use super::QueueUsage;
+use crate::SendError;
 use crate::producer::RecordBody;
 use crate::producer::batch::{BatchId, PendingRecord, record_size};
 use crate::producer::core::{AppendResult, Effects, ProducerCore, RequestId};
@@ -74,6 +75,19 @@ impl ProducerCore {
             let batch = &self.batches[&id];
             if batch.attempt.is_some() == in_flight {
                 self.fail_batch(id, error, batch.cause, &mut effects);
+            }
+        }
+        effects
+    }
+
+    /// Fails the queued batches of partitions that their topic no longer has (`rd_kafka_topic_partition_cnt_update`).
+    pub(super) fn fail_removed_partitions(&mut self, is_removed: impl Fn(Partition) -> bool) -> Effects {
+        let mut effects = Effects::default();
+        for id in self.batches.ids() {
+            let batch = &self.batches[&id];
+            let partition = self.queues[batch.queue].partition;
+            if batch.attempt.is_none() && is_removed(partition) {
+                self.fail_batch(id, SendError::NoPartition(partition).name(), batch.cause, &mut effects);
             }
         }
         effects

@@ -270,17 +270,23 @@ impl Shared {
         self.fail_record(requested_partition(&queued.record), &queued.record, queued.pending, error)
     }
 
-    /// Partitions the records that wait for metadata, if there is new metadata.
+    /// Partitions the records that wait for metadata, and fails those of removed partitions, if there is new metadata.
     fn assign_partitions(&self) {
         let (now, timeout) = (self.host.now(), self.config.librdkafka.topic_propagation_timeout);
         let is_new = self.network.with_metadata(|metadata| {
             let is_known = |topic| metadata.partition_count(topic).is_some();
             self.topics.borrow_mut().on_metadata(metadata.version(), now, timeout, is_known)
         });
-        if !is_new || self.topics.borrow().is_empty() {
+        if !is_new {
             return;
         }
-        let mut effects = Effects::default();
+        let mut effects = self.network.with_metadata(|metadata| {
+            let is_removed = |it: Partition| metadata.partition_count(it.topic).is_some_and(|count| it.index >= count);
+            self.core.borrow_mut().fail_removed_partitions(is_removed)
+        });
+        if effects.completed.is_empty() && self.topics.borrow().is_empty() {
+            return;
+        }
         let unassigned = self.topics.borrow_mut().take_all();
         for queued in unassigned {
             match self.partition_of(&queued.record) {

@@ -1,5 +1,5 @@
-//! The causes in which a replica has the wrong log: `stray-log`, `new-disk-in-isr` and `fetch-of-deleted-topic`. Only
-//! clusters with ZooKeeper have them.
+//! The causes in which a replica has the wrong log: `stray-log`, `new-disk-in-isr`, `reused-leader-epoch` and
+//! `fetch-of-deleted-topic`. Only clusters with ZooKeeper have them.
 
 use std::ops::Range;
 
@@ -107,6 +107,26 @@ impl Violation<'_> {
         // Oracles check an election before it is folded.
         let stored = fold.decided.map(|it| it.leader).filter(|leader| fold.new_disks_in_isr.contains(leader));
         Some(format!("broker {} stayed in the ISR while its disk was replaced", elected.or(stored)?))
+    }
+
+    /// The epochs show no divergence, so the follower does not truncate, and it cannot append a batch that begins below
+    /// its log end offset.
+    pub(super) fn by_reused_epoch(&self) -> Option<String> {
+        self.needed_partitions().filter(|fold| fold.rewritten.is_some()).find_map(|fold| {
+            let leader = fold.replica(fold.decided?.leader)?;
+            let stuck = fold.replicas.iter().filter(|follower| {
+                let (end, epoch) = (follower.log.end, follower.log.last().map(|batch| batch.epoch));
+                leader
+                    .log
+                    .batches()
+                    .iter()
+                    .any(|it| it.base < end && end < it.end() && epoch.is_none_or(|own| own == it.epoch))
+            });
+            let broker = self.needed_replica(fold, &Vec::from_iter(stuck.map(|follower| follower.broker)))?;
+            Some(format!(
+                "the log of broker {broker} ends inside a batch that a restarted leader wrote in its old epoch"
+            ))
+        })
     }
 
     /// Before Kafka 3.1 a Fetch has no topic id, so one that is delayed across the recreation counts as replication

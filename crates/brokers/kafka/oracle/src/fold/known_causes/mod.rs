@@ -74,6 +74,7 @@ impl Violation<'_> {
             "stray-log" => self.by_stray_log(),
             "new-disk-in-isr" => self.by_new_disk(),
             "fetch-of-deleted-topic" => self.by_fetch_of_deleted_topic(),
+            "reused-leader-epoch" => self.by_reused_epoch(),
             "old-address" => self.by_old_address(),
             "late-update-metadata" => self.by_late_metadata(),
             "superseded-registration" => self.by_superseded_registration(),
