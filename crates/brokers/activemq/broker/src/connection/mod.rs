@@ -150,7 +150,9 @@ impl Client for AmqpClient {
         }
         // The core only announces the idle timeout.
         self.core.reset_idle_timer(now);
-        self.core.on_timer(now);
+        if self.sends_heartbeats() {
+            self.core.on_timer(now);
+        }
         if self.idle.check(now) {
             let setting = if self.is_openwire { "wireFormat.maxInactivityDuration" } else { "wireFormat.idleTimeout" };
             context.report_silence(setting, self.idle.period());
@@ -160,7 +162,10 @@ impl Client for AmqpClient {
     }
 
     fn next_timer(&self) -> Duration {
-        self.core.next_timer().map_or(self.idle.next_check, |timer| timer.min(self.idle.next_check))
+        self.core
+            .next_timer()
+            .filter(|_| self.sends_heartbeats())
+            .map_or(self.idle.next_check, |timer| timer.min(self.idle.next_check))
     }
 
     fn is_waiting(&self) -> bool {
@@ -204,6 +209,11 @@ impl AmqpClient {
             wait: None,
             presettled_in: None,
         }
+    }
+
+    /// ActiveMQ's `AmqpTransportFilter` needs the same lock for a heartbeat that a waiting send holds. OpenWire has no such lock.
+    fn sends_heartbeats(&self) -> bool {
+        self.is_openwire || !self.is_waiting()
     }
 
     fn continue_with(&mut self, step: Step) {

@@ -64,6 +64,20 @@ fn a_frozen_primary_is_not_replaced_and_keeps_the_connections_of_clients_without
 }
 
 #[test]
+fn an_amqp_client_whose_send_waits_for_the_store_gets_no_heartbeats_and_reaches_its_idle_timeout() {
+    for idle in [None, Some(10)] {
+        on_pair(async move |cluster| {
+            let load = Load::start(cluster, 0.2, idle).await;
+            let fault = cluster.cut("broker-1", "store-1");
+            cluster.sleep(25.0).await;
+            assert_eq!(load.errors.borrow().is_empty(), idle.is_none());
+            cluster.world.heal(fault);
+            load.assert_nothing_lost(cluster, 30.0).await;
+        });
+    }
+}
+
+#[test]
 fn clients_that_were_cut_off_for_70_s_return_at_the_next_retransmission_or_sooner_with_an_idle_timeout() {
     for (idle, pause) in [(None, 105.0..=124.0), (Some(10), 70.0..=82.0)] {
         on_pair(async move |cluster| {

@@ -354,6 +354,10 @@ impl Connection {
             }
             out.extend((sender == Side::Broker).then_some(Observation::Unsubscribed(link.address, reason)));
         }
+        // The broker rolls back the transactions of a coordinator link that ends (4.3).
+        if !self.links.values().any(|link| link.is_coordinator) {
+            std::mem::take(&mut self.transactions).keys().for_each(|id| self.end_transaction(id, false));
+        }
     }
 }
 

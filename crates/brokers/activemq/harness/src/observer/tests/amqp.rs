@@ -133,8 +133,8 @@ fn with_part(frame: &Bytes, part: &Transactional) -> Bytes {
     Frame::take(&mut BytesMut::from(&frame[..]), 1 << 16).unwrap().unwrap().encode_transactional(part)
 }
 
-/// A connection whose transaction accepts `one`, sends `two`, and is discharged by delivery 1.
-fn discharged(fail: bool, settles: bool) -> Connection {
+/// A connection whose transaction accepts `one` and sends `two`. The coordinator's link has handle 2.
+fn in_transaction(settles: bool) -> Connection {
     let (mut connection, enlisted) = (Connection::new(Role::Receiver, "orders"), Transactional::Enlisted(vec![7]));
     let attach = |handle| {
         let mut request = attach_request(&format!("{handle}"), Role::Sender, None, Some(Target::from("mail")));
@@ -147,6 +147,12 @@ fn discharged(fail: bool, settles: bool) -> Connection {
         (transfers(1, 0, false, "two"), outcome(0, 0, DeliveryState::Accepted(Accepted {}), settles));
     connection.send(&[with_part(&first, &enlisted), last, with_part(&accepted, &enlisted)]);
     assert_eq!(connection.receive(&[with_part(&accepted, &enlisted)]).take(), [""; 0]);
+    connection
+}
+
+/// A connection whose transaction is discharged by delivery 1.
+fn discharged(fail: bool, settles: bool) -> Connection {
+    let mut connection = in_transaction(settles);
     connection.send(&frames_of(2, 1, false, &Control::Discharge { id: vec![7], fail }.to_message()));
     connection
 }
@@ -177,6 +183,16 @@ fn an_unsettled_delivery_takes_another_outcome_only_after_its_transaction_has_fa
     assert_eq!(rejection(false, false, &rejected), "reject one");
     assert_eq!(rejection(false, false, &accepted), "");
     assert_eq!(rejection(true, true, &accepted), "");
+}
+
+#[test]
+fn an_unsettled_delivery_takes_another_outcome_after_the_coordinators_link_is_detached() {
+    let mut attach = attach_request("2", Role::Receiver, None, None);
+    attach.handle = Handle(2);
+    let detach = Detach { handle: Handle(2), closed: true, error: None };
+    let frames = [Performative::Attach(attach), Performative::Detach(detach)].map(|it| frame(it, Bytes::new()));
+    let rejection = disposition(0, 0, DeliveryState::Rejected(Rejected { error: None }));
+    assert_eq!(in_transaction(false).receive(&frames).send(&[rejection]).take(), ["reject one"]);
 }
 
 #[test]
