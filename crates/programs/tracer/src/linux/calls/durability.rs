@@ -98,7 +98,11 @@ impl LiveProgram {
         if device.has_failed() || device.has_failed_at(&relative) {
             return errno(libc::EIO);
         }
-        if needs_space && device.is_full() { errno(libc::ENOSPC) } else { Ok(()) }
+        match needs_space {
+            true if device.is_full() => errno(libc::ENOSPC),
+            true => self.overlay.tree().check_real_space(),
+            false => Ok(()),
+        }
     }
 
     /// The canonical path of the file in a call's first argument. `sync` and `msync` have none.
