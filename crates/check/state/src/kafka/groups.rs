@@ -91,6 +91,11 @@ impl ConsumerGroup {
         }
     }
 
+    /// Whether only the number of members is known, as on an original broker.
+    pub fn has_unknown_members(&self) -> bool {
+        self.members.is_empty() && self.size > 0
+    }
+
     fn apply(&mut self, event: &Event) {
         if !matches!(event.kind, EventKind::OffsetCommitted { .. } | EventKind::OffsetForgotten { .. }) {
             self.event = event.id;

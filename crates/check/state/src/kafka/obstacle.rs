@@ -81,7 +81,7 @@ impl ClusterState {
         if let Some(obstacle) = self.obstacle_of_group(group) {
             return Some(obstacle);
         }
-        let state = self.groups.get(&group)?;
+        let state = self.groups.get(&group).filter(|state| !state.has_unknown_members())?;
         let Some(owner) = state.members.values().find(|member| member.assigned.contains(&partition)) else {
             return Some(Obstacle::new(state.event, format!("no member of group {group} owns {partition}")));
         };
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_group_is_reported_with_the_event_that_emptied_it() {
+    fn an_empty_group_is_reported_with_the_event_that_emptied_it_and_one_with_unknown_members_is_not() {
         let offsets = Partition::new("__consumer_offsets", 0);
         let created = EventKind::PartitionCreated { partition: offsets, replicas: BrokerList::new([1]) };
         let isr = BrokerList::new([1]);
@@ -195,9 +195,14 @@ mod tests {
             EventKind::BecameLeader { partition: offsets, leader_epoch: 1, log_end: 0, isr, partition_epoch: 0 };
         let group = Name::new("mail");
         let empty = EventKind::GroupStateChanged { group, state: GroupState::Empty, generation: 2, members: 0 };
-        let state =
+        let mut state =
             fold([cluster(), vec![("broker-1", created), ("broker-1", became_leader), ("broker-1", empty)]].concat());
         let obstacle = state.obstacle_of_group(group).unwrap();
         assert_eq!((obstacle.event.0, obstacle.words.as_str()), (8, "group mail has no members"));
+
+        // An original broker reports only the number of members.
+        let stable = EventKind::GroupStateChanged { group, state: GroupState::Stable, generation: 3, members: 1 };
+        state.apply(&Event { id: EventId(9), at: 9, node: Name::new("broker-1"), cause: EventId::ROOT, kind: stable });
+        assert!(state.obstacle_of_reader(group, partition()).is_none());
     }
 }

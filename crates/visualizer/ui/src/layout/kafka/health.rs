@@ -95,8 +95,9 @@ fn health_with_lag(state: &ClusterState, partition: Partition, lag: impl Fn(Name
             let working = owners().find(|member| is_shared && state.obstacle_of_node(member.client).is_none());
             let owner = working.or_else(|| owners().next());
             let owner_obstacle = owner.and_then(|owner| describe_node_problem(state, owner.client));
-            let unread = owner.is_none() || owner_obstacle.is_some();
+            let unread = (owner.is_none() && !group.has_unknown_members()) || owner_obstacle.is_some();
             let owner = match (owner, owner_obstacle) {
+                (None, _) if group.has_unknown_members() => "its owner is not reported".to_owned(),
                 (None, _) => "no member owns it".to_owned(),
                 (Some(_), None) if is_shared => {
                     format!("read by {}", owners().map(|it| it.client.as_str()).collect::<Vec<_>>().join(", "))
@@ -151,7 +152,7 @@ fn severity(partition: &PartitionState, is_blocked: bool) -> Severity {
 /// Sorts partitions by severity, worst first. Scans the groups only once, so that it scales to thousands of partitions.
 pub fn worst_first(state: &ClusterState, partitions: &mut [Partition]) {
     let mut unread: BTreeSet<Partition> = BTreeSet::new();
-    for group in state.groups.values() {
+    for group in state.groups.values().filter(|group| !group.has_unknown_members()) {
         let (dead, alive): (Vec<_>, Vec<_>) =
             group.members.values().partition(|member| state.obstacle_of_node(member.client).is_some());
         let read: BTreeSet<Partition> = alive.iter().flat_map(|member| &member.assigned).copied().collect();
