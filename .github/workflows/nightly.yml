@@ -1,4 +1,5 @@
 # Runs each step of .ci/nightly as a job of its own, so that one failure hides no other and the real brokers get an idle machine.
+# The job `explore` tries new seeds, and keeps what it finds as an artifact.
 name: nightly
 on:
   schedule:
@@ -35,3 +36,16 @@ jobs:
       - run: bash .ci/nightly "$STEP"
         env:
           STEP: ${{ matrix.step }}
+
+  explore:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v6
+      - run: bash .ci/explore
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: findings
+          path: runs/explore
+          if-no-files-found: ignore

@@ -35,7 +35,7 @@ class Lint(Case):
         self.assert_succeeds("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", self.folder / "gitlab-ci.yml")
 
     def test_scripts_pass_shellcheck(self):
-        files = [".ci/nightly", "deploy/slurm-sweep", "deploy/slurm-array.sh"]
+        files = [".ci/nightly", ".ci/explore", ".ci/steps.sh", "deploy/slurm-sweep", "deploy/slurm-array.sh"]
         files += ["tests/external/slurm/run", "tests/external/deploy/run", "tests/external/require"]
         self.assert_succeeds("shellcheck", *files)
 
