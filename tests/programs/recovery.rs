@@ -145,6 +145,12 @@ fn a_consumer_that_waits_for_a_standby_to_return_is_stalled() {
         done"#;
     run("stall-long", &script.replace("PAUSE", "73"), scenario).assert_ends(1, &["program/stalled/app"]);
     run("stall-short", &script.replace("PAUSE", "50"), scenario).assert_ends(0, &[]);
+
+    // A service does not declare what it reads, and here it is not the only program.
+    let services = r#"service = [{ name = "idle", command = ["sleep", "999"] }, { name = "app","#;
+    let scenario = scenario.replace(r#"consumer = [{ name = "app", queues = ["orders"],"#, services);
+    run("stall-of-service", &script.replace("PAUSE", "73"), &scenario).assert_ends(1, &["program/stalled/app"]);
+    run("wait-of-service", &script.replace("PAUSE", "50"), &scenario).assert_ends(0, &[]);
 }
 
 #[test]

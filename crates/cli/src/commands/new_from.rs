@@ -62,7 +62,10 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
     for (file, content) in application.files().iter().filter(|(file, _)| is_used(file)) {
         if fs::read_to_string(file).ok().as_ref() != Some(content) {
             create(file, content)?;
-            errln!("note: wrote {}, which has a config or a secret of the compose file", file.display());
+            errln!(
+                "note: wrote {}, which has a config or a secret of the compose file",
+                state::one_line(&file.display().to_string())
+            );
         }
     }
     application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
@@ -153,10 +156,6 @@ fn check_complete(missing: &[MissingCommand]) -> Result<(), CliError> {
 fn print_parts(application: &Application) -> io::Result<()> {
     let (mut out, summary) = (io::stdout().lock(), application.summary());
     let width = summary.iter().map(|(service, _)| service.len()).max().unwrap_or(0);
-    application
-        .files()
-        .keys()
-        .try_for_each(|file| writeln!(out, "wrote {}", state::one_line(&file.display().to_string())))?;
     for (service, part) in summary {
         writeln!(out, "{}", state::printable(&format!("  {service:width$}  {}", part.replace('\n', " "))))?;
     }
