@@ -16,7 +16,7 @@ impl TestRun {
         let mut run = TestRun::new("quorum");
         run.kraft().forbid_unclean().chaos();
         (1..=3).for_each(|id| _ = run.load_voter(id, 0, 0));
-        run.stand(1, 1).vote(2, 1, 1).become_quorum_leader(1, 1);
+        run.stand(1, 1).vote(2, 1, 1).become_quorum_leader(1, 1).become_quorum_follower(2, 1);
         run.emit_on_controller(1, EventKind::ControllerElected { epoch: 1 });
         run
     }

@@ -155,7 +155,8 @@ fn new_disk_of_a_voter_excuses_lost_records_only_until_a_later_epoch_commits() {
     run.stand(3, 2).vote(2, 3, 2).become_quorum_leader(3, 2).assert_passes();
     run.vote(2, 1, 2).assert_violations(&["vote/twice"]);
     let mut run = wiped_run();
-    run.stand(1, 2).vote(2, 1, 2).become_quorum_leader(1, 2).flush_metadata(&[2], 0, 1).flush_metadata(&[1, 2], 1, 2);
+    run.stand(1, 2).vote(2, 1, 2).become_quorum_leader(1, 2).become_quorum_follower(2, 2);
+    run.flush_metadata(&[2], 0, 1).flush_metadata(&[1, 2], 1, 2);
     run.commit_metadata_in(1, 2, 2).assert_passes().stand(3, 3).become_quorum_leader(3, 3);
     run.assert_violations(&["vote/no-majority", "leader-lacks-committed"]);
 }
