@@ -130,6 +130,10 @@ impl Client for AmqpClient {
         if context.is_stopping {
             self.core.close(Some(v10::error(AmqpError::DecodeError, "Could not process AMQP commands")), context.now);
         }
+        // After a pause, a heartbeat that is overdue goes out before a send can hold it back.
+        if !self.producers.is_empty() {
+            self.run_core_timers(context.now);
+        }
         self.core.on_bytes(&frame, context.now);
     }
 
@@ -148,11 +152,7 @@ impl Client for AmqpClient {
         if self.is_waiting() {
             self.idle.on_activity();
         }
-        // The core only announces the idle timeout.
-        self.core.reset_idle_timer(now);
-        if self.sends_heartbeats() {
-            self.core.on_timer(now);
-        }
+        self.run_core_timers(now);
         if self.idle.check(now) {
             let setting = if self.is_openwire { "wireFormat.maxInactivityDuration" } else { "wireFormat.idleTimeout" };
             context.report_silence(setting, self.idle.period());
@@ -214,6 +214,14 @@ impl AmqpClient {
     /// ActiveMQ's `AmqpTransportFilter` needs the same lock for a heartbeat that a waiting send holds. OpenWire has no such lock.
     fn sends_heartbeats(&self) -> bool {
         self.is_openwire || !self.is_waiting()
+    }
+
+    fn run_core_timers(&mut self, now: Duration) {
+        // The core only announces the idle timeout.
+        self.core.reset_idle_timer(now);
+        if self.sends_heartbeats() {
+            self.core.on_timer(now);
+        }
     }
 
     fn continue_with(&mut self, step: Step) {
