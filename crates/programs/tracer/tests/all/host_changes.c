@@ -27,6 +27,9 @@ int main(int count, char **words) {
     sprintf(text, "/proc/self/fd/%d", open("g", O_PATH));
     assert(!ftruncate(open(text, O_WRONLY), 0) && !stat("g", &status) && status.st_size == 0);
     assert(!fchownat(open("a/f", O_PATH), "", getuid(), -1, AT_EMPTY_PATH) && !lchown("to-a", getuid(), -1));
+    // An empty path names a descriptor only with AT_EMPTY_PATH.
+    assert(stat("", &status) && lstat("", &status) && fstatat(open("g", O_PATH), "", &status, 0) && chmod("", 0700));
+    assert(!fstatat(open("g", O_PATH), "", &status, AT_EMPTY_PATH) && !fstatat(AT_FDCWD, "", &status, AT_EMPTY_PATH));
     assert(!syscall(SYS_utimes, "a/g", 0) && !syscall(SYS_utime, "b/f", 0) && !utimensat(AT_FDCWD, "b", 0, 0));
 
     struct sockaddr_un address = {AF_UNIX, "socket"};

@@ -1,6 +1,7 @@
 //! Describes the paths that a system call takes, and its effect on each.
 
 use super::Call;
+use crate::linux::arch::Sysno::{execveat, faccessat2, fchownat, linkat, newfstatat, readlinkat, statx, utimensat};
 use crate::linux::overlay::LastLink::{self, Follow, Inspect, Keep};
 
 /// The effect of a call on the file that a path names.
@@ -50,6 +51,18 @@ impl Call {
     /// Reads the `AT_` flags in the argument with this index.
     pub(super) fn last_link(self, index: usize) -> LastLink {
         if self.has_flag(index, libc::AT_SYMLINK_NOFOLLOW) { Inspect } else { Follow }
+    }
+
+    /// Whether an empty path stands for the operand's descriptor. Otherwise it names no file.
+    pub(super) fn accepts_empty_path(self, operand: Operand) -> bool {
+        let flags = match self.name {
+            Some(readlinkat) => return true,
+            Some(statx) => 2,
+            Some(newfstatat | faccessat2 | utimensat) => 3,
+            Some(fchownat | linkat | execveat) => 4,
+            _ => return false,
+        };
+        operand.index == 1 && self.has_flag(flags, libc::AT_EMPTY_PATH)
     }
 
     /// Reads the mode of `access` in the argument with this index.

@@ -76,7 +76,10 @@ impl LiveProgram {
     pub(super) fn read_operand(&self, call: Call, operand: Operand) -> io::Result<Passed> {
         let path = match call.arguments[operand.index] {
             0 => PathBuf::new(),
-            address => call.tracee.read_path(address)?,
+            address => match call.tracee.read_path(address)? {
+                path if path.as_os_str().is_empty() && !call.accepts_empty_path(operand) => return errno(libc::ENOENT),
+                path => path,
+            },
         };
         let mut passed = Passed { operand, path, base: "/".into() };
         if passed.path.is_relative() && !passed.is_empty() {
