@@ -9,6 +9,7 @@ import json
 import re
 import sys
 import tomllib
+import traceback
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -124,11 +125,22 @@ def compare(system: str, original_path: str, built_in_path: str) -> bool:
     return not differing and not gone
 
 
-if __name__ == "__main__":
+def main() -> int:
     match sys.argv[1:]:
         case ["examples", system]:
             print(*(it.example for it in read_known(system)))
+            return 0
         case ["compare", system, original_path, built_in_path]:
-            sys.exit(0 if compare(system, original_path, built_in_path) else 1)
+            return 0 if compare(system, original_path, built_in_path) else 1
         case _:
-            sys.exit(__doc__)
+            print(__doc__, file=sys.stderr)
+            return 2
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except Exception:
+        # Python's own status would be 1, which means a difference.
+        traceback.print_exc()
+        sys.exit(2)
