@@ -20,6 +20,7 @@ consumer = Consumer({
     "session.timeout.ms": 6000,
     "heartbeat.interval.ms": 1000,
     "auto.commit.interval.ms": 1000,
+    "topic.metadata.refresh.interval.ms": 30000,  # librdkafka may not join its group before the next refresh
 })
 consumer.subscribe(["orders"])
 
