@@ -16,6 +16,8 @@ Fields = dict[str, Any]
 
 # Seconds without a frame after which the broker has done all that a step causes.
 QUIET = 0.06
+# The original sometimes answers an attach or a detach after QUIET, so a step waits this many further times for that answer.
+LINK_WAITS = 10
 SELECTOR_FILTER = ulong(0x468C_0000_0004)
 MESSAGE_FIELDS = ("body", "durable", "priority", "delivery_count", "first_acquirer", "properties", "correlation_id")
 # The state, `delivery-failed` and `undeliverable-here` of each outcome.
@@ -54,6 +56,10 @@ class Connection:
 
     def step(self, request: str, **arguments: object) -> dict[str, list[object]]:
         response = self.exchange()
+        for _ in range(LINK_WAITS if request in ("attach", "detach") else 0):
+            if not any(stream.startswith(("attach", "detach", "close")) for stream in response):
+                for stream, events in self.exchange().items():
+                    response.setdefault(stream, []).extend(events)
         self.sequence.record(request, arguments, response)
         if self.connection.state & proton.Endpoint.REMOTE_CLOSED or self.transport.closed:
             self.socket.close()
