@@ -22,7 +22,8 @@ LOCAL = {
 }  # fmt: skip
 NAMES_A_NODE = ("/api/nodes", "/api/cluster-name")
 ENTRY_KEYS = ("vhost", "name", "user", "source", "destination", "routing_key")
-STATISTICS_DELAY = 7
+# In seconds. A quorum queue reports its counts every 5 s, and the management plugin samples them every 5 s.
+STATISTICS_DELAY = 12
 
 
 def send(port: int, line: str) -> tuple[int, str | None, object]:
