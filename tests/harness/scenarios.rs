@@ -29,14 +29,13 @@ const SCHEDULE_DEPENDENT: [&str; 7] = [
 
 /// Scenarios that depend on a race between single records or requests, or on the broker that gets an internal topic. They have snapshots,
 /// but under another schedule only the verdict must stay the same.
-const RACES: [&str; 7] = [
+const RACES: [&str; 6] = [
     "share-group-or-queue",
     "flaws/same-leader-skip-truncate",
     "flaws/verify-then-append-race",
     "flaws/stale-generation-commit",
     "flaws/eos-zombie-by-rebalance",
     "static-member-killed",
-    "hazards/unflushed-voter",
 ];
 
 const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];

@@ -22,7 +22,7 @@ LOCAL = {
 }  # fmt: skip
 NAMES_A_NODE = ("/api/nodes", "/api/cluster-name")
 ENTRY_KEYS = ("vhost", "name", "user", "source", "destination", "routing_key")
-# In seconds. A quorum queue reports its counts every 5 s, and the management plugin samples them every 5 s.
+# In seconds. On a busy machine, a quorum queue's counts can take over 7 s to reach the management API.
 STATISTICS_DELAY = 12
 
 
