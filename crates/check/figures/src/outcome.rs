@@ -26,6 +26,7 @@ const MISSED: [Fate; 8] = [
 #[serde(default)]
 pub struct Outcome {
     verdict: String,
+    incomplete: bool,
     records: Records,
     violations: Vec<Violation>,
     fates: Vec<Fates>,
@@ -215,7 +216,7 @@ impl Outcome {
         }
     }
 
-    /// The result in one sentence: the flows, the loss, the other figures above zero, and a failed check.
+    /// The result in one sentence: the flows, the loss, the other figures above zero, and a check that failed or was not made.
     pub fn headline(&self, system: System) -> String {
         let flows = self.describe_flows();
         if !self.has_counts() && flows.is_none() {
@@ -241,11 +242,12 @@ impl Outcome {
         // An expected loss implies the other expected violations that matter.
         match others.iter().min_by_key(|it| it.expected).filter(|it| !(it.expected && is_expected)) {
             Some(it) => parts.push(format!("the {}", describe_check(&it.oracle, it.expected))),
-            None if self.verdict == "fail" && self.violations.iter().all(|it| it.expected) => {
+            None if self.verdict == "fail" && !self.incomplete && self.violations.iter().all(|it| it.expected) => {
                 parts.push("the run failed an expectation".to_owned())
             }
             None => {}
         }
+        parts.extend(self.incomplete.then(|| "the run is incomplete, because a check was not made".to_owned()));
         parts.join("; ") + "."
     }
 }

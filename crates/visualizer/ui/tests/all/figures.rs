@@ -25,7 +25,7 @@ fn the_banner_and_the_result_lead_with_the_number_of_lost_records() {
 }
 
 #[test]
-fn a_headline_names_each_figure_above_zero_and_a_failed_check() {
+fn a_headline_names_each_figure_above_zero_and_a_check_that_failed_or_was_not_made() {
     let fates = r#""fates": [{"reader": "billing", "fates": {"processed": 6, "processed_again": 4}}]"#;
     let violation = |expected| format!(r#""violations": [{{"oracle": "aborted-read", "expected": {expected}}}]"#);
     for (fields, headline) in [
@@ -45,6 +45,19 @@ fn a_headline_names_each_figure_above_zero_and_a_failed_check() {
         (
             format!(r#""verdict": "fail", {}"#, violation(false)),
             "No acknowledged record was lost; the check aborted-read failed.",
+        ),
+        (
+            format!(r#""verdict": "fail", {fates}"#),
+            "No acknowledged record was lost; 4 processed again; the run failed an expectation.",
+        ),
+        (
+            format!(r#""verdict": "fail", "incomplete": true, {fates}"#),
+            "No acknowledged record was lost; 4 processed again; the run is incomplete, because a check was not made.",
+        ),
+        (
+            format!(r#""verdict": "fail", "incomplete": true, {}"#, violation(true)),
+            "No acknowledged record was lost; the check aborted-read failed as expected; the run is incomplete, because a \
+             check was not made.",
         ),
         (r#""verdict": "error""#.to_owned(), "The run ended before its final checks, so losses are unknown."),
     ] {
