@@ -76,15 +76,17 @@ fn accepted_messages_survive_a_kill_and_a_shutdown() {
 
 #[test]
 #[ignore = "slow"]
-fn a_directory_of_format_3_opens_with_its_queues_and_subscriptions_although_a_missing_broker_held_its_lock() {
-    let folder = unpack("format-3-activemq", "whole");
-    let (serving, ready) = start(&folder, "--data data --brokers 1");
-    let mut client = connect_to_primary(&ready, "shop");
-    client.send("topic://VirtualTopic.Orders", "order 5");
-    assert_eq!(client.drain("Consumer.mail.VirtualTopic.Orders"), ["order 2", "order 3", "order 4", "order 5"]);
-    assert_eq!(client.drain("topic://VirtualTopic.Orders"), [0, 1, 2, 3, 4, 5].map(|it| format!("order {it}")));
-    assert_eq!(client.drain("ActiveMQ.DLQ"), ["order 1"]);
-    stop(serving);
+fn a_directory_of_format_3_or_4_opens_with_its_queues_and_subscriptions_even_if_a_missing_broker_held_its_lock() {
+    for archive in ["format-3-activemq", "fc0996d-activemq"] {
+        let folder = unpack(archive, "whole");
+        let (serving, ready) = start(&folder, "--data data --brokers 1");
+        let mut client = connect_to_primary(&ready, "shop");
+        client.send("topic://VirtualTopic.Orders", "order 5");
+        assert_eq!(client.drain("Consumer.mail.VirtualTopic.Orders"), ["order 2", "order 3", "order 4", "order 5"]);
+        assert_eq!(client.drain("topic://VirtualTopic.Orders"), [0, 1, 2, 3, 4, 5].map(|it| format!("order {it}")));
+        assert_eq!(client.drain("ActiveMQ.DLQ"), ["order 1"]);
+        stop(serving);
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod gate;
 mod patch;
+mod stored;
 
 use std::collections::BTreeMap;
 use std::fs;

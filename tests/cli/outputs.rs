@@ -12,6 +12,8 @@ use crate::support::{Folder, command, file, odradek, odradek_with_stdin};
 
 /// A scenario named `tiny` that passes.
 pub const TINY: &str = include_str!("../cases/files/tiny.toml");
+/// The releases that have written a run and a sweep of [`TINY`] to tests/cases/files.
+pub const RELEASES: [&str; 4] = ["53c3105", "a98499a", "050e878", "fc0996d"];
 /// Makes every run fail when appended to [`TINY`].
 pub const FAILS: &str = "[expect]\nnever = [\"acked(t) > 1\"]\n";
 
@@ -277,7 +279,7 @@ fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
 #[test]
 #[ignore = "slow"]
 fn a_run_directory_of_an_earlier_release_is_read_and_replaced_by_its_own_scenario_only() {
-    for release in ["53c3105", "a98499a"] {
+    for release in RELEASES {
         let folder = with_tiny(&format!("stored-run-{release}"));
         let run = folder.0.join("runs/tiny/1");
         fs::create_dir_all(&run).unwrap();

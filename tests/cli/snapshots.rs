@@ -145,3 +145,10 @@ fn unused_snapshots_are_listed_only_if_their_scenario_would_have_run() {
     assert_eq!(listed("test --filter a/x"), [false; 4]);
     assert!(read(&folder, "snapshots/b.snap").is_some());
 }
+
+#[test]
+fn a_snapshot_that_fc0996d_accepted_still_matches() {
+    let stored = include_str!("../cases/files/fc0996d/snapshots/tiny.snap");
+    let folder = project("snapshot-stored", &[("scenarios/tiny.toml", TINY), ("snapshots/tiny.snap", stored)]);
+    assert!(assert_status(&folder, "test", 0).contains("1 test: 1 passed"));
+}

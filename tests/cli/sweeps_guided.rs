@@ -4,36 +4,9 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, file, odradek};
 
-/// A scenario with short phases and little traffic, which runs in a few milliseconds.
-const SMALL: &str = r#"schema = 1
-name = "small"
-intent = "Two brokers under random faults."
-[cluster]
-brokers = 2
-zookeepers = 1
-[[topic]]
-name = "orders"
-partitions = 1
-replication = 2
-[[producer]]
-name = "shop"
-topic = "orders"
-rate = "2/s"
-value = "10B"
-config = { acks = "all" }
-[phases]
-warmup = "3s"
-chaos = "4s"
-settle = "10s"
-[chaos]
-gap = "exp(1s)"
-buggify = false
-weights = { reset-connections = 1, slow-link = 1 }
-[expect]
-always = ["lost-write"]
-"#;
+const SMALL: &str = include_str!("../cases/files/small.toml");
 
 /// The printed result of a command with `--json`.
 struct Printed {
@@ -162,6 +135,26 @@ fn files_of_a_corpus_that_are_no_entries_are_reported_and_kept() {
     let printed = sweep();
     assert_eq!((printed.status, printed.stderr.matches("is skipped").count()), (Some(0), 2), "{}", printed.stderr);
     assert!(printed.stderr.contains("is not replaced") && fs::read_to_string(&entry).unwrap() == "mine");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_entries_of_an_earlier_release_run_again_and_are_updated() {
+    for release in ["050e878", "fc0996d"] {
+        let folder = with_small(&format!("guided-stored-{release}"));
+        let stored = file(&format!("tests/cases/files/{release}/corpus"));
+        fs::create_dir(folder.0.join("corpus")).unwrap();
+        for entry in fs::read_dir(stored).unwrap().map(Result::unwrap) {
+            fs::copy(entry.path(), folder.0.join("corpus").join(entry.file_name())).unwrap();
+        }
+        let first = run(&folder, "sweep small.toml --guided --seeds 100..102 --corpus corpus");
+        assert_eq!(first.status, Some(0), "{}", first.stderr);
+        for again in ["odradek run small.toml --seed 0", "odradek run small.toml --seed 1 --continue 11@0ms"] {
+            assert!(first.runs.iter().any(|it| it["again"] == again), "{release}: {:?}", first.search());
+        }
+        let second = run(&folder, "sweep small.toml --guided --seeds 102..103 --corpus corpus");
+        assert!(first.stderr.contains("another build") && !second.stderr.contains("another build"), "{release}");
+    }
 }
 
 #[test]

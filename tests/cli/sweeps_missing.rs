@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::outputs::{assert_status, printed, with_tiny};
+use super::outputs::{RELEASES, assert_status, printed, with_tiny};
 use crate::support::{Folder, command, file};
 
 /// Checks that the text, the JSON, the JUnit file and the job summary of a command all name what is missing.
@@ -83,14 +83,19 @@ fn a_merge_that_lacks_a_shard_fails_and_names_it() {
 #[test]
 #[ignore = "slow"]
 fn shards_of_earlier_releases_merge_and_a_missing_one_is_noticed() {
-    for release in ["53c3105", "a98499a"] {
+    for release in RELEASES {
         let folder = Folder::new(&format!("stored-shards-{release}"));
         for name in ["shard-0.jsonl", "shard-1.jsonl"] {
             fs::copy(file(&format!("tests/cases/files/{release}/{name}")), folder.0.join(name)).unwrap();
         }
         let merged = assert_status(&folder, "merge shard-0.jsonl shard-1.jsonl", 0);
         assert!(merged.starts_with("4 of 4 runs: 4 passed") && merged.ends_with("\nPASS\n"), "{merged}");
-        assert_missing(&folder, "merge shard-0.jsonl", 1, "a shard with 2 of the 4 runs");
-        assert_missing(&folder, "merge shard-1.jsonl", 1, "a shard with 2 of the 4 runs");
+        // The first two releases did not store the number of a shard.
+        let missing = match release {
+            "53c3105" | "a98499a" => ["a shard with 2 of the 4 runs"; 2],
+            _ => ["shard 0/2", "shard 1/2"],
+        };
+        assert_missing(&folder, "merge shard-0.jsonl", 1, missing[1]);
+        assert_missing(&folder, "merge shard-1.jsonl", 1, missing[0]);
     }
 }

@@ -123,6 +123,12 @@ fn a_kraft_directory_of_a98499a_opens_with_its_records_offsets_and_transactions(
 
 #[test]
 #[ignore = "slow"]
+fn a_directory_with_a_manifest_of_050e878_opens_with_its_records_offsets_and_transactions() {
+    assert_opens_with_all_data("050e878-kraft", KRAFT);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_group_of_a98499a_keeps_its_offsets_when_it_converts_to_the_consumer_protocol() {
     let folder = unpack("a98499a-kraft", "conversion");
     let (serving, bootstrap) = start(&folder, &format!("{KRAFT} --brokers 2"));

@@ -78,17 +78,19 @@ fn confirmed_messages_survive_a_kill_and_a_shutdown() {
 
 #[test]
 #[ignore = "slow"]
-fn a_directory_of_format_2_opens_with_its_queues_bindings_and_messages() {
-    let folder = unpack("format-2-rabbitmq", "whole");
-    let (serving, ready) = start(&folder, "--data data");
-    let mut client = connect(&ready, 3);
-    client.publish("events", "order.placed", "order 12");
-    let orders: Vec<String> = (2..=12).map(|number| format!("order {number}")).collect();
-    for queue in ["mail", "audit"] {
-        assert_eq!(client.drain(queue), orders, "{queue}");
+fn a_directory_of_format_2_or_3_opens_with_its_queues_bindings_and_messages() {
+    for archive in ["format-2-rabbitmq", "fc0996d-rabbitmq"] {
+        let folder = unpack(archive, "whole");
+        let (serving, ready) = start(&folder, "--data data");
+        let mut client = connect(&ready, 3);
+        client.publish("events", "order.placed", "order 12");
+        let orders: Vec<String> = (2..=12).map(|number| format!("order {number}")).collect();
+        for queue in ["mail", "audit"] {
+            assert_eq!(client.drain(queue), orders, "{queue}");
+        }
+        assert_eq!(client.drain("dead"), ["order 1"]);
+        stop(serving);
     }
-    assert_eq!(client.drain("dead"), ["order 1"]);
-    stop(serving);
 }
 
 #[test]

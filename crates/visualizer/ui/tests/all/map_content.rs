@@ -111,7 +111,7 @@ fn a_producer_keeps_writing_to_a_stale_leader_that_it_can_still_reach() {
 
 #[test]
 fn traces_of_old_releases_have_leaders_clients_and_flows() {
-    for release in ["53c3105", "a98499a"] {
+    for release in ["53c3105", "a98499a", "050e878", "fc0996d"] {
         let model = trace(&format!("../../../tests/cases/files/{release}/run"));
         let has_everything = |seconds| {
             let content = content(&model, seconds);
