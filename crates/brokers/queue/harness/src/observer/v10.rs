@@ -69,6 +69,8 @@ enum Unsettled {
     /// rollback, the broker accepts another outcome.
     Enlisted(TransactionId, Name, u64),
     Write(Unconfirmed),
+    /// A request to begin a transaction, whose outcome has the id.
+    Declare,
     Commit(TransactionId, Unconfirmed),
     TransactedSend(TransactionId, u64),
 }
@@ -87,20 +89,22 @@ pub struct Connection {
     /// By delivery id, each with its link's handle.
     unsettled: BTreeMap<Key, (u32, Unsettled)>,
     transactions: BTreeMap<TransactionId, Transaction>,
+    /// The link that declared each open transaction.
+    coordinators: BTreeMap<TransactionId, Key>,
 }
 
 impl Connection {
     /// Creates the decoder, with the broker's conventions for addresses.
     pub fn new(peers: Peers, dialect: Dialect) -> Connection {
-        let (container_id, channels, names, links, unsettled, transactions) = Default::default();
-        Connection { peers, dialect, container_id, channels, names, links, unsettled, transactions }
+        let (container_id, channels, names, links, unsettled, transactions, coordinators) = Default::default();
+        Connection { peers, dialect, container_id, channels, names, links, unsettled, transactions, coordinators }
     }
 
     fn on_frame(&mut self, side: Side, frame: &Bytes, out: &mut Vec<Observation>) {
         let frame = Frame::take_transactional(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH);
         let Ok(Some((Frame { channel, payload: Payload::Amqp(performative, bytes) }, part))) = frame else { return };
         let is_coordinator = part == Some(Transactional::Coordinator);
-        let transaction = if let Some(Transactional::Enlisted(id)) = part { Some(id) } else { None };
+        let transaction = if let Some(Transactional::Enlisted(id)) = &part { Some(id.clone()) } else { None };
         let session =
             if side == Side::Program { channel } else { self.channels.get(&channel).copied().unwrap_or(channel) };
         match (side, *performative) {
@@ -112,9 +116,12 @@ impl Connection {
             (_, Performative::Transfer(transfer)) => {
                 _ = self.on_transfer((side, session), &transfer, transaction, &bytes, out)
             }
-            (_, Performative::Disposition(disposition)) => {
-                self.on_disposition((side, session), &disposition, transaction, out)
-            }
+            (_, Performative::Disposition(disposition)) => match part {
+                Some(Transactional::Declared(id)) if side == Side::Broker => {
+                    self.on_declared(session, &disposition, id)
+                }
+                _ => self.on_disposition((side, session), &disposition, transaction, out),
+            },
             // The broker may settle messages until it responds to the program's detach, end or close.
             (Side::Broker, Performative::Detach(detach)) => {
                 self.on_error(detach.error, false, out);
@@ -212,15 +219,7 @@ impl Connection {
         let (Partial { id, is_settled, transaction, payload }, address) = (partial, link.address);
         let sections = Message::decode(payload.freeze()).ok()?;
         let unsettled = match side {
-            Side::Program if link.is_coordinator => {
-                let Ok(Control::Discharge { id, fail }) = Control::from_message(&sections) else { return None };
-                let work = self.transactions.remove(&id)?;
-                if fail {
-                    self.end_transaction(&id, false);
-                    return None;
-                }
-                Unsettled::Commit(id, work.commit(out))
-            }
+            Side::Program if link.is_coordinator => self.on_control(Control::from_message(&sections).ok()?, out)?,
             Side::Program => self.send(address, &sections, transaction, out),
             Side::Broker => {
                 let (info, redelivered) = (self.dialect.info)(&sections, address.as_str());
@@ -236,9 +235,27 @@ impl Connection {
                 unconfirmed.end_without_response(out);
                 self.end_transaction(&transaction, true);
             }
-            Unsettled::TransactedSend(..) | Unsettled::Enlisted(..) => {}
+            Unsettled::Declare | Unsettled::TransactedSend(..) | Unsettled::Enlisted(..) => {}
         }
         Some(())
+    }
+
+    /// Returns `None` if the outcome of the message to the coordinator does not matter.
+    fn on_control(&mut self, control: Control, out: &mut Vec<Observation>) -> Option<Unsettled> {
+        let Control::Discharge { id, fail } = control else { return Some(Unsettled::Declare) };
+        self.coordinators.remove(&id);
+        let work = self.transactions.remove(&id)?;
+        if fail {
+            self.end_transaction(&id, false);
+            return None;
+        }
+        Some(Unsettled::Commit(id, work.commit(out)))
+    }
+
+    fn on_declared(&mut self, session: u16, disposition: &Disposition, id: TransactionId) {
+        if let Some((handle, _)) = self.unsettled.remove(&(Side::Program, session, disposition.first)) {
+            self.coordinators.insert(id, (Side::Program, session, handle));
+        }
     }
 
     /// Removes the transaction's unsettled deliveries after a commit, and takes their outcomes back after a rollback.
@@ -336,6 +353,7 @@ impl Connection {
                     self.end_transaction(&transaction, failure.is_none());
                 }
                 (Unsettled::Write(unconfirmed), _) => unconfirmed.end(failure, out),
+                (Unsettled::Declare, _) => {}
                 (Unsettled::TransactedSend(transaction, message), _) => {
                     let refused = self.transactions.get_mut(&transaction).filter(|_| failure.is_some());
                     refused.into_iter().for_each(|transaction| transaction.remove_publish(message));
@@ -355,8 +373,10 @@ impl Connection {
             out.extend((sender == Side::Broker).then_some(Observation::Unsubscribed(link.address, reason)));
         }
         // The broker rolls back the transactions of a coordinator link that ends (4.3).
-        if !self.links.values().any(|link| link.is_coordinator) {
-            std::mem::take(&mut self.transactions).keys().for_each(|id| self.end_transaction(id, false));
+        let rolled_back: Vec<_> = self.coordinators.extract_if(.., |_, link| !self.links.contains_key(link)).collect();
+        for (id, _) in rolled_back {
+            self.transactions.remove(&id);
+            self.end_transaction(&id, false);
         }
     }
 }

@@ -133,7 +133,8 @@ fn with_part(frame: &Bytes, part: &Transactional) -> Bytes {
     Frame::take(&mut BytesMut::from(&frame[..]), 1 << 16).unwrap().unwrap().encode_transactional(part)
 }
 
-/// A connection whose transaction accepts `one` and sends `two`. The coordinator's link has handle 2.
+/// A connection whose transaction accepts `one` and sends `two`. The link with handle 2 has declared it, and
+/// the one with handle 3 is another link to the coordinator.
 fn in_transaction(settles: bool) -> Connection {
     let (mut connection, enlisted) = (Connection::new(Role::Receiver, "orders"), Transactional::Enlisted(vec![7]));
     let attach = |handle| {
@@ -141,7 +142,10 @@ fn in_transaction(settles: bool) -> Connection {
         request.handle = Handle(handle);
         frame(Performative::Attach(request), Bytes::new())
     };
-    connection.send(&[attach(1), with_part(&attach(2), &Transactional::Coordinator)]);
+    connection.send(&[attach(1)]).send(&[2, 3].map(|handle| with_part(&attach(handle), &Transactional::Coordinator)));
+    connection.send(&frames_of(2, 9, false, &Control::Declare { is_global: false }.to_message()));
+    let declared = Transactional::Declared(vec![7]);
+    connection.receive(&[with_part(&disposition(9, 9, DeliveryState::Accepted(Accepted {})), &declared)]);
     connection.receive(&transfers(5, 0, false, "one")).take();
     let ([first, last], accepted) =
         (transfers(1, 0, false, "two"), outcome(0, 0, DeliveryState::Accepted(Accepted {}), settles));
@@ -186,13 +190,17 @@ fn an_unsettled_delivery_takes_another_outcome_only_after_its_transaction_has_fa
 }
 
 #[test]
-fn an_unsettled_delivery_takes_another_outcome_after_the_coordinators_link_is_detached() {
-    let mut attach = attach_request("2", Role::Receiver, None, None);
-    attach.handle = Handle(2);
-    let detach = Detach { handle: Handle(2), closed: true, error: None };
-    let frames = [Performative::Attach(attach), Performative::Detach(detach)].map(|it| frame(it, Bytes::new()));
-    let rejection = disposition(0, 0, DeliveryState::Rejected(Rejected { error: None }));
-    assert_eq!(in_transaction(false).receive(&frames).send(&[rejection]).take(), ["reject one"]);
+fn an_unsettled_delivery_takes_another_outcome_after_the_link_that_declared_its_transaction_is_detached() {
+    let rejection_after_detach = |handle| {
+        let mut attach = attach_request(&format!("{handle}"), Role::Receiver, None, None);
+        attach.handle = Handle(handle);
+        let detach = Detach { handle: Handle(handle), closed: true, error: None };
+        let frames = [Performative::Attach(attach), Performative::Detach(detach)].map(|it| frame(it, Bytes::new()));
+        let rejection = disposition(0, 0, DeliveryState::Rejected(Rejected { error: None }));
+        in_transaction(false).receive(&frames).send(&[rejection]).take().join(", ")
+    };
+    assert_eq!(rejection_after_detach(2), "reject one");
+    assert_eq!(rejection_after_detach(3), "");
 }
 
 #[test]
