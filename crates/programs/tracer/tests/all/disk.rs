@@ -230,6 +230,15 @@ fn a_failed_folder_refuses_changes_and_its_neighbour_does_not() {
 }
 
 #[test]
+fn growth_beyond_the_real_disk_ends_the_run_and_gives_the_program_no_error() {
+    let (machine, guard) = (Machine::new(), exclusive());
+    let options = options(&["sh", "-c", "fallocate -l 1M f && fallocate -l 1E f"], machine.dir.path());
+    let mut run = Run::of(Program::start_in(&options, &machine.overlay).unwrap(), tempfile::tempdir().unwrap(), guard);
+    let error = run.until(1).unwrap_err().to_string();
+    assert!(error.contains("this machine has less than 1099511627792 MiB free"), "{error}");
+}
+
+#[test]
 fn a_full_disk_refuses_only_the_pages_of_a_sparse_file_that_were_never_written() {
     let write = "w() { printf x | dd of=f bs=1 seek=$1 status=none conv=notrunc 2>/dev/null && echo $1; }";
     let mut machine = Machine::new();

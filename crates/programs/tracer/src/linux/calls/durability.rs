@@ -91,17 +91,18 @@ impl LiveProgram {
         });
     }
 
-    /// Returns the error with which the device refuses a change. `path` looks up the file's canonical path.
-    pub(super) fn check_device(&self, needs_space: bool, path: impl Fn() -> Option<PathBuf>) -> io::Result<()> {
+    /// Returns the error with which the device refuses a change. `new_bytes` is `None` if the change needs no space, and
+    /// zero for a new name. `path` looks up the file's canonical path.
+    pub(super) fn check_device(&self, new_bytes: Option<u64>, path: impl Fn() -> Option<PathBuf>) -> io::Result<()> {
         let device = self.disk().device.clone();
         let relative = || Some(path()?.strip_prefix(&self.overlay.tree().dir).ok()?.to_owned());
         if device.has_failed() || device.has_failed_at(&relative) {
             return errno(libc::EIO);
         }
-        match needs_space {
-            true if device.is_full() => errno(libc::ENOSPC),
-            true => self.overlay.tree().check_real_space(),
-            false => Ok(()),
+        match new_bytes {
+            Some(_) if device.is_full() => errno(libc::ENOSPC),
+            Some(bytes) => self.overlay.tree().check_real_space(bytes),
+            None => Ok(()),
         }
     }
 
@@ -120,7 +121,7 @@ impl LiveProgram {
             false => *self.thread(call.thread).attempt.deadline.get_or_insert_with(end),
         };
         if deadline <= now {
-            return self.check_device(false, || self.changed_path(call)).map(|()| None);
+            return self.check_device(None, || self.changed_path(call)).map(|()| None);
         }
         Ok(Some(Response::Wait(Wait { is_uninterruptible: true, ..Wait::until(Some(deadline)) })))
     }
@@ -147,7 +148,7 @@ impl LiveProgram {
             self.disk().on_modified(file.number);
             return Ok(Response::Execute);
         }
-        self.check_device(end > status.len(), || self.changed_path(call))?;
+        self.check_device((end > status.len()).then_some(count), || self.changed_path(call))?;
         // O_SYNC includes this bit.
         let is_synchronous = flags & libc::O_DSYNC != 0;
         if is_synchronous && let Some(wait) = self.wait_for_sync(call, count)? {
@@ -175,7 +176,8 @@ impl LiveProgram {
         }
         if !file.is_in_memory {
             let grows = call.arguments[2].saturating_add(call.arguments[3]) > before;
-            self.check_device(mode.is_some_and(|mode| mode != PUNCH_HOLE && grows), || self.changed_path(call))?;
+            let needs_space = mode.is_some_and(|mode| mode != PUNCH_HOLE && grows);
+            self.check_device(needs_space.then_some(call.arguments[3]), || self.changed_path(call))?;
         }
         checked(self.inject(call.thread, call.name.expect("the call is known"), &call.arguments)?)?;
         let (after, mut disk) = (path.metadata()?.len(), self.disk());

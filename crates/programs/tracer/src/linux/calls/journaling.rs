@@ -39,7 +39,7 @@ impl LiveProgram {
     pub(super) fn check_device_for(&self, call: Call, entries: &[(&Passed, Entry)]) -> io::Result<()> {
         let Some((passed, entry)) = entries.last().filter(|(_, entry)| self.is_on_disk(entry)) else { return Ok(()) };
         let may_create = call.is(creat) || call.is_open() && call.int(passed.operand.index + 1) & libc::O_CREAT != 0;
-        let check = |needs_space| self.check_device(needs_space, || Some(entry.path.clone()));
+        let check = |needs_space: bool| self.check_device(needs_space.then_some(0), || Some(entry.path.clone()));
         match (passed.operand.effect, entry.kind) {
             (Effect::Watch, _) => Ok(()),
             _ if entries.len() == 2 => check(false),

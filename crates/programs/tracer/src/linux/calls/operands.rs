@@ -1,7 +1,6 @@
 //! Describes the paths that a system call takes, and its effect on each.
 
 use super::Call;
-use crate::linux::arch::Sysno::{execveat, faccessat2, fchownat, linkat, newfstatat, readlinkat, statx, utimensat};
 use crate::linux::overlay::LastLink::{self, Follow, Inspect, Keep};
 
 /// The effect of a call on the file that a path names.
@@ -30,6 +29,8 @@ pub struct Operand {
     pub directory: i32,
     pub last_link: LastLink,
     pub effect: Effect,
+    /// Whether an empty path stands for the descriptor. Otherwise it names no file.
+    pub may_be_empty: bool,
 }
 
 /// The paths of a call. Empty for a call without any.
@@ -40,7 +41,7 @@ pub fn operands(call: Call) -> Vec<Operand> {
 impl Call {
     /// The path in the argument with this index, which starts at the current directory.
     pub(super) fn path(self, index: usize, (last_link, effect): (LastLink, Effect)) -> Operand {
-        Operand { index, directory: libc::AT_FDCWD, last_link, effect }
+        Operand { index, directory: libc::AT_FDCWD, last_link, effect, may_be_empty: false }
     }
 
     /// Like [`Call::path`], but the path starts at the descriptor in the argument before it.
@@ -48,21 +49,10 @@ impl Call {
         Operand { directory: self.int(index - 1), ..self.path(index, usage) }
     }
 
-    /// Reads the `AT_` flags in the argument with this index.
-    pub(super) fn last_link(self, index: usize) -> LastLink {
-        if self.has_flag(index, libc::AT_SYMLINK_NOFOLLOW) { Inspect } else { Follow }
-    }
-
-    /// Whether an empty path stands for the operand's descriptor. Otherwise it names no file.
-    pub(super) fn accepts_empty_path(self, operand: Operand) -> bool {
-        let flags = match self.name {
-            Some(readlinkat) => return true,
-            Some(statx) => 2,
-            Some(newfstatat | faccessat2 | utimensat) => 3,
-            Some(fchownat | linkat | execveat) => 4,
-            _ => return false,
-        };
-        operand.index == 1 && self.has_flag(flags, libc::AT_EMPTY_PATH)
+    /// Like [`Call::path_at`] for the second argument, with the `AT_` flags in the argument with this index.
+    pub(super) fn path_with_flags(self, flags: usize, effect: Effect) -> Operand {
+        let last_link = if self.has_flag(flags, libc::AT_SYMLINK_NOFOLLOW) { Inspect } else { Follow };
+        Operand { may_be_empty: self.has_flag(flags, libc::AT_EMPTY_PATH), ..self.path_at(1, (last_link, effect)) }
     }
 
     /// Reads the mode of `access` in the argument with this index.
@@ -72,7 +62,7 @@ impl Call {
 
     pub(super) fn paths_of_linkat(self) -> Vec<Operand> {
         let last_link = if self.has_flag(4, libc::AT_SYMLINK_FOLLOW) { Follow } else { Inspect };
-        vec![self.path_at(1, (last_link, Effect::Change)), self.path_at(3, (Keep, Effect::Create))]
+        vec![Operand { last_link, ..self.path_with_flags(4, Effect::Change) }, self.path_at(3, (Keep, Effect::Create))]
     }
 
     pub(super) fn paths_of_renameat2(self) -> Vec<Operand> {

@@ -77,7 +77,7 @@ impl LiveProgram {
         let path = match call.arguments[operand.index] {
             0 => PathBuf::new(),
             address => match call.tracee.read_path(address)? {
-                path if path.as_os_str().is_empty() && !call.accepts_empty_path(operand) => return errno(libc::ENOENT),
+                path if path.as_os_str().is_empty() && !operand.may_be_empty => return errno(libc::ENOENT),
                 path => path,
             },
         };

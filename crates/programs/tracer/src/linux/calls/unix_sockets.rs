@@ -18,7 +18,7 @@ use rustix::io::Errno;
 use rustix::net::{self, AddressFamily, SendFlags, SocketAddrUnix, SocketFlags, SocketType};
 
 use super::durability::descriptor_path;
-use super::operands::{Effect, Operand};
+use super::operands::Effect;
 use super::paths::{Passed, or_failure};
 use super::transfer::{Buffers, may_wait};
 use super::{Call, Response, SUCCESS};
@@ -166,7 +166,7 @@ impl LiveProgram {
     }
 
     fn locate_socket(&self, call: Call, name: &[u8], last_link: LastLink) -> io::Result<Passed> {
-        let operand = Operand { index: 1, directory: libc::AT_FDCWD, last_link, effect: Effect::Create };
+        let operand = call.path(1, (last_link, Effect::Create));
         let base = self.overlay.tree().canonical(&call.tracee.path_of(libc::AT_FDCWD)?);
         Ok(Passed { operand, path: OsStr::from_bytes(name).into(), base })
     }

@@ -16,6 +16,7 @@ mod permissions;
 mod power;
 mod resolve;
 mod saved;
+mod space;
 mod tree;
 
 use std::cell::{RefCell, RefMut};

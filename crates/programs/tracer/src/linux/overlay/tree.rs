@@ -68,9 +68,6 @@ pub(super) struct Mirror {
     pub(super) removed: BTreeSet<OsString>,
 }
 
-/// The free space that the storage folder needs before a file may grow.
-const MIN_FREE_MIB: u64 = 16;
-
 type Filter = Box<dyn Fn(&Path, bool) -> bool>;
 
 pub struct Tree {
@@ -257,19 +254,9 @@ impl Tree {
         rebase(path, "/", storage).expect("a canonical path is absolute")
     }
 
-    /// Fails if the real disk is almost full, since a program would take its `ENOSPC` for a fault of the scenario.
-    /// The error has no number, and so ends the run.
-    pub fn check_real_space(&self) -> io::Result<()> {
-        let Some(storage) = &self.storage else { return Ok(()) };
-        match rustix::fs::statvfs(storage) {
-            // A file system without a size, such as ramfs, reports no blocks.
-            Ok(disk) if disk.f_blocks > 0 && disk.f_bavail.saturating_mul(disk.f_frsize) < MIN_FREE_MIB << 20 => {
-                Err(io::Error::other(format!(
-                    "this machine has less than {MIN_FREE_MIB} MiB free for the program's files; free some space, or set TMPDIR to another folder"
-                )))
-            }
-            _ => Ok(()),
-        }
+    /// Fails unless the real disk has room for this many more bytes.
+    pub fn check_real_space(&self, bytes: u64) -> io::Result<()> {
+        self.storage.as_ref().map_or(Ok(()), |storage| super::space::check(storage, bytes))
     }
 
     /// Whether a text contains a path in the storage folder.
