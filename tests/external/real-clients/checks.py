@@ -7,7 +7,7 @@ import sys
 import time
 import traceback
 
-passed = failed = skipped = 0
+passed = failed = 0
 
 
 def check(what, body):
@@ -24,13 +24,6 @@ def check(what, body):
     said = f" ({found})" if isinstance(found, str) else ""
     print(f"ok: {what}{said} [{time.monotonic() - began:.1f} s]", flush=True)
     return found
-
-
-def skip(what, reason):
-    """Reports a skipped check and the reason."""
-    global skipped
-    skipped += 1
-    print(f"skipped: {what}: {reason}", flush=True)
 
 
 def equal(found, wanted, what="value"):
@@ -53,5 +46,5 @@ def until(what, condition, seconds=60):
 
 def finish():
     """Exits the script, with status 1 if a check failed."""
-    print(f"{passed} passed, {failed} failed, {skipped} skipped", flush=True)
+    print(f"{passed} passed, {failed} failed", flush=True)
     sys.exit(1 if failed else 0)

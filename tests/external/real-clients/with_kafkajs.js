@@ -4,7 +4,7 @@ const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = require("kafk
 
 const brokers = process.argv[2].split(",");
 const kafka = new Kafka({ clientId: "judge", brokers, logLevel: logLevel.NOTHING, retry: { retries: 8 } });
-const counts = { passed: 0, failed: 0, skipped: 0 };
+const counts = { passed: 0, failed: 0 };
 
 async function check(what, body) {
   const began = Date.now();
@@ -127,7 +127,7 @@ async function main() {
     thereAndBack("js-idempotent", { idempotent: true, maxInFlightRequests: 1 }));
   await check("a group of two reads all, and one takes over when the other leaves", takeover);
   await check("topics, settings, partitions, offsets and groups are administered", administer);
-  console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+  console.log(`${counts.passed} passed, ${counts.failed} failed`);
   process.exit(counts.failed ? 1 : 0);
 }
 

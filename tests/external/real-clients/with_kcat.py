@@ -1,11 +1,10 @@
 """Tests kcat (librdkafka 2.0.2 in Debian 12): metadata, produce and consume from the shell."""
 
 import json
-import shutil
 import subprocess
 import sys
 
-from checks import check, equal, finish, skip
+from checks import check, equal, finish
 
 bootstrap = sys.argv[1]
 
@@ -43,9 +42,6 @@ def group():
     equal(sorted(map(int, read.split())), list(range(50)), "what the group read")
 
 
-if not shutil.which("kcat"):
-    skip("all of kcat", "kcat is not installed")
-    finish()
 check("kcat -L names three brokers at their addresses", metadata)
 for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
     check(f"kcat writes and reads 200 records, codec {codec}, into a topic that is created by that", lambda: there_and_back(codec))
