@@ -89,5 +89,8 @@ pub async fn client_callbacks() {
     sleep_ms(3000).await;
     let mut seen = callbacks.0.lock().unwrap().clone();
     seen.sort();
+    // The backoff between connection attempts has a jitter, so librdkafka makes three or four, depending on the seed.
+    let failures = seen.extract_if(.., |callback| callback.ends_with("BrokerTransportFailure")).count();
     observe(format!("{seen:?}"));
+    observe(format!("~{failures} transport failures"));
 }
