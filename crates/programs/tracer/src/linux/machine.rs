@@ -58,6 +58,9 @@ pub fn replacement(path: &str, identity: &Identity) -> Option<Replacement> {
             "cpu  1 0 1 1 0 0 0 0 0 0\n{}",
             for_each_processor(|index| format!("cpu{index} 1 0 1 1 0 0 0 0 0 0\n"))
         ),
+        // Without a table of mounts `df` prints a warning, which RabbitMQ's disk monitor cannot parse.
+        "/proc/mounts" | "/proc/self/mounts" => "/dev/root / ext4 rw,noatime 0 0\n".to_owned(),
+        "/proc/self/mountinfo" => "1 0 240:0 / / rw,noatime - ext4 /dev/root rw\n".to_owned(),
         "/proc/loadavg" => "0.00 0.00 0.00 1/1 1\n".to_owned(),
         "/proc/self/stat" => format!("1 (program) R{}\n", " 1".repeat(49)),
         "/proc/self/statm" => "1 1 1 1 0 1 0\n".to_owned(),
@@ -82,8 +85,6 @@ fn in_container(path: &str) -> Option<Replacement> {
         "/proc/self/status" => return Some(Replacement::Status),
         "/proc/self/maps" => return Some(Replacement::Mappings),
         "/proc/sys/kernel/cap_last_cap" => &format!("{LAST_CAPABILITY}\n"),
-        "/proc/mounts" | "/proc/self/mounts" => "/dev/root / ext4 rw,noatime 0 0\n",
-        "/proc/self/mountinfo" => "1 0 240:0 / / rw,noatime - ext4 /dev/root rw\n",
         "/proc/self/cgroup" => "0::/\n",
         "/sys/fs/cgroup/memory.max" => "max\n",
         "/sys/fs/cgroup/cpu.max" => "max 100000\n",

@@ -154,7 +154,13 @@ fn paths_that_are_derived_from_the_working_directory_lead_to_copies_of_its_neigh
 }
 
 #[test]
+fn df_shows_the_simulated_free_space_without_a_warning() {
+    let printed = run(&["sh", "-c", "df -kP . 2>&1 | tr -s ' ' | cut -d ' ' -f 4"], |_| {}).printed;
+    assert_eq!(printed, format!("Available\n{}\n", 80 << 20));
+}
+
+#[test]
 fn a_link_into_proc_leads_to_the_simulated_machine() {
-    let script = "for name in uptime 1/root/etc self/mounts loadavg; do ln -sfn /proc/$name link; [ -e link ] && cat link; echo $?; done";
+    let script = "for name in uptime 1/root/etc self/environ loadavg; do ln -sfn /proc/$name link; [ -e link ] && cat link; echo $?; done";
     assert_eq!(run(&["sh", "-c", script], |_| {}).printed, "1\n1\n1\n0.00 0.00 0.00 1/1 1\n0\n");
 }
