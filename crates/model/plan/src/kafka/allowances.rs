@@ -111,9 +111,10 @@ declare_allowances! {
         releases: Releases::All,
     }
     "duplicate/forgotten" {
-        meaning: "A restarted leader knows only each producer's last batch, and a recreated topic none, so a \
-            retry of an earlier one is written twice.",
-        scope: "a record whose first copy is older than the restart or the new producer epoch",
+        meaning: "A leader writes a retry again because it does not know the batch. A restarted leader knows only \
+            each producer's last batch, a recreated topic knows none, and a replica knows none that expired \
+            before it could copy them.",
+        scope: "a record whose first copy is older than the restart, the new producer epoch or the replica's log",
         lasts: "one retry",
         releases: Releases::All,
     }

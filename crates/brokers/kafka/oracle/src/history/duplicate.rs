@@ -3,7 +3,8 @@
 //! The signature says whether the copies were polled or found by the final read. It has the prefix `forgotten` if the
 //! leader restarted after it stored the first copy. Kafka's brokers then remember only each producer's last batch and
 //! reject the retry of an earlier one, and the producer resends it under its next epoch (KIP-360). A recreated topic
-//! that takes a later batch before the retry of an earlier one has the same effect.
+//! that takes a later batch before the retry of an earlier one has the same effect. So has a leader that, as a follower,
+//! began its log behind the first copy: Kafka's `truncateFullyAndStartAt` discards the state of all producers.
 //!
 //! The prefix is `late-attempt` if the leader stored the first copy after the producer had begun its next epoch. A leader
 //! learns of that epoch only from its first batch, and takes a delayed request of the old one until then.
@@ -41,6 +42,10 @@ pub(crate) struct Duplicate {
     former_epochs: Set<(i64, i16)>,
     /// The base offsets of the batches that were stored in such an epoch.
     late_batches: Set<(Partition, i64)>,
+    /// By broker and partition: the offset at which the replica began again, because its leader's log started beyond its end.
+    full_truncations: Table<(Name, Partition), i64>,
+    /// The same for the leader of each leader epoch.
+    full_truncations_of_leaders: Table<(Partition, i32), i64>,
 }
 
 impl Duplicate {
@@ -54,6 +59,22 @@ impl Duplicate {
                 if self.former_epochs.contains(&(producer_id, producer_epoch)) =>
             {
                 self.late_batches.insert((partition, base_offset));
+            }
+            _ => {}
+        }
+    }
+
+    fn note_full_truncation(&mut self, event: &Event) {
+        match event.kind {
+            EventKind::Truncated { partition, to, from } if to > from => {
+                self.full_truncations.insert((event.node, partition), to);
+            }
+            EventKind::ReplicaStopped { partition, deleted: true } => {
+                self.full_truncations.remove(&(event.node, partition));
+            }
+            EventKind::BecameLeader { partition, leader_epoch, .. } => {
+                let start = self.full_truncations.get(&(event.node, partition)).copied();
+                self.full_truncations_of_leaders.insert((partition, leader_epoch), start.unwrap_or(0));
             }
             _ => {}
         }
@@ -92,8 +113,13 @@ impl Duplicate {
         let producer_key = key_at(second);
         let is_recreated = world.partition(partition).is_some_and(|fold| fold.recreated.is_some());
         let opened_at = producer_key.and_then(|epoch| self.log_end_at_leader_start.get(&epoch));
+        let leader_epoch = world.batch_at(partition, second).map(|batch| (partition, batch.epoch));
+        let leader_start = leader_epoch.and_then(|epoch| self.full_truncations_of_leaders.get(&epoch));
         if opened_at.is_some_and(|end| first < *end) {
             let suffix = "; its leader had restarted in between, and knew only the last batch of each producer";
+            (format!("forgotten/{source}"), suffix)
+        } else if leader_start.is_some_and(|start| first < *start) {
+            let suffix = "; its leader had begun to replicate after retention had removed the first copy";
             (format!("forgotten/{source}"), suffix)
         } else if is_recreated && key_at(first).zip(producer_key).is_some_and(|(first, second)| first != second) {
             let suffix =
@@ -120,6 +146,7 @@ impl Oracle for Duplicate {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         self.note_epoch(ctx);
         self.note_late_attempt(ctx.event);
+        self.note_full_truncation(ctx.event);
         let EventKind::RecordPolled { partition, producer, .. } = &ctx.event.kind else { return };
         if !ctx.records.guarantees(*producer).unique {
             return;
@@ -195,6 +222,18 @@ mod tests {
     fn record_at_two_offsets_is_reported_from_polls_and_the_final_read() {
         new_run().sent(0).polled(0, 0).polled(4, 0).assert_violations(&["polled"]);
         new_run().sent(0).read(&[(0, 0), (4, 0)]).assert_violations(&["stored"]);
+    }
+
+    #[test]
+    fn duplicate_on_a_leader_whose_log_began_after_the_first_copy_has_the_forgotten_signature() {
+        let retried = |first: i64| {
+            let mut run = new_run();
+            run.sent(0).produce_as(1, 2, 9, 0, 0).truncate(2, 2).log_start(2, 2).elect(2, &[2]);
+            run.produce_as(2, 1, 9, 0, 2).produce_as(2, 1, 9, 0, 3).polled(first, 0).polled(3, 0);
+            run
+        };
+        retried(1).assert_violations(&["forgotten/polled"]);
+        retried(2).assert_violations(&["polled"]);
     }
 
     #[test]

@@ -146,6 +146,10 @@ impl QuorumClient {
         for (number, (command, _)) in self.pending.clone() {
             self.transmit(ctx, Some(number), command);
         }
+        if self.is_closed {
+            // A queue forgets the channel's sequence numbers at `ChannelDown`, and would store a repeated message again.
+            self.pending.retain(|_, (command, _)| matches!(command, Command::ChannelDown { .. }));
+        }
     }
 
     fn waits_for_old_leader(&self) -> bool {

@@ -209,7 +209,9 @@ impl Replica {
         match change {
             Change::Truncated(to) => {
                 self.high_watermark = self.high_watermark.min(to);
-                vec![EventKind::Truncated { partition, to, from: std::mem::replace(end, to) }]
+                let from = std::mem::replace(end, to);
+                let start_moved = (to > from).then_some(EventKind::LogStartMoved { partition, to });
+                [EventKind::Truncated { partition, to, from }].into_iter().chain(start_moved).collect()
             }
             Change::Cleaned { upto, kept, removed } => vec![EventKind::LogCleaned { partition, upto, kept, removed }],
             Change::StartMoved(to) => vec![EventKind::LogStartMoved { partition, to }],
