@@ -70,7 +70,7 @@ impl Duplicate {
                 self.full_truncations.insert((event.node, partition), to);
             }
             EventKind::ReplicaStopped { partition, deleted: true } => {
-                self.full_truncations.remove(&(event.node, partition));
+                self.full_truncations.swap_remove(&(event.node, partition));
             }
             EventKind::BecameLeader { partition, leader_epoch, .. } => {
                 let start = self.full_truncations.get(&(event.node, partition)).copied();

@@ -8,6 +8,7 @@
 //!   violation;
 //! - later copies of a duplicate;
 //! - records in flight when their topic was deleted, since brokers drop its producer state;
+//! - records that a recreated topic skipped, because it takes any sequence number from a producer that is new to it;
 //! - records in flight when the producer's process stopped, which may arrive after those of the next process;
 //! - a record on which the producer gave up, and whose request arrives late, unless the same producer id fences it;
 //! - records that the service itself resent.
@@ -36,9 +37,15 @@ impl Oracle for OutOfOrder {
             // The highest sequence number and its offset, by producer and key.
             let mut last: Table<(Name, u32), (u64, i64)> = Table::default();
             let mut stored: Table<(Name, u64), ()> = Table::default();
+            let mut skipped_before: Table<Name, Option<EventId>> = Table::default();
             for ReadRecord { offset, producer, sequence, guarantees, record } in read.records() {
                 let Some(record) = record.filter(|_| guarantees.ordered) else { continue };
-                if recreated > Some(record.sent) {
+                // A broker that has not learnt of the deletion may still hold the producer's earlier requests.
+                let skipped_before = *skipped_before.entry(*producer).or_insert_with(|| {
+                    let first = recreated.and_then(|_| ctx.world.batch_at(read.partition, *offset));
+                    first.filter(|batch| batch.sequence > 0).map(|_| record.sent)
+                });
+                if recreated.max(skipped_before) > Some(record.sent) {
                     continue;
                 }
                 if read.stats.is_ascending {
@@ -105,6 +112,18 @@ mod tests {
         run.sent_with_key(0, 7).sent_with_key(1, 7).recreate();
         run.sent_with_key(2, 7).sent_with_key(3, 7).read(&[(0, 1), (1, 0), (2, 2), (3, 3)]).assert_passes();
         run.read(&[(0, 1), (1, 0), (2, 3), (3, 2)]).assert_violations(&["stored"]);
+    }
+
+    #[test]
+    fn records_that_a_recreated_topic_skipped_may_follow_later_ones() {
+        let with_first_sequence = |sequence| {
+            let mut run = new_run();
+            run.recreate().sent_with_key(0, 7).sent_with_key(1, 7).produce_as(1, 1, 9, 0, sequence);
+            run.read(&[(0, 1), (1, 0)]);
+            run
+        };
+        with_first_sequence(1).assert_passes();
+        with_first_sequence(0).assert_violations(&["stored"]);
     }
 
     #[test]

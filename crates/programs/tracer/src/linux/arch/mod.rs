@@ -5,7 +5,7 @@ mod aarch64;
 #[cfg(target_arch = "x86_64")]
 mod x86_64;
 
-/// The names of the calls on every processor. Those of x86-64 include all that arm64 has; [`call_number`] gives the local number.
+/// The names of the calls on every processor. Those of x86-64 include all that arm64 has; `call_number` gives the local number.
 pub use syscalls::x86_64::Sysno;
 
 #[cfg(target_arch = "aarch64")]
