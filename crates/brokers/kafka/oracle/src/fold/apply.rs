@@ -386,7 +386,8 @@ fn change_replica(replica: &mut Replica, event: EventId, kind: &EventKind) {
             let from = replica.log.end;
             replica.losses.push(Loss { event, to: *to, from, cause: LossCause::Truncation });
             replica.log.truncate(*to);
-            replica.hw = replica.hw.min(*to);
+            // A log that begins again beyond its end has its high watermark there (Kafka's `truncateFullyAndStartAt`).
+            replica.hw = if *to > from { *to } else { replica.hw.min(*to) };
             replica.hw_may_fall = true;
             replica.max_log_end = *to;
         }

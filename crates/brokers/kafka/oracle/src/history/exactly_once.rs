@@ -72,7 +72,7 @@ fn count_outputs(ctx: &FinalContext, group: Name, spec: &ClientSpec) -> Option<T
         }
         for (offset, producer, sequence) in &read.records {
             let is_committed = !matches!(
-                ctx.world.transaction_status(read.partition, *offset),
+                ctx.world.eventual_transaction_status(read.partition, *offset),
                 Some(TransactionStatus::Aborted | TransactionStatus::Open)
             );
             if is_committed

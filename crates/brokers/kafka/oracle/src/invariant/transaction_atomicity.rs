@@ -9,7 +9,8 @@
 //! Kafka still has `torn/late-end-txn` with transactions version 1, and up to 4.1 `marker/undecided/repeated`: a marker
 //! that arrives after its retry ends the producer's next transaction (KAFKA-19446).
 //! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log; a
-//! marker that is still on its way when the run ends, since EndTxn is answered before the markers are written.
+//! marker that is still on its way when the run ends, since EndTxn is answered before the markers are written; a
+//! marker that `late-update-metadata` keeps from its partition, which `liveness` reports.
 //! Not checked: the records of a program that has several transactions open at once, or that got no result.
 
 use judge::{Findings, Traffic, ViolationDraft};
@@ -115,7 +116,7 @@ impl Oracle for TransactionAtomicity {
             let may_be_open = ctx.end.now.saturating_sub(transaction.at) < MARKER_DELAY;
             let mut mismatched = (transaction.records.0..transaction.records.1).filter_map(|sequence| {
                 let (partition, offset) = *stored.get(&(transaction.producer, sequence))?;
-                let status = ctx.world.transaction_status(partition, offset)?;
+                let status = ctx.world.eventual_transaction_status(partition, offset)?;
                 let is_pending = may_be_open && status == TransactionStatus::Open;
                 (status != expected_status && !is_pending).then_some((sequence, partition, offset))
             });

@@ -1,10 +1,10 @@
 //! The causes that send requests to the wrong broker or address: `late-update-metadata` and `old-address`.
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, Phase, broker_id};
+use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, Phase, TransactionState, broker_id};
 
 use super::Violation;
-use crate::fold::{PartitionFold, World};
+use crate::fold::{PartitionFold, TransactionStatus, World};
 
 /// The time after healing in which a client may still try a former address, in nanoseconds.
 const ADDRESS_REFRESH: u64 = 15_000_000_000;
@@ -76,6 +76,33 @@ impl World {
         cache.connection = cache.connection.max(connection);
         self.causes.routing.caches.insert(event.node, cache);
     }
+
+    /// A broker that cannot find the partition's leader, because it has applied a late UpdateMetadata request.
+    fn broker_with_late_metadata(&self, fold: &PartitionFold) -> Option<Name> {
+        let decided = fold.decided?;
+        let (broker, _) = self.causes.routing.caches.iter().find(|(_, cache)| {
+            cache.stale_partitions.contains(&(fold.partition, decided.epoch))
+                || cache.stale_brokers.contains(&decided.leader)
+        })?;
+        Some(*broker)
+    }
+
+    /// Like [`World::transaction_status`], but a prepared transaction has its decided outcome if late metadata can keep its
+    /// marker from the leader. No record is lost then, and `liveness` reports the transaction that does not complete.
+    pub fn eventual_transaction_status(&self, partition: Partition, offset: i64) -> Option<TransactionStatus> {
+        let status = self.transaction_status(partition, offset)?;
+        let misrouted = || {
+            self.broker_with_late_metadata(self.partition(partition).filter(|_| status == TransactionStatus::Open)?)?;
+            let transaction = self.transactions.get(self.batch_at(partition, offset)?.producer_id)?;
+            match transaction.state {
+                _ if !transaction.partitions.contains(&partition) => None,
+                TransactionState::PrepareCommit => Some(TransactionStatus::Committed),
+                TransactionState::PrepareAbort => Some(TransactionStatus::Aborted),
+                _ => None,
+            }
+        };
+        misrouted().or(Some(status))
+    }
 }
 
 impl PartitionFold {
@@ -89,11 +116,7 @@ impl PartitionFold {
 impl Violation<'_> {
     pub(super) fn by_late_metadata(&self) -> Option<String> {
         self.needed_partitions().find_map(|fold| {
-            let (partition, decided) = (fold.partition, fold.decided?);
-            let (broker, _) = self.world.causes.routing.caches.iter().find(|(_, cache)| {
-                cache.stale_partitions.contains(&(partition, decided.epoch))
-                    || cache.stale_brokers.contains(&decided.leader)
-            })?;
+            let (partition, broker) = (fold.partition, self.world.broker_with_late_metadata(fold)?);
             Some(format!("{broker} has applied an UpdateMetadata request that is older than the leader of {partition}"))
         })
     }
