@@ -174,8 +174,12 @@ impl Replicas {
             let (log_start, clean) = (replica.log.start.min(end), self.is_clean_start);
             own.push(EventKind::LogLoaded { partition, log_start, log_end: end, high_watermark: 0, clean });
         }
-        let is_in_epoch =
-            |it: &Change| matches!(it, Change::Appended(it) if it.header.partition_leader_epoch >= role.epoch());
+        let is_in_epoch = |change: &Change| match change {
+            Change::Appended(batch) => batch.header.partition_leader_epoch >= role.epoch(),
+            // A new log is empty until its replica follows a leader.
+            Change::Truncated(_) => is_new && !role.is_leader(),
+            _ => false,
+        };
         let later = changes.split_off(changes.iter().position(is_in_epoch).unwrap_or(changes.len()));
         changes.into_iter().for_each(|change| own.extend(replica.events_of(partition, change, &mut end)));
         own.push(match role {
