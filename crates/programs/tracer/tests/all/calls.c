@@ -471,6 +471,15 @@ static void timed_spin(void) {
     SHOW(nanoseconds());
 }
 
+/* A JVM's stubs restore the flags in this way. The loop lasts until the watchdog has interrupted it. */
+static void restored_flags(void) {
+    pthread_create(&(pthread_t){0}, 0, finish_later, 0);
+#ifdef __x86_64__
+    for (long i = 0; i < 100000000; i++) __asm__ volatile("sub $128, %%rsp; push $0x202; popf; add $128, %%rsp" ::: "cc");
+#endif
+    SHOW(1);
+}
+
 static void real_sockets(void) {
     struct sockaddr_un stream = {AF_UNIX, "stream"}, datagram = {AF_UNIX, "datagram"};
     SHOW(connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&stream, sizeof stream));
@@ -538,7 +547,7 @@ int main(int count, char **arguments) {
     CASE(child) CASE(first_thread_exits) CASE(crash) CASE(interruptions) CASE(timer_descriptor) CASE(signal_timers)
     CASE(signal_descriptor) CASE(shared_memory) CASE(groups) CASE(locks) CASE(unix_sockets) CASE(loopback) CASE(interfaces)
     CASE(proc_files) CASE(limits) CASE(thread_ids) CASE(spin_on_flag) CASE(calibration) CASE(shared_semaphore)
-    CASE(change_times) CASE(removed_file) CASE(timed_spin) CASE(real_sockets) CASE(user) CASE(processor_random) CASE(tcp_timeouts)
+    CASE(change_times) CASE(removed_file) CASE(timed_spin) CASE(restored_flags) CASE(real_sockets) CASE(user) CASE(processor_random) CASE(tcp_timeouts)
     CASE(wait_all)
     return 9;
 }

@@ -61,6 +61,12 @@ fn a_loop_without_a_call_takes_the_same_time_wherever_the_watchdog_interrupts_it
 }
 
 #[test]
+fn an_interrupted_loop_that_restores_the_flags_gets_no_sigtrap() {
+    let printed = trace(executable, "restored_flags", 1, Program::start_in).finish();
+    assert!(printed.ends_with("1 = 1\n"), "{printed}");
+}
+
+#[test]
 fn a_removed_file_keeps_its_status_when_the_journal_commits() {
     let printed = trace(executable, "removed_file", 1, Program::start_in).finish();
     assert!(printed.ends_with("st_nlink == 0 = 1\n"), "{printed}");

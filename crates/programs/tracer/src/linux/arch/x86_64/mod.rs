@@ -50,9 +50,9 @@ pub fn call_number(name: Sysno) -> Option<u64> {
 }
 
 /// Whether the instruction that begins with these bytes would show the program the processor's flag for stepping, as `syscall`
-/// and `pushf` do.
+/// and `pushf` do. After a step over `popf` or `iret`, the kernel takes that flag for the program's own, and leaves it set.
 pub fn shows_stepping(code: [u8; 2]) -> bool {
-    matches!(code, [0x0f, 0x05] | [0x9c, _])
+    matches!(code, [0x0f, 0x05] | [0x9c | 0x9d | 0xcf, _] | [0x48 | 0x66, 0x9c | 0x9d | 0xcf])
 }
 
 /// Encodes a `struct epoll_event`, which is packed on this processor.
