@@ -4,7 +4,7 @@
 //! leader restarted after it stored the first copy. Kafka's brokers then remember only each producer's last batch and
 //! reject the retry of an earlier one, and the producer resends it under its next epoch (KIP-360). A recreated topic
 //! that takes a later batch before the retry of an earlier one has the same effect. So has a leader that, as a follower,
-//! began its log behind the first copy: Kafka's `truncateFullyAndStartAt` discards the state of all producers.
+//! began its log after the first copy: Kafka's `truncateFullyAndStartAt` discards the state of all producers.
 //!
 //! The prefix is `late-attempt` if the leader stored the first copy after the producer had begun its next epoch. A leader
 //! learns of that epoch only from its first batch, and takes a delayed request of the old one until then.
