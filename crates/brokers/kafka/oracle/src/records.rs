@@ -156,6 +156,14 @@ pub(crate) struct Committed {
     pub final_offset: i64,
 }
 
+/// A transactional commit that has no `OffsetCommitted` yet.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StagedCommit {
+    pub producer_id: i64,
+    /// Whether a coordinator has loaded its groups since the commit.
+    pub is_loaded: bool,
+}
+
 /// The first time that a reader processed a record again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Repeat {
@@ -191,8 +199,8 @@ pub(crate) struct Records {
     pub expirations: Expirations,
     /// By group and partition.
     committed: Table<(Name, u32), Committed>,
-    /// The transactional commits that have no `OffsetCommitted` yet, and whether a coordinator has loaded them since.
-    staged: Table<(Name, Partition), bool>,
+    /// By group and partition.
+    staged: Table<(Name, Partition), StagedCommit>,
     reader_history: ReaderHistory,
     /// The highest log start offset of any replica, by partition.
     log_starts: Table<u32, i64>,
@@ -339,9 +347,9 @@ impl Records {
         self.skips.iter().filter(|skip| (skip.reader, skip.partition) == (reader, partition)).find(covers)
     }
 
-    /// Whether the group's last commit may have no event: a coordinator that loads a transaction's marker reports none.
-    pub fn may_have_unreported_commit(&self, group: Name, partition: Partition) -> bool {
-        self.staged.get(&(group, partition)) == Some(&true)
+    /// The group's last transactional commit for a partition, unless it has its `OffsetCommitted`.
+    pub fn staged_commit(&self, group: Name, partition: Partition) -> Option<&StagedCommit> {
+        self.staged.get(&(group, partition))
     }
 
     /// The group's last committed offset for a partition.
@@ -482,10 +490,11 @@ impl Records {
                     });
                 }
             }
-            EventKind::OffsetsStaged { group, partitions, .. } => {
-                self.staged.extend(partitions.iter().map(|partition| ((*group, *partition), false)));
+            EventKind::OffsetsStaged { group, producer_id, partitions, .. } => {
+                let commit = StagedCommit { producer_id: *producer_id, is_loaded: false };
+                self.staged.extend(partitions.iter().map(|partition| ((*group, *partition), commit)));
             }
-            EventKind::CoordinatorLoaded { .. } => self.staged.values_mut().for_each(|is_loaded| *is_loaded = true),
+            EventKind::CoordinatorLoaded { .. } => self.staged.values_mut().for_each(|commit| commit.is_loaded = true),
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
                 self.staged.swap_remove(&(*group, *partition));
                 let partition = self.partition_index(*partition);

@@ -96,6 +96,9 @@ fn explain_copy(
         [Some(_), Some(_)] if (1..=retried_for).contains(&ctx.context.producer_id_expiration_ns) => {
             "a retry had stored them twice, and their attempts lasted longer than producer.id.expiration.ms"
         }
+        _ if ctx.world.replication_start_of_writer(partition, offsets[1]) > Some(offsets[0]) => {
+            "a retry had stored them twice, on a leader that began to replicate after the first copy had expired"
+        }
         _ => "a retry had stored them twice, and no event says why the leader took both",
     }
 }

@@ -326,8 +326,10 @@ impl World {
     }
 
     fn ensure_loaded(&mut self, event: EventId, index: usize, broker: i32, end: i64) {
-        if !self.partitions[index].replica_mut(broker).loaded {
-            self.load(event, index, broker, (0, end));
+        let replica = self.partitions[index].replica_mut(broker);
+        if !replica.loaded {
+            let start = replica.log.start.min(end);
+            self.load(event, index, broker, (start, end));
         }
     }
 

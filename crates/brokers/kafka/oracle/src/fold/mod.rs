@@ -164,6 +164,15 @@ impl World {
         })
     }
 
+    /// The offset at which the leader that wrote `offset` had begun to replicate, if that was after a full truncation. That
+    /// leader knew no producer's earlier batches.
+    pub fn replication_start_of_writer(&self, partition: Partition, offset: i64) -> Option<i64> {
+        let (fold, batch) = (self.partition(partition)?, self.batch_at(partition, offset)?);
+        let term = fold.terms.iter().find(|term| term.epoch == batch.epoch)?;
+        let mut losses = fold.replica(term.broker)?.losses.iter().filter(|loss| loss.event < term.event);
+        losses.rfind(|loss| loss.to > loss.from || loss.to == 0).map(|loss| loss.to)
+    }
+
     /// Whether any topic was deleted.
     pub fn has_deleted_topics(&self) -> bool {
         self.has_recreated_partitions || !self.deletions.is_empty()

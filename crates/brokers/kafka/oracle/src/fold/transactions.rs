@@ -2,7 +2,7 @@
 
 use judge::ClientSpec;
 use sorted::Map;
-use trace::{Event, EventId, EventKind, Partition, TransactionState};
+use trace::{Event, EventId, EventKind, Name, Partition, TransactionState};
 
 use super::World;
 use super::log::{Batch, BatchLookup};
@@ -19,6 +19,8 @@ pub(crate) enum TransactionStatus {
 /// The last state that a coordinator stored for a producer's transaction.
 #[derive(Clone, Debug)]
 pub(crate) struct TransactionMetadata {
+    /// The `transactional.id`.
+    pub id: Name,
     pub state: TransactionState,
     pub partitions: Box<[Partition]>,
     pub event: EventId,
@@ -47,14 +49,14 @@ impl Transactions {
 
     pub(super) fn observe(&mut self, event: &Event, index: Option<usize>, is_deposed: bool) {
         match (&event.kind, index) {
-            (EventKind::TransactionStored { producer_id, state, partitions, .. }, _) => {
+            (EventKind::TransactionStored { id, producer_id, state, partitions, .. }, _) => {
                 let (state, event) = (*state, event.id);
                 // Keep the partitions of a completed transaction, since a marker may still be in flight.
                 let partitions = match self.stored.remove(producer_id) {
                     Some(known) if partitions.is_empty() => known.partitions,
                     _ => partitions.clone(),
                 };
-                self.stored.insert(*producer_id, TransactionMetadata { state, partitions, event });
+                self.stored.insert(*producer_id, TransactionMetadata { id: *id, state, partitions, event });
             }
             (EventKind::TransactionMarked { offset, committed, .. }, Some(index)) => {
                 let markers = if is_deposed { &mut self.deposed_markers } else { &mut self.markers };

@@ -42,10 +42,6 @@ pub(crate) struct Duplicate {
     former_epochs: Set<(i64, i16)>,
     /// The base offsets of the batches that were stored in such an epoch.
     late_batches: Set<(Partition, i64)>,
-    /// By broker and partition: the offset at which the replica began again, because its leader's log started beyond its end.
-    full_truncations: Table<(Name, Partition), i64>,
-    /// The same for the leader of each leader epoch.
-    full_truncations_of_leaders: Table<(Partition, i32), i64>,
 }
 
 impl Duplicate {
@@ -59,22 +55,6 @@ impl Duplicate {
                 if self.former_epochs.contains(&(producer_id, producer_epoch)) =>
             {
                 self.late_batches.insert((partition, base_offset));
-            }
-            _ => {}
-        }
-    }
-
-    fn note_full_truncation(&mut self, event: &Event) {
-        match event.kind {
-            EventKind::Truncated { partition, to, from } if to > from => {
-                self.full_truncations.insert((event.node, partition), to);
-            }
-            EventKind::ReplicaStopped { partition, deleted: true } => {
-                self.full_truncations.swap_remove(&(event.node, partition));
-            }
-            EventKind::BecameLeader { partition, leader_epoch, .. } => {
-                let start = self.full_truncations.get(&(event.node, partition)).copied();
-                self.full_truncations_of_leaders.insert((partition, leader_epoch), start.unwrap_or(0));
             }
             _ => {}
         }
@@ -113,12 +93,10 @@ impl Duplicate {
         let producer_key = key_at(second);
         let is_recreated = world.partition(partition).is_some_and(|fold| fold.recreated.is_some());
         let opened_at = producer_key.and_then(|epoch| self.log_end_at_leader_start.get(&epoch));
-        let leader_epoch = world.batch_at(partition, second).map(|batch| (partition, batch.epoch));
-        let leader_start = leader_epoch.and_then(|epoch| self.full_truncations_of_leaders.get(&epoch));
         if opened_at.is_some_and(|end| first < *end) {
             let suffix = "; its leader had restarted in between, and knew only the last batch of each producer";
             (format!("forgotten/{source}"), suffix)
-        } else if leader_start.is_some_and(|start| first < *start) {
+        } else if world.replication_start_of_writer(partition, second) > Some(first) {
             let suffix = "; its leader had begun to replicate after retention had removed the first copy";
             (format!("forgotten/{source}"), suffix)
         } else if is_recreated && key_at(first).zip(producer_key).is_some_and(|(first, second)| first != second) {
@@ -146,7 +124,6 @@ impl Oracle for Duplicate {
     fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
         self.note_epoch(ctx);
         self.note_late_attempt(ctx.event);
-        self.note_full_truncation(ctx.event);
         let EventKind::RecordPolled { partition, producer, .. } = &ctx.event.kind else { return };
         if !ctx.records.guarantees(*producer).unique {
             return;

@@ -89,6 +89,14 @@ fn count_outputs(ctx: &FinalContext, group: Name, spec: &ClientSpec) -> Option<T
     Some(outputs)
 }
 
+/// Whether the group's last commit may have no event: a coordinator that loads a transaction's marker reports none, and
+/// `late-update-metadata` can keep the marker from the group's coordinator.
+fn may_have_unreported_commit(ctx: &FinalContext, group: Name, partition: Partition) -> bool {
+    let Some(commit) = ctx.records.staged_commit(group, partition) else { return false };
+    let outcome = ctx.world.offsets_partition(group).and_then(|it| ctx.world.misrouted_outcome(commit.producer_id, it));
+    commit.is_loaded || outcome == Some(TransactionStatus::Committed)
+}
+
 fn count_inputs(
     ctx: &FinalContext,
     read: &judge::FreshRead,
@@ -97,6 +105,7 @@ fn count_inputs(
     let reader = ctx.records.readers.iter().position(|reader| reader.name == group);
     let index = ctx.records.partitions.get_index_of(&read.partition);
     let committed = ctx.records.committed(group, read.partition).map_or((0, 0), |it| (it.offset, it.final_offset));
+    let has_unreported_commit = may_have_unreported_commit(ctx, group, read.partition);
     let mut inputs: Table<RecordId, Input> = Table::default();
     for (offset, producer, sequence) in &read.records {
         let hidden = spec.read_committed
@@ -111,9 +120,7 @@ fn count_inputs(
         input.offset = *offset;
         match *offset {
             offset if offset < committed.0 => input.committed_copies += 1,
-            offset if offset < committed.1 || ctx.records.may_have_unreported_commit(group, read.partition) => {
-                input.late_copies += 1
-            }
+            offset if offset < committed.1 || has_unreported_commit => input.late_copies += 1,
             _ => input.uncommitted_copies += 1,
         }
     }

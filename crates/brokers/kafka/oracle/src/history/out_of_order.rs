@@ -16,9 +16,10 @@
 //! Not checked: one key in two partitions (after partitions were added); order between producers.
 
 use judge::{Findings, ViolationDraft};
-use trace::{EventId, Name};
+use trace::{EventId, Name, Partition};
 
 use crate::final_read::ReadRecord;
+use crate::fold::{Batch, World};
 use crate::judge::{FinalContext, Oracle};
 use crate::sparse::Table;
 
@@ -42,7 +43,7 @@ impl Oracle for OutOfOrder {
                 let Some(record) = record.filter(|_| guarantees.ordered) else { continue };
                 // A broker that has not learnt of the deletion may still hold the producer's earlier requests.
                 let skipped_before = *skipped_before.entry(*producer).or_insert_with(|| {
-                    let first = recreated.and_then(|_| ctx.world.batch_at(read.partition, *offset));
+                    let first = recreated.and_then(|_| first_batch_of_producer(ctx.world, read.partition, *offset));
                     first.filter(|batch| batch.sequence > 0).map(|_| record.sent)
                 });
                 if recreated.max(skipped_before) > Some(record.sent) {
@@ -81,6 +82,14 @@ impl Oracle for OutOfOrder {
             }
         }
     }
+}
+
+/// The first batch with the producer id of the batch at `offset`, even if retention or compaction has removed it.
+fn first_batch_of_producer(world: &World, partition: Partition, offset: i64) -> Option<Batch> {
+    let producer_id = world.batch_at(partition, offset)?.producer_id;
+    let is_own = |batch: &&Batch| batch.producer_id == producer_id && !batch.is_control();
+    let firsts = world.partition(partition)?.replicas.iter().filter_map(|it| it.log.batches().iter().find(is_own));
+    firsts.min_by_key(|batch| batch.base).copied()
 }
 
 #[cfg(test)]
@@ -124,6 +133,14 @@ mod tests {
         };
         with_first_sequence(1).assert_passes();
         with_first_sequence(0).assert_violations(&["stored"]);
+    }
+
+    #[test]
+    fn reordering_in_a_recreated_topic_is_reported_after_its_first_batch_has_expired() {
+        let mut run = new_run();
+        run.recreate().sent_with_key(0, 7).sent_with_key(1, 7).sent_with_key(2, 7);
+        run.produce_as(1, 1, 9, 0, 0).produce_as(1, 2, 9, 0, 1).log_start(1, 1);
+        run.read(&[(1, 2), (2, 1)]).assert_violations(&["stored"]);
     }
 
     #[test]

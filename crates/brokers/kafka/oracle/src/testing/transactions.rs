@@ -31,7 +31,7 @@ impl TestRun {
         self
     }
 
-    fn store_transaction(&mut self, state: TransactionState, partitions: Box<[Partition]>) -> &mut TestRun {
+    pub fn store_transaction(&mut self, state: TransactionState, partitions: Box<[Partition]>) -> &mut TestRun {
         let (id, producer_id, producer_epoch) = (Name::new(PRODUCER), PRODUCER_ID, 0);
         self.emit_on_broker(1, EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions })
     }

@@ -1,5 +1,6 @@
 //! The causes that send requests to the wrong broker or address: `late-update-metadata` and `old-address`.
 
+use plan::TRANSACTIONS_TOPIC;
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, Phase, TransactionState, broker_id};
 
@@ -27,6 +28,15 @@ struct MetadataCache {
     stale_partitions: Set<(Partition, i32)>,
     /// The brokers that registered while the request was delayed. Every request lists all brokers.
     stale_brokers: Vec<i32>,
+}
+
+impl MetadataCache {
+    fn lacks_leader_of(&self, fold: &PartitionFold) -> bool {
+        fold.decided.is_some_and(|decided| {
+            self.stale_partitions.contains(&(fold.partition, decided.epoch))
+                || self.stale_brokers.contains(&decided.leader)
+        })
+    }
 }
 
 impl Routing {
@@ -77,31 +87,28 @@ impl World {
         self.causes.routing.caches.insert(event.node, cache);
     }
 
-    /// A broker that cannot find the partition's leader, because it has applied a late UpdateMetadata request.
-    fn broker_with_late_metadata(&self, fold: &PartitionFold) -> Option<Name> {
-        let decided = fold.decided?;
-        let (broker, _) = self.causes.routing.caches.iter().find(|(_, cache)| {
-            cache.stale_partitions.contains(&(fold.partition, decided.epoch))
-                || cache.stale_brokers.contains(&decided.leader)
-        })?;
-        Some(*broker)
+    /// The outcome of a prepared transaction whose marker cannot reach `partition`, because its coordinator has applied a
+    /// late UpdateMetadata request. No record is lost then, and `liveness` reports the transaction that does not complete.
+    pub fn misrouted_outcome(&self, producer_id: i64, partition: Partition) -> Option<TransactionStatus> {
+        let transaction = self.transactions.get(producer_id).filter(|it| it.partitions.contains(&partition))?;
+        let outcome = match transaction.state {
+            TransactionState::PrepareCommit => TransactionStatus::Committed,
+            TransactionState::PrepareAbort => TransactionStatus::Aborted,
+            _ => return None,
+        };
+        let coordinator = self.partition(self.coordinator_partition(TRANSACTIONS_TOPIC, transaction.id)?)?.leader()?;
+        let mut caches = self.causes.routing.caches.iter();
+        let (_, cache) = caches.find(|(node, _)| broker_id(**node) == Some(coordinator.broker))?;
+        cache.lacks_leader_of(self.partition(partition)?).then_some(outcome)
     }
 
-    /// Like [`World::transaction_status`], but a prepared transaction has its decided outcome if late metadata can keep its
-    /// marker from the leader. No record is lost then, and `liveness` reports the transaction that does not complete.
+    /// Like [`World::transaction_status`], but an open transaction has its [`World::misrouted_outcome`].
     pub fn eventual_transaction_status(&self, partition: Partition, offset: i64) -> Option<TransactionStatus> {
-        let status = self.transaction_status(partition, offset)?;
-        let misrouted = || {
-            self.broker_with_late_metadata(self.partition(partition).filter(|_| status == TransactionStatus::Open)?)?;
-            let transaction = self.transactions.get(self.batch_at(partition, offset)?.producer_id)?;
-            match transaction.state {
-                _ if !transaction.partitions.contains(&partition) => None,
-                TransactionState::PrepareCommit => Some(TransactionStatus::Committed),
-                TransactionState::PrepareAbort => Some(TransactionStatus::Aborted),
-                _ => None,
-            }
-        };
-        misrouted().or(Some(status))
+        let misrouted = || self.misrouted_outcome(self.batch_at(partition, offset)?.producer_id, partition);
+        match self.transaction_status(partition, offset)? {
+            TransactionStatus::Open => misrouted().or(Some(TransactionStatus::Open)),
+            ended => Some(ended),
+        }
     }
 }
 
@@ -116,7 +123,8 @@ impl PartitionFold {
 impl Violation<'_> {
     pub(super) fn by_late_metadata(&self) -> Option<String> {
         self.needed_partitions().find_map(|fold| {
-            let (partition, broker) = (fold.partition, self.world.broker_with_late_metadata(fold)?);
+            let partition = fold.partition;
+            let (broker, _) = self.world.causes.routing.caches.iter().find(|(_, cache)| cache.lacks_leader_of(fold))?;
             Some(format!("{broker} has applied an UpdateMetadata request that is older than the leader of {partition}"))
         })
     }

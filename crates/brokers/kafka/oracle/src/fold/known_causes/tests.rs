@@ -1,4 +1,5 @@
-use trace::{EventKind, FrameInfo, Name, Protocol};
+use plan::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use trace::{BrokerList, EventKind, FrameInfo, Name, Partition, Protocol, TransactionState};
 
 use crate::testing::TestRun;
 
@@ -44,6 +45,48 @@ fn late_update_metadata_is_not_named_after_the_next_leader_epoch() {
         update_metadata(run, 7, EventKind::FrameDelivered).heal().elect(3, &[1, 2, 3]);
     });
     run.assert_violations(&["stands-still"]);
+}
+
+/// Broker `coordinator` coordinates transactions. Broker 1 begins a leader epoch of `partition`, which broker 2 forgets.
+fn forget_leader(run: &mut TestRun, coordinator: i32, partition: Partition) -> &mut TestRun {
+    let lead = |run: &mut TestRun, broker, partition, log_end| {
+        let isr = BrokerList::new([broker]);
+        let event = EventKind::BecameLeader { partition, leader_epoch: 5, log_end, isr, partition_epoch: 5 };
+        run.emit_on_broker(broker, event);
+    };
+    lead(run.lead_internal_topic(TRANSACTIONS_TOPIC), coordinator, Partition::new(TRANSACTIONS_TOPIC, 0), 0);
+    lead(update_metadata(run.fault("hold", "broker-1 -> broker-2"), 7, EventKind::FrameSent), 1, partition, 1);
+    update_metadata(run, 8, EventKind::FrameDelivered);
+    update_metadata(run, 7, EventKind::FrameDelivered).heal()
+}
+
+#[test]
+fn missing_marker_is_torn_unless_its_coordinator_has_late_metadata_and_the_same_outcome() {
+    let without_marker = |coordinator, is_commit| {
+        let mut run = TestRun::with_transactions("transaction-atomicity");
+        run.begin_transaction().add_to_transaction(&[0]).sent(0).produce_in_transaction(1, 1).replicate_all();
+        run.acked(0, 0).prepare_transaction(is_commit).end_transaction(true);
+        forget_leader(&mut run, coordinator, Partition::new("email", 0)).wait(5).read(&[(0, 0)]);
+        run
+    };
+    without_marker(2, true).assert_passes();
+    without_marker(3, true).assert_violations(&["torn/committed"]);
+    without_marker(2, false).assert_violations(&["torn/committed"]);
+}
+
+#[test]
+fn staged_offset_counts_only_if_late_metadata_keeps_its_commit_marker_away() {
+    let without_marker = |coordinator, state, outputs| {
+        let (mut run, offsets) = (TestRun::with_processor(true), Partition::new(OFFSETS_TOPIC, 0));
+        (0..outputs).for_each(|sequence| _ = run.write_output(0, sequence));
+        run.lead_internal_topic(OFFSETS_TOPIC).stage_offset(false).store_transaction(state, Box::new([offsets]));
+        forget_leader(&mut run, coordinator, offsets);
+        run
+    };
+    without_marker(2, TransactionState::PrepareCommit, 1).assert_passes();
+    without_marker(2, TransactionState::PrepareCommit, 2).assert_violations(&["twice"]);
+    without_marker(2, TransactionState::PrepareAbort, 1).assert_violations(&["offset-not-committed"]);
+    without_marker(3, TransactionState::PrepareCommit, 1).assert_violations(&["offset-not-committed"]);
 }
 
 #[test]
