@@ -3,6 +3,7 @@
 mod classic;
 mod dead_letters;
 mod entry;
+mod idle_timeout;
 mod mirror_message;
 mod mirroring;
 mod quorum;

@@ -12,6 +12,7 @@ use host::{File, Host, Open, Time};
 use rabbitmq_queue::{ChannelId, Queue, Record, Reply, StoredQueue};
 
 use super::classic::{ClassicQueue, ClassicQueues};
+use super::idle_timeout::next_idle_timeout;
 use super::mirroring::send_receipt;
 use super::respond;
 use crate::cluster::{Response, wait_for_disk_space};
@@ -23,8 +24,6 @@ use crate::metadata::QueueInfo;
 use crate::timers::Timer;
 
 const DIRECTORY: &str = "queues";
-/// The time without changes after which the buffer is written: the queue process's `SYNC_INTERVAL`.
-const IDLE_TIME: Duration = Duration::from_millis(200);
 /// The buffer is written at this many records, the size of a segment of RabbitMQ's queue index.
 const MAX_BUFFERED_RECORDS: usize = 4096;
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
@@ -42,6 +41,8 @@ pub(super) struct Store {
     buffer: Vec<u8>,
     buffered_records: usize,
     last_append: Time,
+    /// The time without changes after which the buffer is written.
+    idle_timeout: Duration,
     /// The publishers' sequence numbers to confirm after the next write.
     confirms: Vec<(ChannelId, u64)>,
     /// Whether the buffer must be written, and whether a task is writing.
@@ -71,6 +72,7 @@ impl Store {
             buffer: Vec::new(),
             buffered_records: 0,
             last_append: Time::ZERO,
+            idle_timeout: Duration::ZERO,
             confirms: Vec::new(),
             is_due: false,
             is_writing: false,
@@ -83,8 +85,9 @@ impl Store {
     pub fn append(&mut self, ctx: &mut Context, record: &Record) {
         record.append_to(&mut self.buffer);
         self.buffered_records += 1;
+        self.idle_timeout = next_idle_timeout(ctx.config.version, self.idle_timeout, ctx.now - self.last_append);
         self.last_append = ctx.now;
-        ctx.ensure_timer(Timer::StoreIdle(self.queue), IDLE_TIME);
+        ctx.ensure_timer(Timer::StoreIdle(self.queue), self.idle_timeout);
         if self.buffered_records >= MAX_BUFFERED_RECORDS || self.buffer.len() >= MAX_BUFFERED_BYTES {
             self.write(ctx);
         }
@@ -162,7 +165,7 @@ impl ClassicQueues {
         let Some(store) = self.store(queue).filter(|store| !store.buffer.is_empty() && !ctx.is_stopping) else {
             return;
         };
-        match store.last_append + IDLE_TIME {
+        match store.last_append + store.idle_timeout {
             idle_at if idle_at > ctx.now => ctx.timers.set(Timer::StoreIdle(queue), idle_at, ctx.cause),
             _ => store.write(ctx),
         }
