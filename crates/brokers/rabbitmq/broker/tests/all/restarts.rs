@@ -105,7 +105,7 @@ fn a_power_loss_of_all_nodes_loses_only_the_classic_queues_recent_messages() {
 
 #[test]
 fn a_kill_loses_unconfirmed_persistent_messages_unless_the_queue_was_idle() {
-    for (pause, kept) in [(0.05, 0), (0.3, 300)] {
+    for (pause, kept) in [(0.05, 0), (0.9, 0), (2.1, 300)] {
         on_one_node(async move |cluster| {
             cluster.declare(1, "q", classic()).await;
             let mut channel = cluster.channel(1).await;
@@ -116,6 +116,21 @@ fn a_kill_loses_unconfirmed_persistent_messages_unless_the_queue_was_idle() {
             assert_eq!(cluster.drain(1, "q").await.len(), kept);
         });
     }
+}
+
+#[test]
+fn a_kill_loses_all_unconfirmed_messages_that_arrive_twice_a_second() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", classic()).await;
+        let mut channel = cluster.channel(1).await;
+        for number in 1..=40 {
+            _ = channel.publish(ROOT, "", "q", false, &message(number));
+            cluster.sleep(0.5).await;
+        }
+        cluster.kill(1);
+        cluster.restart(1);
+        assert_eq!(cluster.drain(1, "q").await.len(), 0);
+    });
 }
 
 #[test]
