@@ -30,6 +30,29 @@ Poll = fun(Key, Lines) ->
     case get(Key) of undefined -> []; Latest -> Latest end
 end.
 
+%% A debug function of `sys`, which counts a queue's inputs except for queries and the timers that a query starts.
+CountInput = fun
+    (Counter, {in, {'$gen_call', _, {info, _}}}, _) -> Counter;
+    (Counter, {in, T}, _) when T =:= emit_stats; T =:= update_rates; T =:= update_ram_duration -> Counter;
+    (Counter, {in, _}, _) -> counters:add(Counter, 1, 1), Counter;
+    (Counter, _, _) -> Counter
+end.
+
+%% A classic queue writes unconfirmed messages only when it is idle, so it is queried only after another input.
+ClassicDepth = fun(Pid) ->
+    true = is_process_alive(Pid),
+    get(Pid) =/= undefined orelse put(Pid, {counters:new(1, []), never, 0}),
+    {Counter, QueriedAt, LastDepth} = get(Pid),
+    QueriedAt =/= never orelse sys:install(Pid, {odradek, CountInput, Counter}, 500),
+    case counters:get(Counter, 1) of
+        QueriedAt -> LastDepth;
+        Inputs ->
+            {ok, [{messages, Depth}]} = gen_server2:call(Pid, {info, [messages]}, 500),
+            put(Pid, {Counter, Inputs, Depth}),
+            Depth
+    end
+end.
+
 {ok, DefaultHost} = application:get_env(rabbit, default_vhost).
 
 Queue = fun(Q) ->
@@ -49,10 +72,7 @@ Queue = fun(Q) ->
                 [Line | [Leader(Name, Depth) || Role =:= leader]]
             end)];
         {rabbit_classic_queue, Pid} when node(Pid) =:= node() ->
-            [Declared([node()], classic), Poll(Name, fun() ->
-                {ok, [{messages, Depth}]} = gen_server2:call(Pid, {info, [messages]}, 500),
-                Leader(Name, Depth)
-            end)];
+            [Declared([node()], classic), Poll(Name, fun() -> Leader(Name, ClassicDepth(Pid)) end)];
         {rabbit_classic_queue, Pid} when is_pid(Pid) -> Declared([node(Pid)], classic);
         _ -> []
     end
