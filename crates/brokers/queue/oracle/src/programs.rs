@@ -99,9 +99,16 @@ impl Ledger {
                 is_same.or_else(overlaps).unwrap_or(id | next << ID_BITS)
             }
             _ if lives.len() < 2 => id,
+            // The refusal of an unroutable message names its exchange.
+            (&EventKind::MessageRefused { queue: exchange, is_dead_letter: false, .. }, None) => {
+                find(&|life| life.exchange == exchange && is_unrouted(life))
+                    .or_else(|| find(&|life| life.exchange == exchange && life.queues.is_empty()))
+                    .unwrap_or(latest)
+            }
             (_, Some(queue)) => find(&|life| life.queues.contains(&queue) || life.steps_in(queue).next().is_some())
+                .or_else(|| find(&|life| life.exchange.as_str().is_empty() && life.routing_key == queue))
                 .or_else(|| find(&|life| life.steps.iter().rfind(|it| is_move(it)).is_some_and(is_dead_lettering)))
-                .or_else(|| find(&|life| life.queues.is_empty() && !life.steps.iter().any(MessageStep::is_handling)))
+                .or_else(|| find(&is_unrouted))
                 .unwrap_or(latest),
             (_, None) => self
                 .key_of_outcome(&lives, step)
@@ -148,6 +155,11 @@ impl Ledger {
         };
         self.context.programs.keys().map(row).collect()
     }
+}
+
+/// Whether neither the plan nor a broker has given the message a queue, and no broker has refused it.
+fn is_unrouted(life: &MessageLife) -> bool {
+    life.queues.is_empty() && !life.steps.iter().any(MessageStep::is_handling)
 }
 
 fn is_move(step: &MessageStep) -> bool {

@@ -9,9 +9,11 @@
 //! Legal: a client that is cut off still works on a message that the queue has given to another; a classic queue
 //! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy; a primary of
 //! ActiveMQ recovers a message whose removal was not stored yet.
+//! Not checked: a durable subscription of ActiveMQ and another one with the same name, which events do not tell apart.
 
 use judge::{Findings, ViolationDraft, Visibility};
 use plan::{Ack, QueueOracleId};
+use sorted::Set;
 use state::Table;
 use trace::{Event, EventId, EventKind, Name};
 
@@ -29,14 +31,20 @@ pub(super) struct OneHolder {
     entries: Table<EntryKey, Option<(u64, EventId)>>,
     /// Empty without a shared store.
     removals: StoredRemovals,
+    /// The names and the durability of the declared queues; empty without a shared store.
+    declared: Set<(Name, bool)>,
 }
 
 impl OneHolder {
+    fn is_ambiguous(&self, queue: Name) -> bool {
+        self.declared.contains(&(queue, false)) && self.declared.contains(&(queue, true))
+    }
+
     /// Reports the first of the recovered entries whose removal was stored.
     fn check_recovery(&self, event: &Event, queue: Name, entries: &[(u64, u64)], findings: &mut Findings) {
         let mut removed =
             entries.iter().filter_map(|(entry, message)| Some((message, self.removals.find(queue, *entry)?)));
-        let Some((message, removal)) = removed.next() else { return };
+        let Some((message, removal)) = removed.next().filter(|_| !self.is_ambiguous(queue)) else { return };
         let summary = format!("{queue}: {} recovers message {message}, although its removal was stored", event.node);
         findings.raise(ViolationDraft::at(event, None, "recovered-after-removal", summary).with_evidence([removal]));
     }
@@ -66,7 +74,10 @@ impl QueueOracle for OneHolder {
                 self.entries.retain(|(name, node, _), _| (*name, *node) != (queue, Some(event.node)));
                 self.entries.extend(entries.iter().map(|(entry, _)| (key(queue, *entry, 0), None)));
             }
-            EventKind::MessageAssigned { queue, entry, message, consumer, change } => {
+            EventKind::QueueDeclared { queue, durable, .. } if ledger.context.properties.has_shared_store => {
+                self.declared.insert((queue, durable));
+            }
+            EventKind::MessageAssigned { queue, entry, message, consumer, change } if !self.is_ambiguous(queue) => {
                 findings.count_check();
                 let (kind, problem, evidence) =
                     match self.entries.insert(key(queue, entry, change), Some((consumer, event.id))) {

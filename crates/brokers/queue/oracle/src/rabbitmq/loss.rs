@@ -9,6 +9,9 @@ use crate::ledger::{Ledger, Occurrence};
 use crate::loss::{AUTO_ACK, Loss, has_auto_ack};
 use crate::{MessageLife, MessageStep, StepKind};
 
+/// The age at which Linux writes a dirty page to the device, in nanoseconds.
+const WRITEBACK_DELAY: u64 = 30_000_000_000;
+
 /// The loss of an accepted message that reached no queue.
 pub fn unroutable(life: &MessageLife) -> Loss {
     let why =
@@ -178,10 +181,13 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     if let Some(fault) = ledger.disk_replacement(stop.name).filter(is_later) {
         return Some(Loss::at("disk-lost", format!("the disk that held {queue} was replaced"), fault));
     }
-    // A queue syncs its file when it recovers, so a later power loss cannot take the message.
+    // A built-in queue syncs its file when it recovers. The original leaves that to the kernel's writeback.
     let recovered = history.leaders.iter().map(|(it, _)| it).find(|it| is_later(it));
-    let is_unsynced =
-        |it: &&Occurrence| is_later(it) && is_holder(it.name) && recovered.is_none_or(|next| it.event < next.event);
+    let written_at = life.acceptance().map_or(stored.at, |it| it.at.max(stored.at));
+    let is_unsynced = |it: &&Occurrence| {
+        let awaits_writeback = !ledger.context.sees_brokers() && it.at <= written_at + WRITEBACK_DELAY;
+        is_later(it) && is_holder(it.name) && (awaits_writeback || recovered.is_none_or(|next| it.event < next.event))
+    };
     let confirms_unsynced = queue_type == QueueType::Classic && !ledger.context.router.topology.is_rabbitmq_3();
     if let Some(power_loss) = ledger.power_losses.iter().find(is_unsynced).filter(|_| confirms_unsynced) {
         let why = format!("the broker of {queue} lost power, and a classic queue confirms without an fsync");

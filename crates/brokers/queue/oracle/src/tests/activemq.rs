@@ -220,6 +220,20 @@ fn a_new_primary_may_undo_a_removal_only_if_no_later_message_was_stored() {
 }
 
 #[test]
+fn a_durable_subscription_keeps_its_messages_when_a_namesake_that_is_not_durable_ends() {
+    let assigned_after_deletion = |durable| {
+        let mut run = start(DURABLE, "", "");
+        let (queue, queue_type, members) = (run.queue, QueueType::Shared, BrokerList::new([1, 2]));
+        run.store(0).consume(0, false).store(1);
+        run.emit("broker-1", K::QueueDeclared { queue, queue_type, durable, members, index: 0 });
+        run.emit("broker-1", K::QueueDeleted { queue, reason: Name::new("client"), index: 0 }).assign(1, 1);
+        run
+    };
+    assigned_after_deletion(false).assert_passes("one-holder");
+    assigned_after_deletion(true).assert_fires("one-holder/not-in-queue");
+}
+
+#[test]
 fn a_later_change_of_primary_does_not_explain_a_message_that_never_entered_its_queue() {
     let mut run = start(DURABLE, "persistent = false", "");
     run.accept_unrouted(0).restart().drain(&[]).assert_fires("lost-write/accepted/never-enqueued");

@@ -65,6 +65,17 @@ fn the_signature_of_a_loss_in_a_restart_names_the_hazard() {
 }
 
 #[test]
+fn on_an_original_a_power_loss_after_a_recovery_explains_a_loss_until_the_writeback() {
+    for (seconds, signature) in [(29, "lost-write/power-loss"), (31, "lost-write/confirmed/after-restart")] {
+        let mut run = TestRun::with(CLASSIC, "", "");
+        run.hide_brokers().publish(0).confirm(0).crash("broker-1");
+        run.emit("broker-1", K::QueueLeaderStarted { queue: Name::new("mail"), term: 0 }).wait(seconds);
+        run.emit("broker-1", K::UnsyncedLost { pages_kept: 0, pages_lost: 1, entries_lost: 0 });
+        run.drain(&[]).assert_fires(signature);
+    }
+}
+
+#[test]
 fn a_power_loss_explains_only_the_loss_of_a_message_that_a_classic_queue_had_not_synced() {
     let unsynced = |pages_kept| K::UnsyncedLost { pages_kept, pages_lost: 0, entries_lost: 0 };
     let recovered = || K::QueueLeaderStarted { queue: Name::new("mail"), term: 0 };

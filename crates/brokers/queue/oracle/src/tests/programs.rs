@@ -71,6 +71,23 @@ fn a_confirm_that_overtakes_one_of_the_same_body_goes_to_the_enqueued_message() 
 }
 
 #[test]
+fn a_refusal_belongs_to_the_message_of_its_exchange_among_those_with_the_same_body() {
+    let (queue, reason) = (Name::new("own-exchange"), Name::new("unroutable"));
+    let refused = |queue| K::MessageRefused { queue, message: 1, reason, is_dead_letter: false };
+    let sent_twice = || {
+        let mut run = TestRun::with_program();
+        run.store(0).acknowledge(0).send(1, "own-exchange", "key");
+        run.emit(PROGRAM, K::MessageSentUnconfirmed { message: 1 });
+        run
+    };
+    sent_twice().forward(1, "", "own-queue").emit("broker-1", refused(queue)).drain(&[]).assert_passes("lost-write");
+
+    let mut run = sent_twice();
+    run.send(1, "", "missing").emit("broker-1", refused(Name::new("")));
+    run.emit(PROGRAM, K::MessageConfirmed { message: 1 }).drain(&[]).assert_fires("lost-write/unroutable");
+}
+
+#[test]
 fn a_route_that_the_program_declares_is_taken_from_the_broker() {
     let mut run = TestRun::with_program();
     run.forward(2, "own-exchange", "dead").forward(3, "own-exchange", "own-queue").drain(&[("dead", 2)]);
