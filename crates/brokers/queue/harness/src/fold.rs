@@ -12,6 +12,7 @@ use crate::client_errors::QueueClientErrors;
 use crate::flows::QueueHistory;
 use crate::marks::MarkDetector;
 use crate::reached_limits::ReachedLimits;
+use crate::subscription_names::SubscriptionNames;
 use crate::takeovers::Takeovers;
 use crate::{event_kinds, metrics, obstacle};
 
@@ -21,6 +22,7 @@ pub struct QueueFold<D> {
     takeovers: Takeovers,
     client_errors: QueueClientErrors,
     reached_limits: ReachedLimits,
+    subscription_names: SubscriptionNames,
     /// `None` unless the plan has flows.
     flows: Option<QueueHistory>,
 }
@@ -28,9 +30,9 @@ pub struct QueueFold<D> {
 impl<D> QueueFold<D> {
     /// Creates the fold for a run of `plan`.
     pub fn new(plan: &Plan, detector: D) -> QueueFold<D> {
-        let (takeovers, client_errors, reached_limits) = Default::default();
+        let (takeovers, client_errors, reached_limits, subscription_names) = Default::default();
         let flows = plan.keeps_contents().then(|| QueueHistory::new(plan));
-        QueueFold { detector, takeovers, client_errors, reached_limits, flows }
+        QueueFold { detector, takeovers, client_errors, reached_limits, subscription_names, flows }
     }
 }
 
@@ -50,6 +52,7 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
         self.takeovers.observe(event, before);
         self.client_errors.observe(event, before);
         self.reached_limits.observe(&event.kind, before.phase.map(|(phase, _)| phase));
+        self.subscription_names.observe(&event.kind);
         if let Some(flows) = &mut self.flows {
             flows.observe(event, before);
         }
@@ -88,5 +91,6 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
         let clients = plan.group("clients").unwrap_or_default();
         results.client_error = self.client_errors.unresolved(&clients, state, &plan.cluster).into_iter().next();
         results.reached_limits = self.reached_limits.describe();
+        results.warnings.extend(self.subscription_names.warnings());
     }
 }

@@ -26,6 +26,7 @@ mod reached_limits;
 mod results;
 pub mod services;
 mod steps;
+mod subscription_names;
 mod takeovers;
 pub mod title;
 pub mod worker;

@@ -11,6 +11,7 @@ use trace::{Event, Name};
 use crate::flows::Sources;
 use crate::marks::Marks;
 use crate::view::View;
+use crate::warnings::Warning;
 
 /// Keeps the history that a component needs beyond [`ClusterState`], and answers the judge's questions from it.
 ///
@@ -67,4 +68,6 @@ pub struct FoldResults {
     pub reached_limits: String,
     /// See [`RunRecord::read_blocked_seconds`](crate::outcome::RunRecord::read_blocked_seconds).
     pub read_blocked_seconds: BTreeMap<String, f64>,
+    /// The warnings that follow from the events.
+    pub warnings: Vec<Warning>,
 }

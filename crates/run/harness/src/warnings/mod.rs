@@ -18,6 +18,7 @@ use crate::phases::RunData;
 use crate::run_state::RunContext;
 
 /// A fact about a finished run that limits the meaning of its verdict.
+#[derive(Clone)]
 pub struct Warning {
     /// `KIND/SUBJECT`, without figures that depend on the seed.
     pub signature: String,
@@ -42,6 +43,8 @@ const CHECKS: &[Check] = &[
     bursts::check,
     // The components' own, such as records without a key.
     |run, run_data| run.components.iter().flat_map(|component| component.warnings(&run.plan, run_data)).collect(),
+    // Those of the folds, such as two subscriptions with one name.
+    |_, run_data| run_data.results.folds.warnings.clone(),
     // Retries have changed the order of records.
     retry_order::check,
     // Different services share a group or a queue.

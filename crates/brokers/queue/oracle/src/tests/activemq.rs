@@ -234,6 +234,17 @@ fn a_durable_subscription_keeps_its_messages_when_a_namesake_that_is_not_durable
 }
 
 #[test]
+fn two_subscriptions_with_one_name_leave_another_queue_checked() {
+    let mut run = start(DURABLE, "", "");
+    let (queue, queue_type, members) = (Name::new("other:news"), QueueType::Shared, BrokerList::new([1, 2]));
+    for durable in [true, false] {
+        run.emit("broker-1", K::QueueDeclared { queue, queue_type, durable, members, index: 0 });
+    }
+    run.store(0).assign(0, 1).assign(0, 2);
+    run.assert_fires("one-holder/two-consumers");
+}
+
+#[test]
 fn a_later_change_of_primary_does_not_explain_a_message_that_never_entered_its_queue() {
     let mut run = start(DURABLE, "persistent = false", "");
     run.accept_unrouted(0).restart().drain(&[]).assert_fires("lost-write/accepted/never-enqueued");

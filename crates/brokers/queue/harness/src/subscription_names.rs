@@ -1,0 +1,47 @@
+//! Warns about a name that a client of ActiveMQ gives both to a durable subscription and to one that is not durable.
+
+use harness::warnings::Warning;
+use sorted::Set;
+use trace::{EventKind, Name, QueueType};
+
+/// The names and the durability of the queues in a shared store.
+#[derive(Default)]
+pub struct SubscriptionNames(Set<(Name, bool)>);
+
+impl SubscriptionNames {
+    pub fn observe(&mut self, kind: &EventKind) {
+        if let EventKind::QueueDeclared { queue, queue_type: QueueType::Shared, durable, .. } = *kind {
+            self.0.insert((queue, durable));
+        }
+    }
+
+    pub fn warnings(&self) -> impl Iterator<Item = Warning> {
+        let ambiguous = self.0.iter().filter(|(queue, durable)| *durable && self.0.contains(&(*queue, false)));
+        ambiguous.map(|(queue, _)| {
+            let message = format!(
+                "{queue} names both a durable subscription and one that is not durable, so the trace shows them as one queue, \
+                 and one-holder did not check it. Give them different names."
+            );
+            Warning::new("ambiguous-subscription", queue.as_str(), message)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::BrokerList;
+
+    use super::*;
+
+    #[test]
+    fn only_a_name_with_both_kinds_of_subscription_has_a_warning() {
+        let mut names = SubscriptionNames::default();
+        for (name, durable) in
+            [("a:both", true), ("a:both", false), ("a:kept", true), ("a:kept", true), ("a:live", false)]
+        {
+            let (queue, queue_type, members) = (Name::new(name), QueueType::Shared, BrokerList::new([1]));
+            names.observe(&EventKind::QueueDeclared { queue, queue_type, durable, members, index: 0 });
+        }
+        assert_eq!(names.warnings().map(|it| it.signature).collect::<Vec<_>>(), ["ambiguous-subscription/a:both"]);
+    }
+}
