@@ -1,6 +1,7 @@
 //! Gives a node access to its disk: directories and files under a root that no other node sees.
 
 use std::io;
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -235,6 +236,15 @@ impl File {
     /// `StorageFull`, or another I/O error.
     pub fn set_len(&self, length: u64) -> io::Result<()> {
         on_file!(self, file => file.set_len(length))
+    }
+
+    /// Returns for how long the file has had unsynced writes, including those of earlier processes. `None` if it has
+    /// none, and on a real disk.
+    pub fn dirty_time(&self) -> Option<Duration> {
+        match &self.0 {
+            FileKind::Simulated(file) => file.dirty_time(),
+            FileKind::Real(_) => None,
+        }
     }
 
     /// Makes the data and the length written so far durable (fsync). Does not sync the directory entry.

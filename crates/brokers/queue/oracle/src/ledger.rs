@@ -72,6 +72,8 @@ pub(crate) struct QueueHistory {
     pub deletions: Vec<Occurrence>,
     /// Each broker that began to serve the queue, and whether another one served it too.
     pub leaders: Vec<(Occurrence, bool)>,
+    /// For each message that a built-in classic queue has recovered, the index in `leaders` of the last such start.
+    pub last_recoveries: BTreeMap<u64, usize>,
     /// On ActiveMQ, the first event that proves a persistent message in the durable queue, and so the queue in the store.
     pub stored: Option<EventId>,
     /// The subscriptions of each client, in order.
@@ -281,6 +283,10 @@ impl Ledger {
             }
             EventKind::QueueDeleted { queue, reason, .. } => {
                 self.queues.entry(queue).or_default().deletions.push(occurrence(reason));
+            }
+            EventKind::QueueRecovered { queue, ref entries } => {
+                let history = self.queues.entry(queue).or_default();
+                history.last_recoveries.extend(entries.iter().map(|(_, message)| (*message, history.leaders.len())));
             }
             EventKind::QueueLeaderStarted { queue, .. } => {
                 let state = self.state.queueing.queues.get(&queue);

@@ -2,6 +2,7 @@
 
 use std::io::{self, ErrorKind};
 use std::rc::Rc;
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -86,7 +87,7 @@ impl DiskHandle {
             (None, Open::Create | Open::New) => {
                 self.disk.check_space(path, 0)?;
                 let content = Content::new(self.process.world.shared_buffers.create(path));
-                let file = Rc::new(File { content: content.into(), linked: true.into() });
+                let file = Rc::new(File { content: content.into(), linked: true.into(), dirty_since: 0.into() });
                 directory.link(name, Item::File(file.clone()));
                 file
             }
@@ -204,6 +205,9 @@ impl FileHandle {
             self.disk.check_space(&self.path, (after - before) as u64)?;
         }
         let mut content = self.file.content.borrow_mut();
+        if !content.is_dirty() {
+            self.file.dirty_since.set(self.process.world.heap.now());
+        }
         let misdirected = self.disk.misdirecting_fault(&self.path);
         let was_misdirected = misdirected.is_some_and(|fault| {
             content.write_misdirected(fault, position, bytes, &mut self.disk.stream("misdirected", fault.0))
@@ -248,6 +252,11 @@ impl FileHandle {
         self.file.content.borrow_mut().set_len(after);
         self.disk.on_resized(&self.file, before, after);
         Ok(())
+    }
+
+    pub fn dirty_time(&self) -> Option<Duration> {
+        let is_dirty = self.file.content.borrow().is_dirty();
+        is_dirty.then(|| Duration::from_nanos(self.process.world.heap.now() - self.file.dirty_since.get()))
     }
 
     pub async fn sync(&self) -> io::Result<()> {

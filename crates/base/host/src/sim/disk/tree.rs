@@ -16,6 +16,8 @@ pub(super) struct File {
     pub content: RefCell<Content>,
     /// Whether a directory entry refers to the file. Only then do its bytes count as used space.
     pub linked: Cell<bool>,
+    /// The time of the last write to the file in a clean state, in nanoseconds of the world.
+    pub dirty_since: Cell<u64>,
 }
 
 /// The target of a directory entry.

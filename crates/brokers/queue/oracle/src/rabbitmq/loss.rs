@@ -181,12 +181,16 @@ fn lost_in_storage(ledger: &Ledger, life: &MessageLife, queue: Name, stored: &Me
     if let Some(fault) = ledger.disk_replacement(stop.name).filter(is_later) {
         return Some(Loss::at("disk-lost", format!("the disk that held {queue} was replaced"), fault));
     }
-    // A built-in queue syncs its file when it recovers. The original leaves that to the kernel's writeback.
-    let recovered = history.leaders.iter().map(|(it, _)| it).find(|it| is_later(it));
-    let written_at = life.acceptance().map_or(stored.at, |it| it.at.max(stored.at));
+    // A message that a recovery finds stays unsynced until the kernel's writeback. An original does not report what it finds.
+    let writeback = life.acceptance().map_or(stored.at, |it| it.at.max(stored.at)) + WRITEBACK_DELAY;
+    let found = history.last_recoveries.get(&life.id).and_then(|it| history.leaders.get(*it)).map(|(it, _)| it);
+    let last_seen = found.filter(|it| is_later(it) && it.at <= writeback).map_or(stored.event, |it| it.event);
+    let next_start = history.leaders.iter().map(|(it, _)| it.event).find(|it| *it > last_seen);
     let is_unsynced = |it: &&Occurrence| {
-        let awaits_writeback = !ledger.context.sees_brokers() && it.at <= written_at + WRITEBACK_DELAY;
-        is_later(it) && is_holder(it.name) && (awaits_writeback || recovered.is_none_or(|next| it.event < next.event))
+        let awaits_writeback = !ledger.context.sees_brokers() && it.at <= writeback;
+        it.event > last_seen
+            && is_holder(it.name)
+            && (awaits_writeback || next_start.is_none_or(|next| it.event < next))
     };
     let confirms_unsynced = queue_type == QueueType::Classic && !ledger.context.router.topology.is_rabbitmq_3();
     if let Some(power_loss) = ledger.power_losses.iter().find(is_unsynced).filter(|_| confirms_unsynced) {

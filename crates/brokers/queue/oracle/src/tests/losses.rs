@@ -76,6 +76,18 @@ fn on_an_original_a_power_loss_after_a_recovery_explains_a_loss_until_the_writeb
 }
 
 #[test]
+fn a_power_loss_explains_the_loss_of_a_recovered_message_only_if_the_recovery_preceded_the_writeback() {
+    for (seconds, signature) in [(29, "lost-write/power-loss"), (31, "lost-write/confirmed/after-restart")] {
+        let (mut run, queue) = (TestRun::with(CLASSIC, "", ""), Name::new("mail"));
+        run.store(0).crash("broker-1").wait(seconds);
+        run.emit("broker-1", K::QueueRecovered { queue, entries: [(0, 0)].into() });
+        run.emit("broker-1", K::QueueLeaderStarted { queue, term: 0 });
+        run.emit("broker-1", K::UnsyncedLost { pages_kept: 0, pages_lost: 1, entries_lost: 0 });
+        run.drain(&[]).assert_fires(signature);
+    }
+}
+
+#[test]
 fn a_power_loss_explains_only_the_loss_of_a_message_that_a_classic_queue_had_not_synced() {
     let unsynced = |pages_kept| K::UnsyncedLost { pages_kept, pages_lost: 0, entries_lost: 0 };
     let recovered = || K::QueueLeaderStarted { queue: Name::new("mail"), term: 0 };

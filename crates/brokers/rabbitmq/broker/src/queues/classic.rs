@@ -75,6 +75,7 @@ impl ClassicQueue {
 
     fn on_request(&mut self, ctx: &mut Context, channel: ChannelId, request: Request) {
         let id = self.info.id;
+        self.store.iter_mut().for_each(|store| store.on_request(ctx));
         match request {
             Request::Command { receipt, command, .. } => {
                 self.apply(ctx, command);

@@ -12,7 +12,7 @@ const SYNC_INTERVAL: Duration = Duration::from_millis(200);
 const HIBERNATE_AFTER_MIN: Duration = Duration::from_secs(1);
 const DESIRED_HIBERNATE: Duration = Duration::from_secs(10);
 
-/// The timeout after a change that ends `idle_time` without changes. `current` is zero before the first change.
+/// The timeout after an activity that ends `idle_time`. `current` is zero before the first activity.
 pub(super) fn next_idle_timeout(version: Version, current: Duration, idle_time: Duration) -> Duration {
     if version == Version::V3_10 {
         return SYNC_INTERVAL;

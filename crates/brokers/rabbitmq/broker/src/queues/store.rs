@@ -40,8 +40,8 @@ pub(super) struct Store {
     file: Option<File>,
     buffer: Vec<u8>,
     buffered_records: usize,
-    last_append: Time,
-    /// The time without changes after which the buffer is written.
+    last_activity: Time,
+    /// The time without activity after which the buffer is written.
     idle_timeout: Duration,
     /// The publishers' sequence numbers to confirm after the next write.
     confirms: Vec<(ChannelId, u64)>,
@@ -71,7 +71,7 @@ impl Store {
             file: None,
             buffer: Vec::new(),
             buffered_records: 0,
-            last_append: Time::ZERO,
+            last_activity: Time::ZERO,
             idle_timeout: Duration::ZERO,
             confirms: Vec::new(),
             is_due: false,
@@ -85,12 +85,23 @@ impl Store {
     pub fn append(&mut self, ctx: &mut Context, record: &Record) {
         record.append_to(&mut self.buffer);
         self.buffered_records += 1;
-        self.idle_timeout = next_idle_timeout(ctx.config.version, self.idle_timeout, ctx.now - self.last_append);
-        self.last_append = ctx.now;
+        self.end_idle_time(ctx);
         ctx.ensure_timer(Timer::StoreIdle(self.queue), self.idle_timeout);
         if self.buffered_records >= MAX_BUFFERED_RECORDS || self.buffer.len() >= MAX_BUFFERED_BYTES {
             self.write(ctx);
         }
+    }
+
+    /// In RabbitMQ 4, a request delays the write of the buffer even if it changes nothing.
+    pub fn on_request(&mut self, ctx: &Context) {
+        if ctx.config.version != Version::V3_10 {
+            self.end_idle_time(ctx);
+        }
+    }
+
+    fn end_idle_time(&mut self, ctx: &Context) {
+        self.idle_timeout = next_idle_timeout(ctx.config.version, self.idle_timeout, ctx.now - self.last_activity);
+        self.last_activity = ctx.now;
     }
 
     pub fn confirm_after_write(&mut self, ctx: &mut Context, channel: ChannelId, sequence: u64) {
@@ -165,7 +176,7 @@ impl ClassicQueues {
         let Some(store) = self.store(queue).filter(|store| !store.buffer.is_empty() && !ctx.is_stopping) else {
             return;
         };
-        match store.last_append + store.idle_timeout {
+        match store.last_activity + store.idle_timeout {
             idle_at if idle_at > ctx.now => ctx.timers.set(Timer::StoreIdle(queue), idle_at, ctx.cause),
             _ => store.write(ctx),
         }
@@ -252,10 +263,15 @@ async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
     Record::Stopped.append_to(&mut clean_end);
     let has_crashed = !content.ends_with(&clean_end);
     let stored = StoredQueue::read(content.into()).map_err(io::Error::other)?;
-    let name = info.declaration.name.clone();
+    let (name, is_intact) = (info.declaration.name.clone(), stored.discarded_bytes() == 0);
     let queue = handle.with(|node| Queue::recover(name, info.config(&node.ctx), stored, node.ctx.wall()));
-    let file = replace(&handle.host, info.id, &queue.compacted()).await?;
-    let entries = queue.records().into_iter().filter_map(|record| match record {
+    let records = queue.records();
+    let unsynced = if is_intact { reopen_unsynced(handle, info.id, &records[0]).await? } else { None };
+    let file = match unsynced {
+        Some(file) => file,
+        None => replace(&handle.host, info.id, &queue.compacted()).await?,
+    };
+    let entries = records.into_iter().filter_map(|record| match record {
         Record::Published { entry, .. } if has_crashed => Some(entry),
         _ => None,
     });
@@ -265,6 +281,23 @@ async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
         node.classic.start(&mut node.ctx, info, queue, Some(store));
     });
     Ok(())
+}
+
+/// Appends `started` to a file whose writeback is not yet due, and returns that file. RabbitMQ 4 does not sync at recovery,
+/// so a power loss can still take the messages from before a crash.
+async fn reopen_unsynced(handle: &Handle, queue: QueueId, started: &Record) -> io::Result<Option<File>> {
+    let (disk, path) = (handle.host.disk(), path(queue));
+    if handle.with(|node| node.ctx.config.version == Version::V3_10) || !disk.exists(&path) {
+        return Ok(None);
+    }
+    wait_for_disk_space(&handle.host).await;
+    let file = disk.open(&path, Open::Existing)?;
+    let Some(delay) = file.dirty_time().and_then(|time| WRITEBACK_DELAY.checked_sub(time)) else { return Ok(None) };
+    let mut bytes = Vec::new();
+    started.append_to(&mut bytes);
+    file.append(&bytes)?;
+    handle.with(|node| node.ctx.ensure_timer(Timer::StoreSync(queue), delay));
+    Ok(Some(file))
 }
 
 /// Stops all classic queues, and writes and syncs their files.

@@ -104,6 +104,42 @@ fn a_power_loss_of_all_nodes_loses_only_the_classic_queues_recent_messages() {
 }
 
 #[test]
+fn a_power_loss_after_a_restart_loses_a_classic_queues_messages_until_their_writeback() {
+    for (down, up, kept) in [(10.0, 18.0, 10), (10.0, 22.0, 20), (31.0, 2.0, 20)] {
+        on_one_node(async move |cluster| {
+            cluster.declare(1, "q", classic()).await;
+            let mut publisher = cluster.publisher(1).await;
+            assert_confirmed(&mut publisher, "q", 1..=10).await;
+            cluster.sleep(31.0).await;
+            assert_confirmed(&mut publisher, "q", 11..=20).await;
+            cluster.kill(1);
+            cluster.sleep(down).await;
+            cluster.restart(1);
+            cluster.sleep(up).await;
+            cluster.world.power_loss(broker_name(1), ROOT, Keep::None);
+            cluster.restart(1);
+            assert_eq!(cluster.drain(1, "q").await, numbers(1..=kept));
+        });
+    }
+}
+
+#[test]
+fn a_kill_loses_the_unconfirmed_messages_of_a_queue_that_a_client_polls() {
+    on_one_node(async |cluster| {
+        cluster.declare(1, "q", classic()).await;
+        let mut channel = cluster.channel(1).await;
+        _ = channel.publish(ROOT, "", "q", false, &message(1));
+        for _ in 0..20 {
+            cluster.sleep(0.5).await;
+            cluster.declare(1, "q", classic()).await;
+        }
+        cluster.kill(1);
+        cluster.restart(1);
+        assert_eq!(cluster.drain(1, "q").await.len(), 0);
+    });
+}
+
+#[test]
 fn a_kill_loses_unconfirmed_persistent_messages_unless_the_queue_was_idle() {
     for (pause, kept) in [(0.05, 0), (0.9, 0), (2.1, 300)] {
         on_one_node(async move |cluster| {
