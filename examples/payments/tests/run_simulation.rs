@@ -2,5 +2,10 @@
 
 #[test]
 fn simulated_tests_pass() {
-    assert!(std::process::Command::new(env!("CARGO")).arg("sim").status().unwrap().success());
+    let mut cargo = std::process::Command::new(env!("CARGO"));
+    // With the variables of this package, Cargo would rebuild dependencies that `cargo sim` has built.
+    for (name, _) in std::env::vars().filter(|it| it.0.starts_with("CARGO_PKG_")) {
+        cargo.env_remove(name);
+    }
+    assert!(cargo.env_remove("CARGO_MANIFEST_DIR").arg("sim").status().unwrap().success());
 }
