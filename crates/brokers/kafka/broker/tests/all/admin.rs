@@ -84,7 +84,7 @@ impl Cluster {
         (found.value.expect("the setting has a value").to_string(), found.config_source)
     }
 
-    async fn set_topic_config(&self, at: i32, name: &str, value: Option<&str>, validate_only: bool) -> ErrorCode {
+    pub async fn set_topic_config(&self, at: i32, name: &str, value: Option<&str>, validate_only: bool) -> ErrorCode {
         let config = AlterableConfig::default()
             .with_name(text(name))
             .with_config_operation(if value.is_some() { 0 } else { 1 })

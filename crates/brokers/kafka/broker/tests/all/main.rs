@@ -9,6 +9,7 @@ mod admin;
 mod admin_samples;
 mod chaos;
 mod cleaning;
+mod config_changes;
 mod consumer_groups;
 mod delete_records;
 mod flaws;

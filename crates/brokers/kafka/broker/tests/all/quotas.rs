@@ -10,7 +10,7 @@ use wire::kafka::{ErrorCode, Response};
 use crate::support::*;
 
 /// Sets or removes the default client quota `name`, in bytes per second.
-async fn set_quota(cluster: &Cluster, to: i32, name: &'static str, rate: Option<f64>) -> ErrorCode {
+pub async fn set_quota(cluster: &Cluster, to: i32, name: &'static str, rate: Option<f64>) -> ErrorCode {
     let entity = EntityData::default().with_entity_type(text("client-id")).with_entity_name(None);
     let operation = OpData::default().with_key(text(name)).with_value(rate.unwrap_or(0.0)).with_remove(rate.is_none());
     let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![operation]);
@@ -30,7 +30,7 @@ async fn describe_quotas(cluster: &Cluster, to: i32) -> Vec<(String, f64)> {
 }
 
 /// Produces a record of `bytes` bytes. Returns the throttle time.
-async fn produce(cluster: &Cluster, to: i32, bytes: usize) -> Duration {
+pub async fn produce(cluster: &Cluster, to: i32, bytes: usize) -> Duration {
     let records = batch(&[&"x".repeat(bytes)]);
     let partition = PartitionProduceData::default().with_index(0).with_records(Some(records));
     let topic = TopicProduceData::default().with_name(topic_name(TOPIC)).with_partition_data(vec![partition]);

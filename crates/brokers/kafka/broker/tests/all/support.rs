@@ -90,6 +90,23 @@ impl Cluster {
         Cluster::boot(world, brokers).await
     }
 
+    /// Starts three ZooKeeper servers and three brokers. Each broker uses only the server with its own id.
+    pub async fn start_with_ensemble(world: World) -> Cluster {
+        let members: BTreeMap<u32, Name> = (1..=3).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
+        for (&id, &server) in &members {
+            let members = members.clone();
+            add_node(&world, server.as_str(), move |host| {
+                zookeeper::run_member(host, MemberConfig::new(id, members.clone()))
+            });
+            let config = BrokerConfig {
+                zookeeper: vec![Address::new(server, 2181)],
+                ..broker_config(id as i32, &[], Flaws::NONE)
+            };
+            add_node(&world, name(config.id).as_str(), move |host| broker::run_broker(host, config.clone()));
+        }
+        Cluster::boot(world, 3).await
+    }
+
     /// Like [`Cluster::start_with`], with one KRaft controller in place of ZooKeeper.
     pub async fn start_with_controller(
         world: World,

@@ -7,7 +7,8 @@ use trace::EventId;
 use wire::kafka::messages::DescribeClientQuotasRequest;
 use zookeeper::{CreateMode, ZkError};
 
-use super::settings::{broadcast, read_znode, to_api_error, write};
+use super::notifications::broadcast;
+use super::settings::{read_znode, sync, to_api_error, write};
 use super::shared::ZooKeeper;
 use super::znodes;
 use crate::metadata::quotas::{self, CLIENT_ID, Changes, Entity, IP, Limits, Quotas, USER};
@@ -49,6 +50,7 @@ fn path(entity: &Entity) -> Vec<String> {
 /// # Errors
 /// If ZooKeeper is unavailable.
 pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, ApiError> {
+    let cause = sync(zookeeper, cause).await?;
     let mut found = Quotas::new();
     for (kind, parent_path) in ENTITY_ROOTS {
         for name in children(zookeeper, parent_path, cause).await? {

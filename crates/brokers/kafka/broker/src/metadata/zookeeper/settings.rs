@@ -1,28 +1,18 @@
 //! Reads and writes dynamic topic and broker settings in ZooKeeper, applies them, and propagates changes.
-//!
-//! Kafka's brokers watch `/config/changes` for notifications. These brokers do not, because the watch would add frames
-//! to the start of every simulated cluster. Instead a broker applies the settings that it reads for DescribeConfigs,
-//! and the broker that changed them sends DescribeConfigs to all others until each has responded or died.
-
-use std::rc::Rc;
-use std::time::Duration;
 
 use trace::{EventId, Name};
 use wire::kafka::messages::DescribeConfigsRequest;
 use wire::kafka::messages::describe_configs_request::DescribeConfigsResource;
-use wire::kafka::{ErrorCode, Request, StrBytes};
+use wire::kafka::{ErrorCode, StrBytes};
 use zookeeper::{CreateMode, ZkError};
 
 use super::controller::event::ControllerEvent;
+use super::notifications::broadcast;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, TopicConfig};
 use crate::config::definitions::catalogue;
-use crate::config::milliseconds;
-use crate::local::LocalNode;
 use crate::metadata::store::{ConfigEdit, ConfigOverrides, ConfigResource};
-use crate::metadata::view::MetadataView;
 use crate::request::ApiError;
-use crate::rpc::Rpc;
 use crate::util::check_topic_name;
 
 /// Reads a resource's dynamic settings, and applies them if they changed.
@@ -35,6 +25,7 @@ pub async fn read(
     cause: EventId,
 ) -> Result<ConfigOverrides, ApiError> {
     check_exists(zookeeper, owner)?;
+    let cause = sync(zookeeper, cause).await?;
     let (overrides, _, cause) = read_znode(zookeeper, &znodes::config(owner), cause).await?;
     apply(zookeeper, owner, &overrides, cause);
     Ok(overrides)
@@ -114,6 +105,11 @@ fn check_exists(zookeeper: &ZooKeeper, owner: ConfigResource<'_>) -> Result<(), 
     }
 }
 
+/// Waits until this broker's ZooKeeper server has all committed changes. Another broker's notification can overtake them.
+pub(super) async fn sync(zookeeper: &ZooKeeper, cause: EventId) -> Result<EventId, ApiError> {
+    zookeeper.client.sync(cause, "/config").await.map(|reply| reply.cause).map_err(to_api_error)
+}
+
 /// Reads the stored settings, and the znode's version if it exists.
 pub(super) async fn read_znode(
     zookeeper: &ZooKeeper,
@@ -158,29 +154,4 @@ fn propagate_settings(zookeeper: &ZooKeeper, owner: ConfigResource<'_>, cause: E
         .with_resource_name(StrBytes::from_string(name))
         .with_configuration_keys(Some(Vec::new()));
     broadcast(zookeeper, DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
-}
-
-/// Sends a describe request to all other brokers, which makes them reload from ZooKeeper.
-pub(super) fn broadcast(zookeeper: &ZooKeeper, request: Request, cause: EventId) {
-    let request = Rc::new(request);
-    let (local, view) = (&zookeeper.local, &zookeeper.view);
-    let others: Vec<i32> = view.cache().alive().keys().copied().filter(|id| *id != local.id).collect();
-    for id in others {
-        local.host.spawn("config-announcer", send(local.clone(), view.clone(), id, request.clone(), cause));
-    }
-}
-
-/// Retries until the broker responds or dies. A restarted broker reads all settings anyway.
-async fn send(local: Rc<LocalNode>, view: Rc<MetadataView>, id: i32, request: Rc<Request>, cause: EventId) {
-    const RETRY_BACKOFF: Duration = Duration::from_millis(500);
-    let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
-    loop {
-        let address = view.cache().alive().get(&id).map(|node| node.address);
-        let Some(address) = address else { return };
-        let mut rpc = Rpc::new(local.host.clone(), format!("broker-{}", local.id), address);
-        if rpc.call(cause, &request, timeout).await.is_ok() {
-            return;
-        }
-        local.host.sleep(RETRY_BACKOFF).await;
-    }
 }
