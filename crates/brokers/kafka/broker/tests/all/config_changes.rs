@@ -1,14 +1,15 @@
-//! Tests that changed settings and quotas reach a broker whose ZooKeeper server lags or cannot be reached.
+//! Tests that changed settings and quotas reach every broker through ZooKeeper, also under faults.
 
 use host::sim::Latency;
 use trace::{EventId, Name};
 use wire::kafka::ErrorCode;
+use zookeeper::Client;
 
 use crate::quotas::{produce, set_quota};
 use crate::support::*;
 
-/// Starts a fault on broker 2, changes a quota and a topic's setting through broker 1, and ends the fault 40 s later.
-/// The effects are checked without describe requests, which would make the broker reload.
+/// Starts a fault on broker 2, changes a quota and a topic's setting through broker 1, and kills broker 1. The fault
+/// ends 40 s later. The effects are checked without describe requests, which would make the broker reload.
 fn assert_changes_survive(fault: impl AsyncFnOnce(&mut Cluster, EventId) + Send + 'static) {
     simulate(86, async move |world| {
         let mut cluster = Cluster::start_with_ensemble(world).await;
@@ -17,6 +18,7 @@ fn assert_changes_survive(fault: impl AsyncFnOnce(&mut Cluster, EventId) + Send 
         fault(&mut cluster, ROOT).await;
         assert_eq!(set_quota(&cluster, 1, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
         assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some("2"), false).await, ErrorCode::None);
+        cluster.world.kill(name(1), ROOT);
         cluster.world.sleep(40 * SECOND).await;
         cluster.world.heal(ROOT);
         cluster.world.sleep(60 * SECOND).await;
@@ -49,5 +51,23 @@ fn a_broker_whose_session_has_expired_applies_changes_when_it_returns() {
         let is_gone =
             async |cluster: &mut Cluster| cluster.metadata(1, &[]).await.is_some_and(|it| it.brokers.len() == 2);
         cluster.wait_until("the session expires", is_gone).await;
+    });
+}
+
+#[test]
+fn a_change_deletes_the_notifications_that_are_older_than_15_minutes() {
+    simulate(87, async |world| {
+        let mut cluster = Cluster::start(world, 1, &[]).await;
+        cluster.create_topic_on(&[1]).await;
+        cluster.await_partition(1, Some(1), &[1]).await;
+        for (value, pause) in [("1", 120), ("2", 840), ("3", 1)] {
+            assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some(value), false).await, ErrorCode::None);
+            cluster.world.sleep(pause * SECOND).await;
+        }
+        let client = Client::connect(cluster.client.clone(), zookeeper_address(), 6_000);
+        let (names, _) = client.get_children(ROOT, "/config/changes", false).await.unwrap().value;
+        assert_eq!(names, ["config_change_0000000001", "config_change_0000000002"]);
+        let (data, _) = client.get_data(ROOT, "/config/changes/config_change_0000000002", false).await.unwrap().value;
+        assert_eq!(data, r#"{"version":2,"entity_path":"topics/orders"}"#);
     });
 }

@@ -4,15 +4,12 @@
 use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use trace::EventId;
-use wire::kafka::messages::DescribeClientQuotasRequest;
 use zookeeper::{CreateMode, ZkError};
 
-use super::notifications::broadcast;
-use super::settings::{read_znode, sync, to_api_error, write};
+use super::settings::{read_znode, to_api_error, write};
 use super::shared::ZooKeeper;
-use super::znodes;
 use crate::metadata::quotas::{self, CLIENT_ID, Changes, Entity, IP, Limits, Quotas, USER};
-use crate::metadata::store::{ConfigOverrides, ConfigResource};
+use crate::metadata::store::ConfigOverrides;
 use crate::request::ApiError;
 
 /// The characters that Kafka's `Sanitizer` escapes in a znode's name.
@@ -50,7 +47,6 @@ fn path(entity: &Entity) -> Vec<String> {
 /// # Errors
 /// If ZooKeeper is unavailable.
 pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, ApiError> {
-    let cause = sync(zookeeper, cause).await?;
     let mut found = Quotas::new();
     for (kind, parent_path) in ENTITY_ROOTS {
         for name in children(zookeeper, parent_path, cause).await? {
@@ -104,12 +100,8 @@ pub async fn change(
     let mut nodes = path(entity);
     let entity_path = nodes.pop().expect("a validated quota entity is not empty");
     for parent in nodes {
-        create(zookeeper, &parent, Bytes::new(), cause).await?;
+        create(zookeeper, &parent, cause).await?;
     }
-    // A starting broker reads quotas only if the znode of cluster-wide settings exists, since most clusters have
-    // neither.
-    let empty = znodes::Content::encode(&znodes::TopicConfig { version: 1, config: ConfigOverrides::new() });
-    create(zookeeper, &znodes::config(ConfigResource::AllBrokers), empty, cause).await?;
     loop {
         let (before, version, cause) = read_znode(zookeeper, &entity_path, cause).await?;
         let mut limits = parse(&before);
@@ -121,15 +113,14 @@ pub async fn change(
             all.insert(entity.clone(), limits);
             all.retain(|_, limits| !limits.is_empty());
             zookeeper.view.set_quotas(all);
-            broadcast(zookeeper, DescribeClientQuotasRequest::default().into(), cause);
             return Ok(cause);
         }
     }
 }
 
-/// Creates a znode unless it exists.
-async fn create(zookeeper: &ZooKeeper, path: &str, data: Bytes, cause: EventId) -> Result<(), ApiError> {
-    match zookeeper.client.create(cause, path, data, CreateMode::Persistent).await {
+/// Creates an empty znode unless it exists.
+async fn create(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<(), ApiError> {
+    match zookeeper.client.create(cause, path, Bytes::new(), CreateMode::Persistent).await {
         Ok(_) | Err(ZkError::NodeExists) => Ok(()),
         Err(error) => Err(to_api_error(error)),
     }

@@ -1,13 +1,15 @@
-//! Keeps the broker registered at `/brokers/ids/N`, and passes session and watch events to the controller.
+//! Keeps the broker registered at `/brokers/ids/N`, and dispatches session and watch events.
 
 use std::rc::Rc;
 use std::time::Duration;
 
 use host::Task;
+use tokio::sync::mpsc;
 use trace::{EventId, EventKind};
 use zookeeper::{ClientEvent, CreateMode, ZkError};
 
 use super::controller::event::ControllerEvent;
+use super::notifications::run_config_listener;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, Registration};
 use crate::Flaw;
@@ -74,9 +76,15 @@ async fn register_and_notify_controller(zookeeper: Rc<ZooKeeper>, session: u64, 
     }
 }
 
-/// Registers in each new session, and turns ZooKeeper's events into controller events.
+/// Registers in each new session, and passes ZooKeeper's events to the controller and the listener for changed settings.
 pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
     let mut registering: Option<Task> = None;
+    let (sender, triggers) = mpsc::unbounded_channel();
+    zookeeper.local.host.spawn("config-listener", run_config_listener(zookeeper.clone(), triggers));
+    let read_config_changes = |cause| {
+        // The receiver lives as long as the broker.
+        let _ = sender.send(cause);
+    };
     loop {
         match zookeeper.client.next_event().await {
             ClientEvent::Connected { session, new: true, cause } => {
@@ -85,6 +93,7 @@ pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
                 }
                 let task = register_and_notify_controller(zookeeper.clone(), session, cause);
                 registering = Some(zookeeper.local.host.spawn("register", task));
+                read_config_changes(cause);
             }
             ClientEvent::Connected { .. } | ClientEvent::Disconnected { .. } => {}
             ClientEvent::SessionExpired { cause, .. } => {
@@ -102,6 +111,7 @@ pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
                 znodes::ISR_CHANGES => zookeeper.enqueue(ControllerEvent::IsrsChanged { cause }),
                 znodes::LOG_DIR_EVENTS => zookeeper.enqueue(ControllerEvent::DirectoriesFailed { cause }),
                 znodes::DELETE_TOPICS => zookeeper.enqueue(ControllerEvent::DeletionsChanged { cause }),
+                znodes::CONFIG_CHANGES => read_config_changes(cause),
                 _ => {}
             },
         }

@@ -1,15 +1,12 @@
-//! Reads and writes dynamic topic and broker settings in ZooKeeper, applies them, and propagates changes.
+//! Reads and writes dynamic topic and broker settings in ZooKeeper, and applies them.
 
 use trace::{EventId, Name};
-use wire::kafka::messages::DescribeConfigsRequest;
-use wire::kafka::messages::describe_configs_request::DescribeConfigsResource;
-use wire::kafka::{ErrorCode, StrBytes};
-use zookeeper::{CreateMode, ZkError};
+use wire::kafka::ErrorCode;
+use zookeeper::{CreateMode, Op, ZkError};
 
 use super::controller::event::ControllerEvent;
-use super::notifications::broadcast;
 use super::shared::ZooKeeper;
-use super::znodes::{self, Content, TopicConfig};
+use super::znodes::{self, ConfigChange, Content, TopicConfig};
 use crate::config::definitions::catalogue;
 use crate::metadata::store::{ConfigEdit, ConfigOverrides, ConfigResource};
 use crate::request::ApiError;
@@ -25,7 +22,15 @@ pub async fn read(
     cause: EventId,
 ) -> Result<ConfigOverrides, ApiError> {
     check_exists(zookeeper, owner)?;
-    let cause = sync(zookeeper, cause).await?;
+    load(zookeeper, owner, cause).await
+}
+
+/// Like [`read`], but also for a topic that is not in the metadata cache: UpdateMetadata can arrive after LeaderAndIsr.
+pub(super) async fn load(
+    zookeeper: &ZooKeeper,
+    owner: ConfigResource<'_>,
+    cause: EventId,
+) -> Result<ConfigOverrides, ApiError> {
     let (overrides, _, cause) = read_znode(zookeeper, &znodes::config(owner), cause).await?;
     apply(zookeeper, owner, &overrides, cause);
     Ok(overrides)
@@ -56,14 +61,13 @@ pub async fn change(
         }
         if let Some(cause) = write(zookeeper, &path, &overrides, version, cause).await? {
             apply(zookeeper, owner, &overrides, cause);
-            propagate_settings(zookeeper, owner, cause);
             return Ok(cause);
         }
     }
 }
 
-/// Writes settings if the znode still has the `version` from [`read_znode`]. Returns `None` on a conflict, after which
-/// the caller starts over.
+/// Writes settings and their notification if the znode still has the `version` from [`read_znode`]. Returns `None` on a
+/// conflict, after which the caller starts over.
 pub(super) async fn write(
     zookeeper: &ZooKeeper,
     path: &str,
@@ -72,12 +76,22 @@ pub(super) async fn write(
     cause: EventId,
 ) -> Result<Option<EventId>, ApiError> {
     let data = TopicConfig { version: 1, config: overrides.clone() }.encode();
-    let written = match version {
-        Some(version) => zookeeper.client.set_data(cause, path, data, version).await.map(|it| it.cause),
-        None => zookeeper.client.create(cause, path, data, CreateMode::Persistent).await.map(|it| it.cause),
+    let store = match version {
+        Some(version) => Op::SetData { path: path.to_owned(), data, version },
+        None => Op::Create { path: path.to_owned(), data, mode: CreateMode::Persistent },
     };
+    let entity_path = path.strip_prefix("/config/").expect("settings are stored below /config").to_owned();
+    let notify = Op::Create {
+        path: format!("{}/config_change_", znodes::CONFIG_CHANGES),
+        data: ConfigChange { version: 2, entity_path }.encode(),
+        mode: CreateMode::PersistentSequential,
+    };
+    let written = zookeeper.client.multi(cause, vec![store, notify]).await.map_err(|error| match error {
+        ZkError::Multi { index: 0, error } => ZkError::Refused(error),
+        other => other,
+    });
     match written {
-        Ok(cause) => Ok(Some(cause)),
+        Ok(reply) => Ok(Some(reply.cause)),
         Err(ZkError::BadVersion | ZkError::NodeExists | ZkError::NoNode) => Ok(None),
         Err(error) => Err(to_api_error(error)),
     }
@@ -103,11 +117,6 @@ fn check_exists(zookeeper: &ZooKeeper, owner: ConfigResource<'_>) -> Result<(), 
         }
         _ => Ok(()),
     }
-}
-
-/// Waits until this broker's ZooKeeper server has all committed changes. Another broker's notification can overtake them.
-pub(super) async fn sync(zookeeper: &ZooKeeper, cause: EventId) -> Result<EventId, ApiError> {
-    zookeeper.client.sync(cause, "/config").await.map(|reply| reply.cause).map_err(to_api_error)
 }
 
 /// Reads the stored settings, and the znode's version if it exists.
@@ -136,22 +145,12 @@ fn apply(zookeeper: &ZooKeeper, owner: ConfigResource<'_>, overrides: &ConfigOve
     let ConfigResource::Topic(topic) = owner else {
         return zookeeper.applier.apply_broker_settings(owner, overrides.clone(), cause);
     };
+    // A deleted topic's settings would otherwise stay, and apply to the next topic of that name.
+    if !zookeeper.view.has_topic_settings(topic) && zookeeper.view.cache().topic(topic).is_none() {
+        return;
+    }
     zookeeper.view.set_topic_overrides(topic, overrides.clone());
     if zookeeper.applier.apply_topic_settings(topic, zookeeper.view.resolve_topic_settings(overrides), cause) {
         zookeeper.enqueue(ControllerEvent::SettingsChanged { topic: Name::new(topic), cause });
     }
-}
-
-/// Makes all other brokers reload the settings. A single broker's settings are changed on that broker and need no
-/// notification.
-fn propagate_settings(zookeeper: &ZooKeeper, owner: ConfigResource<'_>, cause: EventId) {
-    if let ConfigResource::Broker(_) = owner {
-        return;
-    }
-    let (kind, name) = owner.key();
-    let resource = DescribeConfigsResource::default()
-        .with_resource_type(kind)
-        .with_resource_name(StrBytes::from_string(name))
-        .with_configuration_keys(Some(Vec::new()));
-    broadcast(zookeeper, DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
 }

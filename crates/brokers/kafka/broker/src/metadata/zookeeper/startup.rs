@@ -4,14 +4,14 @@ use bytes::Bytes;
 use trace::EventId;
 use zookeeper::CreateMode;
 
+use super::notifications::{Changed, reload};
 use super::shared::ZooKeeper;
 use super::znodes::{self, ClusterId, Content, TopicAssignment};
-use super::{quotas, settings};
 use crate::metadata::store::ConfigResource;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
 impl ZooKeeper {
-    /// Creates the persistent nodes and the cluster id if they are missing, and reads all topics' settings.
+    /// Creates the persistent nodes and the cluster id if they are missing, and reads all settings and quotas.
     pub async fn prepare(&self) {
         let cause = self.local.started;
         for path in znodes::PERSISTENT {
@@ -25,21 +25,10 @@ impl ZooKeeper {
         let stored = self.retry_until_connected(|| self.client.get_data(cause, znodes::CLUSTER_ID, false)).await;
         let id = stored.ok().and_then(|reply| ClusterId::decode(&reply.value.0)).map(|stored| stored.id);
         self.view.set_cluster_id(id);
-        let broker_configs =
-            self.retry_until_connected(|| self.client.get_children(cause, znodes::BROKER_CONFIGS, false)).await;
-        for name in broker_configs.map_or(Vec::new(), |reply| reply.value.0) {
-            let owner = if name == znodes::ALL_BROKERS {
-                ConfigResource::AllBrokers
-            } else {
-                ConfigResource::Broker(self.local.id)
-            };
-            if znodes::config(owner) == format!("{}/{name}", znodes::BROKER_CONFIGS) {
-                let _ = settings::read(self, owner, cause).await;
-            }
-            if owner == ConfigResource::AllBrokers {
-                let _ = quotas::read(self, cause).await;
-            }
+        for owner in [ConfigResource::AllBrokers, ConfigResource::Broker(self.local.id)] {
+            reload(self, Changed::Settings(owner), cause).await;
         }
+        reload(self, Changed::Quotas, cause).await;
         let topics = self.retry_until_connected(|| self.client.get_children(cause, znodes::TOPIC_CONFIGS, false)).await;
         for topic in topics.map_or(Vec::new(), |reply| reply.value.0) {
             self.load_topic_settings(&topic, cause).await;

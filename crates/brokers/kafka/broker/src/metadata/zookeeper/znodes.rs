@@ -30,6 +30,8 @@ pub const DELETE_TOPICS: &str = "/admin/delete_topics";
 pub const TOPIC_CONFIGS: &str = "/config/topics";
 /// The parent of the brokers' dynamic settings.
 pub const BROKER_CONFIGS: &str = "/config/brokers";
+/// Brokers notify each other of changed settings and quotas here.
+pub const CONFIG_CHANGES: &str = "/config/changes";
 /// The name of the cluster-wide default under [`BROKER_CONFIGS`].
 pub const ALL_BROKERS: &str = "<default>";
 /// `/latest_producer_id_block`: the last block of producer ids handed to a broker.
@@ -46,7 +48,7 @@ pub const PERSISTENT: &[&str] = &[
     DELETE_TOPICS,
     "/config",
     TOPIC_CONFIGS,
-    "/config/changes",
+    CONFIG_CHANGES,
     BROKER_CONFIGS,
     ISR_CHANGES,
     LOG_DIR_EVENTS,
@@ -236,6 +238,15 @@ pub struct LogDirEvent {
     pub event: i32,
 }
 
+/// `/config/changes/config_change_*`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ConfigChange {
+    /// Always 2.
+    pub version: i32,
+    /// The path of the changed znode below `/config`, such as `topics/orders`.
+    pub entity_path: String,
+}
+
 /// A partition in a notification.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct TopicPartition {
@@ -280,6 +291,7 @@ impl Content for TopicAssignment {}
 impl Content for PartitionState {}
 impl Content for IsrChangeNotification {}
 impl Content for LogDirEvent {}
+impl Content for ConfigChange {}
 impl Content for TopicConfig {}
 impl Content for ProducerIdBlock {}
 impl Content for ClusterId {}
