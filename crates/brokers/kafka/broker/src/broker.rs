@@ -28,6 +28,7 @@ use crate::metadata::quorum::kraft_broker::KRaftBroker;
 use crate::metadata::quorum::metadata_log::MetadataLog;
 use crate::metadata::quorum::registration::run_registration;
 use crate::metadata::view::MetadataView;
+use crate::metadata::zookeeper::config_watch::ConfigWatch;
 use crate::metadata::zookeeper::controller::run_controller;
 use crate::metadata::zookeeper::directories::run_directory_notifier;
 use crate::metadata::zookeeper::isr::{PendingIsrChanges, run_isr_notifier, run_isr_writer};
@@ -74,8 +75,22 @@ pub fn run_broker_until<'a>(
 /// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
 pub fn run_broker_with_users<'a>(
     host: Host,
+    config: BrokerConfig,
+    users: Users,
+    stop: BoxFuture<'a, EventId>,
+) -> BoxFuture<'a, ()> {
+    run_broker_with_config_watch(host, config, users, ConfigWatch::default(), stop)
+}
+
+/// Like [`run_broker_with_users`], with a [`ConfigWatch`] that all brokers of the cluster share.
+///
+/// # Panics
+/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
+pub fn run_broker_with_config_watch<'a>(
+    host: Host,
     mut config: BrokerConfig,
     users: Users,
+    config_watch: ConfigWatch,
     stop: BoxFuture<'a, EventId>,
 ) -> BoxFuture<'a, ()> {
     Box::pin(async move {
@@ -94,7 +109,7 @@ pub fn run_broker_with_users<'a>(
         let groups = Rc::new(GroupCoordinator::new(partitions.clone()));
         let applier = Rc::new(MetadataApplier::new(partitions.clone(), groups.clone()));
         if config.controllers.is_empty() {
-            run_with_zookeeper(&config, applier, proposals, credentials, stop).await;
+            run_with_zookeeper(&config, config_watch, applier, proposals, credentials, stop).await;
         } else {
             run_with_quorum(config, applier, proposals, credentials, stop).await;
         }
@@ -115,6 +130,7 @@ fn start_background_tasks(partitions: &Rc<Partitions>) {
 
 async fn run_with_zookeeper(
     config: &BrokerConfig,
+    config_watch: ConfigWatch,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
     credentials: Credentials,
@@ -124,7 +140,7 @@ async fn run_with_zookeeper(
     let host = &local.host;
     let session_timeout = u32::try_from(local.settings.zookeeper_session_timeout_ms).unwrap_or(u32::MAX);
     let client = Client::connect(host.clone(), config.zookeeper.clone(), session_timeout);
-    let (zookeeper, events) = ZooKeeper::new(client, applier.clone());
+    let (zookeeper, events) = ZooKeeper::new(client, config_watch, applier.clone());
     // Kafka exits if the ensemble has no quorum for `zookeeper.connection.timeout.ms`. A supervisor keeps restarting
     // it, so a supervised broker waits without a timeout.
     if config.restart.is_none() {

@@ -91,7 +91,7 @@ impl Cluster {
     }
 
     /// Starts three ZooKeeper servers and three brokers. Each broker uses only the server with its own id.
-    pub async fn start_with_ensemble(world: World) -> Cluster {
+    pub async fn start_with_ensemble(world: World, config_watch: broker::ConfigWatch) -> Cluster {
         let members: BTreeMap<u32, Name> = (1..=3).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
         for (&id, &server) in &members {
             let members = members.clone();
@@ -102,7 +102,11 @@ impl Cluster {
                 zookeeper: vec![Address::new(server, 2181)],
                 ..broker_config(id as i32, &[], Flaws::NONE)
             };
-            add_node(&world, name(config.id).as_str(), move |host| broker::run_broker(host, config.clone()));
+            let watch = config_watch.clone();
+            add_node(&world, name(config.id).as_str(), move |host| {
+                let stop = Box::pin(std::future::pending());
+                broker::run_broker_with_config_watch(host, config.clone(), Default::default(), watch.clone(), stop)
+            });
         }
         Cluster::boot(world, 3).await
     }

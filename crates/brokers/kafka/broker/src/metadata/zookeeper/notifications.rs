@@ -3,7 +3,6 @@
 //! Each change adds a notification below `/config/changes`, which every broker watches.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -42,7 +41,8 @@ impl Changed<'_> {
 
 /// Applies new notifications and deletes expired ones. `triggers` has an event for each new session and each time that
 /// the watch fires, since both remove the watch.
-pub(super) async fn run_config_listener(zookeeper: Rc<ZooKeeper>, mut triggers: UnboundedReceiver<EventId>) {
+pub(super) async fn run_config_listener(zookeeper: &ZooKeeper, mut triggers: UnboundedReceiver<EventId>) {
+    zookeeper.config_watch.await_start().await;
     let client = &zookeeper.client;
     // The creation time of each applied notification, by its path.
     let mut applied: BTreeMap<String, i64> = BTreeMap::new();
@@ -54,7 +54,7 @@ pub(super) async fn run_config_listener(zookeeper: Rc<ZooKeeper>, mut triggers: 
             let path = format!("{}/{name}", znodes::CONFIG_CHANGES);
             let created = match earlier.get(&path) {
                 Some(created) => Some(*created),
-                None => apply(&zookeeper, &path, listed.cause).await,
+                None => apply(zookeeper, &path, listed.cause).await,
             };
             applied.extend(created.map(|created| (path, created)));
         }

@@ -76,14 +76,17 @@ async fn register_and_notify_controller(zookeeper: Rc<ZooKeeper>, session: u64, 
     }
 }
 
-/// Registers in each new session, and passes ZooKeeper's events to the controller and the listener for changed settings.
+/// Registers in each new session, and passes ZooKeeper's events to the controller and the config listener.
 pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
-    let mut registering: Option<Task> = None;
     let (sender, triggers) = mpsc::unbounded_channel();
-    zookeeper.local.host.spawn("config-listener", run_config_listener(zookeeper.clone(), triggers));
+    tokio::join!(dispatch_events(&zookeeper, sender), run_config_listener(&zookeeper, triggers));
+}
+
+async fn dispatch_events(zookeeper: &Rc<ZooKeeper>, config_triggers: mpsc::UnboundedSender<EventId>) {
+    let mut registering: Option<Task> = None;
     let read_config_changes = |cause| {
         // The receiver lives as long as the broker.
-        let _ = sender.send(cause);
+        let _ = config_triggers.send(cause);
     };
     loop {
         match zookeeper.client.next_event().await {

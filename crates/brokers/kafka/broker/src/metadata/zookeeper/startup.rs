@@ -25,10 +25,16 @@ impl ZooKeeper {
         let stored = self.retry_until_connected(|| self.client.get_data(cause, znodes::CLUSTER_ID, false)).await;
         let id = stored.ok().and_then(|reply| ClusterId::decode(&reply.value.0)).map(|stored| stored.id);
         self.view.set_cluster_id(id);
-        for owner in [ConfigResource::AllBrokers, ConfigResource::Broker(self.local.id)] {
-            reload(self, Changed::Settings(owner), cause).await;
+        let broker_configs =
+            self.retry_until_connected(|| self.client.get_children(cause, znodes::BROKER_CONFIGS, false)).await;
+        if broker_configs.is_ok_and(|reply| !reply.value.0.is_empty()) {
+            for owner in [ConfigResource::AllBrokers, ConfigResource::Broker(self.local.id)] {
+                reload(self, Changed::Settings(owner), cause).await;
+            }
         }
-        reload(self, Changed::Quotas, cause).await;
+        if self.config_watch.is_started() {
+            reload(self, Changed::Quotas, cause).await;
+        }
         let topics = self.retry_until_connected(|| self.client.get_children(cause, znodes::TOPIC_CONFIGS, false)).await;
         for topic in topics.map_or(Vec::new(), |reply| reply.value.0) {
             self.load_topic_settings(&topic, cause).await;
