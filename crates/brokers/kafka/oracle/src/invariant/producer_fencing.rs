@@ -3,7 +3,8 @@
 //! `transactional.id`, and checks the coordinators that give out the epochs (see `transaction_states`).
 //!
 //! Sources: KIP-98, KAFKA-9144 (fencing lost with the producer state), KAFKA-6119.
-//! Legal: any append after the newer epoch's batch was truncated, or deleted by retention (KIP-360).
+//! Legal: any append after the newer epoch's batch was truncated, or deleted by retention (KIP-360), and once the
+//! producer may have expired.
 //! Not checked: partitions that a producer's next epoch never reached.
 
 use judge::{Findings, Traffic, ViolationDraft};
@@ -74,8 +75,11 @@ impl Oracle for ProducerFencing {
             let found_batch = log.map(|log| log.at(*offset));
             matches!(found_batch, Some(BatchLookup::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
         });
+        // A producer expires by the timestamp of its last batch, which is not traced and may be much older than the
+        // append (`ProducerStateManager.isProducerExpired`).
+        let may_have_expired = (1..=ctx.event.at).contains(&ctx.context.producer_id_expiration_ns);
         match known {
-            Some((epoch, _, event)) if batch.producer_epoch < epoch => {
+            Some((epoch, _, event)) if batch.producer_epoch < epoch && !may_have_expired => {
                 let summary = format!(
                     "{partition}: {} appended something of producer id {} in epoch {}, after epoch {epoch} had begun there",
                     ctx.event.node, batch.producer_id, batch.producer_epoch
@@ -102,6 +106,17 @@ mod tests {
         new_run().produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 1, 1).assert_passes();
         new_run().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 0, 5).assert_violations(&["older-epoch"]);
         new_run().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 8, 0, 0).assert_passes();
+    }
+
+    #[test]
+    fn older_producer_epoch_is_reported_until_the_producer_may_have_expired() {
+        let append_after = |seconds| {
+            let mut run = new_run();
+            run.set_producer_id_expiration(10).produce_as(1, 1, 9, 1, 0).wait(seconds).produce_as(1, 1, 9, 0, 5);
+            run
+        };
+        append_after(5).assert_violations(&["older-epoch"]);
+        append_after(10).assert_passes();
     }
 
     #[test]

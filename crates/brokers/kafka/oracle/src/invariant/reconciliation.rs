@@ -8,7 +8,7 @@
 
 use judge::{Findings, ViolationDraft};
 use sorted::Set;
-use trace::{EventId, EventKind, GroupType, Name, Partition};
+use trace::{EventId, EventKind, GroupState, GroupType, Name, Partition};
 
 use crate::fold::MemberEpochs;
 use crate::judge::EventContext;
@@ -25,6 +25,7 @@ pub(super) struct Reconciliations {
 #[derive(Default)]
 struct History {
     coordinator: Option<Name>,
+    is_empty: bool,
     /// The highest epoch of each member and, under `None`, of the group.
     epochs: Table<Option<Name>, (i32, EventId)>,
     /// The partitions that each member was given since it last joined.
@@ -49,6 +50,11 @@ impl Reconciliations {
                 self.groups.swap_remove(group);
                 return;
             }
+            // A deletion has no event if its coordinator is replaced before the tombstone is committed.
+            EventKind::GroupTypeChanged { group, .. } if self.recreates_empty_group(ctx, *group) => {
+                self.groups.swap_remove(group);
+                return;
+            }
             EventKind::MemberLeft { group, member, .. } | EventKind::MemberJoined { group, member, .. } => {
                 if let Some(history) = self.groups.get_mut(group) {
                     history.granted.swap_remove(member);
@@ -66,6 +72,7 @@ impl Reconciliations {
         }
         let history = self.groups.entry(group).or_default();
         history.coordinator = Some(event.node);
+        history.is_empty = matches!(event.kind, EventKind::GroupStateChanged { state: GroupState::Empty, .. });
         if let EventKind::MemberReconciled { member, assigned, .. } = &event.kind {
             check_one_owner(ctx, (group, *member), assigned, members, findings);
             history.granted.entry(*member).or_default().extend(assigned.iter().copied());
@@ -77,6 +84,12 @@ impl Reconciliations {
                 history.epochs.insert(member, (epoch, event.id));
             }
         }
+    }
+
+    /// Whether a `GroupTypeChanged` event is no part of a load, and the group was empty before.
+    fn recreates_empty_group(&self, ctx: &EventContext, group: Name) -> bool {
+        self.loaded_at.get(&ctx.event.node) != Some(&ctx.event.at)
+            && self.groups.get(&group).is_some_and(|history| history.is_empty)
     }
 
     /// Whether the coordinator gave `partition` to `member`, and has counted on that member ever since. Such a member
@@ -195,6 +208,17 @@ mod tests {
         let mut run = revoking();
         load(run.power_loss(1), 1, 1);
         run.assert_passes();
+    }
+
+    #[test]
+    fn group_that_is_created_again_may_have_a_low_epoch_only_if_it_was_empty() {
+        let recreate = |state| {
+            let mut run = revoking();
+            run.group_state(state, 3).wait(1).group_type(GroupType::Consumer).group_state(GroupState::Stable, 2);
+            run
+        };
+        recreate(GroupState::Empty).assert_passes();
+        recreate(GroupState::Stable).assert_violations(&["epoch-went-back"]);
     }
 
     #[test]
