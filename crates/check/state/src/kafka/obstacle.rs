@@ -2,7 +2,7 @@
 
 use trace::{EventId, Name, Partition, broker_name};
 
-use crate::{ClusterState, Obstacle};
+use crate::{ClusterState, Obstacle, SharePartition};
 
 impl ClusterState {
     /// The most serious reason why a partition cannot accept `acks=all` writes or is under-replicated.
@@ -75,8 +75,8 @@ impl ClusterState {
         }
     }
 
-    /// The reason why a group is not consuming a partition: the group is not working, no member owns the partition, or
-    /// the owner is stuck.
+    /// The reason why a group is not consuming a partition: the group is not working, no member owns the partition, a
+    /// record's lock has expired, or the owner is stuck.
     pub fn obstacle_of_reader(&self, group: Name, partition: Partition) -> Option<Obstacle> {
         if let Some(obstacle) = self.obstacle_of_group(group) {
             return Some(obstacle);
@@ -85,6 +85,13 @@ impl ClusterState {
         let Some(owner) = state.members.values().find(|member| member.assigned.contains(&partition)) else {
             return Some(Obstacle::new(state.event, format!("no member of group {group} owns {partition}")));
         };
+        let share = self.share_groups.get(&group).and_then(|it| it.partitions.get(&partition));
+        if let Some((offset, event)) = share.and_then(SharePartition::first_expired_lock) {
+            let reason = format!(
+                "the lock of offset {offset} in {partition} expired before an acknowledgement (share.record.lock.duration.ms)"
+            );
+            return Some(Obstacle::new(event, reason));
+        }
         let event = self.clients.get(&owner.client).map_or(state.event, |client| client.event);
         Some(Obstacle::new(
             event,

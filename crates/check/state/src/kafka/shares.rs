@@ -38,6 +38,8 @@ pub struct SharePartition {
     /// The finished records from the stored start offset on, which the next leader will pass over.
     finished: Set<i64>,
     state_epoch: i32,
+    /// The unfinished offsets whose lock has expired under this leader, each with the event.
+    expired: Map<i64, EventId>,
 }
 
 impl SharePartition {
@@ -59,16 +61,25 @@ impl SharePartition {
         untouched + self.in_flight.len() as u64 - self.unacked()
     }
 
+    /// The first unfinished offset whose lock has expired, and the event.
+    pub(super) fn first_expired_lock(&self) -> Option<(i64, EventId)> {
+        self.expired.iter().next().map(|(offset, event)| (*offset, *event))
+    }
+
     fn is_led_by(&self, broker: Name) -> bool {
         self.leader == Some(broker)
     }
 
-    fn settle(&mut self, (first, last): (i64, i64), outcome: ShareOutcome, is_finished: bool) {
+    fn settle(&mut self, (first, last): (i64, i64), outcome: ShareOutcome, is_finished: bool, event: EventId) {
         for offset in first..=last {
             if is_finished {
                 self.in_flight.remove(&offset);
+                self.expired.remove(&offset);
             } else if let Some(holder) = self.in_flight.get_mut(&offset) {
                 *holder = None;
+                if outcome == ShareOutcome::LockExpired {
+                    self.expired.insert(offset, event);
+                }
             }
         }
         if outcome == ShareOutcome::Gap && first <= self.next_offset {
@@ -98,6 +109,7 @@ impl ShareGroup {
             EventKind::SharePartitionLoaded { start_offset, .. } => {
                 (state.leader, state.next_offset) = (Some(event.node), start_offset);
                 state.in_flight.clear();
+                state.expired.clear();
             }
             EventKind::ShareStateStored { start_offset, state_epoch, .. } => {
                 if std::mem::replace(&mut state.state_epoch, state_epoch) < state_epoch {
@@ -114,7 +126,7 @@ impl ShareGroup {
             }
             EventKind::ShareRecordsSettled { first, last, outcome, is_finished, .. } => {
                 if is_finished || state.is_led_by(event.node) {
-                    state.settle((first, last), outcome, is_finished);
+                    state.settle((first, last), outcome, is_finished, event.id);
                 }
                 let count = (first..=last).count() as u64;
                 match outcome {
@@ -219,5 +231,16 @@ mod tests {
         assert_eq!(apply("broker-1", settled(2, 2, ShareOutcome::Released, false)), (2, 5, 3));
         assert_eq!(apply("broker-2", loaded(1)), (2, 8, 0));
         assert_eq!(apply("broker-1", acquired(6, 9)), (2, 8, 0), "a deposed leader is ignored");
+    }
+
+    #[test]
+    fn expired_lock_is_kept_until_its_record_is_finished() {
+        let mut share = SharePartition::default();
+        share.in_flight.extend((0..3).map(|offset| (offset, Some(Name::new("a")))));
+        share.settle((0, 0), ShareOutcome::Released, false, EventId(1));
+        share.settle((1, 2), ShareOutcome::LockExpired, false, EventId(2));
+        assert_eq!(share.first_expired_lock(), Some((1, EventId(2))));
+        share.settle((1, 2), ShareOutcome::Accepted, true, EventId(3));
+        assert_eq!(share.first_expired_lock(), None);
     }
 }

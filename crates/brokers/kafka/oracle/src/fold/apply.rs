@@ -164,6 +164,7 @@ impl World {
     fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
         let Some(fault_type) = FaultType::parse(kind.as_str()) else { return };
         self.has_faults = true;
+        self.has_wrong_clock |= fault_type == FaultType::Clock;
         for name in FaultTarget::parse(kind, target).nodes() {
             match fault_type {
                 FaultType::ReplaceDisk => self.wipe(event, name),

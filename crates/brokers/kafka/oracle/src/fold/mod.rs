@@ -76,6 +76,8 @@ pub(crate) struct World {
     pub is_original: bool,
     /// Whether any fault has begun.
     has_faults: bool,
+    /// Whether a clock has jumped or drifted, so that a producer may expire at any time.
+    pub has_wrong_clock: bool,
     pub causes: known_causes::Causes,
     deletions: Deletions,
     /// By broker and topic name, the topic id under which the broker last created a replica. A KRaft broker with stale

@@ -75,11 +75,10 @@ impl Oracle for ProducerFencing {
             let found_batch = log.map(|log| log.at(*offset));
             matches!(found_batch, Some(BatchLookup::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
         });
-        // A producer expires by the timestamp of its last batch, which is not traced and may be much older than the
-        // append (`ProducerStateManager.isProducerExpired`).
-        let may_have_expired = (1..=ctx.event.at).contains(&ctx.context.producer_id_expiration_ns);
         match known {
-            Some((epoch, _, event)) if batch.producer_epoch < epoch && !may_have_expired => {
+            Some((epoch, _, event))
+                if batch.producer_epoch < epoch && !may_have_expired(ctx, index, batch.producer_id) =>
+            {
                 let summary = format!(
                     "{partition}: {} appended something of producer id {} in epoch {}, after epoch {epoch} had begun there",
                     ctx.event.node, batch.producer_id, batch.producer_epoch
@@ -91,6 +90,16 @@ impl Oracle for ProducerFencing {
             _ => drop(self.newest.insert(key, (batch.producer_epoch, batch.base, ctx.event.id))),
         }
     }
+}
+
+/// Whether the leader may have forgotten the producer (`ProducerStateManager.isProducerExpired`). A producer without an
+/// open transaction expires by the timestamp of its last batch, which is not traced and may be as old as the run.
+fn may_have_expired(ctx: &EventContext, index: usize, producer_id: i64) -> bool {
+    let batches = ctx.world.replica(index, ctx.event.node).map_or(&[][..], |replica| replica.log.batches());
+    let last = batches.iter().rfind(|batch| batch.producer_id == producer_id);
+    let has_open_transaction =
+        ctx.world.transactions.get(producer_id).is_some() && last.is_some_and(|batch| !batch.is_control());
+    !has_open_transaction && (1..=ctx.event.at).contains(&ctx.context.producer_id_expiration_ns)
 }
 
 #[cfg(test)]
@@ -117,6 +126,17 @@ mod tests {
         };
         append_after(5).assert_violations(&["older-epoch"]);
         append_after(10).assert_passes();
+    }
+
+    #[test]
+    fn producer_does_not_expire_before_the_marker_of_its_transaction() {
+        let open_transaction = || {
+            let mut run = new_run();
+            run.set_producer_id_expiration(10).add_to_transaction(&[0]).produce_as(1, 1, 9, 1, 0);
+            run
+        };
+        open_transaction().wait(20).produce_as(1, 1, 9, 0, 5).assert_violations(&["older-epoch"]);
+        open_transaction().produce_as(1, 1, 9, 1, -1).wait(20).produce_as(1, 1, 9, 0, 5).assert_passes();
     }
 
     #[test]

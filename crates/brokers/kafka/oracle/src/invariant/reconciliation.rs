@@ -86,7 +86,8 @@ impl Reconciliations {
         }
     }
 
-    /// Whether a `GroupTypeChanged` event is no part of a load, and the group was empty before.
+    /// Whether a `GroupTypeChanged` event is no part of a load, and the group was empty before. `DeleteGroups` deletes
+    /// an empty group even if it has offsets, whose loss `group-offsets` checks.
     fn recreates_empty_group(&self, ctx: &EventContext, group: Name) -> bool {
         self.loaded_at.get(&ctx.event.node) != Some(&ctx.event.at)
             && self.groups.get(&group).is_some_and(|history| history.is_empty)

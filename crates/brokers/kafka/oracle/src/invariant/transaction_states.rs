@@ -12,7 +12,6 @@
 //! that is given out again after `__transaction_state` has lost records; any marker once the producer may have expired.
 
 use judge::{Findings, ViolationDraft};
-use plan::FaultType;
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
@@ -49,8 +48,6 @@ pub(super) struct TransactionStates {
     holders: Map<(i64, i16), (Name, u32, EventId)>,
     /// By partition index and producer id.
     markers: Map<(usize, i64), Marker>,
-    /// Whether a clock has jumped or drifted, so that a producer may expire at any time.
-    has_wrong_clock: bool,
 }
 
 impl TransactionStates {
@@ -59,9 +56,6 @@ impl TransactionStates {
         match &event.kind {
             EventKind::BecameLeader { partition, .. } if partition.topic.as_str() == STATE_TOPIC => {
                 self.stored.retain(|(coordinator, _), _| *coordinator != event.node);
-            }
-            EventKind::FaultBegan { kind, .. } => {
-                self.has_wrong_clock |= FaultType::parse(kind.as_str()) == Some(FaultType::Clock);
             }
             EventKind::TransactionStored { .. } => self.on_stored(ctx, findings),
             EventKind::TransactionTimedOut { id, .. } => {
@@ -139,7 +133,8 @@ impl TransactionStates {
         let is_in_log = base >= log.start.max(ctx.world.partitions[index].cleaned)
             && matches!(log.at(base), BatchLookup::Batch(found) if *found == last.batch);
         // A producer expires by the timestamp of its last batch, which may be older than the marker before it.
-        let may_have_expired = self.has_wrong_clock || event.at - last.at >= ctx.context.producer_id_expiration_ns / 2;
+        let may_have_expired =
+            ctx.world.has_wrong_clock || event.at - last.at >= ctx.context.producer_id_expiration_ns / 2;
         if coordinator_epoch < last.coordinator_epoch && is_in_log && !may_have_expired {
             let summary = format!(
                 "{partition}: {} appended a marker of producer id {producer_id} from coordinator epoch \

@@ -39,7 +39,6 @@ pub(crate) struct Preconditions {
     assigned: Map<(Name, i32), Set<Partition>>,
     acquisitions: shares::Acquisitions,
     flushes: zab::Flushes,
-    producers: producers::ProducerStates,
 }
 
 impl Oracle for Preconditions {
@@ -53,7 +52,7 @@ impl Oracle for Preconditions {
         self.check_sync_group(ctx, findings);
         self.acquisitions.observe(ctx.event, findings);
         self.flushes.observe(ctx.event, findings);
-        self.producers.observe(ctx, findings);
+        producers::check(ctx, findings);
     }
 }
 

@@ -5,7 +5,6 @@
 //! Not checked: batches below the log start or in the compacted part; a log whose content is unknown after a power loss.
 
 use judge::{Findings, ViolationDraft};
-use plan::FaultType;
 use sorted::Map;
 use trace::EventKind;
 
@@ -15,48 +14,35 @@ use crate::judge::EventContext;
 /// A producer's epoch, and the offset of its last record in that epoch or -1.
 type ProducerState = (i16, i64);
 
-#[derive(Default)]
-pub(super) struct ProducerStates {
-    /// Whether a clock has jumped or drifted, so that a producer may expire at any time.
-    has_wrong_clock: bool,
-}
-
-impl ProducerStates {
-    pub fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
-        let event = ctx.event;
-        if let EventKind::FaultBegan { kind, .. } = event.kind {
-            self.has_wrong_clock |= FaultType::parse(kind.as_str()) == Some(FaultType::Clock);
+pub(super) fn check(ctx: &EventContext, findings: &mut Findings) {
+    let event = ctx.event;
+    let (EventKind::ProducersListed { partition, producers }, Some(index)) = (&event.kind, ctx.partition_index) else {
+        return;
+    };
+    let Some(log) = ctx.world.replica(index, event.node).map(|it| &it.log).filter(|log| log.is_known()) else {
+        return;
+    };
+    findings.count_check();
+    let start = log.start.max(ctx.world.partitions[index].cleaned);
+    let replayed = replay(log.batches().iter().filter(|batch| batch.base >= start));
+    let listed: Map<i64, ProducerState> = producers.iter().map(|(id, epoch, last)| (*id, (*epoch, *last))).collect();
+    let may_have_expired = ctx.world.has_wrong_clock || event.at >= ctx.context.producer_id_expiration_ns;
+    let agrees = |id: &&i64| match (listed.get(id), replayed.get(id)) {
+        (Some((epoch, last)), Some((replayed_epoch, replayed_last))) => {
+            let is_unknown = (*last < start && *replayed_last == -1) || (*last == -1 && may_have_expired);
+            epoch == replayed_epoch && (last == replayed_last || is_unknown)
         }
-        let (EventKind::ProducersListed { partition, producers }, Some(index)) = (&event.kind, ctx.partition_index)
-        else {
-            return;
-        };
-        let Some(log) = ctx.world.replica(index, event.node).map(|it| &it.log).filter(|log| log.is_known()) else {
-            return;
-        };
-        findings.count_check();
-        let start = log.start.max(ctx.world.partitions[index].cleaned);
-        let replayed = replay(log.batches().iter().filter(|batch| batch.base >= start));
-        let listed: Map<i64, ProducerState> =
-            producers.iter().map(|(id, epoch, last)| (*id, (*epoch, *last))).collect();
-        let may_have_expired = self.has_wrong_clock || event.at >= ctx.context.producer_id_expiration_ns;
-        let agrees = |id: &&i64| match (listed.get(id), replayed.get(id)) {
-            (Some((epoch, last)), Some((replayed_epoch, replayed_last))) => {
-                let is_unknown = (*last < start && *replayed_last == -1) || (*last == -1 && may_have_expired);
-                epoch == replayed_epoch && (last == replayed_last || is_unknown)
-            }
-            (Some((_, last)), None) => *last < start,
-            (None, _) => may_have_expired,
-        };
-        if let Some(id) = listed.keys().chain(replayed.keys()).find(|id| !agrees(id)) {
-            let summary = format!(
-                "{partition}: {} has {} for producer id {id}, and its log has {}",
-                event.node,
-                describe(listed.get(id)),
-                describe(replayed.get(id))
-            );
-            findings.raise(ViolationDraft::at(event, Some(*partition), "producer-state/differs", summary));
-        }
+        (Some((_, last)), None) => *last < start,
+        (None, _) => may_have_expired,
+    };
+    if let Some(id) = listed.keys().chain(replayed.keys()).find(|id| !agrees(id)) {
+        let summary = format!(
+            "{partition}: {} has {} for producer id {id}, and its log has {}",
+            event.node,
+            describe(listed.get(id)),
+            describe(replayed.get(id))
+        );
+        findings.raise(ViolationDraft::at(event, Some(*partition), "producer-state/differs", summary));
     }
 }
 
