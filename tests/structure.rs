@@ -59,16 +59,19 @@ fn assert_only_own_folders_use_crates(system: &str, prefix: &str, own_folders: &
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_file_outside_a_kafka_folder_uses_a_kafka_crate() {
     assert_only_own_folders_use_crates("kafka", "", &["kafka", "rdkafka"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_file_outside_a_rabbitmq_folder_uses_a_rabbitmq_crate() {
     assert_only_own_folders_use_crates("rabbitmq", "rabbitmq_", &["rabbitmq"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_file_outside_an_activemq_folder_uses_an_activemq_crate() {
     assert_only_own_folders_use_crates("activemq", "activemq_", &["activemq"]);
 }
@@ -121,6 +124,7 @@ fn shared_branches() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shared_code_branches_on_the_system_in_few_lines() {
     let branches = shared_branches();
     println!("{}", branches.join("\n"));
@@ -142,6 +146,7 @@ fn variants_and_predicates_of_a_system_count_as_branches_but_comments_and_protoc
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_ignored_test_is_run_by_a_script_of_ci() {
     let sources = ["crates", "tests", "examples/billing"].map(|folder| shared_sources(&file(folder), &[])).concat();
     for path in sources {

@@ -11,8 +11,6 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-        with:
-          fetch-depth: 0 # cargo cannot install from a shallow clone
       - uses: actions/cache@v5
         with:
           path: |

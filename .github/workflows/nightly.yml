@@ -1,5 +1,5 @@
-# Runs each step of .ci/nightly as a job of its own, so that one failure hides no other and the real brokers get an idle machine.
-# The job `explore` tries new seeds, and keeps what it finds as an artifact.
+# Runs the full form of each suite of .ci/suites.toml as a job of its own, so that one failure hides no other and the real brokers get an idle
+# machine. All jobs get the program from the job `build`. The job `explore` tries new seeds, and keeps what it finds as an artifact.
 name: nightly
 on:
   schedule:
@@ -7,42 +7,60 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+env:
+  ODRADEK: ${{ github.workspace }}/target/release/odradek
 jobs:
-  steps:
+  build:
     runs-on: ubuntu-latest
-    timeout-minutes: 5
+    timeout-minutes: 60
     outputs:
-      names: ${{ steps.list.outputs.names }}
+      suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@v6
       - id: list
-        run: echo "names=$(bash .ci/nightly --list | jq -cRn '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/suites --matrix)" >>"$GITHUB_OUTPUT"
+      - run: cargo build --release --locked
+      - uses: actions/upload-artifact@v7
+        with:
+          name: odradek
+          path: target/release/odradek
 
   nightly:
-    needs: steps
-    name: ${{ matrix.step }}
+    needs: build
+    name: ${{ matrix.suites }}
     strategy:
       fail-fast: false
       matrix:
-        step: ${{ fromJSON(needs.steps.outputs.names) }}
+        suites: ${{ fromJSON(needs.build.outputs.suites) }}
     runs-on: ubuntu-latest
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # cargo cannot install from a shallow clone
+          fetch-depth: 0 # `semver` needs an earlier release
+      - uses: actions/download-artifact@v8
+        with:
+          name: odradek
+          path: target/release
+      - uses: mamba-org/setup-micromamba@v2
       # Ubuntu forbids the user namespaces in which the real brokers get their networks.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: bash .ci/nightly "$STEP"
+      - run: chmod +x "$ODRADEK" && xargs .ci/nightly <<<"$SUITES"
         env:
-          STEP: ${{ matrix.step }}
+          SUITES: ${{ matrix.suites }}
 
   explore:
+    needs: build
     runs-on: ubuntu-latest
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v6
-      - run: bash .ci/explore
+      - uses: actions/download-artifact@v8
+        with:
+          name: odradek
+          path: target/release
+      - uses: mamba-org/setup-micromamba@v2
+      - run: chmod +x "$ODRADEK" && .ci/explore
       - if: always()
         uses: actions/upload-artifact@v7
         with:

@@ -61,6 +61,7 @@ fn the_state_lists_a_topic_with_the_subscriptions_that_exist() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_story_of_a_limit_that_is_reached_twice_ends_with_its_clearing() {
     let folder = Folder::new("activemq-limit");
     let screen = output(&folder, &["run", "activemq/flow-control", "--variant", "blocks", "--trace", "none"]);

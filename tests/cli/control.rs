@@ -76,6 +76,7 @@ fn faults_injected_through_the_control_endpoint_heal_and_lose_no_acknowledged_re
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_control_requests_are_rejected_and_the_cluster_keeps_running() {
     let folder = Folder::new("control-refusals");
     let mut serving = ServeProcess::start(&folder.0, &[&OPTIONS[..], &["--brokers", "1"]].concat());

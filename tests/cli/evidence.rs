@@ -79,6 +79,7 @@ fn events(plan: &Plan) -> Vec<Event> {
 const RESEED_AT_NS: u64 = 13_000_000_000;
 
 #[test]
+#[ignore = "slow"]
 fn a_reseeded_run_is_identical_before_the_reseed_and_differs_after_it() {
     let reseeded = |seed: u64| events(&planted(&format!("[[reseed]]\nat = \"10s\"\nseed = {seed}\n")));
     let (plain, first, second) = (events(&planted("")), reseeded(1), reseeded(2));
@@ -95,6 +96,7 @@ fn a_reseeded_run_is_identical_before_the_reseed_and_differs_after_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_fault_begins_after_a_reseed_without_faults() {
     let events = events(&planted("[[reseed]]\nat = \"10s\"\nfaults = false\n"));
     let began = |event: &&Event| matches!(event.kind, EventKind::FaultBegan { .. });
@@ -119,6 +121,7 @@ fn a_run_that_passes_says_how_many_records_were_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn show_filters_by_node_and_reports_when_no_event_matches() {
     let folder = Folder::new("show");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
@@ -154,6 +157,7 @@ fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn likelihood_rejects_a_plan_that_does_not_fail() {
     let folder = Folder::new("likelihood-of-nothing");
     fs::write(folder.0.join("planted.toml"), PLANTED.replace("acks = \"1\"", "acks = \"all\"")).unwrap();
@@ -163,6 +167,7 @@ fn likelihood_rejects_a_plan_that_does_not_fail() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_report_is_one_file_with_the_story_the_lanes_and_the_causes() {
     let folder = Folder::new("report");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();

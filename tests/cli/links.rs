@@ -72,6 +72,7 @@ fn a_link_resolves_only_if_its_page_and_its_heading_exist() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_link_resolves_and_those_of_the_manual_stay_in_it() {
     let mut problems = Vec::new();
     for page in pages() {
@@ -100,6 +101,7 @@ fn the_summary_lists_every_page_of_the_manual() {
 
 /// Covers the program's messages and help, and comments.
 #[test]
+#[ignore = "slow"]
 fn every_page_of_the_manual_that_a_file_names_exists() {
     let (mut problems, mut count) = (Vec::new(), 0);
     // The test cases include the files of earlier releases and of other projects.

@@ -1,6 +1,5 @@
 //! Tests the program `odradek`: its commands, what they print, and the files that they read and write.
 
-mod app;
 mod command_line;
 mod compose;
 pub mod control;

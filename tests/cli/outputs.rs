@@ -144,6 +144,7 @@ fn no_output_replaces_an_input_under_any_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
     let folder = with_tiny("lookalikes");
     fs::create_dir(folder.0.join("mine")).unwrap();
@@ -300,6 +301,7 @@ fn a_run_directory_of_an_earlier_release_is_read_and_replaced_by_its_own_scenari
 }
 
 #[test]
+#[ignore = "slow"]
 fn slices_on_one_track_of_a_perfetto_export_nest() {
     let folder = Folder::new("nesting");
     let slow = |id: &str, at: &str| {
@@ -342,7 +344,7 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
     let guards = ["files/", "output/", "directory/draft.rs"];
     // These create only new files and folders, and remove only their own temporary ones.
     let exempt = ["commands/new", "commands/serve", "commands/confirm", "trace_spool.rs"];
-    let roots = ["crates/cli/src", "crates/run/runner/src"].map(file);
+    let roots = ["crates/cli/ui/src", "crates/run/runner/src"].map(file);
     let mut found = Vec::new();
     for (path, text) in roots.iter().flat_map(|root| contents(root)) {
         let name = roots.iter().find_map(|root| path.strip_prefix(root).ok()).unwrap().display().to_string();
@@ -361,6 +363,7 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_that_cannot_be_written_fails_the_run_and_keeps_the_earlier_one() {
     let folder = with_tiny("trace-write-error");
     assert_status(&folder, "run tiny.toml --out r", 0);

@@ -142,6 +142,7 @@ fn the_sample_lines_of_the_trace_format_are_in_a_trace() {
 
 /// `UPDATE_DOCS=1` writes the page.
 #[test]
+#[ignore = "slow"]
 fn the_page_of_options_has_the_help_of_every_command() {
     let help = |words: &[&str]| {
         let output = crate::support::command(Path::new("."), words).env("COLUMNS", "100").output().unwrap();

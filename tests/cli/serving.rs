@@ -224,7 +224,7 @@ fn free_layout(folder: &Folder) -> Ports {
 }
 
 #[test]
-#[ignore = "takes 40 s of real time and a machine of its own: .ci/nightly killed-broker"]
+#[ignore = "takes 40 s of real time and a machine of its own: .ci/suites killed-broker"]
 fn nightly_a_broker_process_that_is_killed_loses_nothing_that_was_acknowledged() {
     let folder = Folder::new("killed");
     let ports = free_layout(&folder);

@@ -65,6 +65,7 @@ fn each_broker_with_tls_serves_only_clients_that_use_it_and_logs_each_refusal_on
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_broker_names_the_protocol_of_a_client_that_it_does_not_serve() {
     for options in [&KAFKA[..], &["--system", "rabbitmq"], &["--system", "activemq"]] {
         let folder = Folder::new("serving-wrong-protocol");

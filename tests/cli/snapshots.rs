@@ -74,6 +74,7 @@ fn a_change_is_reported_with_its_diff_and_run_and_undoing_it_removes_the_pending
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_run_is_never_accepted_and_leaves_no_pending_file() {
     let folder = project("snapshot-fails", &[("scenarios/a.toml", TINY)]);
     assert_status(&folder, "test", 1);
@@ -84,6 +85,7 @@ fn a_failing_run_is_never_accepted_and_leaves_no_pending_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_review_accepts_only_after_yes_and_not_at_the_end_of_input() {
     let files = ["scenarios/a.toml", "scenarios/b.toml", "scenarios/c.toml"].map(|path| (path, TINY));
     let folder = project("snapshot-review", &files);
@@ -110,6 +112,7 @@ fn invalid_scenarios_and_foreign_files_are_reported_and_the_other_tests_still_ru
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_filter_for_a_variant_reports_a_broken_scenario_which_may_have_that_variant() {
     let with_variants = format!("{TINY}{VARIANTS}");
     let folder = project("snapshot-filter", &[("scenarios/good.toml", &*with_variants), ("scenarios/bad.toml", "=")]);

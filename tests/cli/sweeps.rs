@@ -111,6 +111,33 @@ fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
 
 #[test]
 #[ignore = "slow"]
+fn another_executable_of_the_same_commit_reuses_no_result_but_its_shard_can_be_merged() {
+    let folder = Folder::new("executables");
+    write_small(&folder);
+    // Another process copies the files. In this one, a test that forks meanwhile would keep them open for writing.
+    let copy = "cp \"$0\" copy && cp copy changed && echo >>changed";
+    let mut shell = Command::new("sh");
+    shell.args(["-c", copy, env!("CARGO_BIN_EXE_odradek-under-test")]).current_dir(&folder.0);
+    assert!(shell.status().unwrap().success());
+    let reused = |program: &str, shard: &str, out: &str| {
+        let mut sweep = Command::new(folder.0.join(program));
+        sweep.args(["sweep", "small.toml", "--seeds", "1..3", "--json", "--shard", shard, "--out", out]);
+        summary(&sweep.current_dir(&folder.0).output().unwrap())["reused"].as_u64().unwrap_or(0)
+    };
+    odradek(&folder.0, &["sweep", "small.toml", "--seeds", "1..3", "--shard", "0/2", "--out", "first"]);
+    assert_eq!(reused("copy", "0/2", "first"), 1, "the path and the time of the file do not count");
+
+    assert_eq!(reused("changed", "1/2", "second"), 0);
+    let merged = odradek(&folder.0, &["merge", "first", "second"]);
+    assert_eq!(merged.status.code(), Some(0), "{}", output_text(&merged));
+    assert!(output_text(&merged).contains("2 versions of small.toml or of Odradek"), "{}", output_text(&merged));
+
+    assert_eq!(reused("changed", "0/2", "first"), 0);
+    assert_eq!(count_results(&folder.0.join("first")), 2);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
     let folder = Folder::new("killed");
     write_small(&folder);
@@ -266,6 +293,7 @@ fn two_merged_shards_equal_the_unsharded_sweep() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_times_out_is_reported_as_hung_with_its_seed() {
     let folder = Folder::new("hung");
     write_small(&folder);
@@ -283,6 +311,7 @@ fn a_run_that_times_out_is_reported_as_hung_with_its_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_times_out_is_shrunk_like_any_failure() {
     let folder = Folder::new("hung-and-shrunk");
     write_small(&folder);

@@ -25,6 +25,7 @@ fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_without_runs_fails_and_so_does_its_merge() {
     let folder = with_tiny("no-runs");
     assert_missing(&folder, "sweep tiny.toml --seeds 10 --budget 1ns --out a", 1, "all 10 runs: the budget ended");

@@ -83,6 +83,7 @@ fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn text_in_results_is_escaped_in_every_report_of_a_merge() {
     let folder = Folder::new("hostile-results");
     fs::write(folder.0.join("it.toml"), format!("{TINY}{FAILS}")).unwrap();

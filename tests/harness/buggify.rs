@@ -72,6 +72,7 @@ fn every_error_and_threshold_of_kafka_fires_and_is_tolerated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_error_and_threshold_of_the_queue_brokers_fires_and_is_tolerated() {
     assert_all_family_marks_fire(&[("rabbitmq-quorum", &["phases.chaos=30s", "chaos.vary={}"])]);
     assert_all_family_marks_fire(&[("activemq", &["phases.chaos=30s", "chaos.vary={}"])]);

@@ -45,6 +45,7 @@ down = "20s"
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn conditions_can_count_failed_and_refused_sends_by_error() {
     let expectations = r#"[expect]
 never = ["failed(orders, BUFFER_EXHAUSTED) > 0"]
@@ -55,6 +56,7 @@ eventually = [{ that = "send-failed and failed(shop) > 9 and failed(orders, DELI
 }
 
 #[test]
+#[ignore = "slow"]
 fn never_send_failed_fails_the_run_when_a_send_fails() {
     let outcome = run(&format!("{OUTAGE}[expect]\nnever = [\"send-failed\"]\n"));
     assert_eq!(outcome.record.verdict, Verdict::Fail);
@@ -62,6 +64,7 @@ fn never_send_failed_fails_the_run_when_a_send_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_that_waits_for_in_sync_stops_the_next_broker_only_with_a_full_isr() {
     let outcome = run(r#"
 [[fault]]
@@ -86,6 +89,7 @@ wait_for = "in-sync()"
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_restart_whose_condition_never_holds_fails_the_run() {
     let outcome = run(r#"
 [[fault]]

@@ -50,6 +50,7 @@ fn a_fault_hits_the_emitter_of_the_nth_event_before_any_other_task_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_at_a_vote_gives_the_same_run_in_every_trace_mode() {
     let cause = "[[fault]]\nat = '1s'\nkind = 'isolate'\nnode = 'quorum-leader'\nfor = '6s'\n";
     let faults = format!("{cause}{}", fault("events(vote) >= 1", "crash"));
@@ -67,6 +68,7 @@ fn a_fault_at_an_event_leaves_the_run_before_it_unchanged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expectation_counts_events_without_a_trace() {
     let outcome = run("expect = { never = ['events(produce-ack) > 20'] }", Mode::None);
     assert!(outcome.record.reason.contains("events(produce-ack) > 20"), "{}", outcome.record.reason);

@@ -62,6 +62,7 @@ fn assert_fails_with(outcome: &Outcome, signature: &str, text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_skipped_record_fails_the_run_unless_it_is_allowed() {
     for system in SYSTEMS {
         let keys = "fails = [5]\non_failure = \"skip\"\n";
@@ -72,6 +73,7 @@ fn a_skipped_record_fails_the_run_unless_it_is_allowed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_spring_preset_makes_ten_attempts_and_skips() {
     for system in SYSTEMS {
         let outcome = run_consumer(system, "fails = [5]\non_failure = \"spring\"");
@@ -85,6 +87,7 @@ fn the_spring_preset_makes_ten_attempts_and_skips() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn retries_in_place_outlast_a_failure_and_delay_later_records() {
     for system in SYSTEMS {
         let outcome = run_consumer(system, "fails = [5]\nfails_for = \"3s\"\non_failure = \"retry\"");
@@ -99,6 +102,7 @@ fn retries_in_place_outlast_a_failure_and_delay_later_records() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn endless_retries_of_a_poison_record_are_reported_with_the_record() {
     for system in SYSTEMS {
         let outcome = run_consumer(system, "fails = [5]\non_failure = \"retry\"");
@@ -108,6 +112,7 @@ fn endless_retries_of_a_poison_record_are_reported_with_the_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_loop_is_reported_and_one_that_ends_passes() {
     for system in SYSTEMS {
         let keys = |time: &str| format!("fails = [5]\nfails_for = \"{time}\"\non_failure = \"crash\"");
@@ -117,6 +122,7 @@ fn a_crash_loop_is_reported_and_one_that_ends_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_that_succeeds_from_a_retry_topic_counts_as_processed() {
     for system in SYSTEMS {
         let keys = r#"fails = [5, 6]
@@ -131,6 +137,7 @@ fn a_record_that_succeeds_from_a_retry_topic_counts_as_processed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_that_fails_in_every_stage_is_dead_lettered() {
     for system in SYSTEMS {
         let keys = r#"fails = [5]
@@ -154,6 +161,7 @@ const MEMBER: &str = r#"name = "mailer"
     commit = "after-processing""#;
 
 #[test]
+#[ignore = "slow"]
 fn a_backoff_above_the_poll_interval_makes_the_member_leave() {
     let generations = |backoff: &str| {
         let rest = format!(
@@ -193,6 +201,7 @@ fn a_processor_dead_letters_a_record_with_and_without_transactions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn committing_the_last_record_leaves_a_lag_of_one_and_long_transactions_block_readers() {
     let rest = format!(
         r#"transaction = 12

@@ -116,6 +116,7 @@ fn a_swizzle_isolates_nodes_one_by_one_and_heals_them_in_another_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_disk_slows_acknowledgements() {
     let slow =
         assert_fault_passes("slow-disk", "node = \"brokers\"\nsync = { p50 = \"900ms\", p99 = \"1s\" }\nfor = \"8s\"");

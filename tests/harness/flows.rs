@@ -62,6 +62,7 @@ fn a_duplicate_names_the_kill_and_is_the_same_without_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn inputs_that_a_late_reader_never_fetches_are_skipped() {
     let outcome = copying("", "consumer = { auto.offset.reset = 'latest' }", BY_ORDER);
     let summary = &violation(&outcome, "flow/skipped/orders/invoices").summary;
@@ -78,6 +79,7 @@ fn a_slow_service_is_unfinished_which_is_not_the_expected_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_output_of_two_services_names_the_lag_of_the_second() {
     let outcome = run(&parse(&format!(
         "cluster = {{ brokers = 3, controllers = 1, config = {{ offsets.topic.num.partitions = 1 }} }}
@@ -94,6 +96,7 @@ fn a_missing_output_of_two_services_names_the_lag_of_the_second() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_of_aborted_transactions_are_no_inputs() {
     let (shop, reader) = ("transaction = 2, aborts = '50%'", "auto.offset.reset = 'earliest'");
     let outcome = copying(shop, &format!("consumer = {{ {reader}, isolation.level = 'read_committed' }}"), BY_ORDER);
@@ -135,6 +138,7 @@ fn rejecting(system: &str, flow: &str) -> Outcome {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dead_letter_is_an_output_in_its_new_queue_and_explains_an_input_without_output() {
     for (system, dead) in [("rabbitmq", "dead"), ("activemq", "ActiveMQ.DLQ")] {
         let flow = format!("{{ from = 'mail', to = '{dead}', by = 'key', times = 'at-most-once' }}");
@@ -148,6 +152,7 @@ fn a_dead_letter_is_an_output_in_its_new_queue_and_explains_an_input_without_out
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_that_are_resent_after_a_failover_are_neither_missing_nor_duplicates() {
     let outcome = run(&parse(
         "cluster = { system = 'rabbitmq', brokers = 3 }

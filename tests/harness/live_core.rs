@@ -57,6 +57,7 @@ fn healed(outcome: &Outcome) -> bool {
 const CORE: &str = r#"["broker-2", "broker-3", "zk-1", "zk-2"]"#;
 
 #[test]
+#[ignore = "slow"]
 fn the_core_elects_a_new_leader_when_the_old_one_stays_isolated() {
     let outcome = run(CORE, "kind = \"isolate\"\nnode = \"broker-1\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
@@ -65,6 +66,7 @@ fn the_core_elects_a_new_leader_when_the_old_one_stays_isolated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broker_outside_the_core_may_lose_unsynced_data_in_a_power_loss() {
     let outcome = run(CORE, "kind = \"power-loss\"\nnode = \"broker-1\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
@@ -72,6 +74,7 @@ fn a_broker_outside_the_core_may_lose_unsynced_data_in_a_power_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_outside_the_core_that_keeps_its_session_is_reported_as_an_exemption() {
     let outcome = run(CORE, "kind = \"partition\"\nfrom = \"broker-1\"\nto = \"other(brokers)\"\ndirection = \"both\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);

@@ -80,6 +80,7 @@ fn records(outcome: &Outcome) -> BTreeMap<(String, u64), (String, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn removing_a_fault_that_affects_no_client_changes_no_record_or_other_draw() {
     let first = "[[fault]]\nid = \"other\"\nat = \"1s\"\nkind = \"pause\"\nnode = \"any(zookeepers)\"\nfor = \"2s\"\n";
     let (with, without) = (run(&plan(first)), run(&plan("")));

@@ -104,7 +104,7 @@ fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, outcom
     assert!(is_short || SCHEDULE_DEPENDENT.contains(&name), "{name}: a digest has at most 40 lines\n{digest}");
     let (scenario, folder) =
         (file(&format!("scenarios/{name}.toml")), folder.map(|it| file("tests/snapshots").join(it)));
-    if let Err(difference) = odradek_cli::check_snapshot(&scenario, folder.as_deref(), plan, outcome) {
+    if let Err(difference) = cli_ui::check_snapshot(&scenario, folder.as_deref(), plan, outcome) {
         panic!("{difference}\nhelp: if this is intended, see \"Snapshots\" in tests/README.md");
     }
 }
@@ -148,6 +148,7 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_passes_with_combined_brokers_and_controllers() {
     let set = vec![r#"cluster.controllers="combined""#.to_owned()];
     let plan = plan("broker-outage-is-invisible", 1, None, &Options { set, ..Options::default() });
@@ -158,6 +159,7 @@ fn a_scenario_passes_with_combined_brokers_and_controllers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_transactions_version_2_no_late_record_leaves_a_transaction_hanging() {
     let violations = |set: &[&str]| {
         let set = set.iter().map(|it| (*it).to_owned()).collect();
@@ -205,40 +207,70 @@ macro_rules! caught {
 }
 
 scenarios! {
+    #[ignore = "slow"]
     mail: "mail",
     #[ignore = "slow"]
     mail_on_three_brokers: "mail-on-three-brokers",
+    #[ignore = "slow"]
     broker_outage_is_invisible: "broker-outage-is-invisible",
+    #[ignore = "slow"]
     broker_outage_outlasts_delivery_timeout: "broker-outage-outlasts-delivery-timeout",
+    #[ignore = "slow"]
     zookeeper_quorum_lost: "zookeeper-quorum-lost",
+    #[ignore = "slow"]
     zookeeper_or_kraft: "zookeeper-or-kraft",
+    #[ignore = "slow"]
     eligible_leaders: "eligible-leaders",
+    #[ignore = "slow"]
     split_brain: "split-brain",
+    #[ignore = "slow"]
     acks_all_loses_nothing: "acks-all-loses-nothing",
     acks_one_loses: "acks-one-loses",
+    #[ignore = "slow"]
     acks_compared: "acks-compared",
+    #[ignore = "slow"]
     power_loss_of_all_replicas: "power-loss-of-all-replicas",
+    #[ignore = "slow"]
     power_loss_with_flush: "power-loss-with-flush",
+    #[ignore = "slow"]
     queue: "queue",
+    #[ignore = "slow"]
     broadcast: "broadcast",
+    #[ignore = "slow"]
     multicast: "multicast",
+    #[ignore = "slow"]
     direct_call: "direct-call",
+    #[ignore = "slow"]
     offset_jumped_back: "offset-jumped-back",
+    #[ignore = "slow"]
     rebalance_storm: "rebalance-storm",
+    #[ignore = "slow"]
     migrate_to_consumer_protocol: "migrate-to-consumer-protocol",
+    #[ignore = "slow"]
     static_member_killed: "static-member-killed",
+    #[ignore = "slow"]
     poison_record: "poison-record",
+    #[ignore = "slow"]
     share_group_or_queue: "share-group-or-queue",
+    #[ignore = "slow"]
     compaction: "compaction",
+    #[ignore = "slow"]
     commit_modes: "commit-modes",
+    #[ignore = "slow"]
     nearest_replica: "nearest-replica",
     #[ignore = "slow"]
     exactly_once: "exactly-once",
+    #[ignore = "slow"]
     flows: "flows",
+    #[ignore = "slow"]
     duplicates_after_restart: "duplicates-after-restart",
+    #[ignore = "slow"]
     rabbitmq_mirrored_split_brain: "rabbitmq/mirrored-split-brain",
+    #[ignore = "slow"]
     more_partitions: "more-partitions",
+    #[ignore = "slow"]
     new_address: "new-address",
+    #[ignore = "slow"]
     disk_fails: "disk-fails",
     #[ignore = "slow"]
     rolling_update_with_reassignment: "rolling-update-with-reassignment",
@@ -246,132 +278,244 @@ scenarios! {
     throttled_reassignment: "throttled-reassignment",
     #[ignore = "slow"]
     client_libraries: "client-libraries",
+    #[ignore = "slow"]
     rabbitmq_mail: "rabbitmq/mail",
+    #[ignore = "slow"]
     rabbitmq_classic_or_quorum: "rabbitmq/classic-or-quorum",
+    #[ignore = "slow"]
     rabbitmq_confirms: "rabbitmq/confirms",
+    #[ignore = "slow"]
     rabbitmq_poison_message: "rabbitmq/poison-message",
+    #[ignore = "slow"]
     rabbitmq_retry_loop: "rabbitmq/retry-loop",
+    #[ignore = "slow"]
     rabbitmq_minority_side: "rabbitmq/minority-side",
+    #[ignore = "slow"]
     rabbitmq_work_queue: "rabbitmq/work-queue",
+    #[ignore = "slow"]
     rabbitmq_fanout: "rabbitmq/fanout",
+    #[ignore = "slow"]
     rabbitmq_topic_routing: "rabbitmq/topic-routing",
     rabbitmq_disk_alarm: "rabbitmq/disk-alarm",
+    #[ignore = "slow"]
     activemq_mail: "activemq/mail",
+    #[ignore = "slow"]
     activemq_frozen_primary: "activemq/frozen-primary",
+    #[ignore = "slow"]
     activemq_amqp_or_jms: "activemq/amqp-or-jms",
+    #[ignore = "slow"]
     activemq_poison_message: "activemq/poison-message",
+    #[ignore = "slow"]
     activemq_persistence: "activemq/persistence",
     activemq_durable_subscription: "activemq/durable-subscription",
+    #[ignore = "slow"]
     activemq_virtual_topic: "activemq/virtual-topic",
+    #[ignore = "slow"]
     activemq_prefetch: "activemq/prefetch",
+    #[ignore = "slow"]
     activemq_flow_control: "activemq/flow-control",
     hanging_transaction: "history/hanging-transaction",
     stray_replica: "history/stray-replica",
 }
 
 caught! {
+    #[ignore = "slow"]
     hw_truncation_loss: "flaws/hw-truncation-loss",
+    #[ignore = "slow"]
     fast_failover_divergence: "flaws/fast-failover-divergence",
+    #[ignore = "slow"]
     hw_truncation_divergence: "flaws/hw-truncation-divergence",
+    #[ignore = "slow"]
     same_leader_skip_truncate: "flaws/same-leader-skip-truncate",
     #[ignore = "slow"]
     epoch_not_cached_on_election: "flaws/epoch-not-cached-on-election",
+    #[ignore = "slow"]
     unfenced_fetch: "flaws/unfenced-fetch",
+    #[ignore = "slow"]
     stale_epoch_response: "flaws/stale-epoch-response",
+    #[ignore = "slow"]
     isr_join_before_epoch_start: "flaws/isr-join-before-epoch-start",
+    #[ignore = "slow"]
     hw_backward_listoffsets: "flaws/hw-backward-listoffsets",
+    #[ignore = "slow"]
     hw_before_truncate: "flaws/hw-before-truncate",
+    #[ignore = "slow"]
     diverging_fetch_counts: "flaws/diverging-fetch-counts",
+    #[ignore = "slow"]
     isr_blind_write: "flaws/isr-blind-write",
+    #[ignore = "slow"]
     no_dir_fsync: "flaws/no-dir-fsync",
+    #[ignore = "slow"]
     ack_after_term_change: "flaws/ack-after-term-change",
+    #[ignore = "slow"]
     zombie_controller_zk_write: "flaws/zombie-controller-zk-write",
+    #[ignore = "slow"]
     stale_leaderandisr: "flaws/stale-leaderandisr",
+    #[ignore = "slow"]
     bounced_broker_control_request: "flaws/bounced-broker-control-request",
+    #[ignore = "slow"]
     future_epoch_reject: "flaws/future-epoch-reject",
+    #[ignore = "slow"]
     ephemeral_conflict: "flaws/ephemeral-conflict",
+    #[ignore = "slow"]
     optimistic_isr_hw: "flaws/optimistic-isr-hw",
+    #[ignore = "slow"]
     hw_advances_under_min_isr: "flaws/hw-advances-under-min-isr",
+    #[ignore = "slow"]
     clean_shutdown_marker_late_delete: "flaws/clean-shutdown-marker-late-delete",
+    #[ignore = "slow"]
     epoch_zero_lost_in_recovery: "flaws/epoch-zero-lost-in-recovery",
+    #[ignore = "slow"]
     halt_on_ahead_follower: "flaws/halt-on-ahead-follower",
+    #[ignore = "slow"]
     no_dedup_epoch_bump: "flaws/no-dedup-epoch-bump",
     metadata_blip_resets_seq: "flaws/metadata-blip-resets-seq",
+    #[ignore = "slow"]
     load_stale_cache: "flaws/load-stale-cache",
+    #[ignore = "slow"]
     offsets_expire_while_live: "flaws/offsets-expire-while-live",
+    #[ignore = "slow"]
     static_duplicate_instance: "flaws/static-duplicate-instance",
+    #[ignore = "slow"]
     static_rejoin_not_persisted: "flaws/static-rejoin-not-persisted",
+    #[ignore = "slow"]
     static_join_during_completing: "flaws/static-join-during-completing",
+    #[ignore = "slow"]
     sticky_double_ownership: "flaws/sticky-double-ownership",
+    #[ignore = "slow"]
     sync_never_arrives: "flaws/sync-never-arrives",
+    #[ignore = "slow"]
     fetch_during_revocation_commit: "flaws/fetch-during-revocation-commit",
+    #[ignore = "slow"]
     store_offset_after_revoke: "flaws/store-offset-after-revoke",
+    #[ignore = "slow"]
     assignment_not_resent: "flaws/assignment-not-resent",
+    #[ignore = "slow"]
     rejoin_refused: "flaws/rejoin-refused",
+    #[ignore = "slow"]
     static_upgrade_refused: "flaws/static-upgrade-refused",
+    #[ignore = "slow"]
     share_gaps_skipped: "flaws/share-gaps-skipped",
+    #[ignore = "slow"]
     share_lock_lost_in_rollback: "flaws/share-lock-lost-in-rollback",
+    #[ignore = "slow"]
     reset_on_transient_error: "flaws/reset-on-transient-error",
+    #[ignore = "slow"]
     topic_recreated_same_name: "flaws/topic-recreated-same-name",
+    #[ignore = "slow"]
     commit_acked_unreplicated: "flaws/commit-acked-unreplicated",
+    #[ignore = "slow"]
     former_generation_commits: "flaws/former-generation-commits",
+    #[ignore = "slow"]
     buffer_memory_leak: "flaws/buffer-memory-leak",
+    #[ignore = "slow"]
     offline_not_elected_on_return: "flaws/offline-not-elected-on-return",
+    #[ignore = "slow"]
     keeps_former_leader: "flaws/keeps-former-leader",
+    #[ignore = "slow"]
     snapshot_ahead_of_its_tree: "flaws/snapshot-ahead-of-its-tree",
+    #[ignore = "slow"]
     controller_blind_write: "flaws/controller-blind-write",
+    #[ignore = "slow"]
     torn_batch_kept: "flaws/torn-batch-kept",
+    #[ignore = "slow"]
     fenced_joins_isr: "flaws/fenced-joins-isr",
+    #[ignore = "slow"]
     stale_broker_epoch_isr: "flaws/stale-broker-epoch-isr",
+    #[ignore = "slow"]
     concurrent_expirations: "flaws/concurrent-expirations",
+    #[ignore = "slow"]
     isolated_controller_stays: "flaws/isolated-controller-stays",
+    #[ignore = "slow"]
     lone_controller_resigns: "flaws/lone-controller-resigns",
+    #[ignore = "slow"]
     unclean_stop_stays_eligible: "flaws/unclean-stop-stays-eligible",
+    #[ignore = "slow"]
     created_with_fenced: "flaws/created-with-fenced",
+    #[ignore = "slow"]
     stray_of_recreated_topic: "flaws/stray-of-recreated-topic",
+    #[ignore = "slow"]
     hanging_txn: "flaws/hanging-txn",
+    #[ignore = "slow"]
     verify_then_append_race: "flaws/verify-then-append-race",
+    #[ignore = "slow"]
     timeout_abort_without_bump: "flaws/timeout-abort-without-bump",
+    #[ignore = "slow"]
     duplicate_completion: "flaws/duplicate-completion",
+    #[ignore = "slow"]
     lso_off_by_one: "flaws/lso-off-by-one",
+    #[ignore = "slow"]
     eos_zombie_by_rebalance: "flaws/eos-zombie-by-rebalance",
+    #[ignore = "slow"]
     stale_generation_commit: "flaws/stale-generation-commit",
     #[ignore = "slow"]
     aborted_list_misfilter: "flaws/aborted-list-misfilter",
+    #[ignore = "slow"]
     seq_reuse_across_abort: "flaws/seq-reuse-across-abort",
     late_produce_joins_next_txn: "flaws/late-produce-joins-next-txn",
+    #[ignore = "slow"]
     delayed_endtxn: "flaws/delayed-endtxn",
+    #[ignore = "slow"]
     producer_expiry_reverts_coordinator_epoch: "flaws/producer-expiry-reverts-coordinator-epoch",
+    #[ignore = "slow"]
     partial_become_follower: "flaws/partial-become-follower",
+    #[ignore = "slow"]
     mid_txn_epoch_bump: "flaws/mid-txn-epoch-bump",
+    #[ignore = "slow"]
     epoch_exhaustion: "flaws/epoch-exhaustion",
+    #[ignore = "slow"]
     late_end_of_transaction: "hazards/late-end-of-transaction",
+    #[ignore = "slow"]
     read_uncommitted: "hazards/read-uncommitted",
+    #[ignore = "slow"]
     shared_transactional_id: "hazards/shared-transactional-id",
+    #[ignore = "slow"]
     min_insync_one: "hazards/min-insync-one",
+    #[ignore = "slow"]
     retries_without_idempotence: "hazards/retries-without-idempotence",
+    #[ignore = "slow"]
     replication_factor_one: "hazards/replication-factor-one",
+    #[ignore = "slow"]
     last_replica_standing: "hazards/last-replica-standing",
+    #[ignore = "slow"]
     metadata_lost: "hazards/metadata-lost",
+    #[ignore = "slow"]
     unflushed_voter: "hazards/unflushed-voter",
+    #[ignore = "slow"]
     stale_broker_epoch_isr_with_zookeeper: "hazards/stale-broker-epoch-isr",
+    #[ignore = "slow"]
     static_restart_orphans_partition: "hazards/static-restart-orphans-partition",
+    #[ignore = "slow"]
     producer_id_expires: "hazards/producer-id-expires",
+    #[ignore = "slow"]
     service_resends: "hazards/service-resends",
+    #[ignore = "slow"]
     unclean_election_aborts_committed: "hazards/unclean-election-aborts-committed",
+    #[ignore = "slow"]
     auto_commit: "hazards/auto-commit",
+    #[ignore = "slow"]
     slow_poll: "hazards/slow-poll",
+    #[ignore = "slow"]
     offsets_expire: "hazards/offsets-expire",
+    #[ignore = "slow"]
     clock_jump_expires_records: "hazards/clock-jump-expires-records",
+    #[ignore = "slow"]
     activemq_lost_lock_not_checked: "flaws/lost-lock-not-checked",
     activemq_no_producer_audit: "flaws/no-producer-audit",
+    #[ignore = "slow"]
     activemq_redelivery_taken_for_duplicate: "flaws/redelivery-taken-for-duplicate",
     rabbitmq_publish_not_resent: "flaws/publish-not-resent",
+    #[ignore = "slow"]
     rabbitmq_exclusive_queue_deleted_in_partition: "flaws/exclusive-queue-deleted-in-partition",
+    #[ignore = "slow"]
     rabbitmq_no_reconnect_after_partition: "flaws/no-reconnect-after-partition",
+    #[ignore = "slow"]
     rabbitmq_cleanup_deletes_new_queue: "flaws/cleanup-deletes-new-queue",
+    #[ignore = "slow"]
     rabbitmq_recovered_journal_not_written: "flaws/recovered-journal-not-written",
+    #[ignore = "slow"]
     rabbitmq_flow_control_not_released: "flaws/flow-control-not-released",
+    #[ignore = "slow"]
     rabbitmq_raft_log_divergence: "flaws/raft-log-divergence",
     rabbitmq_message_as_lock: "hazards/message-as-lock",
 }

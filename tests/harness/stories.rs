@@ -43,6 +43,7 @@ fn root_cause(outcome: &Outcome, event: &Event) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_story_of_a_rolling_restart_has_the_time_of_each_stop_and_start() {
     let outcome = run("rolling-restart", None);
     let story = outcome.digest.render(true);
@@ -75,6 +76,7 @@ fn the_story_summarises_an_internal_topic_after_the_user_topics() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forbidden_state_is_traced_to_the_fault_that_caused_it() {
     let outcome = run("forbidden-states", None);
     let blocked = violation(&outcome, "never/blocked(orders) > 15s");
@@ -97,6 +99,7 @@ fn the_lag_violations_of_a_group_without_a_coordinator_name_that_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_story_of_a_poison_message_counts_its_failures_and_the_messages_that_it_takes_along() {
     let options = Options { variant: Some("prefetch-10".into()), ..Options::default() };
     let outcome = crate::support::run(&crate::support::plan("rabbitmq/poison-message", 1, None, &options));

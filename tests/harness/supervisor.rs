@@ -21,6 +21,7 @@ fn count_exits_and_starts(set: &[&str]) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fenced_service_stays_down_unless_it_has_a_supervisor() {
     assert_eq!(count_exits_and_starts(&[]), (1, 1));
     let (exited, started) = count_exits_and_starts(&["consumer.mail-service.restart=\"4s\""]);

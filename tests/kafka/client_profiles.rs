@@ -29,6 +29,7 @@ fn with_kafka_4_a_late_end_of_transaction_tears_only_the_transactions_of_version
 }
 
 #[test]
+#[ignore = "slow"]
 fn librdkafkas_consumer_reads_no_aborted_records_by_default() {
     let set = ["consumer.accounting.client='librdkafka'", "expect.violation=[]"];
     let outcome = outcome("scenarios/hazards/read-uncommitted.toml", &set);
@@ -36,6 +37,7 @@ fn librdkafkas_consumer_reads_no_aborted_records_by_default() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_sequence_ends_librdkafkas_producer_and_the_verdict_names_the_error() {
     let outcome = outcome("tests/cases/lost-sequence.toml", &["producer.shop.client='librdkafka'"]);
     let reason = &outcome.record.reason;
@@ -44,6 +46,7 @@ fn a_lost_sequence_ends_librdkafkas_producer_and_the_verdict_names_the_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn javas_producer_continues_after_a_lost_sequence() {
     let outcome = outcome("tests/cases/lost-sequence.toml", &["producer.shop.client='java-4'"]);
     assert!(!outcome.record.reason.contains("gave up"), "{}", outcome.record.reason);
@@ -58,6 +61,7 @@ fn slow_records_within_the_poll_interval_cause_no_redelivery_with_librdkafka() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn librdkafkas_producer_works_with_a_delivery_timeout_below_the_request_timeout() {
     let set = ["producer.p.client='librdkafka'", "producer.p.config.delivery.timeout.ms='20s'", "fault=[]"];
     let outcome = outcome("tests/cases/verdicts/base.toml", &set);

@@ -78,6 +78,7 @@ fn two_sites_with_a_witness_keep_their_leaders_and_lose_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_group_whose_offsets_expired_reads_everything_again() {
     let outcome = run_case("offsets-expired", &[]);
     assert_passes(&outcome);
@@ -87,6 +88,7 @@ fn a_group_whose_offsets_expired_reads_everything_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_group_reads_nothing_when_one_broker_cannot_hold_the_offsets_topic() {
     let outcome = run_case("one-broker-and-a-group", &[]);
     assert_fails(&outcome, "jobs/0");

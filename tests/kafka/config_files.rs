@@ -271,6 +271,7 @@ fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_message_quotes_a_secret() {
     let cases = Cases::new("secrets");
     cases.write("jaas", "sasl.jaas.config=a.Module required\n  username=\"MADEUP\"\n  user_MADEUP=\"MADEUP\";");
@@ -285,6 +286,7 @@ fn no_message_quotes_a_secret() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_description_keeps_its_placement_and_settings_in_every_form() {
     let cases = Cases::new("described");
     let plan = cases.plan_from_topics("topics-table-form.txt").assert_warnings(&[]);

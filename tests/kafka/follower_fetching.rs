@@ -19,6 +19,7 @@ fn batches_served(variant: &str) -> [usize; 3] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_reads_from_the_follower_in_its_rack_and_falls_back_to_the_leader() {
     let [leader, near, other] = batches_served("nearest");
     assert!(near > leader && leader > 0 && other == 0, "{leader}, {near}, {other}");

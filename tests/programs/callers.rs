@@ -38,6 +38,7 @@ fn uncertain(run: &Run) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn overlapping_requests_of_all_nodes_are_facts_with_their_responses() {
     let run = run("caller-plain", "", &format!("{SCENARIO}count = 2"));
     run.assert_ends(0, &["browser calls api", "browser 100 0 0 0 0.5 s", "100 inputs, 100 outputs"]);
@@ -117,6 +118,7 @@ fn a_burst_adds_its_requests() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_value_of_a_set_up_request_is_sent_and_a_missing_one_or_a_refusal_is_quoted() {
     let with_setup = |path: &str, field: &str| {
         let scenario = SCENARIO.replace("o-{n}", &format!("o-{{n}}-{{response:{field}}}"));

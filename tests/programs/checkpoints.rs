@@ -81,6 +81,7 @@ fn the_trials_of_a_table_have_the_same_fingerprints_with_and_without_checkpoints
 }
 
 #[test]
+#[ignore = "slow"]
 fn seeds_share_their_warm_ups_and_still_differ_and_repeat_without_checkpoints() {
     let scenario = SCENARIO.replace("warmup =", "warmups = 2, warmup =");
     let script = Script::new("checkpoints-seeds", &service(":"), &scenario);

@@ -87,6 +87,7 @@ fn a_sweep_resumes_only_over_results_of_the_same_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
     let script = Script::new("cli-crash", HOSTILE, PRODUCER);
     let summary = assert_status(&script, "sweep service/s.toml --seeds 50 --jobs 1 --junit j.xml", 1);

@@ -3,6 +3,7 @@
 use super::script::run;
 
 #[test]
+#[ignore = "slow"]
 fn a_connect_without_a_timeout_fails_after_127_seconds_or_succeeds_at_a_later_syn() {
     let script = "sleep 2; began=$(date +%s%N); ./client send api 80 </dev/null >/dev/null 2>&1
         echo $((($(date +%s%N) - began) / 1000000000))";

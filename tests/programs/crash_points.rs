@@ -76,6 +76,7 @@ fn a_reset_loses_the_request_before_it_is_sent_and_only_the_response_before_that
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stalled_request_never_arrives_while_the_program_goes_on_until_the_kill() {
     let script = service("echo accepted $id; { post & }");
     let run = run("step-stall", &script, &with_fault("before = 'POST /orders/* to api', stall = '3500ms'", KILL));
@@ -84,6 +85,7 @@ fn a_stalled_request_never_arrives_while_the_program_goes_on_until_the_kill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_that_is_never_reached_fails_the_run() {
     let run = run("step-never", &service(POSTS_FIRST), &with_fault("before = 'COMMIT to db'", KILL));
     run.assert_ends(1, &["app did not reach occurrence 1 of `COMMIT to db`", "POST /orders/* to api"]);
@@ -183,6 +185,7 @@ fn a_stored_table_of_schema_1_is_merged_with_its_cells_and_mistakes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_that_occurs_twice_for_one_input_has_two_rows_and_filters_select_cells() {
     let script = Script::new("points-positions", &service("post; id=$id-b; echo accepted $id; post"), SCENARIO);
     let run = sweep(&script, &["--service", "app", "--step", "post", "--failure", "kill-before"]);

@@ -56,6 +56,7 @@ fn odradek(script: &Script, arguments: &str) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_image_gives_the_command_the_variables_the_user_the_folder_and_the_signal_unless_the_scenario_does() {
     let text = "echo $1 $A$JAVA_HOME $EUID $HOME $PWD $(($$ == 1))";
     let run = odradek(&with_image("defaults", text, SERVICE), "run s.toml");
@@ -70,6 +71,7 @@ fn the_image_gives_the_command_the_variables_the_user_the_folder_and_the_signal_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restart_keeps_all_files_and_a_new_container_only_volumes_and_binds() {
     let text = "for file in own data/a /etc/bound; do echo -n + >>$file; done; echo $(<own) $(<data/a) $(</etc/bound)";
     for (recreate, second) in [(false, "++ ++ bound++"), (true, "+ ++ bound++")] {
@@ -81,6 +83,7 @@ fn a_restart_keeps_all_files_and_a_new_container_only_volumes_and_binds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_spares_the_files_of_the_first_start_of_a_server_and_takes_later_ones() {
     let text = "[ -e first ] || { echo a >first; sleep 1 && echo b >later & }; echo ready";
     let scenario = r#"
@@ -92,6 +95,7 @@ fn a_power_loss_spares_the_files_of_the_first_start_of_a_server_and_takes_later_
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_cached_init_of_a_server_is_repeated_when_a_bound_file_changes() {
     let scenario = r#"
         phases = { warmup = "1s", chaos = "1s", settle = "1s" }
@@ -113,6 +117,7 @@ fn the_cached_init_of_a_server_is_repeated_when_a_bound_file_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
     let script = with_image("rebuilt", "echo first", SERVICE);
     odradek(&script, "run s.toml").assert_ends(0, &[]);
@@ -141,6 +146,7 @@ fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_uses_the_images_that_docker_has_and_prints_the_command_for_the_others() {
     let (script, (layers, configuration)) =
         (Script::new("image-tag", "", &SERVICE.replace("./oci", "service-app")), image("echo tagged"));

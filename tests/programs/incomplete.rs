@@ -74,6 +74,7 @@ fn crash_points_are_incomplete_with_a_condition_on_the_faults_that_they_replace(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_that_the_budget_never_starts_makes_the_sweep_incomplete() {
     let script = Script::new("incomplete-budget", WORK, SCENARIO);
     fs::write(script.path("service/t.toml"), read(&script, "s.toml").replace("\"s\"", "\"t\"")).unwrap();

@@ -1,12 +1,10 @@
-//! Follows a lost message from the run to the terminal, the report and the app.
-
-use visualizer_ui::app::story::Story;
-use visualizer_ui::model::load;
+//! Follows a lost message from the run to the terminal and the report.
 
 use super::script::{PRODUCER, Script};
 use crate::support::command;
 
 #[test]
+#[ignore = "slow"]
 fn every_view_of_a_failed_flow_leads_with_its_result_and_names_the_mistake() {
     let script = "trap exit TERM; [ -e started ] || { touch started; sleep 2; echo asked a1; ./client produce a1; \
                   echo 'asked b2 <i>'; }; sleep 100 & wait";
@@ -28,8 +26,4 @@ fn every_view_of_a_failed_flow_leads_with_its_result_and_names_the_mistake() {
     let headline = "Flow fact(asked) to orders: 1 of 2 inputs has no output.";
     let page = output(&["report", "runs/s/1", "--out", "/dev/stdout"]);
     assert!(page.contains(headline) && page.contains("asked b2 &lt;i&gt;") && !page.contains("<i>"), "{page}");
-    let model = load(&script.path("service/runs/s/1/trace.jsonl.zst")).wait().unwrap().model;
-    assert_eq!(Story::of(&model).sentence, headline);
-    let first = model.outcome().unwrap().figures()[0];
-    assert_eq!((first.count, first.label), (Some(1), "without output"));
 }

@@ -35,6 +35,7 @@ fn odradek(script: &Script, line: &str, more: &[&str]) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_the_learned_flow_only_the_service_that_acknowledges_first_fails_and_the_report_shows_where() {
     let script = project("flow", SERVICE, SCENARIO);
     odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["queue orders -> request to payments"]);
@@ -55,6 +56,7 @@ fn with_the_learned_flow_only_the_service_that_acknowledges_first_fails_and_the_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_service_gets_inputs_at_half_its_speed() {
     let script = project("slow", &SERVICE.replace("|| continue", "|| continue; sleep 2"), SCENARIO);
     odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["-> request to payments"]);
@@ -62,6 +64,7 @@ fn a_slow_service_gets_inputs_at_half_its_speed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sample_in_plain_protobuf_is_followed_by_its_field() {
     let script = project("protobuf", SERVICE, SCENARIO);
     fs::write(script.path("service/a.proto"), "syntax = 'proto3'; message Other {} message Order { string id = 1; }")

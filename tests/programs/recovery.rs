@@ -76,6 +76,7 @@ fn one_broken_instance_of_two_fails_a_run_that_ends_early() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_caller_without_a_request_after_the_fault_proves_nothing() {
     let run = run_api("api-rare", "true", &API.replace("1/s", "1/m"));
     run.assert_ends(1, &["it sent no request after the last fault"]);

@@ -22,6 +22,7 @@ fn at_first_request(side: &str, fault: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stalled_connection_delays_a_request_or_its_response_while_the_next_one_overtakes() {
     let facts = |side| {
         let run = run(&format!("late-{side}"), POST, &at_first_request(side, "kind = 'stall-connection', for = '3s'"));
@@ -33,6 +34,7 @@ fn a_stalled_connection_delays_a_request_or_its_response_while_the_next_one_over
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_request_gets_the_status_and_is_no_output() {
     let run = run("error-http", POST, &at_first_request("before", "kind = 'error-response', code = 429, times = 2"));
     run.assert_ends(1, &["2 of 6 inputs have no output", "api refused its request with status 429"]);
@@ -40,12 +42,14 @@ fn a_refused_request_gets_the_status_and_is_no_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_code_that_no_request_can_get_makes_the_run_incomplete() {
     let run = run("error-code", POST, &at_first_request("before", "kind = 'error-response', code = 19"));
     run.assert_ends(1, &["INCOMPLETE", "no request on which it can act"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_mail_gets_451_and_is_no_fact() {
     let script = r"sleep 2; for n in 1 2; do
         printf 'HELO a\r\nMAIL FROM:<a@b>\r\nRCPT TO:<c@d>\r\nDATA\r\nhi\r\n.\r\nQUIT\r\n' | ./client send mail 25 | grep -c ^451; done; true";
@@ -58,6 +62,7 @@ fn a_refused_mail_gets_451_and_is_no_fact() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_produce_request_that_is_refused_never_reaches_the_log() {
     let fault =
         "[[fault]]\nat = '0s'\nkind = 'error-response'\nfrom = 'app'\nto = 'brokers'\napi = 'Produce'\ntimes = 1";
@@ -83,6 +88,7 @@ fn a_request_loop_fails_and_its_allowance_hides_no_other_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_allowed_reordering_hides_no_missing_output() {
     let scenario = r#"phases = { warmup = "1s", chaos = "1s", settle = "10s", extension = "0s" }
         producer = [{ name = "app", command = ["bash", "app.sh"], facts = { got = 'got (\S+)', done = 'done (\S+)' } }]
@@ -111,6 +117,7 @@ fn a_repeated_request_is_one_input_whose_second_output_is_a_duplicate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn inputs_that_stop_before_the_healing_leave_the_recovery_unchecked() {
     let scenario = CALLER.replace("settle =", "inputs_stop = '700ms', settle =").replace("exactly", "at-least");
     run("inputs-stop", "", &scenario).assert_ends(1, &["INCOMPLETE", "sent no request after the last fault"]);
@@ -147,6 +154,7 @@ fn a_stall_and_the_selector_peer_are_refused_without_a_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_of_a_new_scenario_draws_each_failure_at_steps_and_its_plans_read_back() {
     for system in scenario::System::ALL.iter().copied() {
         let list = |word: &str| vec![word.to_owned()];

@@ -3,6 +3,7 @@
 use super::script::{PRODUCER, run};
 
 #[test]
+#[ignore = "slow"]
 fn a_shell_that_keeps_sigterm_from_a_childs_handler_gets_a_warning() {
     let service = "sh -c 'trap exit TERM; while sleep 1; do :; done'";
     let cases =

@@ -52,6 +52,7 @@ PASS
 ";
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_leaves_out_each_part_of_the_digest_that_depends_on_the_machine_or_the_release() {
     let script = "./client produce a; ./client ping db 5432; echo a 1; echo a 2; echo b 1; sleep 100";
     let script = Script::new("snapshot", script, &format!("{PRODUCER}{KEYS}"));

@@ -12,6 +12,7 @@ service = [
 ]"#;
 
 #[test]
+#[ignore = "slow"]
 fn a_program_starts_after_a_job_has_finished_and_a_health_check_has_succeeded() {
     let run = run("start-order", "sleep 3; echo migrated", SERVICES);
     run.assert_ends(0, &["PASS"]);
@@ -22,6 +23,7 @@ fn a_program_starts_after_a_job_has_finished_and_a_health_check_has_succeeded() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dependency_that_is_never_ready_fails_the_run_with_its_reason() {
     run("start-order-job", "sleep 99", SERVICES)
         .assert_ends(1, &["migrate-0 is not ready", "has not exited with status 0"]);
@@ -42,6 +44,7 @@ fn an_order_that_cannot_be_kept_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shared_host_name_is_routed_by_port_and_a_port_that_nobody_uses_gets_a_warning() {
     let scenario = r#"
         phases = { warmup = "1s", chaos = "1s", settle = "1s" }

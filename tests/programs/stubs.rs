@@ -43,6 +43,7 @@ fn a_refused_request_is_no_output_unless_its_route_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_matches_a_mail_by_a_header_and_starttls_gets_a_warning() {
     let script = r"./client produce o-7
         printf '%s\r\n' 'EHLO app' STARTTLS 'MAIL FROM:<shop@example.com>' 'RCPT TO:<a@example.com>' DATA \

@@ -31,6 +31,7 @@ fn a_stub_with_tls_serves_https_by_each_of_its_names_and_a_seed_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_writes_more_than_its_send_buffer() {
     let body = "head -c 900000 /dev/zero";
     let requests = r"printf 'POST /charge/o-7 HTTP/1.1\r\nConnection: close\r\nContent-Length: 900000\r\n\r\n'";
@@ -87,6 +88,7 @@ fn a_client_that_leaves_a_handshake_without_an_alert_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mail_stub_with_tls_greets_after_the_handshake() {
     let script = format!(r"printf 'QUIT\r\n' | {CLIENT} mail 465; sleep 99");
     let run = run("smtps", &script, &format!("{PRODUCER}[[stub]]\nname = 'mail'\npreset = 'smtp'\ntls = true"));

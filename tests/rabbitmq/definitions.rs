@@ -27,6 +27,7 @@ fn utf16_with_crlf(text: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
     let folder = Folder::new("rabbitmq-export");
     std::fs::write(folder.0.join("s.toml"), SCENARIO).unwrap();

@@ -167,6 +167,7 @@ fn declared_users_replace_guest_and_added_ones_are_stored_without_their_password
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_of_format_2_opens_with_its_users_and_permissions() {
     // The Base64 of `app:secret` and `guest:guest`.
     let (app, guest) = ("YXBwOnNlY3JldA==", "Z3Vlc3Q6Z3Vlc3Q=");
@@ -185,6 +186,7 @@ fn a_directory_of_format_2_opens_with_its_users_and_permissions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_of_another_protocol_gets_one_line_in_the_log() {
     let folder = Folder::new("rabbitmq-protocols");
     let (serving, ready) = start(&folder, "--brokers 1");

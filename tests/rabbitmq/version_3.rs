@@ -66,6 +66,7 @@ fn a_kill_moves_replicated_queues_and_returns_the_messages_for_a_classic_queue()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_loses_only_the_unconfirmed_messages_that_are_under_way() {
     let flows = &["quorum-near-plain", "mirrored-near-plain"];
     let run = Load { flows, allow: &["lost-write/unconfirmed"], ..load(vec![kill(0.0, 1, 3.0)], 5.0) }.run();
@@ -208,6 +209,7 @@ fn the_messages_of_a_killed_consumer_come_back_in_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_alarm_on_one_node_blocks_the_publishers_of_all() {
     let flows = &["quorum-far", "mirrored-far", "classic-far"];
     let alarm = (0.0, r#"kind = "full-disk", node = "broker-3", for = "8s""#.to_owned());

@@ -60,6 +60,7 @@ fn mutated_amqp_frames_cause_no_panic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_amqp10_frames_cause_no_panic() {
     feed("amqp10-frames", 5_000);
 }
@@ -80,11 +81,13 @@ fn mutated_management_requests_cause_no_panic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_recovers_from_any_segment() {
     feed("log-segment", 3_000);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_running_broker_survives_mutated_requests_and_serves_the_next_client() {
     feed("broker-core", 20_000);
 }

@@ -76,6 +76,7 @@ async fn forward(skipped: i64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flow_judges_a_service_by_the_contents_of_its_output_topic() {
     let flow = "[[topic]]\nname = 'invoices'\n[expect]\nflows = [{ from = 'orders', to = 'invoices', by = 'value' }]";
     let scenario = CLUSTER.replace("\"5s\"", "\"20s\"") + flow;
@@ -86,6 +87,7 @@ fn a_flow_judges_a_service_by_the_contents_of_its_output_topic() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[allow(clippy::disallowed_types, reason = "services use SystemTime, which madsim simulates")]
 fn the_system_time_of_a_service_agrees_with_the_timestamps_of_the_cluster() {
     let check_age = || async {
@@ -107,12 +109,14 @@ fn the_system_time_of_a_service_agrees_with_the_timestamps_of_the_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_never_connects_fails_the_test() {
     let message = failure_message(&Cluster::from_toml(CLUSTER).service("billing", pending::<()>));
     assert!(message.contains("billing never connected to the cluster"), "{message}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_panics_fails_the_test_with_its_message() {
     let message = failure_message(
         &Cluster::from_toml(CLUSTER).service("billing", || async { panic!("no such table: invoices") }),
@@ -121,6 +125,7 @@ fn a_service_that_panics_fails_the_test_with_its_message() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_message_of_a_failing_test_has_no_control_characters_or_ci_commands() {
     let message = failure_message(
         &Cluster::from_toml(CLUSTER).service("billing", || async { panic!("a\n::error::b \u{1b}[31m") }),
@@ -170,6 +175,7 @@ fn a_check_whose_labels_never_occur_fails_and_names_the_reported_labels() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_test_keeps_its_service_and_saves_the_shrunk_and_the_original_run() {
     let out = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("saved-runs");
     let cluster = Cluster::from_toml(CLUSTER)
@@ -198,6 +204,7 @@ fn a_blocking_call_in_a_spawned_task_names_the_line_of_the_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unknown_bootstrap_address_and_an_unsimulated_setting_are_named_in_the_failure() {
     let connects = || async {
         let mut config = rdkafka::ClientConfig::new();
@@ -217,6 +224,7 @@ fn a_test_without_seeds_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_that_loops_without_awaiting_ends_the_test_with_its_seed() {
     const CHILD_MARKER: &str = "ODRADEK_TEST_LOOPS";
     if std::env::var_os(CHILD_MARKER).is_some() {

@@ -33,6 +33,7 @@ fn delivery_counts(outcome: &Outcome, number: u64) -> Vec<u32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_jms_client_tries_a_message_7_times_while_the_next_waits_and_then_dead_letters_it_if_it_is_persistent() {
     for (shop, dead_letters) in [(JMS, vec![id(10)]), ("client = 'jms', persistent = false", vec![])] {
         let outcome = run_mail("", "8s", (shop, FAILS_ON_10), "expect.allow = ['unprocessed/rejected']");
@@ -45,6 +46,7 @@ fn a_jms_client_tries_a_message_7_times_while_the_next_waits_and_then_dead_lette
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_4_rollbacks_and_a_proper_close_the_broker_counts_one_delivery_and_marks_no_other_message() {
     let restart = "fault = [{ at = '3700ms', kind = 'remove-member', consumer = 'mailer' },\n\
                    { at = '4500ms', kind = 'add-member', consumer = 'mailer' }]";
@@ -55,6 +57,7 @@ fn after_4_rollbacks_and_a_proper_close_the_broker_counts_one_delivery_and_marks
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_jms_consumer_that_dies_again_and_again_marks_its_whole_prefetch_and_never_reaches_the_limit() {
     let mailer = "client = 'jms', fails = [10], on_failure = 'crash', restart = '500ms', process = '50ms'";
     let outcome = run_mail("", "6s", (JMS, mailer), "expect = { always = ['delivery', 'lost-write'] }");
@@ -72,6 +75,7 @@ fn an_amqp_client_has_no_redelivery_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_that_expire_in_the_prefetch_of_a_jms_client_go_to_the_dead_letter_queue_unprocessed() {
     let outcome = run_mail("", "8s", ("expiration = '2s'", FAILS_ON_10), "");
     let is_expiry = |kind: &EventKind| matches!(kind, EventKind::MessageRemoved { reason: RemovalReason::Expired, .. });
@@ -85,6 +89,7 @@ const KILL_BUSY: &str = "fault = [{ at = '2s', kind = 'crash', node = 'primary',
                          { at = '0s', kind = 'slow-consumer', consumer = 'mailer', process = '300ms', for = '3s' }]";
 
 #[test]
+#[ignore = "slow"]
 fn a_message_whose_ack_died_with_the_primary_is_processed_once_and_turns_up_in_the_dead_letter_queue() {
     let outcome = run_mail("", "8s", (JMS, JMS), KILL_BUSY);
     let dead_letters = left_in(&outcome, DEAD_LETTER_QUEUE);
@@ -93,6 +98,7 @@ fn a_message_whose_ack_died_with_the_primary_is_processed_once_and_turns_up_in_t
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_the_flaw_prefetched_messages_go_to_the_dead_letter_queue_unprocessed() {
     let rest = format!("{KILL_BUSY}\nexpect = {{ always = ['default'], violation = ['unprocessed'] }}");
     let outcome = run_mail("flaws = ['redelivery-taken-for-duplicate']", "8s", (JMS, JMS), &rest);
@@ -101,6 +107,7 @@ fn with_the_flaw_prefetched_messages_go_to_the_dead_letter_queue_unprocessed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_the_producer_audit_the_store_catches_a_repeated_message() {
     let faults = "fault = [{ at = '1s', kind = 'partition', from = 'primary', to = 'clients', direction = 'outbound', for = '1s' },\n\
                   { at = '1500ms', kind = 'power-loss', node = 'primary', down = '1s' },\n\

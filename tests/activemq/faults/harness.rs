@@ -17,6 +17,7 @@ fn plan(text: &str) -> Plan {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_final_read_drains_each_durable_subscription_with_its_selector() {
     let tables = r#"
         topic = [{ name = "orders" }, { name = "refunds" }]
@@ -81,6 +82,7 @@ fn each_fault_of_the_store_stops_the_producers_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
     let plan = plan(&scenario(
         "",

@@ -160,6 +160,7 @@ fn a_clean_stop_of_the_primary_costs_as_much_as_a_kill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn when_both_brokers_are_killed_the_clients_return_to_the_first_that_starts() {
     let rows = vec![
         (AMQP, vec![pause(7.0..=7.0).differs(5.5..=5.8), twice(1..=1).within(IN_FLIGHT)]),
@@ -216,6 +217,7 @@ fn lost_responses(zero: f64, seconds: f64, end: f64) -> Load {
 }
 
 #[test]
+#[ignore = "slow"]
 fn when_the_primary_falls_silent_and_dies_jms_clients_wait_for_their_inactivity_timeout() {
     let rows = vec![
         (AMQP_IDLE, vec![gives_up(10.0..=10.0), consumer_back(79.9..=81.3)]),

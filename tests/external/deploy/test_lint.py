@@ -35,9 +35,13 @@ class Lint(Case):
         self.assert_succeeds("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", self.folder / "gitlab-ci.yml")
 
     def test_scripts_pass_shellcheck(self):
-        files = [".ci/nightly", ".ci/explore", ".ci/steps.sh", "deploy/slurm-sweep", "deploy/slurm-array.sh"]
-        files += ["tests/external/slurm/run", "tests/external/deploy/run", "tests/external/require"]
-        self.assert_succeeds("shellcheck", *files)
+        files = [".ci/run", ".ci/nightly", ".ci/explore", ".ci/slow-tests", "deploy/slurm-sweep", "deploy/slurm-array.sh"]
+        files += [f"tests/external/{it}" for it in ["base.sh", "confirm.sh", "require", "slurm/run", "deploy/run"]]
+        self.assert_succeeds("shellcheck", "--external-sources", *files)
+
+    def test_driver_of_the_suites_is_fully_typed(self):
+        self.assert_succeeds("mypy", "--strict", f"--cache-dir={self.folder}", ".ci/driver")
+        self.assert_succeeds("mypy", "--strict", f"--cache-dir={self.folder}", ".ci/features")
 
     def test_embedded_scripts_pass_shellcheck(self):
         steps = yaml.safe_load((ROOT / "action.yml").read_text())["runs"]["steps"]

@@ -1,4 +1,4 @@
-"""compare.py OLD NEW: compares two folders of rustdoc's JSON, and fails if a public item is gone or has another signature."""
+"""compare.py OLD NEW [--signatures-only]: compares two folders of rustdoc's JSON, and fails if a public item is gone or has another signature."""
 
 import json
 import re
@@ -37,7 +37,7 @@ def semver_failures(old: Json, new: Json) -> list[str]:
     return [f"{lint}:\n{items.rstrip()}" for lint, items in reports if lint not in ADDITIONS]
 
 
-def compare(old_file: Path, new_file: Path) -> list[str]:
+def compare(old_file: Path, new_file: Path, signatures_only: bool) -> list[str]:
     """The breaking changes of one crate."""
     if not new_file.exists():
         return [f"the crate {old_file.stem} is gone"]
@@ -45,12 +45,13 @@ def compare(old_file: Path, new_file: Path) -> list[str]:
     before, after = signatures(old), signatures(new)
     print(f"{old_file.stem}: {len(before)} signatures", flush=True)
     changed = [path for path in before if after.get(path) != before[path]]
-    return [f"{path} was\n  {before[path]}\nand is\n  {after.get(path, 'gone')}" for path in changed] + semver_failures(old, new)
+    failures = [f"{path} was\n  {before[path]}\nand is\n  {after.get(path, 'gone')}" for path in changed]
+    return failures if signatures_only else failures + semver_failures(old, new)
 
 
-def main(old: Path, new: Path) -> int:
+def main(old: Path, new: Path, signatures_only: bool) -> int:
     files = sorted(old.glob("*.json"))
-    failures = [failure for file in files for failure in compare(file, new / file.name)]
+    failures = [failure for file in files for failure in compare(file, new / file.name, signatures_only)]
     if not files:
         failures.append(f"{old} has no JSON")
     for failure in failures:
@@ -59,4 +60,4 @@ def main(old: Path, new: Path) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*map(Path, sys.argv[1:])))
+    sys.exit(main(Path(sys.argv[1]), Path(sys.argv[2]), sys.argv[3:] == ["--signatures-only"]))

@@ -110,6 +110,7 @@ fn every_setting_of_activemq_has_its_effect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn activemq_starts_with_the_least_and_with_the_largest_values_that_a_scenario_accepts() {
     let base = Cases::load(System::ActiveMq).base(Mode::Store).to_string();
     for bound in [|it: &Setting| it.least, Setting::max] {
@@ -204,6 +205,7 @@ fn every_setting_that_is_not_simulated_is_refused_by_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_of_one_broker_does_not_reach_the_controllers() {
     let (cases, key) = (Cases::load(System::Kafka), catalogue::find("cluster/broker"));
     let case = Case::parse(

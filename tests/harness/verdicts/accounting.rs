@@ -99,6 +99,7 @@ fn with_lost_disks_the_lost_records_are_those_acknowledged_and_not_read_at_the_e
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_of_a_topic_that_the_controllers_forgot_are_lost() {
     let outcome = run_traced(&plan("forgotten-topic", "", &[]));
     let lost = outcome.record.records.lost;
@@ -135,6 +136,7 @@ fn retention_counts_as_loss_only_when_a_clock_jump_triggers_it_early() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn records_unreadable_at_the_end_are_lost_even_without_the_liveness_oracle() {
     // Nothing creates the forgotten topic again.
     let set = ["cluster.config={ auto.create.topics.enable = false }", "expect.always=['lost-write']"];

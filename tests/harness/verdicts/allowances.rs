@@ -39,6 +39,7 @@ fn assert_fails_with(plan: &Plan, beginning: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loss_on_another_broker_fails_with_a_former_a_present_or_no_stray_log() {
     for left_out in ["", "wipe", "away"] {
         let mut plan = case("loss-after-a-stray-log", &[]);
@@ -48,12 +49,14 @@ fn a_loss_on_another_broker_fails_with_a_former_a_present_or_no_stray_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stray_log_is_not_blamed_after_its_disk_was_replaced() {
     let signatures = assert_fails_with(&case("loss-after-a-stray-log", &["expect.allow=[]"]), "lost-write/acked-one");
     assert!(!signatures.iter().any(|it| it.ends_with("stray-log")), "{signatures:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stray_log_does_not_hide_a_flaw_that_loses_committed_records() {
     let set = ["producer.shop.config.acks=all", "cluster.flaws=['ack-after-term-change']"];
     assert_fails_with(&case("loss-after-a-stray-log", &set), "committed-durability");
@@ -91,6 +94,7 @@ fn a_late_marker_ends_the_next_transaction_only_before_kafka_4_2_or_with_transac
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expired_id_is_fatal_to_java_4_which_never_takes_its_commit_for_aborted() {
     let options = sim::RunOptions { trace: trace::Mode::Full, ..sim::RunOptions::default() };
     let outcome = sim::run_plan(&case("java-4-expired-id", &[]), &options).unwrap();

@@ -30,6 +30,7 @@ fn assert_in_story(outcome: &Outcome, line: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_dead_letter_target_stops_the_letters_for_a_healthy_one_at_the_workers_prefetch() {
     let stalled = outcome("full-dead-letter-target", &[]);
     assert_verdict(&stalled, Verdict::Fail, &["dead_letter_worker_consumer_prefetch acted on work"]);
@@ -39,6 +40,7 @@ fn a_full_dead_letter_target_stops_the_letters_for_a_healthy_one_at_the_workers_
 }
 
 #[test]
+#[ignore = "slow"]
 fn dead_letters_behind_the_workers_prefetch_are_not_reported_as_forgotten() {
     let retry = "cluster.config.dead_letter_worker_publisher_confirm_timeout='1s'";
     let outcome = outcome("full-dead-letter-target", &[retry, "phases.settle='16s'", "producer.shop.rate='5/s'"]);
@@ -58,6 +60,7 @@ fn a_rejected_message_returns_from_a_wait_queue_as_redelivered_with_a_rising_cou
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_local_random_exchange_passes_with_a_local_queue_and_loses_messages_without_one() {
     let local = outcome("local-random", &[]);
     assert_verdict(&local, Verdict::Pass, &["none lost"]);
@@ -68,6 +71,7 @@ fn a_local_random_exchange_passes_with_a_local_queue_and_loses_messages_without_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_channel_that_the_consumer_timeout_closes_names_the_setting() {
     let outcome = outcome("consumer-timeout", &[]);
     assert!(outcome.record.reason.contains("consumer_timeout acted on mailer-0"), "{}", outcome.record.reason);
@@ -87,6 +91,7 @@ fn missed_heartbeats_are_named_with_their_setting_on_both_brokers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expiration_is_named_only_if_it_waited_behind_a_longer_one() {
     let name = "expiration-behind-a-longer-one";
     assert_in_story(&outcome(name, &[]), "late, since only the head of a queue expires (expiration)");
@@ -107,6 +112,7 @@ fn a_store_that_expired_messages_fill_names_its_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_copy_of_a_failing_message_is_accepted_from_both_clients() {
     for set in [&[][..], &[JMS_CONSUMER]] {
         let outcome = outcome("jms-copy", set);
@@ -116,6 +122,7 @@ fn the_copy_of_a_failing_message_is_accepted_from_both_clients() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_jms_consumer_copies_a_failing_message_through_its_retry_queue() {
     let queues = "queue=[{ name = 'mail' }, { name = 'retry' }, { name = 'dead' }]";
     let retry = "consumer.mailer.retry_queues=[{ queue = 'retry', delay = '1s' }]";
@@ -125,6 +132,7 @@ fn a_jms_consumer_copies_a_failing_message_through_its_retry_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_may_select_with_regex_and_converted_strings() {
     let selector = "consumer.mailer.selector=\"convert_string_expressions:size > 9 AND REGEX('^e', region)\"";
     let set = [selector, "producer.shop.headers={ size = '10', region = 'eu' }"];

@@ -49,12 +49,14 @@ fn a_session_timeout_that_the_coordinator_refuses_names_its_bounds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_topic_that_rejects_every_write_names_the_error_and_its_limit() {
     let outcome = outcome("base", "", &["topic.t.config={ max.message.bytes = 100 }"]);
     assert_verdict(&outcome, Verdict::Fail, &["MESSAGE_TOO_LARGE", "max.message.bytes=100"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn racks_on_only_some_brokers_are_named_when_topics_cannot_be_created() {
     let outcome = outcome("base", "[[cluster.broker]]\nid = 2\nrack = 'b'\n", &[]);
     assert_verdict(&outcome, Verdict::Error, &["not all brokers have rack information", "broker.rack"]);

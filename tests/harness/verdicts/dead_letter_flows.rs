@@ -14,6 +14,7 @@ fn an_input_in_the_dead_letter_topic_is_dead_lettered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_input_that_passed_through_a_retry_topic_is_dead_lettered() {
     let set = [
         "topic=[{ name = 't' }, { name = 'u' }, { name = 'd' }, { name = 'r' }]",

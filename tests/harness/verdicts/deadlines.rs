@@ -19,6 +19,7 @@ fn producer_is_excused_if_its_leader_returns_to_the_core_after_it_has_stopped() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn partition_that_cannot_recover_excuses_only_the_conditions_that_depend_on_it() {
     for (condition, verdict) in [
         ("acked(orders) > 1000 and acked(logs) > 5", Verdict::Pass),
@@ -38,6 +39,7 @@ fn retry_behind_five_batches(set: &[&str]) -> Outcome {
 }
 
 #[test]
+#[ignore = "slow"]
 fn retry_of_java_behind_five_batches_fails_under_its_cause() {
     let parts = ["until delivery.timeout.ms", "OUT_OF_ORDER_SEQUENCE_NUMBER", "only five batches"];
     assert_verdict(&retry_behind_five_batches(&[]), Verdict::Fail, &parts);
@@ -45,6 +47,7 @@ fn retry_of_java_behind_five_batches_fails_under_its_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn librdkafka_waits_for_the_former_leader_so_that_no_retry_is_overtaken() {
     let set = ["producer.shop.client=librdkafka", "producer.shop.config.enable.idempotence=true"];
     assert_verdict(&retry_behind_five_batches(&set), Verdict::Pass, &[]);

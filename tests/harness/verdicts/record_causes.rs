@@ -21,6 +21,7 @@ fn assert_only_signature(outcome: &Outcome, signature: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn auto_commit_loses_the_record_in_progress_with_librdkafka_and_not_with_java() {
     let librdkafka = outcome("killed-during-a-slow-record", "", &[]);
     assert_only_signature(&librdkafka, "unprocessed/committed/auto-commit");
@@ -50,6 +51,7 @@ fn record_that_waits_in_a_retry_topic_at_the_end_fails_the_run_with_its_delay() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeats_name_the_event_that_took_the_partition_away() {
     let set = [
         "consumer.mailer.count=2",
@@ -102,6 +104,7 @@ fn records_with_old_timestamps_are_lost_by_retention_unless_the_broker_sets_the_
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleted_records_name_the_one_retention_limit_that_acted() {
     let down = "[[fault]]\nat = '2s'\nkind = 'kill-client'\nnode = 'mailer'\ndown = '27s'";
     for (limits, cause) in [

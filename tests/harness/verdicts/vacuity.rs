@@ -36,6 +36,7 @@ fn a_run_in_which_no_transaction_is_committed_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_is_over_before_the_load_fails_the_run_unless_it_is_optional() {
     assert_verdict(&outcome("fault-before-topic", "", &[]), Verdict::Fail, &[NOTHING, "before the load began"]);
     let optional = outcome("fault-before-topic", "", &["fault.crash-1.optional=true"]);
@@ -68,6 +69,7 @@ fn a_condition_that_can_fail_by_another_part_or_without_records_is_not_vacuous()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_condition_about_a_partition_that_gets_no_record_fails_the_run() {
     let never = "[expect]\nnever = ['blocked(t/0) > 30s', 'blocked(t/1) > 30s', 'blocked(t/2) > 30s']\n";
     let outcome = outcome("base", never, &["producer.p.keys=1"]);
@@ -76,6 +78,7 @@ fn a_condition_about_a_partition_that_gets_no_record_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bound_that_no_value_can_meet_gives_a_warning_and_fails_the_run() {
     let expect = "[expect]
         never = ['blocked(t) > 1h', 'isr(t/0) < 0', 'isr(t/*) > 3', 'sessions() > 5', 'not leader-epoch(t/1) >= 0', 'in-sync() == 2']
@@ -92,6 +95,7 @@ fn a_bound_that_no_value_can_meet_gives_a_warning_and_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bound_that_some_value_meets_is_not_vacuous() {
     let expect = "[expect]
         never = ['isr(t/0) == 0', 'sessions() > 5', 'blocked(t) > 30s']

@@ -34,12 +34,14 @@ fn a_rate_that_is_not_reached_gets_a_warning_unless_a_fault_explains_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kafka_producer_that_waits_for_its_commits_gets_the_warning_about_its_rate() {
     let set = ["producer.shop.transaction=1", "producer.shop.rate=500/s", "phases.chaos=1s", "phases.settle=6s"];
     assert_warnings("failing-record-never-sent", "", &set, &["record 500", "did not reach its rate of 500/s"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failing_record_that_is_never_sent_gets_a_warning() {
     let case = "failing-record-never-sent";
     assert_warnings(case, "", &[], &["mailer never failed on record 500 of its `fails`: no node sent more than"]);

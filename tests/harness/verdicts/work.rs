@@ -37,6 +37,7 @@ fn longest_wait_seconds(outcome: &Outcome) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_consumer_that_is_stuck_fails_whatever_its_prefetch() {
     let stuck = outcome("stuck-behind-prefetch", "", &[]);
     assert_verdict(&stuck, Verdict::Fail, &["mailer is stuck on shop-0's message 5"]);
@@ -46,6 +47,7 @@ fn a_consumer_that_is_stuck_fails_whatever_its_prefetch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_in_the_buffer_of_a_slow_consumer_are_unfinished_on_every_broker() {
     let (slow, unfinished) = ("consumer.mailer.process='2s'", ("unseen/unfinished", "still unread"));
     for system in QUEUE_SYSTEMS {
@@ -95,6 +97,7 @@ fn messages_are_due_to_nobody_after_the_scenario_removes_their_consumer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_retry_delay_that_outlasts_the_run_fails_on_queue_brokers_and_is_named() {
     for system in QUEUE_SYSTEMS {
         let set =
@@ -106,6 +109,7 @@ fn a_retry_delay_that_outlasts_the_run_fails_on_queue_brokers_and_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn acknowledging_early_fails_when_a_kill_loses_work() {
     let slow = "consumer.mailer.process='230ms'";
     for (system, ack) in QUEUE_SYSTEMS.into_iter().zip(["auto", "before-processing"]) {
@@ -117,6 +121,7 @@ fn acknowledging_early_fails_when_a_kill_loses_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rejected_message_fails_unless_a_dead_letter_queue_keeps_it() {
     let rejects = ["consumer.mailer.fails='100%'", "consumer.mailer.on_failure='reject'"];
     assert_needs_allowance("work-queue", "", &rejects, ("unprocessed/rejected", "dropped"));
@@ -138,6 +143,7 @@ fn a_consumers_dead_letter_counts_once_in_the_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_selector_that_matches_no_message_fails() {
     let set = [ACTIVEMQ, "producer.shop.headers={ region = 'us' }", "consumer.mailer.selector=\"region = 'eu'\""];
     assert_needs_allowance("work-queue", "", &set, ("unseen/unselected", "still unread"));
@@ -151,6 +157,7 @@ fn messages_that_a_stated_rule_drops_lead_the_verdict_and_name_the_setting() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_ends_when_processing_begins() {
     assert_eq!(longest_wait_seconds(&outcome("wait-in-prefetch-buffer", "", &[])), 30);
     // The consumer falls behind by 100 ms with each of about 120 records, after 3 s for the group's first rebalance.
@@ -159,6 +166,7 @@ fn a_wait_ends_when_processing_begins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn copies_in_the_healthy_queue_of_a_fanout_are_attributed_to_resends() {
     let Outcome { record, services, .. } = outcome("copies-after-nack", "", &[]);
     let causes = &record.fates.iter().find(|row| row.topic == "b").expect("b has fates").causes;

@@ -25,6 +25,7 @@ fn assert_warning(warnings: &[RunWarning], signature: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn burst_adds_its_records_once_on_every_broker_even_if_the_producer_restarts() {
     let kill = "[[fault]]\nat = '8s'\nkind = 'kill-client'\nnode = 'shop'\ndown = '1s'";
     for system in SYSTEMS {
@@ -44,6 +45,7 @@ fn burst_after_producers_stop_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn burst_that_a_blocking_producer_cannot_finish_counts_against_its_rate() {
     let set = ["producer.shop.client='jms'", "producer.shop.bursts=[{ at = '18s', count = 20000 }]"];
     assert_warning(&run(SYSTEMS[2], "", &set).1, "rate-not-reached/shop", &["and its bursts"]);
@@ -78,6 +80,7 @@ fn invalid_workloads_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn java_and_librdkafka_get_a_warning_unless_they_have_one_partitioner() {
     let second = "[[producer]]\nname = 'app'\ntopic = 'mail'\nrate = '2/s'\nclient = 'librdkafka'\n";
     let (_, warnings) = run(SYSTEMS[0], second, &[]);
@@ -88,6 +91,7 @@ fn java_and_librdkafka_get_a_warning_unless_they_have_one_partitioner() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn retry_that_reorders_a_key_gets_a_warning_and_fails_if_the_scenario_names_the_order() {
     for (system, kind) in SYSTEMS.into_iter().zip(["topic", "queue", "queue"]) {
         let retry = format!("consumer.mailer.retry_{kind}s=[{{ {kind} = 'retry', delay = '3s' }}]");

@@ -92,6 +92,7 @@ fn a_clean_shutdown_stays_clean_while_the_broker_waits_for_controllers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lost_metadata_is_a_named_exit_in_the_verdict_and_the_story() {
     let outcome = run_traced("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
     let (reason, story) = (&outcome.record.reason, outcome.digest.render(true));
@@ -107,6 +108,7 @@ fn lost_metadata_is_a_named_exit_in_the_verdict_and_the_story() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_follower_that_is_sent_to_a_snapshot_does_not_commit_its_divergent_tail() {
     let outcome = case("divergent-tail", &[]);
     assert_passes_without_loss(&outcome);
@@ -114,6 +116,7 @@ fn a_follower_that_is_sent_to_a_snapshot_does_not_commit_its_divergent_tail() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_of_two_combined_nodes_cannot_elect_partition_leaders() {
     let outcome = case("two-combined-nodes", &[]);
     assert_passes_without_loss(&outcome);
@@ -123,6 +126,7 @@ fn one_of_two_combined_nodes_cannot_elect_partition_leaders() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_without_fetches_from_a_majority_sends_end_quorum_epoch_to_both_voters() {
     let fault = r#"fault=[{ at = "2s", kind = "isolate", node = "quorum-leader", for = "3200ms" }]"#;
     let outcome = case("divergent-tail", &[fault]);
@@ -176,6 +180,7 @@ fn a_transaction_that_waits_for_the_markers_of_the_last_one_is_not_aborted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expired_transactional_id_is_fatal_to_java_4_in_both_transaction_versions() {
     for (version, client, ends) in [("4.1", "java", true), ("3.9", "java-4", true), ("4.3", "java-3", false)] {
         let version = format!("cluster.config.inter.broker.protocol.version=\"{version}\"");
@@ -189,6 +194,7 @@ fn an_expired_transactional_id_is_fatal_to_java_4_in_both_transaction_versions()
 }
 
 #[test]
+#[ignore = "slow"]
 fn timed_out_transactions_are_aborted_at_the_same_time() {
     let outcome = case("timeouts", &[]);
     let aborts = |event: &&Event| {
@@ -201,6 +207,7 @@ fn timed_out_transactions_are_aborted_at_the_same_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_batch_above_max_message_bytes_is_delivered_in_parts() {
     let outcome = case("batch-too-large", &[]);
     assert_passes_without_loss(&outcome);

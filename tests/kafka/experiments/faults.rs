@@ -213,6 +213,7 @@ fn without_a_supervisor_a_broker_that_starts_before_zookeeper_stays_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn followers_also_lose_the_records_that_their_leader_deleted() {
     let outcome = outcome("clock-jump-then-crash", &[]);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
@@ -220,6 +221,7 @@ fn followers_also_lose_the_records_that_their_leader_deleted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_restarts_remembers_one_batch_of_a_producer_and_stores_the_others_twice() {
     let outcome = outcome("leader-forgets-batches", &[]);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);

@@ -1,1 +1,1 @@
-//! Has no code. The manifest enables the features of dependencies that only the tests and the desktop app need.
+//! Has no code. The manifest enables the features that any crate of the workspace needs, so that each library is compiled once.

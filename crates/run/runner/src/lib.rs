@@ -16,6 +16,7 @@ macro_rules! errln {
     }};
 }
 
+pub mod build;
 mod checkpoints;
 pub mod cpu;
 pub mod directory;
@@ -41,6 +42,3 @@ pub use pool::{Limits, Pool};
 pub use report::Report;
 pub use status::Status;
 pub use worker::{Reached, Worker, WorkerError};
-
-/// The commit this program was built from.
-pub const COMMIT: &str = env!("ODRADEK_COMMIT");

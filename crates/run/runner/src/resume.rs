@@ -1,4 +1,4 @@
-//! Decides whether a stored result may stand for a run: its plan, its build and the files of its programs must be the same.
+//! Decides whether a stored result may stand for a run: its plan, the executable and the files of its programs must be the same.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,29 +10,44 @@ use scenario::Plan;
 use serde::{Deserialize, Serialize};
 pub use strings::fnv::hash64_from as fnv;
 
-use crate::COMMIT;
+use crate::build;
 use crate::error::CliError;
 use crate::files::lines::JsonLines;
 use crate::programs::files::{self, CurrentHashes, Hashes};
 
-/// Identifies a run by a hash of its plan, its variant and the build.
+/// Identifies a run by a hash of its plan, its variant and the executable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Key(u128);
 
 impl Key {
-    /// The key of a plan's run. A program's folder counts from the current one, so that checkouts in different places agree.
-    pub fn of_plan(mut plan: Plan, variant: Option<&str>) -> Key {
-        plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
-        scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
-        Key::of(&plan.to_toml(), variant)
+    /// The key of a plan's run.
+    pub fn of_plan(plan: Plan, variant: Option<&str>) -> Key {
+        Key::of(&relocatable_toml(plan), variant)
     }
 
-    /// Hashes a plan's TOML, the variant's name and this build's commit.
+    /// Hashes a plan's TOML, the variant's name and the executable.
     pub fn of(plan: &str, variant: Option<&str>) -> Key {
-        let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
+        Key::hash([plan, build::executable_hash(), variant.unwrap_or_default()])
+    }
+
+    /// Identifies a scenario among the shards of a sweep, and never a result. Each shard may have built the commit itself, and builds are not
+    /// reproducible, so the executable is left out.
+    pub fn of_scenario(first_plan: Plan, variant: Option<&str>) -> Key {
+        Key::hash([&relocatable_toml(first_plan), build::commit(), variant.unwrap_or_default()])
+    }
+
+    fn hash(parts: [&str; 3]) -> Key {
+        let hash = |start| fnv(start, parts.iter().flat_map(|part| part.bytes()));
         Key(u128::from(hash(strings::fnv::OFFSET_BASIS)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
     }
+}
+
+/// The plan with its programs' folders relative to the current one, so that checkouts in different places agree.
+fn relocatable_toml(mut plan: Plan) -> String {
+    plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
+    scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
+    plan.to_toml()
 }
 
 impl fmt::Display for Key {

@@ -13,7 +13,7 @@ use scenario::Plan;
 use sim::Outcome;
 use trace::{Event, EventKind, EventSink, Header, TraceReader, TraceWriter};
 
-use crate::COMMIT;
+use crate::build;
 use crate::files::output::{FileKind, OutputFile};
 
 /// The number of chunks of events by which the run may be ahead of the writing thread.
@@ -32,7 +32,7 @@ impl SpoolWriter {
     }
 
     fn with_file(file: File, plan: &Plan) -> io::Result<SpoolWriter> {
-        let header = Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), COMMIT);
+        let header = Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), build::commit());
         let (sink, chunks) = sync_channel(MAX_WAITING_CHUNKS);
         let hide_secrets = sim::hide_secrets(plan);
         let chunks = chunks.into_iter().map(move |mut chunk: Vec<Event>| {
@@ -99,7 +99,8 @@ impl Spool {
     /// Creates or replaces a trace file.
     pub fn copy_to(&self, path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()> {
         // The number of events that a ring has dropped and the hashes of a program's files are known only now.
-        let header = Header { dropped: outcome.record.events - self.events, ..outcome.trace_header(plan, COMMIT) };
+        let header =
+            Header { dropped: outcome.record.events - self.events, ..outcome.trace_header(plan, build::commit()) };
         let compressed = path.extension().is_some_and(|extension| extension == "zst");
         let (mut spooled, mut out) = (&self.file, OutputFile::create(path, TraceFile)?);
         spooled.rewind()?;
@@ -155,7 +156,7 @@ mod tests {
         let mut changed = plan.clone();
         changed.intent = "Another header.".into();
         for (name, plan) in [("same.jsonl.zst", &plan), ("changed.jsonl.zst", &changed), ("plain.jsonl", &plan)] {
-            let header = kept.trace_header(plan, COMMIT);
+            let header = kept.trace_header(plan, build::commit());
             let mut expected = TraceWriter::new(Vec::new(), &header, name.ends_with("zst")).unwrap();
             kept.events.iter().for_each(|event| expected.event(event).unwrap());
             let path = folder.path().join(name);

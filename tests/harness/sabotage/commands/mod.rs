@@ -180,7 +180,7 @@ fn a_row_that_later_inputs_repair_fails_in_the_trial_without_them() {
 }
 
 #[test]
-#[ignore = "needs pytest: .ci/nightly sabotage"]
+#[ignore = "needs pytest: .ci/suites sabotage"]
 fn nightly_only_the_twin_passes_pytest() {
     for subject in &SUBJECTS {
         subject.for_each_case(|folder, harm| {
@@ -211,7 +211,7 @@ fn nightly_only_the_twin_passes_on_the_original() {
 
 #[test]
 fn every_command_is_a_way_to_a_verdict_or_has_a_reason_not_to_be() {
-    let source = fs::read_to_string(file("crates/cli/src/lib.rs")).unwrap();
+    let source = fs::read_to_string(file("crates/cli/ui/src/lib.rs")).unwrap();
     let commands: BTreeSet<String> = names_after(&source, "Command::").map(str::to_lowercase).collect();
     let ways = SEED_WAYS.iter().filter_map(|way| way.last()?.split(' ').next());
     let listed = ways.chain(OTHER_COMMANDS.iter().flat_map(|(names, _)| names.split(' ')));

@@ -78,6 +78,7 @@ fn partitions_per_member(outcome: &Outcome) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_records_come_with_the_second_heartbeat() {
     let outcome = run(&[&[SHORT]]);
     let joined = outcome.events.iter().find(|event| matches!(event.kind, EventKind::MemberJoined { .. })).unwrap();

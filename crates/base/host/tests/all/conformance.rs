@@ -151,6 +151,7 @@ fn frames_flow_both_ways_in_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn back_pressure_blocks_a_sender_until_the_receiver_reads() {
     run_on_both_hosts("pressure", |host| async move {
         let (connector, mut acceptor) = connect_to_self(&host).await;
@@ -194,6 +195,7 @@ fn half_closing_leaves_the_other_direction_open() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sending_to_a_dropped_peer_fails_with_a_reset() {
     run_on_both_hosts("gone", |host| async move {
         let (mut connector, acceptor) = connect_to_self(&host).await;

@@ -40,6 +40,7 @@ fn seeded_options(seed: u64, schedule_seed: u64, trace: Mode) -> WorldOptions {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_seeds_give_the_same_run_in_every_trace_mode() {
     let first = fingerprint(seeded_options(1, 1, Mode::Full));
     for mode in [Mode::Full, Mode::Ring, Mode::None] {

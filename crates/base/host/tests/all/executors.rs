@@ -94,6 +94,7 @@ fn random_world(world: World) -> LocalBoxFuture<Finished> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn both_executors_give_the_same_events_and_fingerprint() {
     for seed in 0..60 {
         let options = || WorldOptions { seed, schedule_seed: seed + 100, ..options() };

@@ -120,6 +120,7 @@ fn idle_connection_is_closed_even_in_the_middle_of_a_frame() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn client_that_never_reads_is_closed_after_the_idle_timeout() {
     let limits = Limits { idle: Duration::from_millis(500), ..Limits::default() };
     let node = EchoNode::start("unread", limits);

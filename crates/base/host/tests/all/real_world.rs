@@ -332,6 +332,7 @@ fn node_panic_is_recorded_and_world_panic_ends_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn connect_and_send_time_out_behind_a_cut_link() {
     type Failures = (Option<ConnectFailure>, Option<CloseReason>);
     run_real_world("timeouts", |world| async move {

@@ -215,6 +215,7 @@ fn every_journal_that_is_not_synced_is_corrected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bad_input_is_refused_with_its_reason() {
     let many_attributes: String = (0..2000).map(|index| format!(" a{index}=\"\"")).collect();
     for (text, line, reason) in [

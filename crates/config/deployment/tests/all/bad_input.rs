@@ -91,6 +91,7 @@ fn a_closing_bracket_at_the_indentation_of_its_key_is_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deep_or_exploding_yaml_is_refused() {
     let block: String = (0..500).map(|depth| format!("{}a:\n", " ".repeat(depth))).collect();
     assert_refused(&block, "nesting exceeds");
@@ -156,6 +157,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 500, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn a_damaged_file_gives_a_complete_cluster_or_an_error(
         sample in select(SAMPLES),
         edits in prop::collection::vec((any::<Index>(), 0..6usize, select(INSERTIONS)), 1..4),

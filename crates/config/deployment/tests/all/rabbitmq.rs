@@ -53,6 +53,7 @@ fn tabs_do_not_change_the_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_large_export_in_one_line_is_read() {
     let queue = |number| format!(r#"{{"name":"q{number}","vhost":"\/","arguments":{{"note":"\ud83d\ude00"}}}}"#);
     let queues: Vec<String> = (0..5000).map(queue).collect();

@@ -140,6 +140,7 @@ fn the_rabbit_binder_declares_a_queue_for_each_group() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_binding_with_too_many_destinations_is_refused() {
     let text = RABBIT_BINDER.replace("orders", &"a,".repeat(100_000));
     assert!(try_read(&[(PROPERTIES, &text)], &[], &Options::default()).unwrap_err().text.contains("limit"));

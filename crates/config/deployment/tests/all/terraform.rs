@@ -150,6 +150,7 @@ fn expressions_have_the_values_that_terraform_gives_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deep_or_exploding_input_is_refused() {
     let nested = |open: &str, close: &str, count| format!("{}1{}", open.repeat(count), close.repeat(count));
     let shapes = [("(", ")"), ("[\"]\",", "]"), ("\"${", "}\""), ("-", ""), ("1+", ""), ("true?1:", ""), ("{a=", "}")];

@@ -212,8 +212,9 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn transactional_requests_are_held_only_with_transactions_v2() {
-    let text = include_str!("../../../../../scenarios/chaos/transactions.toml");
+    let text = &crate::read_shipped("chaos/transactions");
     let held_apis = |text: &str| -> BTreeSet<String> {
         let scenario = Scenario::parse("t.toml", text).unwrap_or_else(|error| panic!("{error}"));
         let plans = (0..200).map(|seed| scenario.resolve(seed, None).expect("a seed"));

@@ -91,6 +91,7 @@ fn a_client_named_emitter_keeps_its_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plans_with_all_keys_round_trip_and_keep_max_down() {
     for cluster in [KRAFT, ZOOKEEPER, "brokers = 3, controllers = 'combined'", "brokers = 3, controllers = 1"] {
         let chaos = format!("{ALL_KEYS}\nmax_down = {{ brokers = 1, zookeepers = 1 }}");

@@ -27,3 +27,9 @@ mod shipped;
 mod swarm;
 mod variants;
 mod warnings;
+
+/// Reads `scenarios/NAME.toml`. With `include_str!`, editing that file would recompile the tests.
+#[allow(clippy::disallowed_methods)]
+fn read_shipped(name: &str) -> String {
+    std::fs::read_to_string(format!("{}/../../../scenarios/{name}.toml", env!("CARGO_MANIFEST_DIR"))).unwrap()
+}

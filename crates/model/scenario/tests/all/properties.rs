@@ -290,6 +290,7 @@ fn mutated(text: &str, at: usize, length: usize, insert: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deep_nesting_is_an_error() {
     for (open, close) in [("[", "]"), ("{a=", "}"), ("any(", ")"), ("a.", "b"), ("(", ")"), ("not ", "")] {
         let deep = format!("{}{}", open.repeat(5_000), close.repeat(5_000));
@@ -306,16 +307,19 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn random_text_never_panics(text in "\\PC{0,60}") {
         read_all(&text);
     }
 
     #[test]
+    #[ignore = "slow"]
     fn random_punctuation_never_panics(text in "[a-z0-9 ()/*=<>\".,_\\-\\[\\]{}\n#']{0,60}") {
         read_all(&text);
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_mutated_scenario_never_panics(at in 0usize..4000, length in 0usize..40, insert in "\\PC{0,6}") {
         let text = mutated(ALL_FEATURES, at, length, &insert);
         if let Ok(scenario) = Scenario::parse("f.toml", &text) {
@@ -344,6 +348,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn parsing_the_template_never_panics_for_any_name(name in "\\PC{0,20}") {
         let _ = Scenario::parse("f.toml", &template(&name)).map_err(|error| error.to_string());
     }

@@ -259,6 +259,7 @@ fn every_word_in_the_index_has_an_explanation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_documented_key_is_known_to_the_reader() {
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\

@@ -58,6 +58,7 @@ fn every_shipped_scenario_round_trips_through_its_plan() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
     for (file, text) in shipped_scenarios() {
         let scenario = runnable(&file, &text, &Options::default());

@@ -4,16 +4,10 @@ use std::collections::BTreeSet;
 
 use odradek_scenario::{ClientLibrary, Duration, Fault, Options, Plan, ProgramTemplate, Scenario, System, Trigger};
 
-const SEARCH_SET: [&str; 8] = [
-    include_str!("../../../../../scenarios/search/replication.toml"),
-    include_str!("../../../../../scenarios/search/operators.toml"),
-    include_str!("../../../../../scenarios/search/unflushed.toml"),
-    include_str!("../../../../../scenarios/search/retention.toml"),
-    include_str!("../../../../../scenarios/search/live-core.toml"),
-    include_str!("../../../../../scenarios/search/groups.toml"),
-    include_str!("../../../../../scenarios/search/share-groups.toml"),
-    include_str!("../../../../../scenarios/search/transactions.toml"),
-];
+fn search_set() -> [String; 8] {
+    ["replication", "operators", "unflushed", "retention", "live-core", "groups", "share-groups", "transactions"]
+        .map(|name| crate::read_shipped(&format!("search/{name}")))
+}
 
 const OPEN: &str = r#"
 schema = 1
@@ -49,13 +43,13 @@ fn assert_valid(plan: &Plan) {
 #[test]
 #[ignore = "slow"]
 fn every_plan_of_the_search_set_round_trips_and_has_no_warnings() {
-    SEARCH_SET.iter().flat_map(|text| plans(text, &[], 15)).for_each(|plan| assert_valid(&plan));
+    search_set().iter().flat_map(|text| plans(text, &[], 15)).for_each(|plan| assert_valid(&plan));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
-    for text in SEARCH_SET {
+    for text in &search_set() {
         assert!(plans(text, &["cluster.controllers=3"], 4).iter().all(|plan| plan.cluster.controllers == 3));
         if !text.contains("share_group") {
             assert!(plans(text, &["cluster.controllers=0"], 4).iter().all(|plan| plan.cluster.zookeepers == 3));
@@ -64,6 +58,7 @@ fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
     let flaw = odradek_scenario::FLAWS.iter().find(|it| it.implemented && it.needs_controllers()).unwrap();
     let plans = plans(OPEN, &[&format!("cluster.flaws=[\"{}\"]", flaw.name)], 60);
@@ -72,6 +67,7 @@ fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_family_is_drawn_in_some_seeds_and_keeps_its_defaults_in_others() {
     let plans = plans(OPEN, &[], 80);
     let gives = |plan: &Plan, setting| plan.cluster.config.gives(setting);
@@ -128,6 +124,7 @@ fn a_follow_up_restarts_other_nodes_one_by_one_after_its_outage_and_changes_no_o
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_given_value_is_kept_and_drawn_values_fit_it() {
     let given = [
         "cluster.zookeepers=5",
@@ -150,6 +147,7 @@ fn a_given_value_is_kept_and_drawn_values_fit_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settle_outlasts_the_timeouts_of_each_seed() {
     for plan in plans(OPEN, &[], 30) {
         assert!(plan.phases.settle > plan.consumers[0].config.duration("max.poll.interval.ms"), "{}", plan.seed);
@@ -157,6 +155,7 @@ fn settle_outlasts_the_timeouts_of_each_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn duplicates_are_allowed_only_where_producers_expire_and_never_if_their_oracle_is_named() {
     let expires = |plan: &Plan| plan.cluster.config.gives("producer.id.expiration.ms");
     let open = plans(OPEN, &[], 40);

@@ -66,6 +66,7 @@ impl Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_with_another_input_branches_from_a_checkpoint_that_only_its_owner_can_read() {
     let project = Project::new();
     assert_eq!(project.usage(LIMIT, &[&["a", "b"]]).replayed, 0);
@@ -76,6 +77,7 @@ fn a_run_with_another_input_branches_from_a_checkpoint_that_only_its_owner_can_r
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restart_follows_a_tape_only_if_the_first_process_has_left_the_same_files() {
     let project = Project::new();
     project.usage(LIMIT, &[&["a"], &["b"]]);
@@ -85,6 +87,7 @@ fn a_restart_follows_a_tape_only_if_the_first_process_has_left_the_same_files() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_checkpoint_that_does_not_fit_is_refused_and_costs_only_time() {
     let project = Project::new();
     project.usage(40_000, &[&["a"]]);
@@ -93,6 +96,7 @@ fn a_checkpoint_that_does_not_fit_is_refused_and_costs_only_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_checkpoint_that_was_used_longest_ago_makes_room_for_a_new_one() {
     let project = Project::new();
     let restart_after = |first, limit| ["x", "y"].map(|last| project.usage(limit, &[&[first], &[last]]).saved);
@@ -103,6 +107,7 @@ fn the_checkpoint_that_was_used_longest_ago_makes_room_for_a_new_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_does_not_repeat_its_tape_is_a_mismatch() {
     let (project, messages) = (Project::new(), ["a", "?", "b"]);
     project.usage(LIMIT, &[&messages]);
@@ -113,6 +118,7 @@ fn a_program_that_does_not_repeat_its_tape_is_a_mismatch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_checkpoint_is_a_mismatch() {
     let project = Project::new();
     ["a", "b"].into_iter().for_each(|message| _ = project.usage(LIMIT, &[&[message]]));

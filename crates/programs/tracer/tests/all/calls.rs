@@ -20,8 +20,9 @@ const REFUSED: &[&str] =
     &["first_thread_exits", "signal_timers", "signal_descriptor", "change_times", "spin_on_flag", "unix_sockets"];
 
 macro_rules! same_as_native {
-    ($($function:ident: $test:ident,)*) => {$(
+    ($($(#[$attribute:meta])* $function:ident: $test:ident,)*) => {$(
         #[test]
+        $(#[$attribute])*
         fn $test() {
             let refusals = assert_same_as_native(executable, stringify!($function), &STARTS);
             assert_eq!(!refusals.is_empty(), REFUSED.contains(&stringify!($function)), "{refusals:?}");
@@ -50,29 +51,35 @@ same_as_native! {
     limits: a_lowered_limit_applies_and_is_inherited,
     change_times: a_change_of_attributes_or_names_sets_the_ctime_of_a_file,
     thread_ids: each_thread_and_process_gets_its_own_id_from_the_syscall_function,
+    #[ignore = "slow"]
     spin_on_flag: a_loop_without_a_call_ends_when_another_thread_sets_its_flag,
+    #[ignore = "slow"]
     calibration: a_loop_that_grows_until_it_takes_a_microsecond_ends,
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_without_a_call_takes_the_same_time_wherever_the_watchdog_interrupts_it() {
     let [first, second] = [1, 1].map(|seed| trace(executable, "timed_spin", seed, Program::start_in).finish());
     assert_eq!(first, second);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_loop_that_restores_the_flags_gets_no_sigtrap() {
     let printed = trace(executable, "restored_flags", 1, Program::start_in).finish();
     assert!(printed.ends_with("1 = 1\n"), "{printed}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_removed_file_keeps_its_status_when_the_journal_commits() {
     let printed = trace(executable, "removed_file", 1, Program::start_in).finish();
     assert!(printed.ends_with("st_nlink == 0 = 1\n"), "{printed}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ordinary_user_owns_its_files_and_has_no_privileges() {
     let printed = trace(executable, "user", 1, Program::start_as_ordinary_user).finish();
     let results: Vec<&str> = printed.lines().map(|line| line.rsplit([':', '=']).next().unwrap().trim()).collect();
@@ -81,6 +88,7 @@ fn the_ordinary_user_owns_its_files_and_has_no_privileges() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_real_unix_socket_in_the_working_directory_is_not_reached() {
     let (guard, dir) = (exclusive(), tempfile::tempdir().unwrap());
     let listener = UnixListener::bind(dir.path().join("stream")).unwrap();
@@ -93,6 +101,7 @@ fn a_real_unix_socket_in_the_working_directory_is_not_reached() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_seed_decides_rdrand_where_cpuid_cannot_fault() {
     const INNER: &str = "ODRADEK_TEST_WITHOUT_CPUID_FAULTS";
     if std::env::var_os(INNER).is_some() {

@@ -93,6 +93,7 @@ fn native(executable: fn() -> &'static Path, function: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn modes_and_owners_decide_as_on_linux_whoever_the_real_user_is() {
     assert_passes("permissions");
     if fs::metadata("/proc/self").unwrap().uid() == 0 {
@@ -104,6 +105,7 @@ fn modes_and_owners_decide_as_on_linux_whoever_the_real_user_is() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_calls_of_the_table_have_the_results_of_linux() {
     for function in [
         "memory",
@@ -125,16 +127,19 @@ fn the_calls_of_the_table_have_the_results_of_linux() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_container_sees_its_image_and_its_binds_and_nothing_of_the_host() {
     assert_passes("files");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_starts_with_the_loader_of_its_image_unless_it_is_not_executable_or_damaged() {
     assert_passes("execution");
 }
 
 #[test]
+#[ignore = "slow"]
 fn process_1_adopts_orphans_and_gets_its_stop_signal_only_with_a_handler() {
     assert_passes_with("first_process", |run| {
         [3, 9].into_iter().for_each(|second| run.input_at(second, Input::Terminate));
@@ -149,6 +154,7 @@ fn process_1_adopts_orphans_and_gets_its_stop_signal_only_with_a_handler() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_listener_of_ipv6_takes_remote_clients_unless_it_is_for_ipv6_only() {
     assert_passes_with("ipv6", |run| {
         run.until(1).unwrap();
@@ -168,6 +174,7 @@ fn a_unix_socket_shows_the_user_of_its_peer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn volumes_and_binds_outlive_their_container_and_a_commit_outlives_the_disk() {
     let mut container = Container::new(executable);
     let append = |container: &Container| container.start("append", Stepping::Plain).finish();

@@ -73,6 +73,7 @@ fn status_and_free_space_are_simulated_and_equal_on_any_file_system() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_undoes_exactly_the_changes_that_are_not_durable() {
     let overwrite = "printf N | dd of=a conv=notrunc status=none";
     for (seconds, script, expected) in [
@@ -127,6 +128,7 @@ fn a_power_loss_that_keeps_everything_still_empties_shared_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_random_power_loss_keeps_whole_overwritten_pages_and_a_prefix_of_the_appended_ones() {
     let pages = |letter| format!("head -c 16384 /dev/zero | tr '\\0' {letter}");
     let outcomes = [1, 2, 3, 3].map(|seed| {
@@ -143,6 +145,7 @@ fn a_random_power_loss_keeps_whole_overwritten_pages_and_a_prefix_of_the_appende
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_random_calls_a_power_loss_leaves_the_names_of_an_earlier_moment() {
     let program = concat!(env!("CARGO_TARGET_TMPDIR"), "/folder-changes");
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/folder_changes.c");
@@ -202,6 +205,7 @@ fn a_sync_waits_for_the_device_and_is_not_durable_before_it_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_refuses_growth_and_a_failed_disk_refuses_every_change() {
     let script =
         "t() { \"$@\" 2>&1 | sed 's/.*: //' | grep . || echo done; }; w='dd if=original status=none conv=notrunc'

@@ -73,6 +73,7 @@ fn run_with(command: &[&str], prepare: impl FnOnce(&Path), create: fn(&Path, &Pa
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_calls_have_the_same_results_as_without_an_overlay() {
     let program = &compile("file_calls");
     let seeds = if std::env::var_os("ODRADEK_ALL_SEEDS").is_some() { 400 } else { 30 };
@@ -103,6 +104,7 @@ fn links_and_relative_paths_that_leave_the_directory_lead_to_copies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reading_the_files_below_a_folder_does_not_change_its_status() {
     let script = "s() { stat -c '%h %i %y %z' a; }; s; grep -r absent a; s";
     let printed = run(&["sh", "-c", script], |_| {}).printed;
@@ -136,11 +138,13 @@ fn changes_outside_are_real_and_reported_but_cannot_move_or_link_an_original() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_kind_of_change_reaches_the_host_from_an_isolated_overlay() {
     assert_eq!(run_isolated(&[&compile("host_changes")]).printed, "done\n");
 }
 
 #[test]
+#[ignore = "slow"]
 fn paths_that_are_derived_from_the_working_directory_lead_to_copies_of_its_neighbours() {
     for change in ["echo new > $up/beside/f", "rm -r $up/beside/a; cd $up/beside; echo new > f"] {
         let script = format!("up=$(dirname $(pwd -P)); cat $up/beside/f; {change}; cat $up/beside/f $up/dir/g");

@@ -31,36 +31,43 @@ fn assert_as_on_linux(functions: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_on_memory_and_robust_futexes_have_the_results_of_linux() {
     assert_as_on_linux(&["memory", "futexes"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_on_descriptors_have_the_results_of_linux() {
     assert_as_on_linux(&["descriptors", "polls", "sockets"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_on_files_have_the_results_of_linux() {
     assert_as_on_linux(&["files", "names", "attributes", "named_pipes"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_on_clocks_have_the_results_of_linux() {
     assert_as_on_linux(&["clocks", "timers"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_on_processes_have_the_results_of_linux() {
     assert_as_on_linux(&["processes", "signals", "identity"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ordinary_user_may_set_its_own_ids_as_on_linux() {
     assert_same_as_native(executable, "users", &[Program::start_as_ordinary_user]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn absent_calls_are_not_reported_and_take_no_time_so_that_an_outer_filter_may_refuse_them() {
     let mut run = trace(executable, "absent", 1, Program::start_in);
     assert_eq!((&*run.finish(), &run.outputs[..]), ("0\n", &[][..]));

@@ -10,6 +10,7 @@ fn sleeping_and_busy_waiting_take_simulated_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_jump_of_the_wall_clock_moves_a_deadline_on_that_clock() {
     let mut run = Run::start("wall_deadline", 1);
     run.until(10).unwrap();

@@ -8,7 +8,7 @@ use strings::fnv;
 
 use super::draft::{holds_plan, is_replaceable};
 use super::{EarlierRun, PLAN, VerdictFile, json_line};
-use crate::COMMIT;
+use crate::build;
 use crate::error::CliError;
 use crate::files::input;
 
@@ -126,7 +126,7 @@ impl Location {
             record,
             warnings: warnings.to_vec(),
             measures,
-            commit: Some(COMMIT.into()),
+            commit: Some(build::commit().into()),
             source: Some(self.source.clone()),
             directory,
         })

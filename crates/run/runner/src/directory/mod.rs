@@ -11,7 +11,7 @@ use sim::{Measures, RunRecord, RunWarning};
 pub use draft::Draft;
 pub use location::{Location, continue_option, source_of};
 
-use crate::COMMIT;
+use crate::build;
 use crate::error::CliError;
 use crate::files::input;
 
@@ -72,7 +72,14 @@ pub fn record_line(
     warnings: &[RunWarning],
 ) -> Result<String, CliError> {
     let warnings = warnings.to_vec();
-    json_line(&VerdictFile { record, warnings, measures, commit: Some(COMMIT.into()), source: None, directory: None })
+    json_line(&VerdictFile {
+        record,
+        warnings,
+        measures,
+        commit: Some(build::commit().into()),
+        source: None,
+        directory: None,
+    })
 }
 
 fn json_line(recorded: &VerdictFile<&RunRecord>) -> Result<String, CliError> {

@@ -9,7 +9,7 @@ mod process;
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -73,15 +73,6 @@ enum Reply {
     Used(CacheUsage),
     Done(Box<Report>),
     Broke(WorkerError),
-}
-
-/// Returns a path to the running executable that stays valid if a build replaces its file.
-fn current_executable() -> Result<PathBuf, CliError> {
-    let running = Path::new("/proc/self/exe");
-    if running.exists() {
-        return Ok(running.to_owned());
-    }
-    std::env::current_exe().map_err(|error| CliError::broken(format!("error: {error}")))
 }
 
 /// Runs one job at a time. Its process starts with the first job, and is replaced after it has died or hung.
@@ -167,7 +158,7 @@ struct Process {
 impl Process {
     /// Spawns `odradek worker`.
     fn start() -> Result<Process, CliError> {
-        let mut child = Command::new(current_executable()?)
+        let mut child = Command::new(crate::build::executable()?)
             .arg("worker")
             // The next run needs about as much memory as the last one. Returning it to the operating system in between
             // costs up to 10 % of a run.

@@ -2,15 +2,22 @@
 
 use harness::coverage::{Collector, Coverage};
 use oracle::Context;
-use scenario::{Plan, Scenario};
+use scenario::{Options, Plan, Scenario};
 use trace::{BrokerList, Event, EventId, EventKind, Mode, Name, Partition, Phase, StopReason, broker_name};
 
 use crate::assemble::components;
 use crate::{Extras, RunOptions, run_plan_with_extras};
 
 fn plan() -> Plan {
-    let text = include_str!("../../../../../scenarios/chaos/replication.toml");
-    Scenario::parse("chaos.toml", text).unwrap().resolve(1, None).unwrap()
+    // The file is read when the test runs, so that editing it recompiles nothing.
+    #[allow(clippy::disallowed_methods)]
+    let text =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios/chaos/replication.toml"));
+    let set = ["phases.chaos=\"10s\"", "phases.settle=\"20s\"", "expect.eventually=[]"].map(String::from).into();
+    Scenario::parse_with("chaos.toml", &text.unwrap(), &Options { set, ..Options::default() })
+        .unwrap()
+        .resolve(1, None)
+        .unwrap()
 }
 
 /// Collects events of a Kafka cluster that are one second apart.

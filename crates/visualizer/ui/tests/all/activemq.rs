@@ -42,6 +42,7 @@ fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_p
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_panel_has_a_word_of_another_broker() {
     let mut harness = open(failover(), Some("shop-0:12"));
     assert_shown(&harness, &["in stock-0:orders: processed once"]);

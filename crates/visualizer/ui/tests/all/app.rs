@@ -34,6 +34,7 @@ fn clicking_the_headline_fault_moves_the_focus_and_back_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_why_chain_leads_from_the_violation_to_its_fault_by_clicks() {
     let mut harness = example(true, Theme::Dark);
     for _ in 0..60 {

@@ -15,6 +15,7 @@ use visualizer_ui::theme::Theme;
 use crate::support::{example, model, run};
 
 #[test]
+#[ignore = "slow"]
 fn the_banner_and_the_result_lead_with_the_number_of_lost_records() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::Layout(Preset::Triage));

@@ -11,6 +11,7 @@ mod panels;
 mod queues;
 mod robustness;
 mod runs;
+mod same_figures;
 mod selected;
 mod start;
 mod support;

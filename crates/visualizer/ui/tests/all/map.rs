@@ -80,6 +80,7 @@ fn a_failover_of_activemq_shows_both_primaries_and_the_lock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_click_selects_and_a_right_click_offers_faults() {
     let mut harness = watch(trace("mail"), Theme::Dark);
     go_to(&mut harness, "11.9s");

@@ -48,6 +48,7 @@ fn the_logs_in_watch_keep_their_rows_at_a_failover_and_show_the_end_after_play()
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_outline_and_the_inspector_describe_a_failover_in_plain_words() {
     let mut harness = mail();
     run(&mut harness, Command::Filter("kind:LeadershipDecided partition:email/0".into()));

@@ -120,6 +120,7 @@ fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_on_the_right_map_forks_the_right_run() {
     let runs = RunsFolder::new("right-map");
     let mut harness = mail_at("4s", &runs);

@@ -18,6 +18,7 @@ fn type_text(harness: &mut Harness<App>, text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_is_found_by_its_value_and_its_life_ends_at_a_fault() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press_modifiers(Modifiers::COMMAND, Key::F);
@@ -98,6 +99,7 @@ fn a_drag_with_shift_selects_time_and_the_focus_stays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_copied_command_names_the_focused_event_and_partition() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::GoTo("event:1234".parse().unwrap()));
@@ -107,6 +109,7 @@ fn the_copied_command_names_the_focused_event_and_partition() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_note_is_shown_as_it_was_typed_and_the_palette_finds_it() {
     let mut harness = example(true, Theme::Dark);
     let index = focus(&harness);

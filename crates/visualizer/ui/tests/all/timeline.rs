@@ -7,6 +7,7 @@ use visualizer_ui::app::layouts::Preset;
 use crate::support::{focus, mail, model, run};
 
 #[test]
+#[ignore = "slow"]
 fn a_click_on_a_leader_in_the_overview_moves_the_cursor_to_the_pointer() {
     let mut harness = mail();
     run(&mut harness, Command::Layout(Preset::Watch));

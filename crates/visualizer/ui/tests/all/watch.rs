@@ -60,6 +60,7 @@ fn a_link_to_a_violation_or_record_opens_investigate_unless_a_layout_is_given() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_toolbar_is_one_row_and_nothing_moves_when_time_passes_or_a_notice_appears() {
     let mut harness = example();
     let positions = |harness: &Harness<App>| -> [Rect; 3] {
@@ -118,6 +119,7 @@ fn the_caption_shows_the_note_of_an_election_at_the_leader_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn notes_without_a_font_are_shown_in_english_with_the_package_to_install() {
     let example = Model::example();
     let plan = example.header().plan.replace("text = { en", "text = { ko = \"리더\", en");

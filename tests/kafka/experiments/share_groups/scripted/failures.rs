@@ -17,6 +17,7 @@ async fn hold_ten(it: &Clients, settings: &[(&str, &str)]) -> (ShareConsumer, Ve
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_closed_connection_frees_all_records_at_once_also_those_with_an_unsent_acknowledgement() {
     run(&[], async |it| {
         let ((a, records), b) = (hold_ten(&it, &[EXPLICIT]).await, it.consumer(&[]));
@@ -28,6 +29,7 @@ fn a_closed_connection_frees_all_records_at_once_also_those_with_an_unsent_ackno
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_member_loses_its_records_after_30_s_and_its_late_commit_succeeds() {
     run(&[], async |it| {
         let ((a, _), b, acquired) = (hold_ten(&it, &[]).await, it.consumer(&[]), it.host.now());
@@ -39,6 +41,7 @@ fn a_slow_member_loses_its_records_after_30_s_and_its_late_commit_succeeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_late_commit_of_the_only_member_fails_and_it_gets_the_records_again() {
     run(&[], async |it| {
         let (a, _) = hold_ten(&it, &[]).await;
@@ -49,6 +52,7 @@ fn the_late_commit_of_the_only_member_fails_and_it_gets_the_records_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_exceeds_its_poll_interval_leaves_the_group_and_keeps_its_records() {
     let outcome = run(&[], async |it| {
         let ((a, _), b) = (hold_ten(&it, &[("max.poll.interval.ms", "10000")]).await, it.consumer(&[]));
@@ -62,6 +66,7 @@ fn a_member_that_exceeds_its_poll_interval_leaves_the_group_and_keeps_its_record
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stopped_member_loses_its_records_after_30_s_commits_without_an_error_and_joins_again() {
     let pause = "fault=[{ at = '0s', kind = 'pause', node = 'm-0', for = '60s' }]";
     run(&["consumer.m.count=2", "phases.chaos='80s'", pause], async |it| {
@@ -82,6 +87,7 @@ fn a_stopped_member_loses_its_records_after_30_s_commits_without_an_error_and_jo
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_open_fetch_of_a_member_that_stops_polling_acquires_records_for_30_s() {
     run(&[], async |it| {
         let (a, b) = (it.consumer(&[]), it.consumer(&[]));
@@ -97,6 +103,7 @@ const KILL_LEADER: &str = "fault=[{ at = '0s', kind = 'crash', node = 'broker-1'
 const KILL_SHARE_COORDINATOR: &str = "fault=[{ at = '0s', kind = 'crash', node = 'broker-3', down = '25s' }]";
 
 #[test]
+#[ignore = "slow"]
 fn after_the_leader_is_killed_held_records_come_again_as_a_first_delivery() {
     run(&[KILL_LEADER], async |it| {
         let ((a, _), b) = (hold_ten(&it, &[]).await, it.consumer(&[]));
@@ -126,6 +133,7 @@ async fn hold_third_delivery(it: &Clients) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_leader_forgets_an_acquisition_but_no_release() {
     run(&[KILL_LEADER], async |it| assert_eq!(hold_third_delivery(&it).await, ["3 x3", "3 x4", "3 x5"]));
 }

@@ -7,6 +7,7 @@ use super::assert_within;
 use super::script::{Clients, EXPLICIT, TIMEOUT, commit, describe, drain, poll, producer, run};
 
 #[test]
+#[ignore = "slow"]
 fn a_new_group_starts_at_the_end_of_the_log_as_it_is_at_the_second_heartbeat() {
     run(&["group.mail.config.share.auto.offset.reset='latest'"], async |it| {
         it.write(100).await;
@@ -25,6 +26,7 @@ fn a_new_group_starts_at_the_end_of_the_log_as_it_is_at_the_second_heartbeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_record_comes_five_times_without_a_backoff_and_a_rejected_one_once() {
     run(&[], async |it| {
         it.write(10).await;
@@ -56,6 +58,7 @@ fn in_explicit_mode_every_poll_fails_while_a_record_is_not_acknowledged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn max_poll_records_splits_a_batch_only_with_record_limit() {
     run(&[], async |it| {
         it.write(200).await;
@@ -69,6 +72,7 @@ fn max_poll_records_splits_a_batch_only_with_record_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn held_records_stop_their_partition_2000_offsets_later() {
     run(&[], async |it| {
         it.write(100).await;
@@ -85,6 +89,7 @@ fn held_records_stop_their_partition_2000_offsets_later() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_renewed_record_is_returned_again_and_goes_to_no_other_member() {
     run(&[], async |it| {
         it.write(1).await;
@@ -102,6 +107,7 @@ fn a_renewed_record_is_returned_again_and_goes_to_no_other_member() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn close_releases_the_last_batch_unless_it_was_committed() {
     run(&[], async |it| {
         it.write(5).await;
@@ -141,6 +147,7 @@ fn one_by_one(offsets: std::ops::Range<i64>) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn near_the_delivery_limit_a_poison_record_comes_in_half_a_batch_and_then_alone() {
     run(&[], async |it| {
         let expected =
@@ -150,6 +157,7 @@ fn near_the_delivery_limit_a_poison_record_comes_in_half_a_batch_and_then_alone(
 }
 
 #[test]
+#[ignore = "slow"]
 fn in_implicit_mode_the_records_before_a_poison_record_come_five_times() {
     run(&[], async |it| {
         let polls = restart_at_poison_record(&it, false).await.join("; ");
@@ -159,6 +167,7 @@ fn in_implicit_mode_the_records_before_a_poison_record_come_five_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_that_outlasts_its_lock_is_given_up_and_its_last_acknowledgement_succeeds() {
     let outcome = run(&["group.mail.config.share.record.lock.duration.ms='15s'", "phases.chaos='90s'"], async |it| {
         it.write(10).await;
@@ -175,6 +184,7 @@ fn a_record_that_outlasts_its_lock_is_given_up_and_its_last_acknowledgement_succ
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_record_comes_before_new_ones_in_the_poll_after_the_next() {
     run(&[], async |it| {
         for _ in 0..5 {
@@ -207,11 +217,13 @@ async fn read_transactions(it: &Clients) -> [String; 2] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn by_default_aborted_and_open_transactions_are_delivered_and_markers_are_not() {
     run(&[], async |it| assert_eq!(read_transactions(&it).await, ["0..2 x1, 4..6 x1, 8..11 x1", ""]));
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_read_committed_an_open_transaction_holds_back_later_records() {
     run(&["group.mail.config.share.isolation.level='read_committed'"], async |it| {
         assert_eq!(read_transactions(&it).await, ["0..2 x1", "8..11 x1"]);

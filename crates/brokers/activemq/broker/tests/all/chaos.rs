@@ -37,6 +37,7 @@ async fn inject_faults(cluster: &Cluster) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_faults_lose_no_accepted_message_and_only_the_holder_writes() {
     for seed in 0..12 {
         Setup { seed, settings: &[("journalMaxFileLength", "2048")], ..Setup::default() }.run(async |cluster| {

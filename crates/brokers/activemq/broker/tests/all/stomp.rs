@@ -137,6 +137,7 @@ fn heart_beats_go_out_when_idle_and_a_silent_client_loses_its_messages_to_anothe
 }
 
 #[test]
+#[ignore = "slow"]
 fn automatic_acknowledgement_takes_messages_only_as_fast_as_the_client_reads() {
     on_pair(async |cluster| {
         let (mut producer, mut slow) = (Stomp::connect(cluster, 1, "").await, Stomp::connect(cluster, 1, "").await);
@@ -214,6 +215,7 @@ fn a_send_with_an_invalid_number_ends_its_connection_and_its_transaction() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_connection_is_refused_a_transaction_or_a_temporary_destination_too_many() {
     on_pair(async |cluster| {
         let mut stomp = Stomp::connect(cluster, 1, "").await;
@@ -277,6 +279,7 @@ fn a_client_that_breaks_the_protocol_or_never_connects_is_dropped_with_a_reason(
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_frames_never_stop_the_broker() {
     const LINES: [&str; 16] = [
         "SEND|destination:@|persistent:true",

@@ -150,6 +150,7 @@ fn a_power_loss_undoes_only_openwire_acknowledgements_that_the_primary_does_not_
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_journal_whose_unsynced_acknowledgements_are_torn_opens() {
     for seed in 0..8 {
         Setup { seed, ..Setup::default() }.run(async |cluster| {

@@ -30,6 +30,7 @@ async fn begin_transfer(cluster: &Cluster) -> Stomp {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_or_a_power_loss_at_any_time_of_a_commit_leaves_all_of_it_or_nothing() {
     for seed in 0..16 {
         Setup { seed, settings: &[("lockAcquireSleepInterval", "100")], ..Setup::default() }.run(

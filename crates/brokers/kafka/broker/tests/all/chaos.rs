@@ -104,6 +104,7 @@ fn assert_no_loss(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_acked_is_lost_while_one_broker_at_a_time_fails() {
     let seeds: u64 = std::env::var("SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(6);
     (100..100 + seeds).for_each(assert_no_loss);

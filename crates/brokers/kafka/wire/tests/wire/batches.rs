@@ -217,6 +217,7 @@ proptest! {
     #![proptest_config(cases(500))]
 
     #[test]
+    #[ignore = "slow"]
     fn built_records_round_trip(samples in prop::collection::vec(sample(), 1..20), base in 0..1_i64 << 40) {
         let mut builder = BatchBuilder::default();
         for (timestamp, key, value, headers) in &samples {
@@ -242,6 +243,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn kafka_protocol_decodes_built_batches(samples in prop::collection::vec(sample(), 1..20)) {
         let mut builder = BatchBuilder::default();
         builder.producer(7, 1, 5).transactional();

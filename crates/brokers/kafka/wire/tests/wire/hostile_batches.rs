@@ -107,6 +107,7 @@ fn a_huge_snappy_block_size_is_rejected_without_allocating() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_compression_bomb_stops_at_the_limit() {
     let zeros = vec![0; 128 << 20];
     let bomb = zstd::bulk::compress(&zeros, 1).expect("compresses");

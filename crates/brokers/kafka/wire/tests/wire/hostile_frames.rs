@@ -80,6 +80,7 @@ proptest! {
     #![proptest_config(cases(4_000))]
 
     #[test]
+    #[ignore = "slow"]
     fn a_mutated_request_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
@@ -93,6 +94,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_mutated_response_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
@@ -105,6 +107,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_random_body_does_not_panic_or_overallocate(index in any::<Index>(), body in prop::collection::vec(any::<u8>(), 0..200)) {
         let (api, version) = pick_api_version(&index);
         let header = [&api.key().to_be_bytes()[..], &version.to_be_bytes(), &[0, 0, 0, 1, 0xff, 0xff, 0]].concat();
@@ -130,6 +133,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn mutated_jute_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
@@ -153,6 +157,7 @@ fn decode_all_jute(bytes: &Bytes) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_huge_length_at_any_position_does_not_overallocate() {
     // Overwrite every four-byte range of every sample with very large lengths.
     for (api, version) in samples::all_versions() {

@@ -88,6 +88,7 @@ async fn apply_fault(cluster: &Cluster, entropy: &mut Entropy, allows_power_loss
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_confirmed_message_is_delivered_after_random_faults() {
     let seeds = std::env::var("ODRADEK_ALL_SEEDS").map_or(4, |_| 16);
     for seed in 0..seeds {

@@ -34,6 +34,7 @@ async fn arrivals<const N: usize>(cluster: &Cluster, seconds: [f64; N]) -> Vec<V
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_target_gets_the_other_dead_letters_after_360_seconds_and_only_at_least_once() {
     let without_reject_publish = with(at_least_once(), [("x-overflow", text("drop-head"))]);
     let sources =
@@ -50,6 +51,7 @@ fn a_full_target_gets_the_other_dead_letters_after_360_seconds_and_only_at_least
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_target_that_was_down_gets_a_dead_letter_at_a_retry_and_only_at_least_once() {
     for is_clean in [true, false] {
         for (arguments, late) in [(quorum(), vec![]), (at_least_once(), vec![1])] {

@@ -49,6 +49,7 @@ fn a_publisher_on_the_minority_is_confirmed_in_order_after_healing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_flaw_of_partitions_keeps_a_publisher_on_the_minority_waiting() {
     for flaw in [Flaw::PublishNotResent, Flaw::FlowControlNotReleased, Flaw::NoReconnectAfterPartition] {
         Setup { flaws: Flaws::NONE.with(flaw), ..Setup::default() }.run(async move |cluster| {

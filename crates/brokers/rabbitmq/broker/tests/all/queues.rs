@@ -12,6 +12,7 @@ fn for_both_types(test: fn(&Cluster, FieldTable) -> host::BoxFuture<'_, ()>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_are_confirmed_and_delivered_in_order_through_other_nodes() {
     for_both_types(|cluster, arguments| {
         Box::pin(async {

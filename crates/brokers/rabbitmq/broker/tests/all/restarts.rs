@@ -170,6 +170,7 @@ fn a_kill_loses_all_unconfirmed_messages_that_arrive_twice_a_second() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_missed_a_snapshot_catches_up_and_can_lead() {
     on_three_nodes(async |cluster| {
         cluster.declare(1, "q", quorum()).await;
@@ -252,6 +253,7 @@ fn the_flawed_cleanup_deletes_a_transient_queue_that_was_declared_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_starts_from_snapshots_reports_its_queues_and_messages_if_configured() {
     Setup { nodes: 1, reports_snapshots: true, ..Setup::default() }.run(async |cluster| {
         cluster.declare(1, "q", quorum()).await;

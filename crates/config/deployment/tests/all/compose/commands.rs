@@ -71,6 +71,7 @@ fn a_direct_start_uses_the_sample_file_and_the_overrides() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn loops_that_multiply_are_refused() {
     let values = "x ".repeat(200);
     let script = format!("for a in {values}; do ").repeat(5) + "true; " + &"done; ".repeat(5);
@@ -81,6 +82,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn arbitrary_scripts_and_variables_cause_no_panic(
         text in "([$'\"`\\\\{}()=:;#é \n-]|A|--topic|--create |kafka-topics |sh -c |for A in |do |done){0,30}"
     ) {

@@ -12,6 +12,7 @@ use super::support::TestCluster;
 const MARKER: &str = ".kafka_cleanshutdown";
 
 #[test]
+#[ignore = "slow"]
 fn acknowledged_records_survive_broker_and_cluster_restarts() {
     let mut served = TestCluster::start(3, 3, &[]);
     let bootstrap = served.layout.bootstrap();
@@ -44,6 +45,7 @@ fn acknowledged_records_survive_broker_and_cluster_restarts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killing_a_broker_loses_no_records_and_the_others_keep_serving() {
     let mut served = TestCluster::start(3, 1, &[]);
     let bootstrap = served.layout.bootstrap();
@@ -83,6 +85,7 @@ fn frames_between_nodes_of_one_process_have_a_peer_name_and_a_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_listener_closes_excess_and_idle_connections() {
     use std::io::Read;
     use std::net::TcpStream;

@@ -103,6 +103,7 @@ fn a_partial_frame_is_buffered_and_blocks_no_other_connection() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broker_survives_garbage_bodies_for_every_client_api() {
     let mut served = TestCluster::start(1, 1, &[]);
     let socket = served.layout.client_socket(Node::Broker(1));

@@ -11,6 +11,7 @@ use super::load::{Client, DEADLINE, Load, addresses, check_records, create_topic
 use super::support::TestCluster;
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records() {
     let mut served = TestCluster::start_kraft(2, &[]);
     let (bootstrap, nodes) = (served.layout.bootstrap(), served.layout.nodes());
@@ -44,6 +45,7 @@ fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_open_transaction_is_a_warning_and_does_not_delay_ready() {
     let served = TestCluster::start_kraft(2, &["transaction.state.log.num.partitions=1"]);
     let bootstrap = served.layout.bootstrap();

@@ -1,0 +1,157 @@
+//! `odradek flaws --bench`: measures how soon each historical flaw is detected.
+
+use std::io::Write;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::ValueEnum;
+use runner::build;
+use scenario::{Flaw, System};
+
+use super::shell_quote;
+use crate::Status;
+use crate::arguments::{Flaws, SearchKind};
+use crate::bench::compare::{self, CompareOptions};
+use crate::bench::parts::{BenchOptions, run_benches};
+use crate::bench::table::{self, BenchInfo};
+use crate::bench::{Bench, score::Score};
+use crate::error::CliError;
+use crate::output;
+
+/// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
+pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
+    let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
+    if let Some(budget) = arguments.cpu {
+        return compare_searches(arguments, budget, &out);
+    }
+    // All input is checked before anything runs.
+    let flaws = select_flaws(&arguments.names, crate::kafka::SEED_RANGE_BENCH)?;
+    let benches =
+        flaws.into_iter().map(|(_, flaw)| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
+    let ranges = split(&arguments.seeds, arguments.ranges)?;
+    let reasons = match &arguments.reasons {
+        Some(path) => table::reasons(path)?,
+        None => Some(Path::new("docs/measurements/flaw-bench.toml"))
+            .filter(|path| path.exists())
+            .map_or(Ok(Default::default()), table::reasons)?,
+    };
+    arguments.markdown.as_deref().map(|path| output::check(path, output::Kind::BenchPage)).transpose()?;
+    let jobs = runner::pool::size(arguments.jobs);
+    let options = BenchOptions {
+        ranges: &ranges,
+        jobs,
+        timeout: arguments.timeout,
+        out: &out,
+        shrink_attempts: arguments.attempts,
+    };
+    let scores = run_benches(&benches, &options)?;
+    let mut stdout = output::stdout();
+    if arguments.json {
+        for score in &scores {
+            serde_json::to_writer(&mut stdout, score).map_err(std::io::Error::from)?;
+            stdout.write_all(b"\n")?;
+        }
+    } else {
+        stdout.write_all(table::text(&scores).as_bytes())?;
+    }
+    // Write the file last, so that the scores are printed even if this fails.
+    if let Some(path) = &arguments.markdown {
+        let info = BenchInfo {
+            command: &command(arguments),
+            commit: build::commit(),
+            seeds: &format!("{}..{}", arguments.seeds.start, arguments.seeds.end),
+            ranges: arguments.ranges,
+            scenarios: benches.iter().map(|bench| bench.chaos.len()).max().unwrap_or(0),
+        };
+        let page = table::markdown(&scores, &reasons, &info);
+        output::write(path, output::Kind::BenchPage, &page)?;
+    }
+    Ok(if scores.iter().all(Score::directed_passes) { Status::Good } else { Status::Failed })
+}
+
+/// Compares the searches at equal CPU time. Prints the table, and writes it to `out` as Markdown and as JSON Lines.
+fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<Status, CliError> {
+    if budget.is_zero() {
+        return Err(CliError::input("error: --cpu must be more than 0s"));
+    }
+    let flaws = select_flaws(&arguments.names, System::ALL)?;
+    let is_selected = |search: &SearchKind| arguments.search.is_empty() || arguments.search.contains(search);
+    let searches: Vec<_> = SearchKind::value_variants().iter().copied().filter(is_selected).collect();
+    let (page_path, rows_path) = (arguments.markdown.clone().unwrap_or(out.join("table.md")), out.join("table.jsonl"));
+    output::check(&page_path, output::Kind::BenchPage)?;
+    output::check(&rows_path, output::Kind::BenchRows)?;
+    let Flaws { first_seed, jobs, timeout, ref scenarios, .. } = *arguments;
+    let options = CompareOptions { searches: &searches, budget, first_seed, scenarios, jobs, timeout, out };
+    let rows = compare::compare(&flaws, &options)?;
+    let json = compare::table::json_lines(&rows);
+    let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
+    output::stdout().write_all(text.as_bytes())?;
+    let page = compare::table::markdown(&rows, &searches, &command(arguments), build::commit());
+    output::write(&rows_path, output::Kind::BenchRows, &json)?;
+    output::write(&page_path, output::Kind::BenchPage, &page)?;
+    Ok(Status::Good)
+}
+
+/// Looks up the named flaws. Without names, returns all implemented flaws of `systems` in catalogue order.
+fn select_flaws(names: &[String], systems: &[System]) -> Result<Vec<(System, &'static Flaw)>, CliError> {
+    let all = || System::ALL.iter().flat_map(|system| system.catalogue().flaws.iter().map(|flaw| (*system, flaw)));
+    if names.is_empty() {
+        return Ok(all().filter(|(system, flaw)| flaw.implemented && systems.contains(system)).collect());
+    }
+    let find = |name: &String| match all().find(|(_, flaw)| flaw.name == name) {
+        Some((_, flaw)) if !flaw.implemented => {
+            Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not implemented yet")))
+        }
+        Some((system, _)) if !systems.contains(&system) => Err(CliError::input(format!(
+            "error: flaw `{name}` is not one of Kafka's, and the bench measures only those\nhelp: with --cpu it measures all"
+        ))),
+        Some(found) => Ok(found),
+        None => Err(CliError::input(format!("error: unknown flaw `{name}`\nhelp: `odradek flaws` lists all"))),
+    };
+    names.iter().map(find).collect()
+}
+
+/// Splits the seeds into `count` ranges whose lengths differ by at most one.
+fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, CliError> {
+    let (all, parts) = (seeds.end - seeds.start, count as u64);
+    if parts == 0 || parts > all {
+        let message = format!("error: --ranges {count}: {all} seeds can be split into 1 to {all} ranges");
+        return Err(CliError::input(message));
+    }
+    let at = |part: u64| seeds.start + all * part / parts;
+    Ok((0..parts).map(|part| at(part)..at(part + 1)).collect())
+}
+
+fn command(arguments: &Flaws) -> String {
+    let mut args = vec!["odradek flaws".to_owned()];
+    args.extend(arguments.names.iter().map(|name| shell_quote(name)));
+    if let Some(budget) = arguments.cpu {
+        args.push(format!("--bench --cpu {}s --first-seed {}", budget.as_secs_f64(), arguments.first_seed));
+        args.extend(arguments.search.iter().map(|search| format!("--search {}", search.name())));
+    } else {
+        args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
+        args.push(format!("--ranges {}", arguments.ranges));
+    }
+    args.join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ranges_are_disjoint_and_cover_all_seeds() {
+        assert_eq!(split(&(0..1000), 5).unwrap(), [0..200, 200..400, 400..600, 600..800, 800..1000]);
+        assert_eq!(split(&(3..10), 3).unwrap(), [3..5, 5..7, 7..10]);
+        assert!(split(&(0..3), 0).is_err() && split(&(0..3), 4).is_err());
+    }
+
+    #[test]
+    fn unknown_and_unimplemented_flaws_are_rejected() {
+        assert!(select_flaws(&[], &[System::Kafka]).unwrap().iter().any(|(_, flaw)| flaw.name == "canary"));
+        for invalid in ["no-such", "torn-hw-read", "no-producer-audit"] {
+            assert!(select_flaws(&[invalid.to_owned()], &[System::Kafka]).is_err(), "{invalid}");
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! `odradek scenarios`: lists the user's scenarios and runs, and then the built-in scenarios.
+
+use std::fs;
+use std::io::Write;
+use std::path::Path;
+
+use scenario::Scenario;
+use sorted::Set;
+
+use crate::Status;
+use crate::arguments::{Changes, Scenarios};
+use crate::directory::{self, VERDICT};
+use crate::error::CliError;
+use crate::{embedded, input, output};
+
+/// The built-in folders that test Odradek itself.
+const INTERNAL_FOLDERS: [&str; 2] = ["regressions/", "search/"];
+/// The number of runs that are listed.
+const MAX_RUNS: usize = 5;
+
+/// A name or path, and its description.
+type Row = (String, String);
+
+/// Lists the scenarios below `scenarios/` and the built-in ones, each with its intent.
+pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
+    let root = Path::new("scenarios");
+    let files = if root.is_dir() { input::scenarios_below(root)? } else { Vec::new() };
+    let (mut own, mut own_names, mut status) = (Vec::new(), Set::new(), Status::Good);
+    for file in files {
+        let name = name(root, &file);
+        // An unchanged copy, as in Odradek's repository, is listed as the built-in scenario.
+        if embedded::scenario(&name).is_some_and(|text| input::text(&file).is_ok_and(|it| it == text)) {
+            continue;
+        }
+        match input::scenario(&file, &Changes::default(), None) {
+            Ok(scenario) => own.push((file.display().to_string(), scenario.intent().to_owned())),
+            Err(error) => {
+                errln!("{error}");
+                status = Status::BadInput;
+            }
+        }
+        own_names.insert(name);
+    }
+    let (mut lessons, mut internal) = (Vec::new(), Vec::new());
+    // A file hides the built-in scenario of the same name, as in `odradek run NAME`.
+    for (name, text) in embedded::scenarios().filter(|(name, _)| !own_names.contains(*name)) {
+        let is_internal = INTERNAL_FOLDERS.iter().any(|folder| name.starts_with(folder));
+        if arguments.all || !is_internal {
+            let row = (name.to_owned(), Scenario::parse(name, text)?.intent().to_owned());
+            if is_internal { &mut internal } else { &mut lessons }.push(row);
+        }
+    }
+    // Scripts and the desktop app read one scenario from each line.
+    let is_terminal = output::is_terminal();
+    let sections = [
+        ("Your scenarios", own),
+        ("Your latest runs", if is_terminal { latest_runs() } else { Vec::new() }),
+        ("Lessons, built in", lessons),
+        ("Odradek's own regression and search plans", internal),
+    ];
+    let mut out = output::stdout();
+    for (index, (title, rows)) in sections.iter().filter(|(_, rows)| !rows.is_empty()).enumerate() {
+        if is_terminal {
+            writeln!(out, "{}{title}:", if index == 0 { "" } else { "\n" })?;
+        }
+        for (name, description) in rows {
+            writeln!(out, "{}", state::one_line(&format!("{name:<56} {description}")))?;
+        }
+    }
+    Ok(status)
+}
+
+/// Returns a file's path below `root` without its extension, such as `hazards/slow-poll`.
+fn name(root: &Path, file: &Path) -> String {
+    let parts = file.strip_prefix(root).unwrap_or(file).with_extension("");
+    parts.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")
+}
+
+/// Lists the newest run directories below `runs/`, each with its verdict.
+fn latest_runs() -> Vec<Row> {
+    // The deepest one is `runs/sweep/SCENARIO/VARIANT/SEED`.
+    const DEPTH: usize = 4;
+    let (mut level, mut runs) = (vec![Path::new("runs").to_owned()], Vec::new());
+    for _ in 0..DEPTH {
+        for entry in std::mem::take(&mut level).iter().flat_map(fs::read_dir).flatten().flatten() {
+            match entry.path().join(VERDICT).metadata().and_then(|verdict| verdict.modified()) {
+                _ if entry.file_name().as_encoded_bytes().starts_with(b".") => {}
+                Ok(modified) => runs.push((modified, entry.path())),
+                Err(_) => level.push(entry.path()),
+            }
+        }
+    }
+    runs.sort();
+    let row = |directory: &Path| {
+        let record = directory::read_record(directory).ok()??;
+        let verdict = record
+            .signature()
+            .map_or("PASS".to_owned(), |signature| format!("{}: {signature}", record.conclusion().label()));
+        Some((directory.display().to_string(), verdict))
+    };
+    runs.iter().rev().filter_map(|(_, directory)| row(directory)).take(MAX_RUNS).collect()
+}
