@@ -2,7 +2,7 @@
 
 use harness::coverage::{Collector, Coverage};
 use oracle::Context;
-use scenario::{Options, Plan, Scenario};
+use scenario::{Plan, Scenario};
 use trace::{BrokerList, Event, EventId, EventKind, Mode, Name, Partition, Phase, StopReason, broker_name};
 
 use crate::assemble::components;
@@ -13,11 +13,7 @@ fn plan() -> Plan {
     #[allow(clippy::disallowed_methods)]
     let text =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios/chaos/replication.toml"));
-    let set = ["phases.chaos=\"10s\"", "phases.settle=\"20s\"", "expect.eventually=[]"].map(String::from).into();
-    Scenario::parse_with("chaos.toml", &text.unwrap(), &Options { set, ..Options::default() })
-        .unwrap()
-        .resolve(1, None)
-        .unwrap()
+    Scenario::parse("chaos.toml", &text.unwrap()).unwrap().resolve(1, None).unwrap()
 }
 
 /// Collects events of a Kafka cluster that are one second apart.
