@@ -95,7 +95,12 @@ fn assert_opens_with_all_data(archive: &str, kind: &str) {
         files.retain(|path, bytes| {
             path.to_string_lossy().contains("__transaction_state") && contains(bytes, b"billing")
         });
-        files.into_iter().map(|(path, bytes)| (path, bytes.len())).collect::<Vec<_>>()
+        // The append begins a new segment once the archive is older than `segment.ms`, so the sizes are summed by partition.
+        let mut sizes = std::collections::BTreeMap::new();
+        files
+            .iter()
+            .for_each(|(path, bytes)| *sizes.entry(path.parent().unwrap().to_owned()).or_insert(0) += bytes.len());
+        sizes.into_iter().collect::<Vec<_>>()
     };
     let (before, servers) = (logs(&folder), addresses(&bootstrap));
     let producer = Client::start("billing", move |host| {

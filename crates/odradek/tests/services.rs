@@ -237,8 +237,11 @@ fn a_service_that_loops_without_awaiting_ends_the_test_with_its_seed() {
     }
     let name = "a_service_that_loops_without_awaiting_ends_the_test_with_its_seed";
     let test = std::env::current_exe().expect("cannot find the test binary");
-    let output =
-        Command::new(test).args([name, "--exact"]).env(CHILD_MARKER, "1").output().expect("cannot run the test binary");
+    let output = Command::new(test)
+        .args([name, "--exact", "--ignored"])
+        .env(CHILD_MARKER, "1")
+        .output()
+        .expect("cannot run the test binary");
     let message = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(101), "{message}");
     assert!(message.contains("seed 0 hangs"), "{message}");

@@ -111,7 +111,10 @@ fn the_seed_decides_rdrand_where_cpuid_cannot_fault() {
     }
     let _guard = exclusive();
     let mut command = Command::new(executable());
-    command.arg("without_cpuid_faults").arg(std::env::current_exe().unwrap()).arg("the_seed_decides_rdrand");
+    command
+        .arg("without_cpuid_faults")
+        .arg(std::env::current_exe().unwrap())
+        .args(["the_seed_decides_rdrand", "--ignored"]);
     let printed = String::from_utf8(command.env(INNER, "1").output().unwrap().stdout).unwrap();
     assert!(printed.contains("1 passed"), "{printed}");
 }
