@@ -1,4 +1,4 @@
-//! Checks that shared code can serve any broker: it uses no broker's crates, and seldom asks which system a run has.
+//! Checks the layers of the code, and that shared code can serve any broker: it uses no broker's crates, and seldom asks which system a run has.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -158,5 +158,61 @@ fn every_ignored_test_is_run_by_a_script_of_ci() {
             let is_known = line.trim().starts_with("#[ignore = \"slow\"]") || next.starts_with("fn nightly_");
             assert!(is_known && !is_unit_test, "{}: see \"Slow tests\" in tests/README.md: {next}", path.display());
         }
+    }
+}
+
+/// The first name after each `prefix` in the production code of a file or folder, also for each item of a braced list.
+fn names_after(prefix: &str, path: &Path) -> Vec<String> {
+    let files =
+        if path.is_dir() { shared_sources(path, &["tests", "tests.rs"]) } else { vec![path.with_extension("rs")] };
+    let mut names = Vec::new();
+    for code in files.iter().map(|file| fs::read_to_string(file).unwrap()) {
+        let lines = code.lines().take_while(|line| *line != "mod tests {");
+        let code: String = lines.map(|line| line.split("//").next().unwrap_or(line)).collect();
+        for rest in code.split(prefix).skip(1) {
+            let list =
+                rest.strip_prefix('{').map_or(vec![rest], |list| list.split(';').next().unwrap().split(',').collect());
+            names.extend(
+                list.iter().filter_map(|item| paths(item.trim()).next()?.split("::").next()).map(str::to_owned),
+            );
+        }
+    }
+    names
+}
+
+/// Asserts that a crate has exactly these top-level modules, and that each uses only those before it.
+fn assert_layers(source: &str, modules: &str) {
+    let modules: Vec<&str> = modules.split(' ').collect();
+    let entries = fs::read_dir(file(source)).unwrap().map(|entry| entry.unwrap().path());
+    let mut found: Vec<String> = entries.map(|path| path.file_stem().unwrap().display().to_string()).collect();
+    found.retain(|name| name != "lib" && !modules.contains(&name.as_str()));
+    assert!(found.is_empty(), "put {found:?} into a module of {source}, or give it a place in this list");
+    for (index, module) in modules.iter().enumerate() {
+        let mut used = names_after("crate::", &file(source).join(module));
+        used.retain(|name| modules[index + 1..].contains(&name.as_str()));
+        assert!(used.is_empty(), "{source}/{module} uses the later modules {used:?}");
+    }
+}
+
+#[test]
+fn each_module_of_the_harness_uses_only_earlier_ones() {
+    let modules = "progress options services topology coverage meter judge conclude context component faults phases";
+    assert_layers("crates/run/harness/src", modules);
+}
+
+#[test]
+fn each_module_of_the_command_line_uses_only_earlier_ones() {
+    let modules = "output export deployment_files arguments input report brokers snapshot screens shrinking assess bench commands";
+    assert_layers("crates/cli/ui/src", modules);
+}
+
+#[test]
+fn no_broker_of_the_command_line_uses_another() {
+    let brokers = ["kafka", "rabbitmq", "activemq"];
+    for broker in brokers {
+        let mut used = names_after("brokers::", &file("crates/cli/ui/src/brokers").join(broker));
+        assert!(used.iter().any(|name| name == "served"), "{used:?}");
+        used.retain(|name| name != broker && brokers.contains(&name.as_str()));
+        assert!(used.is_empty(), "{broker} uses {used:?}");
     }
 }

@@ -344,7 +344,8 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
     let guards = ["files/", "output/", "directory/draft.rs"];
     // These create only new files and folders, and remove only their own temporary ones.
     let exempt = ["commands/new", "commands/serve", "commands/confirm", "trace_spool.rs"];
-    let roots = ["crates/cli/ui/src", "crates/run/runner/src"].map(file);
+    let roots =
+        ["crates/cli/ui/src", "crates/run/runner/src", "crates/run/sweep/src", "crates/run/crash-points/src"].map(file);
     let mut found = Vec::new();
     for (path, text) in roots.iter().flat_map(|root| contents(root)) {
         let name = roots.iter().find_map(|root| path.strip_prefix(root).ok()).unwrap().display().to_string();

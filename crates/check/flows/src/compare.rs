@@ -213,3 +213,24 @@ pub fn best_by(inputs: &[Entry<'_>], outputs: &[Entry<'_>]) -> Option<(FlowKey, 
     let best = scored.filter(|it| it.0 > 0).min_by_key(|&(score, from, to)| (Reverse(score), from != to));
     best.map(|(_, from, to)| (candidates[from].clone(), candidates[to].clone()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Anomaly;
+
+    #[test]
+    fn each_anomaly_has_its_consequence() {
+        use Anomaly::*;
+        use plan::Consequence;
+        for anomaly in [Missing, Skipped, Duplicate, Unexpected, DeadLettered, Dropped, Lost, Reordered, Unfinished] {
+            // The match has no wildcard, so a new anomaly needs a decision.
+            let expected = match anomaly {
+                Missing | Skipped | DeadLettered | Dropped | Lost => Consequence::Lost,
+                Unfinished => Consequence::Stuck,
+                Duplicate => Consequence::Twice,
+                Unexpected | Reordered => Consequence::Wrong,
+            };
+            assert_eq!(plan::Signature(&format!("flow/{}/a->b", anomaly.slug())).consequence(), expected);
+        }
+    }
+}

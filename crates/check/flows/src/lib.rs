@@ -20,7 +20,6 @@ mod item;
 mod journey;
 mod order;
 mod part;
-mod record;
 mod repeats;
 #[cfg(test)]
 mod tests;
@@ -31,13 +30,14 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use judge::{Finding, OracleReport, service_of};
+use outcome::FlowRecord;
 use plan::secrets::Secrets;
 use plan::{Flow, FlowEnd, Plan, Times};
 use sorted::Set;
 use trace::{EventId, Journey, Name};
 
 pub use self::collect::{FinishedRun, Side, workers};
-use self::compare::{Anomaly, Comparison, Entry};
+use self::compare::{Anomaly, Case, Comparison, Entry};
 pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
 use self::describe::{Description, Uncounted};
 pub use self::fact::{Fact, fact_of};
@@ -47,7 +47,6 @@ pub use self::item::{End, Envelope, Headers, Item, Location, Progress, Stamp};
 use self::journey::Evidence;
 pub use self::part::IdReader;
 use self::part::{NoId, Selection, without_trailing_zeros};
-pub use self::record::FlowRecord;
 pub use self::timeline::{Passage, Timeline};
 use self::unmatched::Unmatched;
 
@@ -255,7 +254,7 @@ fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) ->
         }
         cases
     };
-    result.record = Some(FlowRecord::new(flow.name(), description.input_count(), &cases_for(Times::ExactlyOnce)));
+    result.record = Some(count_cases(flow.name(), description.input_count(), &cases_for(Times::ExactlyOnce)));
     let mut cases = cases_for(flow.times);
     cases.retain(|case| match case.anomaly {
         Anomaly::Unfinished => !has_outputs_without_id,
@@ -303,7 +302,8 @@ pub fn report(results: &[FlowResult]) -> Option<OracleReport> {
 
 /// Whether a violation says only that the run ended too early, which is not the bug that `expect.violation` expects.
 pub fn is_unfinished(finding: &Finding) -> bool {
-    finding.signature.starts_with(&format!("{SLUG}/{}/", Anomaly::Unfinished.slug()))
+    let signature = plan::Signature(&finding.signature);
+    (signature.oracle(), signature.kind()) == (SLUG, Anomaly::Unfinished.slug())
 }
 
 /// The topics or queues at which a flow begins or ends.
@@ -313,4 +313,14 @@ pub fn ends(plan: &Plan) -> Set<Name> {
         FlowEnd::Facts(_) => None,
     });
     ends.collect()
+}
+
+/// Counts the cases that a comparison for `exactly-once` has found.
+fn count_cases(flow: String, inputs: usize, cases: &[Case<'_>]) -> FlowRecord {
+    let count = |kinds: &[Anomaly]| cases.iter().filter(|case| kinds.contains(&case.anomaly)).count() as u64;
+    let mut record = FlowRecord::default();
+    (record.flow, record.inputs, record.duplicates) = (flow, inputs as u64, count(&[Anomaly::Duplicate]));
+    record.lost = count(&[Anomaly::Missing, Anomaly::Skipped, Anomaly::Dropped, Anomaly::Lost]);
+    record.without_output = record.lost + count(&[Anomaly::DeadLettered, Anomaly::Unfinished]);
+    record
 }

@@ -1,6 +1,7 @@
 //! Folds events into a [`ClusterState`]. Phases, nodes, faults and violations are handled here, Kafka's events in [`crate::kafka`],
 //! and those of queue brokers in [`crate::queue`].
 
+use plan::FaultType;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, EventRange, FaultTarget, Name, Partition, Phase, StopReason};
 
@@ -35,6 +36,10 @@ pub struct FaultState {
     pub kind: Name,
     /// The affected nodes or links, as text.
     pub target: Name,
+    /// The kind. `None` in the trace of a later release that has more kinds.
+    pub fault_type: Option<FaultType>,
+    /// The nodes, links or topic that the fault acts on.
+    pub scope: FaultTarget,
     /// The `FaultBegan` event.
     pub event: EventId,
     /// Start time in nanoseconds.
@@ -44,9 +49,9 @@ pub struct FaultState {
 }
 
 impl FaultState {
-    /// The nodes, links or topic that the fault acts on.
+    /// Returns [`FaultState::scope`].
     pub fn parsed_target(&self) -> FaultTarget {
-        FaultTarget::parse(self.kind, self.target)
+        self.scope
     }
 }
 
@@ -127,7 +132,16 @@ impl ClusterState {
             | EventKind::NodePaused
             | EventKind::NodeResumed => self.apply_node(event),
             EventKind::FaultBegan { fault, kind, target } => {
-                let state = FaultState { kind: *kind, target: *target, event: event.id, began: event.at, ended: None };
+                let (fault_type, scope) = (FaultType::parse(kind.as_str()), FaultTarget::parse(*kind, *target));
+                let state = FaultState {
+                    kind: *kind,
+                    target: *target,
+                    fault_type,
+                    scope,
+                    event: event.id,
+                    began: event.at,
+                    ended: None,
+                };
                 self.faults.insert(*fault, state);
             }
             EventKind::FaultEnded { fault } => {

@@ -33,8 +33,7 @@ impl ClusterState {
         if let Some(process) = process.filter(|process| process.paused) {
             return Some((process.event, "is paused".into()));
         }
-        let active_faults =
-            self.faults.values().filter(|fault| fault.ended.is_none() && fault.parsed_target().contains(node));
+        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && fault.scope.contains(node));
         let fault = active_faults.max_by_key(|fault| fault.event)?;
         Some((fault.event, format!("is hit by {} {}", fault.kind, fault.target)))
     }

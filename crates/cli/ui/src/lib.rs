@@ -13,47 +13,28 @@ extern crate runner;
 // A crate that nothing names is not linked.
 use allocator as _;
 
-mod activemq;
 mod arguments;
 mod assess;
 mod bench;
+mod brokers;
 mod commands;
-mod containers;
-mod crash_points;
 mod deployment_files;
-mod embedded;
 mod export;
 mod input;
-mod journey;
-mod kafka;
-mod likelihood;
-mod no_cluster;
-mod originals;
 mod output;
-mod profile;
-mod progress;
-mod queue;
-mod rabbitmq;
-mod regression;
 mod report;
-mod result;
+mod screens;
 mod shrinking;
 mod snapshot;
-mod source;
-mod state_listing;
-mod story;
-mod sweep;
-mod table;
 
 use std::process::ExitCode;
 
-pub use embedded::Embedded;
+pub use input::embedded::Embedded;
 pub use runner::Status;
-use runner::files::{encoding, lines};
-use runner::{cpu, directory, error, memory, programs, trace_spool, worker};
+use runner::worker;
 
 use arguments::Command;
-use error::CliError;
+use runner::error::CliError;
 
 // The tests of this repository compare their runs through the code of `odradek test`.
 #[doc(hidden)]

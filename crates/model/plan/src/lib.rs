@@ -44,6 +44,7 @@ mod selector;
 mod selectors;
 mod server;
 pub mod settings;
+mod signature;
 mod step;
 mod syntax;
 mod system;
@@ -93,6 +94,7 @@ pub use plan::{Origin, Plan, SEED_LIMIT};
 #[doc(hidden)]
 pub use program::matching;
 pub use program::{Alias, Flow, FlowEnd, FlowKey, Program, Service, Stub, StubPreset, StubRoute, Times};
+pub use quantity::InputError;
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use queue::{
     Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,
@@ -107,6 +109,7 @@ pub use selector::{ClusterView, Draw, Selector};
 pub use selectors::SelectorForm;
 pub use server::{Query, Server, ServerInit, ServerPreset, ServerReady};
 pub use settings::{Fallback, Kind, Scope, Setting, all as settings, find as setting};
+pub use signature::{Consequence, Signature};
 pub use step::{AtStep, LongOutages};
 pub use system::{Catalogue, System};
 pub use terms::Terms;

@@ -25,6 +25,33 @@ impl Problem {
     }
 }
 
+/// The reason why a plan cannot be run, which shows only when the run has begun.
+#[derive(Clone, Debug)]
+pub struct InputError {
+    /// The service or the server that is concerned, unless the message names its subject.
+    pub service: Option<String>,
+    /// The reason and its remedy.
+    pub problem: Problem,
+}
+
+impl InputError {
+    /// An error whose message names its subject.
+    pub fn new(message: String, help: &str) -> InputError {
+        InputError { service: None, problem: Problem::with_help(message, help) }
+    }
+
+    /// The reason, and a line with the help.
+    pub fn without_subject(&self) -> String {
+        let help = self.problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
+        format!("{}{help}", self.problem.message)
+    }
+
+    /// The whole error. `noun` is `service` or `server`.
+    pub fn describe(&self, noun: &str) -> String {
+        self.service.as_ref().map(|name| format!("{noun} `{name}`: ")).unwrap_or_default() + &self.without_subject()
+    }
+}
+
 type Units = &'static [(&'static str, u128)];
 
 const TIME: Units = &[

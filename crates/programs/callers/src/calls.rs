@@ -1,11 +1,11 @@
 //! Keeps the open requests of one caller, and counts the finished ones. Both outlive the processes of its nodes.
 
 use http1::{Response, ResponseError};
+use outcome::CallerRecord;
 use sorted::Map;
 use trace::Name;
 
 use crate::acceptance::{Outcome, Request};
-use crate::results::{CallerRecord, CallerResult};
 
 /// The length at which a quoted body is cut, in characters.
 const MAX_QUOTED_CHARACTERS: usize = 200;
@@ -25,6 +25,17 @@ struct OpenCall {
     began_at: u64,
     /// The attempts that were sent, and that the server has not refused with a status below 500.
     uncertain_attempts: u32,
+}
+
+/// The number of unfinished requests at which a node leaves out further ones.
+pub const MAX_OPEN_CALLS: usize = 256;
+
+/// The result of one caller.
+pub struct CallerResult {
+    /// The counts for the run's record.
+    pub record: CallerRecord,
+    /// The reason why the caller proved nothing, if no request was accepted.
+    pub vacuity: Option<String>,
 }
 
 /// The open requests of one caller, and the counts of the finished ones.
@@ -139,8 +150,8 @@ impl Calls {
 
     /// The result at the end of the run.
     pub fn result(&self) -> CallerResult {
-        let longest_wait_seconds = (self.longest_wait_ns / 1_000_000) as f64 / 1e3;
-        let record = CallerRecord { longest_wait_seconds, ..self.record.clone() };
+        let mut record = self.record.clone();
+        record.longest_wait_seconds = (self.longest_wait_ns / 1_000_000) as f64 / 1e3;
         CallerResult {
             vacuity: (record.accepted == 0).then(|| self.describe_failures()).or_else(|| self.recovery_vacuity.clone()),
             record,

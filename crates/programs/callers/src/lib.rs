@@ -5,10 +5,8 @@
 pub mod acceptance;
 mod calls;
 mod request;
-mod results;
 mod session;
 
 pub use self::session::Session;
-pub use calls::{Attempt, Calls, describe_attempt};
+pub use calls::{Attempt, CallerResult, Calls, MAX_OPEN_CALLS, describe_attempt};
 pub use request::{Request, identity};
-pub use results::{CallerRecord, CallerResult};

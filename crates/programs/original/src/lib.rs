@@ -24,9 +24,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 pub use adapt::{conditions_of, remove_unobservable_conditions};
-use harness::outcome::OriginalRecord;
-use harness::program::original::Original;
-use harness::warnings::Warning;
+use outcome::OriginalRecord;
+use outcome::Warning;
+use program_harness::original::Original;
 use scenario::Plan;
 
 /// Creates the [`Original`] of one run, on that run's thread.
@@ -49,7 +49,7 @@ pub struct Prepared {
 
 impl Prepared {
     /// The reason why [`Prepared::plan`] lacks a check of the scenario.
-    pub fn reason_to_leave_out(&self, check: &harness::checks::CheckRecord) -> String {
+    pub fn reason_to_leave_out(&self, check: &outcome::CheckRecord) -> String {
         let known = self.unchecked.iter().find(|(name, _)| *name == check.name());
         known.map_or("it needs events from inside the brokers", |(_, reason)| reason).to_owned()
     }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use harness::warnings::Warning;
+use outcome::Warning;
 use scenario::{Condition, Fault, Plan, System};
 
 use crate::install::Distribution;

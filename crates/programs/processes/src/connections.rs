@@ -15,7 +15,7 @@ use trace::{EventId, Name};
 use tracer::{ConnectError, ConnectionId, Input, SocketReport};
 
 use crate::frames::FrameBuffer;
-use crate::observer::Observer;
+use steps::Observer;
 
 /// The number of sent bytes from which they are reported as taken. A quarter of a program's send buffer.
 const TAKEN_BYTES: usize = 64 << 10;

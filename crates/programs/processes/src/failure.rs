@@ -3,6 +3,7 @@
 use std::io;
 use std::path::Path;
 
+use plan::{InputError, Problem};
 use tracer::ListeningPort;
 
 use crate::environment::SPIN_VARIABLE;
@@ -21,8 +22,8 @@ const SERVE: &str = "start a cluster with `odradek serve`, and run the program a
 /// The reason why a run ends early.
 #[derive(Clone, Debug)]
 pub enum Failure {
-    /// A program cannot be started, or a record cannot be encoded. The text is the message of `RunError::Program`.
-    Start(String),
+    /// A program cannot be started, or a record cannot be encoded.
+    Start(InputError),
     /// A program that has started decides the verdict.
     Run {
         /// The kind of failure, as its signature names it.
@@ -44,10 +45,32 @@ pub enum Severity {
 }
 
 impl Failure {
+    fn of_service(service: &str, problem: Problem) -> Failure {
+        Failure::Start(InputError { service: Some(service.to_owned()), problem })
+    }
+
+    /// The texts in which a secret may stand.
+    pub fn texts_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            Failure::Start(InputError { problem: Problem { message, help }, .. }) => {
+                [message].into_iter().chain(help).collect()
+            }
+            Failure::Run { message, .. } => vec![message],
+        }
+    }
+
+    /// The failure as text.
+    pub fn message(&self) -> String {
+        match self {
+            Failure::Start(error) => error.describe("service"),
+            Failure::Run { message, .. } => message.clone(),
+        }
+    }
+
     /// The failure for a program that the tracer cannot start.
     pub fn of_start(program: &plan::Program, error: &tracer::Error) -> Failure {
         let has_slash = program.command.first().is_some_and(|name| name.contains('/'));
-        let help = match error {
+        let help: String = match error {
             tracer::Error::NotFound(_) | tracer::Error::NotExecutable { .. } if program.container.is_some() => {
                 "the image needs this program, executable for its user, and the interpreter or C library that it was built for; \
                  correct the image, `entrypoint` or `command`".into()
@@ -73,7 +96,7 @@ impl Failure {
             ),
             _ => SERVE.into(),
         };
-        Failure::Start(format!("service `{}`: {error}\nhelp: {help}", program.service))
+        Failure::of_service(&program.service, Problem::with_help(error.to_string(), help))
     }
 
     /// The failure for a job that has not finished, or for a program whose `health` has not succeeded. `check` describes its last result.
@@ -88,7 +111,7 @@ impl Failure {
     pub fn of_folder(program: &plan::Program, error: &io::Error) -> Failure {
         let plan::Program { service, dir, .. } = program;
         if error.get_ref().is_some_and(|inner| inner.is::<super::folder::InvalidFolder>()) {
-            return Failure::Start(format!("service `{service}`: {error}"));
+            return Failure::of_service(service, Problem::new(error.to_string()));
         }
         let help = match Path::new(dir).is_dir() {
             true => {
@@ -96,7 +119,10 @@ impl Failure {
             }
             false => "set `dir` to the folder with the program's files, relative to the scenario file",
         };
-        Failure::Start(format!("service `{service}`: cannot copy {dir} to a working folder: {error}\nhelp: {help}"))
+        Failure::of_service(
+            service,
+            Problem::with_help(format!("cannot copy {dir} to a working folder: {error}"), help),
+        )
     }
 
     /// The failure for a program that the tracer cannot continue, which says nothing about the service's correctness.

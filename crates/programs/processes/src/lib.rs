@@ -12,7 +12,6 @@ pub mod frames;
 mod inputs;
 pub mod lines;
 mod log;
-mod observer;
 mod repeats;
 
 pub use self::bit_rot::BitRot;
@@ -22,5 +21,4 @@ pub use self::failure::{Failure, ORACLE, Severity, describe_obstacles};
 pub use self::folder::{Folder, Root, TEMPORARY, cache_folder, remove_folders_and_exit, volume_error};
 pub use self::inputs::{Input, hash, path_state, settled_version};
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
-pub use self::observer::Observer;
 pub use self::repeats::Repeats;

@@ -2,7 +2,6 @@
 
 use sorted::Map;
 use trace::{EventId, Name};
-use tracer::ConnectionId;
 
 use crate::Step;
 
@@ -23,7 +22,7 @@ pub struct LoggedStep {
     /// The `NodeStarted` of the node's process.
     pub process: EventId,
     /// The connection, and the node at its other end. `None` for a sync or a fact.
-    pub connection: Option<(ConnectionId, Name)>,
+    pub connection: Option<(u32, Name)>,
     /// Whether the program received the bytes, and did not send them.
     pub is_received: bool,
 }
@@ -34,7 +33,7 @@ pub struct Log {
     /// The steps in the order of time.
     pub steps: Vec<LoggedStep>,
     /// The number of steps that the log had when a program closed a connection, by its process and the connection.
-    closes: Map<(EventId, ConnectionId), usize>,
+    closes: Map<(EventId, u32), usize>,
     bytes: usize,
 }
 
@@ -45,7 +44,7 @@ impl Log {
     }
 
     /// Notes that a process has closed a connection, and so waits for no further response on it.
-    pub fn add_close(&mut self, process: EventId, connection: ConnectionId) {
+    pub fn add_close(&mut self, process: EventId, connection: u32) {
         if !self.is_full() {
             self.closes.insert((process, connection), self.steps.len());
         }

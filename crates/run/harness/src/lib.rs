@@ -1,50 +1,25 @@
-//! Takes a list of components through the phases of a run, injects faults and decides the verdict. Knows no broker.
+//! Takes a list of components through the phases of a run, injects faults and decides the verdict. Knows no broker, and runs no program.
+//!
+//! The modules form four layers, and none uses a later layer. README.md describes them.
 //!
 //! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
-pub mod caller;
-pub mod checks;
-pub mod component;
-pub mod conclude;
-pub mod coverage;
-mod event_counts;
-pub mod excuses;
-mod expectation;
-pub mod failing;
-mod fates;
-mod faults;
-pub mod flows;
-mod history;
-pub mod input;
-pub mod judge;
-mod load;
-pub mod marks;
-pub mod measures;
+// The inputs.
 pub mod options;
-pub mod outcome;
-pub mod phases;
-pub mod program;
 pub mod progress;
-mod reason;
-pub mod recovery;
-mod relevance;
-pub mod run_state;
-pub mod sabotage;
-pub mod secrets;
-pub mod send_schedule;
-pub mod service_rows;
-mod shutdown;
-mod supervisor;
-pub mod tables;
-mod title;
-mod triggers;
-mod unacknowledged;
-#[cfg(madsim)]
-pub mod user_process;
-pub mod user_services;
-mod vacuity;
-pub mod verdict;
-pub mod view;
-pub mod warnings;
+pub mod services;
+pub mod topology;
 
-pub use faults::latency;
+// Observing: events become states and findings.
+pub mod coverage;
+pub mod judge;
+pub mod meter;
+
+// Concluding: pure functions of what a run has recorded.
+pub mod conclude;
+
+// Driving: the nodes, the faults and the phases.
+pub mod component;
+pub mod context;
+mod faults;
+pub mod phases;

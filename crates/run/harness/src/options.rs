@@ -20,7 +20,7 @@ pub struct RunOptions {
 /// Selects the results that a run collects only on request. Collecting them does not change the run.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Extras {
-    /// Whether to collect [`Measures`](crate::measures::Measures).
+    /// Whether to collect [`Measures`](outcome::Measures).
     pub measures: bool,
     /// Whether to collect [`Coverage`](crate::coverage::Coverage).
     pub coverage: bool,

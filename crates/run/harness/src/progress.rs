@@ -40,7 +40,8 @@ impl Progress {
         self.0.warmup_ended.get_or_init(Instant::now);
     }
 
-    pub(crate) fn set_starting(&self, node: Option<&str>) {
+    #[doc(hidden)]
+    pub fn set_starting(&self, node: Option<&str>) {
         let mut starting = self.lock_starting();
         if starting.as_deref() != node {
             *starting = node.map(str::to_owned);

@@ -12,6 +12,7 @@ use std::sync::{Mutex, MutexGuard};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use sim::cache::{CacheUsage, Root};
+use sim::retries::{Attempt, Retry, repeat};
 
 use crate::Report;
 use crate::error::CliError;
@@ -73,10 +74,16 @@ impl Checkpoints {
         let warn = |error: &io::Error| {
             errln!("warning: every run starts its programs itself: no folder for checkpoints: {error}")
         };
-        let checkpoints = is_enabled.then(Checkpoints::create).and_then(|it| it.inspect_err(warn).ok());
-        let result = work(checkpoints.as_ref());
-        checkpoints.iter().for_each(Checkpoints::note_refusal);
-        if checkpoints.is_some_and(|it| it.must_repeat()) { work(None) } else { result }
+        let mut checkpoints = is_enabled.then(Checkpoints::create).and_then(|it| it.inspect_err(warn).ok());
+        let attempt = |_: &[Retry]| {
+            let (result, used) = (work(checkpoints.as_ref()), checkpoints.take());
+            used.iter().for_each(Checkpoints::note_refusal);
+            match used.is_some_and(|it| it.must_repeat()) {
+                true => Ok(Attempt::Continue(Retry::CheckpointsRejected)),
+                false => result.map(Attempt::Break),
+            }
+        };
+        Ok(repeat(attempt)?.0)
     }
 
     fn create() -> io::Result<Checkpoints> {
@@ -91,6 +98,13 @@ impl Checkpoints {
     pub fn must_repeat(&self) -> bool {
         let state = self.lock();
         state.mismatch.is_some() && state.has_unconfirmed
+    }
+
+    /// Rejects the cache unless a run with it and the same run from the start have one fingerprint. `None` stands for no verdict.
+    pub(crate) fn confirm(&self, cached: Option<String>, from_start: Option<String>) {
+        if cached != from_start {
+            self.reject("a run with them differs from the same run from the start");
+        }
     }
 
     /// Switches the cache off, and says why.

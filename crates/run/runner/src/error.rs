@@ -25,6 +25,11 @@ impl CliError {
         CliError { status: Status::Broken, message: message.to_string(), broken_pipe: false }
     }
 
+    /// The checkpoints of this work were rejected. Their scope discards this error, and repeats the work.
+    pub(crate) fn superseded() -> CliError {
+        CliError::broken("error: the checkpoints were rejected")
+    }
+
     /// A file or folder could not be read or written.
     pub fn file(path: &Path, action: &str, error: &io::Error) -> CliError {
         let hint = match error.kind() {

@@ -3,11 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use outcome::Warning;
 use scenario::{Plan, Scenario};
 use sim::RunWarning;
 use trace::Mode;
 
 use crate::Checkpoints;
+use crate::error::CliError;
 
 /// A plan to run.
 #[derive(Clone)]
@@ -29,17 +31,19 @@ pub struct Job<'a> {
     /// The command that repeats the run.
     pub again: String,
     /// A warning that follows from the scenario, which the worker does not have.
-    pub warning: Option<RunWarning>,
+    pub warning: Option<Warning>,
     /// The cache that the run may use.
     pub checkpoints: Option<&'a Checkpoints>,
-    /// Whether the caller repeats a run that fails with the cache, before it reports the failure.
+    /// Whether the caller runs a failing plan again from the start, so that a failure with the cache need not be confirmed here.
     pub repeats_failure: bool,
+    /// With this, a run that does not pass is repeated from the start with all of settle. Returns the file for that run's trace.
+    pub full_settle_trace: Option<&'a (dyn Fn() -> Result<PathBuf, CliError> + Sync)>,
 }
 
 impl<'a> Job<'a> {
     /// A run without a trace.
     pub fn new(plan: &'a Plan, timeout: Duration) -> Job<'a> {
-        let (trace_file, variant, is_measured, has_coverage, again, warning, checkpoints, repeats_failure) =
+        let (trace_file, variant, is_measured, has_coverage, again, warning, checkpoints, full_settle_trace) =
             Default::default();
         Job {
             plan,
@@ -52,7 +56,8 @@ impl<'a> Job<'a> {
             again,
             warning,
             checkpoints,
-            repeats_failure,
+            repeats_failure: false,
+            full_settle_trace,
         }
     }
 
@@ -61,14 +66,14 @@ impl<'a> Job<'a> {
         Job {
             variant: scenario.variant(),
             is_measured: scenario.variant().is_some() && scenario.compares_systems(),
-            warning: RunWarning::of_empty_chaos(scenario, plan),
+            warning: RunWarning::of_empty_chaos(scenario, plan).map(Warning::from),
             ..Job::new(plan, timeout)
         }
     }
 
     /// The same run from the start.
     pub fn uncached(&self) -> Job<'a> {
-        Job { checkpoints: None, ..self.clone() }
+        Job { checkpoints: None, full_settle_trace: None, ..self.clone() }
     }
 
     /// The same run from the start, with a full trace.

@@ -8,7 +8,9 @@ impl Worker {
     /// Runs the job of `report` again, and sets [`Report::same`].
     pub fn recheck(&mut self, job: &Job<'_>, report: &mut Report) -> Result<(), CliError> {
         if report.rests_on_cache {
-            *report = self.confirm(job, Some(&report.record.fingerprint), &mut |_| ())?;
+            let cached = std::mem::replace(report, self.run(&job.uncached())?).record.fingerprint;
+            let from_start = report.error.is_none().then(|| report.record.fingerprint.clone());
+            job.checkpoints.inspect(|checkpoints| checkpoints.confirm(Some(cached), from_start));
         }
         let again = self.run(&Job { has_coverage: false, ..job.uncached() })?;
         report.same = Some(again.record.fingerprint == report.record.fingerprint);

@@ -3,19 +3,15 @@
 use std::collections::BTreeMap;
 
 use figures::story;
+use outcome::Warning;
+use results::system::stored_name;
 use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
-use sim::{
-    CheckRecord, Checks, Coverage, Measures, Outcome, Records, RunRecord, RunWarning, ServiceRow, Verdict,
-    ViolationRecord,
-};
+use sim::{CheckRecord, Checks, Coverage, Measures, Outcome, Records, RunRecord, ServiceRow, Verdict, ViolationRecord};
 
 use crate::error::CliError;
-use crate::programs::{self, ProgramReport};
-use crate::{Job, WorkerError};
-
-/// The name that stored results have in place of a system's if their plan has no cluster.
-pub const NO_SYSTEM: &str = "none";
+use crate::programs::ProgramReport;
+use crate::{Job, WorkerError, programs};
 
 /// The result of a run, without its events.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -23,7 +19,7 @@ pub struct Report {
     /// The verdict and the counts, as in `verdict.json`.
     pub record: RunRecord,
     /// The facts that limit the meaning of the verdict.
-    pub warnings: Vec<RunWarning>,
+    pub warnings: Vec<Warning>,
     /// The scenario, the seed and the cluster in one line.
     pub title: String,
     /// The story, with times.
@@ -63,6 +59,9 @@ pub struct Report {
     /// Whether the run used tapes, and no run from the start has confirmed it.
     #[serde(skip)]
     pub rests_on_cache: bool,
+    /// The reason for each attempt after the first.
+    #[serde(skip)]
+    pub retries: Vec<sim::retries::Retry>,
 }
 
 impl Report {
@@ -94,6 +93,7 @@ impl Report {
             error: None,
             same: None,
             rests_on_cache: false,
+            retries: Vec::new(),
         }
     }
 
@@ -190,9 +190,4 @@ pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
 /// The kind of the plan's cluster, if it has one.
 pub fn cluster_system(plan: &Plan) -> Option<System> {
     plan.has_cluster().then_some(plan.system)
-}
-
-/// The name under which results store the value of [`cluster_system`].
-pub fn stored_name(system: Option<System>) -> &'static str {
-    system.map_or(NO_SYSTEM, System::name)
 }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use outcome::Warning;
+use results::programs::Warnings;
 use serde::{Deserialize, Serialize};
-use sim::{RunRecord, RunWarning};
+use sim::RunRecord;
 use sorted::{Map, Set};
 
 use crate::Report;
-use crate::programs::warnings::Warnings;
 
 /// The number of unchecked oracles and conditions that a short result names.
 const MAX_NAMED: usize = 5;
@@ -73,7 +74,7 @@ struct WarningGroup {
 
 impl WarningCounts {
     /// Adds the warnings of one run.
-    pub fn add(&mut self, seed: u64, warnings: &[RunWarning]) {
+    pub fn add(&mut self, seed: u64, warnings: &[Warning]) {
         let mut counted = Set::new();
         for warning in warnings.iter().filter(|warning| counted.insert(warning.signature.as_str())) {
             let example = (seed, warning.message.clone());

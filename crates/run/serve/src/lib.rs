@@ -33,7 +33,7 @@ pub use event_formatter::EventFormatter;
 pub use kafka::{ClusterSettings, KAFKA_PORT, KafkaSetup, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use node::Node;
 pub use probe::{Probe, Readiness};
-pub use profile::short_timeouts;
+pub use profile::{default_brokers, short_timeouts};
 pub use queue::elections::PendingElections;
 pub use rabbitmq::{RabbitMqOptions, RabbitMqSetup};
 pub use setup::ClusterSetup;

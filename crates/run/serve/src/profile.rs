@@ -14,6 +14,7 @@ pub(crate) struct Profile {
     pub title_with_article: &'static str,
     /// See [`short_timeouts`].
     pub short_timeouts: &'static [&'static str],
+    pub default_brokers: fn() -> u32,
     /// The groups of nodes that a selector can name.
     pub node_groups: &'static [&'static str],
     /// The options that choose the nodes' ports.
@@ -48,4 +49,9 @@ impl Profile {
 /// Returns `NAME=VALUE` arguments. Each timeout leaves room for several heartbeats, so that a busy machine causes no failover.
 pub fn short_timeouts(system: System) -> &'static [&'static str] {
     Profile::of(system).short_timeouts
+}
+
+/// The number of brokers that are served unless another is chosen.
+pub fn default_brokers(system: System) -> u32 {
+    (Profile::of(system).default_brokers)()
 }

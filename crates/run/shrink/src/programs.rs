@@ -3,13 +3,14 @@
 //! A program may use any topic, queue, stub or service, and the removal of a flow's producer or route would fail the flow by
 //! itself. So would less time to start or to catch up. These plans therefore keep their cluster, warmup and settle.
 
+use plan::Signature;
 use scenario::Plan;
 
 use crate::reductions::{Reduction, candidate_with, min_chaos, without_extras};
 
 /// Selects the reductions for a signature, other than removing faults. Omits any that would cause the failure by themselves.
 pub fn for_signature(signature: &str) -> &'static [Reduction] {
-    match signature.split('/').next().unwrap_or_default() {
+    match Signature(signature).oracle() {
         "eventually" | "vacuous" => &[without_extras],
         "never" => &[without_idle_chaos, without_extras],
         _ => &[without_idle_chaos, single_nodes, without_extras],

@@ -1,8 +1,10 @@
 //! Generates smaller candidates from a plan. Each reduction returns its most aggressive candidate first.
 
+use plan::Signature;
 use scenario::{Condition, Duration, Plan, Rate, Trigger, Value};
 
-use crate::queue::{self, fewer_options, smaller_topology};
+use crate::queue;
+use crate::queue::{fewer_options, smaller_topology};
 
 /// A function from a plan to smaller candidates.
 pub type Reduction = fn(&Plan) -> Vec<Plan>;
@@ -30,7 +32,7 @@ const ROUTING_LOSSES: [&str; 3] =
 /// Selects the reductions for a signature: those that shorten the run, and the others. Omits any that would cause the
 /// failure by themselves.
 pub fn for_signature(signature: &str) -> (&'static [Reduction], &'static [Reduction]) {
-    match signature.split('/').next().unwrap_or_default() {
+    match Signature(signature).oracle() {
         // A shorter settle phase could itself cause the failure: the cluster has less time to recover, or a user's
         // service to finish.
         "liveness" | "service" => (&[shorter_run], OTHER_REDUCTIONS),

@@ -1,9 +1,9 @@
 //! Derives the components of a run from its plan. A new kind of component is added here.
 
 use harness::component::Components;
-use harness::marks::Marks;
-use harness::outcome::RunRecord;
+use harness::judge::Marks;
 use oracle::Summary;
+use outcome::RunRecord;
 use queue_harness::marks::MarkDetector;
 use scenario::{Plan, System};
 use state::ClusterState;
@@ -17,14 +17,14 @@ pub(crate) fn components(plan: &Plan) -> Components {
         System::RabbitMq => rabbitmq_harness::components(plan),
         System::ActiveMq => activemq_harness::components(plan),
     };
-    of_cluster.into_iter().chain(harness::program::components(plan)).chain(harness::caller::components(plan)).collect()
+    of_cluster.into_iter().chain(program_harness::components(plan)).collect()
 }
 
 /// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
 pub fn tables(record: &RunRecord, summary: &Summary) -> String {
     // A record does not name its system.
     let reporter = if summary.queues.is_empty() { kafka_harness::reporter() } else { rabbitmq_harness::reporter() };
-    harness::tables::render(&*reporter, record, summary)
+    harness::conclude::tables::render(&*reporter, record, summary)
 }
 
 /// The first event that reached `mark` in a full trace.

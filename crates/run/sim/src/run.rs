@@ -1,29 +1,24 @@
-//! The entry points. Each creates a world, simulated or real, and runs a plan in it.
+//! Runs a plan in a simulated world.
 
-use std::cell::RefCell;
-use std::path::Path;
-use std::rc::Rc;
-
-use harness::component::{Cluster, ExternalNodeFn};
+use harness::component::Cluster;
+use harness::conclude::{self, Abort, Recording};
+use harness::context::{RunContext, latency};
 use harness::coverage::Coverage;
 use harness::judge::JudgeMode;
-use harness::latency;
-use harness::measures::{Measures, Meter};
 use harness::options::{Extras, RunOptions};
-use harness::outcome::Outcome;
-use harness::phases::{RunData, run_phases};
-use harness::program::{self, Cache, ProgramLog};
-use harness::run_state::RunContext;
-use harness::user_services::UserServices;
-use harness::warnings::Warning;
-use host::real::RealWorld;
+use harness::phases::{Setup, run_phases};
+use harness::services::user::UserServices;
 use host::sim::WorldOptions;
 use original::NewOriginal;
+use outcome::{Checks, Measures, Outcome, Warning};
+use program_harness::original::OriginalNodes;
+use program_harness::{Cache, Prepared, ProgramLog, ProgramResults};
 use scenario::Plan;
 use trace::{EventSink, Mode, Name};
 
 use crate::assemble::components;
 use crate::real::Skipped;
+use crate::retry::{Attempt, Retry, repeat};
 use crate::warning::RunWarning;
 
 /// A failure of the runner itself, which leaves no verdict about the cluster.
@@ -61,223 +56,175 @@ pub struct DetailedOutcome {
     pub consulted_flaws: Vec<&'static str>,
     /// The facts that limit the meaning of the verdict.
     pub warnings: Vec<RunWarning>,
+    /// The reason for each simulation after the first.
+    #[doc(hidden)]
+    pub retries: Vec<Retry>,
     /// `None` unless the plan has `learning`.
     #[doc(hidden)]
     pub inventory: Option<crate::Inventory>,
 }
 
-/// Runs a plan in a simulated world.
-///
-/// # Errors
-/// [`RunError`] if the runner itself fails. Misbehaviour of the cluster is reported in the verdict.
-pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> {
-    run_plan_with(plan, options, &UserServices::default())
+/// A plan with all that its run needs. Each `run_plan` function sets some of these fields, and calls [`RunRequest::run`].
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct RunRequest<'a> {
+    /// The plan.
+    pub plan: &'a Plan,
+    /// The trace mode, and the texts for the run's record.
+    pub options: &'a RunOptions,
+    /// The functions that replace some of the plan's producers and consumers, and the checks on their facts.
+    pub user_services: UserServices,
+    /// The results to collect besides the outcome.
+    pub extras: Extras,
+    /// Receives the kept events while the run goes on. [`Outcome::events`] is then empty.
+    pub sink: Option<EventSink>,
+    /// With a cache, the result is valid only unless its usage reports a mismatch.
+    #[doc(hidden)]
+    pub cache: Option<Cache>,
 }
 
-/// Runs a plan with user services in place of some of its producers and consumers.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServices) -> Result<Outcome, RunError> {
-    Ok(run_plan_with_warnings(plan, options, user_services)?.0)
+/// The data of one simulation, before its conclusion.
+pub(crate) struct Simulated {
+    pub recording: Recording,
+    programs: ProgramResults,
+    consulted_flaws: Vec<&'static str>,
+    warnings: Vec<Warning>,
 }
 
-/// Like [`run_plan_with`], and also returns the run's warnings.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_with_warnings(
-    plan: &Plan,
-    options: &RunOptions,
-    user_services: &UserServices,
-) -> Result<(Outcome, Vec<RunWarning>), RunError> {
-    let runs_user_services = || components(plan).cluster().is_some_and(Cluster::runs_user_services);
-    if let Some(service) = user_services.services.keys().next().filter(|_| !runs_user_services()) {
-        return Err(RunError::NeedsKafka(service.clone()));
+impl<'a> RunRequest<'a> {
+    /// A request for the outcome alone.
+    pub fn new(plan: &'a Plan, options: &'a RunOptions) -> RunRequest<'a> {
+        let (user_services, extras, sink, cache) = Default::default();
+        RunRequest { plan, options, user_services, extras, sink, cache }
     }
-    let DetailedOutcome { outcome, warnings, .. } =
-        run_detailed(plan, options, user_services, Extras::default(), None, None)?;
-    Ok((outcome, warnings))
-}
 
-/// Like [`run_plan`], and measures the run for a comparison with other systems. Measuring does not change the run.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_measured(plan: &Plan, options: &RunOptions) -> Result<(Outcome, Measures), RunError> {
-    let DetailedOutcome { outcome, measures, .. } = run_plan_detailed(plan, options, true)?;
-    Ok((outcome, measures.expect("the run has a meter")))
-}
-
-/// Like [`run_plan`] or, with `is_measured`, [`run_plan_measured`], and also returns the output of the plan's programs.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_detailed(plan: &Plan, options: &RunOptions, is_measured: bool) -> Result<DetailedOutcome, RunError> {
-    run_plan_with_extras(plan, options, Extras { measures: is_measured, ..Extras::default() })
-}
-
-/// Like [`run_plan_detailed`], with the results that `extras` selects.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_with_extras(plan: &Plan, options: &RunOptions, extras: Extras) -> Result<DetailedOutcome, RunError> {
-    run_plan_streamed(plan, options, extras, None)
-}
-
-/// Like [`run_plan_with_extras`]. With a `sink`, the kept events are sent there while the run goes on, and
-/// [`Outcome::events`] is empty.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_streamed(
-    plan: &Plan,
-    options: &RunOptions,
-    extras: Extras,
-    sink: Option<EventSink>,
-) -> Result<DetailedOutcome, RunError> {
-    run_plan_cached(plan, options, extras, sink, None)
-}
-
-/// Like [`run_plan_streamed`]. With a `cache`, the result is valid only unless its usage reports a mismatch.
-///
-/// # Errors
-/// As [`run_plan`].
-pub fn run_plan_cached(
-    plan: &Plan,
-    options: &RunOptions,
-    extras: Extras,
-    sink: Option<EventSink>,
-    cache: Option<&Cache>,
-) -> Result<DetailedOutcome, RunError> {
-    run_detailed(plan, options, &UserServices::default(), extras, sink, cache)
-}
-
-fn run_detailed(
-    plan: &Plan,
-    options: &RunOptions,
-    user_services: &UserServices,
-    extras: Extras,
-    sink: Option<EventSink>,
-    cache: Option<&Cache>,
-) -> Result<DetailedOutcome, RunError> {
-    program::check_plan(plan, user_services).map_err(RunError::Program)?;
-    let original = crate::on_original::prepare(plan)?;
-    let (written, plan) = (plan, original.as_ref().map_or(plan, |original| &original.plan));
-    let mut run_data =
-        simulate(plan, original.as_ref().map(|it| &it.new), options, user_services, extras, sink, cache)?;
-    if let Some(original) = &original {
-        run_data.original = Some(original.record.clone());
-        run_data.left_out = crate::Checks::left_out(written, plan, &|check| original.reason_to_leave_out(check));
-        run_data.warnings.extend(original.warnings());
+    /// Runs the plan in a simulated world.
+    ///
+    /// # Errors
+    /// [`RunError`] if the runner itself fails. Misbehaviour of the cluster is reported in the verdict.
+    pub fn run(&self) -> Result<DetailedOutcome, RunError> {
+        repeat(|retries| self.attempt(retries)).map(|(outcome, _)| outcome)
     }
-    let (coverage, consulted_flaws) = (run_data.results.coverage.take(), std::mem::take(&mut run_data.consulted_flaws));
-    let (measures, programs) = (run_data.measures, run_data.program_log.clone());
-    let (mut warnings, inventory) = (std::mem::take(&mut run_data.warnings), run_data.inventory.take());
-    let outcome = conclude(plan, options, run_data);
-    if original.is_some() {
-        warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
-    }
-    let warnings = warnings.into_iter().map(RunWarning::of).collect();
-    Ok(DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings, inventory })
-}
 
-/// Runs the plan, and again without each provisional queue that a program declares differently.
-pub(crate) fn simulate(
-    plan: &Plan,
-    original: Option<&NewOriginal>,
-    options: &RunOptions,
-    user_services: &UserServices,
-    extras: Extras,
-    sink: Option<EventSink>,
-    cache: Option<&Cache>,
-) -> Result<RunData, RunError> {
-    let mut run_data = simulate_once(plan, original, options, user_services, extras, sink.clone(), cache)?;
-    let Some(queue) = run_data.conflicting_queue.take() else {
-        // A run keeps its events for as long as it may be repeated.
-        if let Some((sink, events)) = sink.map(|sink| (sink, run_data.take_events())).filter(|it| !it.1.is_empty()) {
-            _ = sink.send(events);
+    /// Makes the attempt of [`RunRequest::run`] that follows these reasons.
+    ///
+    /// # Errors
+    /// As [`RunRequest::run`].
+    #[doc(hidden)]
+    pub fn attempt(&self, retries: &[Retry]) -> Result<Attempt<DetailedOutcome>, RunError> {
+        let runs_user_services = || components(self.plan).cluster().is_some_and(Cluster::runs_user_services);
+        if let Some(service) = self.user_services.services.keys().next().filter(|_| !runs_user_services()) {
+            return Err(RunError::NeedsKafka(service.clone()));
         }
-        return Ok(run_data);
-    };
-    let mut plan = plan.clone();
-    plan.leave_queue_to_programs(&queue);
-    let mut run_data = simulate(&plan, original, options, user_services, extras, sink, cache)?;
+        program_harness::check_plan(self.plan, &self.user_services).map_err(RunError::Program)?;
+        let original = crate::on_original::prepare(self.plan)?;
+        let plan = original.as_ref().map_or(self.plan, |original| &original.plan);
+        let simulated = RunRequest { plan, ..self.clone() }.simulate(original.as_ref().map(|it| &it.new), retries)?;
+        Ok(simulated.map_break(|Simulated { mut recording, programs, consulted_flaws, mut warnings }| {
+            if let Some(original) = &original {
+                recording.original = Some(original.record.clone());
+                recording.left_out = Checks::left_out(self.plan, plan, &|check| original.reason_to_leave_out(check));
+                warnings.extend(original.warnings());
+            }
+            let (measures, coverage) = (recording.measures, recording.results.coverage.take());
+            let outcome = conclude(plan, self.options, recording);
+            if original.is_some() {
+                warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
+            }
+            let (warnings, retries) = (warnings.into_iter().map(RunWarning::of).collect(), retries.to_vec());
+            let ProgramResults { log: programs, inventory, .. } = programs;
+            DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings, retries, inventory }
+        }))
+    }
+
+    /// Simulates the plan once, with the changes that the reasons ask for.
+    pub(crate) fn simulate(
+        &self,
+        original: Option<&NewOriginal>,
+        retries: &[Retry],
+    ) -> Result<Attempt<Simulated>, RunError> {
+        let (mut plan, mut extension, mut warnings) = (self.plan.clone(), None, Vec::new());
+        // Under madsim's executor a thread cannot be started, and the tracer needs one.
+        let has_functions = !(self.user_services.services.is_empty() && self.user_services.checks.is_empty());
+        let has_user_code = has_functions && !plan.has_processes();
+        let mut is_batched = !has_user_code && may_batch(&plan, self.options, self.extras);
+        for retry in retries {
+            match retry {
+                Retry::FindingInBatch => is_batched = false,
+                Retry::LongerSettle(needed) => extension = Some(*needed),
+                Retry::ProvisionalQueue(queue) => {
+                    plan.leave_queue_to_programs(queue);
+                    extension = None;
+                    warnings.insert(0, provisional_queue_warning(queue));
+                }
+                other => unreachable!("the caller handles {other:?}"),
+            }
+        }
+        let prepared = Prepared::of(&plan).map_err(RunError::Program)?;
+        let world_options = world_options(&plan, self.options);
+        // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
+        let world_options =
+            if self.user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
+        // A run that may be repeated keeps its events until its end, so that the sink receives those of one run.
+        let sink = self.sink.clone().filter(|_| plan.flows.is_empty() || plan.max_extension().nanos() == 0);
+        let (RunRequest { user_services, extras, cache, .. }, progress) = (self.clone(), self.options.progress.clone());
+        let (original, mode) = (original.cloned(), if is_batched { JudgeMode::Batched } else { JudgeMode::Immediate });
+        let run = move |world: host::sim::World| {
+            stream_events(&world, &plan, sink);
+            let components = components(&plan);
+            let run =
+                RunContext { user_services: user_services.into(), progress, ..RunContext::new(world.into(), plan) };
+            let external = original.map(|new| Box::new(OriginalNodes(new(&run.plan))) as _);
+            prepared.install(&run, cache);
+            Box::pin(async move {
+                let setup = Setup { components: components.clone(), external, extras, mode, extension };
+                let recording = run_phases(run.clone(), setup).await?;
+                warnings.splice(..0, conclude::warnings::find(&run.plan, components.subject(), &recording));
+                let (programs, consulted_flaws) = (ProgramResults::take(&run, &recording), plan::consulted_flaws());
+                Some(Simulated { recording, programs, consulted_flaws, warnings })
+            }) as _
+        };
+        let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
+        let simulated: Option<Simulated> =
+            run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))?;
+        let Some(mut simulated) = simulated else { return Ok(Attempt::Continue(Retry::FindingInBatch)) };
+        if let Some(Abort::BadInput(error)) = simulated.recording.abort {
+            return Err(RunError::Program(error.describe("service")));
+        }
+        let longer = simulated.recording.needed_extension().map(Retry::LongerSettle);
+        if let Some(retry) = longer.or(simulated.programs.conflicting_queue.take().map(Retry::ProvisionalQueue)) {
+            return Ok(Attempt::Continue(retry));
+        }
+        if let Some(sink) = self.sink.as_ref().filter(|_| !simulated.recording.events.is_empty()) {
+            _ = sink.send(std::mem::take(&mut simulated.recording.events));
+        }
+        Ok(Attempt::Break(simulated))
+    }
+}
+
+/// Sends the events to the sink, from the time on at which no provisional queue can repeat the run.
+fn stream_events(world: &host::sim::World, plan: &Plan, sink: Option<EventSink>) {
+    if plan.provisional_queues.is_empty() {
+        return sink.into_iter().for_each(|sink| world.stream_events(sink));
+    }
+    // The task exists without a sink too, so that tracing does not change the schedule.
+    let (task_world, warmup_ends) = (world.clone(), plan.phases.chaos_starts().nanos());
+    host::World::from(world.clone()).spawn(async move {
+        host::World::from(task_world.clone()).sleep_until(warmup_ends).await;
+        sink.into_iter().for_each(|sink| task_world.stream_events(sink));
+    });
+}
+
+fn provisional_queue_warning(queue: &str) -> Warning {
     let message = format!(
         "a program declares the queue {queue} differently from the scenario, so the run started again with the program's \
          declaration. Remove that [[queue]] to save the second start."
     );
-    run_data.warnings.push(Warning::new("provisional-queue", &queue, message));
-    Ok(run_data)
+    Warning::new("provisional-queue", queue, message)
 }
 
-fn simulate_once(
-    plan: &Plan,
-    original: Option<&NewOriginal>,
-    options: &RunOptions,
-    user_services: &UserServices,
-    extras: Extras,
-    sink: Option<EventSink>,
-    cache: Option<&Cache>,
-) -> Result<RunData, RunError> {
-    let prepared = program::Prepared::of(plan).map_err(RunError::Program)?;
-    // Under madsim's executor a thread cannot be started, and the tracer needs one.
-    let has_functions = !(user_services.services.is_empty() && user_services.checks.is_empty());
-    let has_user_code = has_functions && !plan.has_processes();
-    // A run that may be repeated keeps its events until its end, so that the sink receives those of one run.
-    let sink = sink.filter(|_| plan.flows.is_empty() || plan.max_extension().nanos() == 0);
-    let attempt = |mode, extension| -> Result<Option<RunData>, RunError> {
-        let world_options = world_options(plan, options);
-        // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
-        let world_options =
-            if user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
-        let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
-        // Only a run without a trace is judged twice, so the sink receives no event twice.
-        let (sink, prepared, original, cache) = (sink.clone(), prepared.clone(), original.cloned(), cache.cloned());
-        let run = move |world: host::sim::World| {
-            if owned_plan.provisional_queues.is_empty() {
-                sink.into_iter().for_each(|sink| world.stream_events(sink));
-            } else {
-                // The task exists without a sink too, so that tracing does not change the schedule.
-                let (task_world, warmup_ends) = (world.clone(), owned_plan.phases.chaos_starts().nanos());
-                host::World::from(world.clone()).spawn(async move {
-                    host::World::from(task_world.clone()).sleep_until(warmup_ends).await;
-                    sink.into_iter().for_each(|sink| task_world.stream_events(sink));
-                });
-            }
-            let meter = extras.measures.then(|| Rc::new(RefCell::new(Meter::new(&owned_plan))));
-            let components = components(&owned_plan);
-            let run = RunContext::new(world.into(), owned_plan, components, user_services);
-            let original = original.map(|new| new(&run.plan));
-            let run = RunContext { meter, original, has_coverage: extras.coverage, ..run };
-            run.state.settle.granted.set(extension);
-            prepared.install(&run);
-            cache.into_iter().for_each(|cache| program::use_cache(&run, cache));
-            Box::pin(run_phases(run, progress, mode)) as _
-        };
-        let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
-        run_world(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))
-    };
-    let run_data =
-        if !has_user_code && may_batch(plan, options, extras) { attempt(JudgeMode::Batched, None)? } else { None };
-    let immediately = |extension| {
-        attempt(JudgeMode::Immediate, extension).map(|it| it.expect("an immediate judge never needs a rerun"))
-    };
-    let mut run_data = run_data.map_or_else(|| immediately(None), Ok)?;
-    let mut granted = None;
-    while run_data.needed_extension > granted {
-        granted = run_data.needed_extension;
-        drop(run_data);
-        run_data = immediately(granted)?;
-    }
-    match run_data.start_failure() {
-        Some(message) => Err(RunError::Program(message.to_owned())),
-        None => Ok(run_data),
-    }
-}
-
-pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
-    let mut outcome = harness::conclude::conclude(plan, &components(plan), options, run_data);
+pub(crate) fn conclude(plan: &Plan, options: &RunOptions, recording: Recording) -> Outcome {
+    let mut outcome = conclude::conclude(plan, components(plan).subject(), options, recording);
     hide_secrets(plan)(&mut outcome.events);
     outcome
 }
@@ -286,7 +233,7 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
 #[doc(hidden)]
 pub fn hide_secrets(plan: &Plan) -> impl Fn(&mut [trace::Event]) + Send + use<> {
     let secrets = plan.secrets();
-    move |events| harness::secrets::hide_in_events(&secrets, events)
+    move |events| conclude::secrets::hide_in_events(&secrets, events)
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a
@@ -312,74 +259,4 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
         traces_preconditions: plan.expect.named_oracles().any(|it| it == scenario::OracleId::Preconditions.slug()),
         ..components(plan).cluster().map(Cluster::world_defaults).unwrap_or_default()
     }
-}
-
-/// Runs a plan on real sockets, on files below `data` and in real time, with the same nodes, faults, oracles and tables
-/// as [`run_plan`]. The operating system's network is faster than the plan's. Such a run is not reproducible, so it has
-/// no fingerprint.
-///
-/// # Errors
-/// [`RunError`] if the runner itself fails, or a fault needs a simulated world; see [`for_real`](crate::for_real).
-pub fn run_plan_on_sockets(plan: &Plan, options: &RunOptions, data: &Path) -> Result<Outcome, RunError> {
-    run_plan_on_sockets_streamed(plan, options, data, None)
-}
-
-/// Like [`run_plan_on_sockets`], with a `sink` as in [`run_plan_streamed`].
-///
-/// # Errors
-/// As [`run_plan_on_sockets`].
-pub fn run_plan_on_sockets_streamed(
-    plan: &Plan,
-    options: &RunOptions,
-    data: &Path,
-    sink: Option<EventSink>,
-) -> Result<Outcome, RunError> {
-    if let Some(skipped) = crate::for_real(plan).1.into_iter().next() {
-        return Err(RunError::NotReal(skipped));
-    }
-    run_in_real_world(plan, options, data, |world| {
-        if let Some(sink) = sink {
-            world.stream_events(sink);
-        }
-        None
-    })
-}
-
-/// Like [`run_plan_on_sockets`], but the external programs from `make_external` replace the brokers and the metadata nodes.
-///
-/// # Errors
-/// [`RunError`] if the runner itself fails, or a fault cannot be injected into external programs; see
-/// [`for_external_nodes`](crate::for_external_nodes).
-pub fn run_plan_on(
-    plan: &Plan,
-    options: &RunOptions,
-    data: &Path,
-    make_external: impl FnOnce(&RealWorld) -> ExternalNodeFn + Send + 'static,
-) -> Result<Outcome, RunError> {
-    if let Some(skipped) = crate::for_external_nodes(plan).1.into_iter().next() {
-        return Err(RunError::NotReal(skipped));
-    }
-    run_in_real_world(plan, options, data, |world| Some(make_external(world)))
-}
-
-fn run_in_real_world(
-    plan: &Plan,
-    options: &RunOptions,
-    data: &Path,
-    make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
-) -> Result<Outcome, RunError> {
-    program::check_real_plan(plan).map_err(RunError::Program)?;
-    let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
-    let (owned_plan, progress) = (plan.clone(), options.progress.clone());
-    let run = move |world: RealWorld| {
-        let external = make_external(&world);
-        let components = components(&owned_plan);
-        let run = RunContext::new(world.into(), owned_plan, components, UserServices::default());
-        Box::pin(run_phases(RunContext { external, ..run }, progress, JudgeMode::Immediate)) as _
-    };
-    let run_data: Option<RunData> =
-        host::real::run(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))?;
-    let mut run_data = run_data.expect("an immediate judge never needs a rerun");
-    run_data.fingerprint = None;
-    Ok(conclude(plan, options, run_data))
 }

@@ -1,6 +1,7 @@
 //! The warnings of a finished run, as callers get them.
 
-use harness::warnings::{Warning, of_empty_chaos};
+use harness::conclude::warnings::of_empty_chaos;
+use outcome::Warning;
 use scenario::{Plan, Scenario};
 use serde::{Deserialize, Serialize};
 
@@ -23,5 +24,11 @@ impl RunWarning {
     /// plan does not contain `[chaos]`.
     pub fn of_empty_chaos(scenario: &Scenario, plan: &Plan) -> Option<RunWarning> {
         of_empty_chaos(plan).filter(|_| scenario.chaos.is_some()).map(RunWarning::of)
+    }
+}
+
+impl From<RunWarning> for Warning {
+    fn from(RunWarning { signature, message }: RunWarning) -> Warning {
+        Warning { signature, message }
     }
 }

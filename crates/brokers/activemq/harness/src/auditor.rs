@@ -6,8 +6,8 @@ use std::convert::Infallible;
 
 use amqp_client::v10::{Role, attach_request};
 use amqp_client::{Config, Connection, Error, ErrorKind, Event, Receiver, Source, Target};
+use harness::context::RunContext;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
 use host::{BoxFuture, Host};
 use plan::Plan;
 use queue_harness::audit::{Audit, CALL_TIMEOUT, IDLE_TIMEOUT, POLL_INTERVAL, PREFETCH, Status};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use activemq_broker::Flaw;
 use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
 use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::{BoxFuture, Host, Time};
 use plan::{Ack, ClientKind, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};

@@ -18,9 +18,12 @@ mod setup;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Fold, Listener, Wording};
+use harness::component::Component;
+use harness::context::Listener;
+use harness::context::RunContext;
+use harness::judge::Fold;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
+use harness::topology::Wording;
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use plan::{ClientKind, Plan, Publisher, System};

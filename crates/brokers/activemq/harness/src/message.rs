@@ -5,7 +5,7 @@ use amqp_client::v10::{
     Described, Descriptor, Header, MessageId, OwnedKey, Properties, TerminusDurability, TerminusExpiryPolicy, Value,
 };
 use amqp_client::{Body, Message, Sections, Source};
-use harness::input::Record;
+use harness::component::input::Record;
 use queue_harness::message::{MessageInfo, MessageSource, number_in};
 
 use crate::observer::ids;

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use activemq_broker::{Config, ConfigError, Flaws, OPENWIRE_PORT, STOMP_PORT};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig};
+use harness::context::{RunContext, SharedState};
 use harness::judge::Judge;
-use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
 use plan::Plan;
 use queue_harness::nodes::{Role, supervise};

@@ -2,7 +2,7 @@
 
 use amqp_client::v10::SendError;
 use amqp_client::{Connection, Error, Outcome, Sender, Settled, Target};
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::{Host, Time};
 use plan::{ClientKind, Plan};
 use queue_harness::outbox::{Attempt, Completion};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use amqp_client::{Config, Connection, Error, Target};
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::Host;
 use plan::Plan;
 use queue_harness::services::CONNECT_TIMEOUT;

@@ -3,13 +3,14 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use harness::component::{Cluster, Component, Fold, Listener, StartOrder, Wording};
+use harness::component::{Cluster, Component, StartOrder};
+use harness::context::Listener;
+use harness::context::RunContext;
 use harness::coverage::AbstractStates;
+use harness::judge::Fold;
 use harness::judge::Judge;
-use harness::phases::RunData;
-use harness::run_state::RunContext;
-use harness::service_rows::is_reading_member;
-use harness::warnings::Warning;
+use harness::topology::is_reading_member;
+use harness::topology::{Topology, Wording};
 use host::BoxFuture;
 use oracle::{Context, FateRow, ScannedReplica};
 use plan::{Consumer, Plan, Producer};
@@ -20,7 +21,7 @@ use crate::coverage::KafkaStates;
 use crate::fold::KafkaFold;
 use crate::metrics::awaits_replica;
 use crate::observer::{self, Origins};
-use crate::{context, files, keys, nodes, results, scan, services};
+use crate::{context, files, nodes, results, scan, services};
 
 /// A Kafka cluster with ZooKeeper or KRaft.
 #[derive(Default)]
@@ -50,8 +51,8 @@ impl Component for Kafka {
     fn extend_context(&self, run: &RunContext, context: &mut Context) {
         *context = context::context(&run.plan);
         // External brokers report no events, and their machine's speed is unknown.
-        context.recovery.take_if(|_| run.has_external_brokers());
-        context.verifies_transactions &= !run.has_external_brokers();
+        context.recovery.take_if(|_| run.has_external_brokers);
+        context.verifies_transactions &= !run.has_external_brokers;
         if let Some(recovery) = context.recovery.as_mut().filter(|_| !run.user_services.services.is_empty()) {
             recovery.ignore_client_settings();
         }
@@ -77,17 +78,9 @@ impl Component for Kafka {
         observer::install_origins(&run.plan, self.origins.clone());
         Box::pin(nodes::boot(run, judge, cause))
     }
-
-    fn warnings(&self, plan: &Plan, run_data: &RunData) -> Vec<Warning> {
-        keys::check(plan, run_data)
-    }
 }
 
 impl Cluster for Kafka {
-    fn wording(&self) -> &'static Wording {
-        &results::WORDING
-    }
-
     fn runs_user_services(&self) -> bool {
         true
     }
@@ -119,18 +112,24 @@ impl Cluster for Kafka {
     }
 
     fn data_file(&self, run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
-        match run.has_external_brokers() {
+        match run.has_external_brokers {
             true => files::longest_real_segment(run, node, topic, partition),
             false => files::longest_segment(&run.world, &run.plan, node, topic, partition),
         }
     }
 
-    fn stops_services_for_final_read(&self) -> bool {
-        false
-    }
-
     fn scan_disks(&self, run: &RunContext) -> Vec<ScannedReplica> {
         scan::scan_disks(&run.world, &run.plan)
+    }
+}
+
+impl Topology for Kafka {
+    fn wording(&self) -> &'static Wording {
+        &results::WORDING
+    }
+
+    fn stops_services_for_final_read(&self) -> bool {
+        false
     }
 
     /// The liveness oracle names the partitions that were never created.

@@ -48,7 +48,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     }
     for consumer in &plan.consumers {
         for node in plan.group(&consumer.name).unwrap_or_default() {
-            let topics = harness::failing::sources(plan, consumer);
+            let topics = harness::services::failing::sources(plan, consumer);
             let group = consumer.group.as_deref().map(Name::new);
             let commits = match consumer.commit {
                 Commit::None => Commits::Never,

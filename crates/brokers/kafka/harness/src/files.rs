@@ -1,9 +1,9 @@
 //! Finds the files of a broker that disk faults act on.
 
-use harness::program::original::files_in;
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::World;
 use plan::Plan;
+use program_harness::original::files_in;
 use trace::Name;
 
 use super::nodes::log_dirs;

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness::failing::RecordId;
-use harness::flows::{self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, workers};
-use harness::service_rows::service_of;
+use harness::judge::flows::{
+    self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, workers,
+};
+use harness::services::failing::RecordId;
+use harness::topology::service_of;
 use plan::{Consumer, Flow, Plan};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Partition, Phase};

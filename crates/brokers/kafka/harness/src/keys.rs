@@ -1,40 +1,40 @@
 //! Warns about records that lose the order of their key, or that need a key and have none.
 
-use harness::phases::RunData;
-use harness::service_rows::service_of;
-use harness::warnings::Warning;
+use harness::conclude::Recording;
+use harness::topology::service_of;
 use oracle::SplitKeys;
+use outcome::Warning;
 use plan::Plan;
 use trace::Name;
 
 use crate::client_errors::MISSING_KEY;
 
-pub(super) fn check(plan: &Plan, run_data: &RunData) -> Vec<Warning> {
-    let (tally, mut warnings) = (&run_data.results.tally, Vec::new());
+pub(super) fn check(plan: &Plan, recording: &Recording) -> Vec<Warning> {
+    let (tally, mut warnings) = (&recording.results.tally, Vec::new());
     let topics: sorted::Set<Name> = tally.written_partitions().iter().map(|partition| partition.topic).collect();
     for topic in topics {
         if let count @ 1.. = tally.refused_without_key(topic) {
             let message = format!("{topic}: {count} failed with INVALID_RECORD: {MISSING_KEY}");
             warnings.push(Warning::new("missing-key", topic.as_str(), message));
         }
-        if let Some(split) = may_differ(plan, run_data, topic).then(|| tally.split_keys(topic)).flatten() {
-            warnings.push(Warning::new("split-keys", topic.as_str(), describe(plan, run_data, &split)));
+        if let Some(split) = may_differ(plan, recording, topic).then(|| tally.split_keys(topic)).flatten() {
+            warnings.push(Warning::new("split-keys", topic.as_str(), describe(plan, recording, &split)));
         }
     }
     warnings
 }
 
 /// False if a single built-in producer writes to the topic, which spares most runs a pass over all records.
-fn may_differ(plan: &Plan, run_data: &RunData, topic: Name) -> bool {
+fn may_differ(plan: &Plan, recording: &Recording, topic: Name) -> bool {
     plan.producers.iter().filter(|it| it.topic == topic.as_str()).count() != 1
         || plan.consumers.iter().any(|it| it.output.as_ref().is_some_and(|output| output.to == topic.as_str()))
-        || !(plan.programs.is_empty() && plan.failure_policies.is_empty() && run_data.user_services.is_empty())
+        || !(plan.programs.is_empty() && plan.failure_policies.is_empty() && recording.user_services.is_empty())
 }
 
-fn describe(plan: &Plan, run_data: &RunData, split: &SplitKeys) -> String {
+fn describe(plan: &Plan, recording: &Recording, split: &SplitKeys) -> String {
     let [first, second] = split.example.map(|(node, number, partition)| {
         let service = service_of(node);
-        let is_built_in = plan.program(service).is_none() && run_data.user_services.iter().all(|it| it != service);
+        let is_built_in = plan.program(service).is_none() && recording.user_services.iter().all(|it| it != service);
         let producer = plan.producers.iter().find(|it| it.name == service && is_built_in);
         let partitioner = producer.and_then(|it| it.config.text("partitioner"));
         let partitioner = partitioner.map_or(String::new(), |name| format!(" (partitioner={name})"));

@@ -32,7 +32,8 @@ mod title;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Reporter, built_in_services};
+use harness::component::{Component, built_in_services};
+use harness::conclude::Reporter;
 use plan::Plan;
 
 use self::cluster::Kafka;

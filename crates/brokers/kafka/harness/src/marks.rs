@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use harness::marks::Marks;
+use harness::judge::Marks;
 use state::ClusterState;
 use trace::{Event, EventKind, Name, QuorumRole, ShareOutcome, ZabRole};
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use broker::{BrokerConfig, CONTROLLER_ID_BASE, ConfigWatch, Flaw, Users};
+use harness::context::RunContext;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
-use harness::service_rows::service_of;
+use harness::topology::service_of;
 use host::Address;
 use plan::{Plan, Scope};
 use trace::{EventId, Name};

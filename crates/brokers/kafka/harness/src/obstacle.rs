@@ -1,6 +1,6 @@
 //! Finds the reason why a partition, a group or a service of a Kafka cluster makes no progress.
 
-use harness::view::View;
+use harness::judge::View;
 use oracle::Finding;
 use plan::{Comparison, Metrics, Target, Unit};
 use sorted::Map;

@@ -1,12 +1,13 @@
 //! Describes the result of a run on Kafka: the verdict's sentence, the digest's closing lines and the tables.
 
-use harness::component::{Reporter, Wording};
+use harness::conclude::Recording;
+use harness::conclude::Reporter;
 use harness::conclude::bucket;
-use harness::outcome::RunRecord;
-use harness::phases::RunData;
-use harness::tables::{self, has_program};
-use harness::verdict::{aborted, describe_outcomes};
+use harness::conclude::tables::{self, has_program};
+use harness::conclude::verdict::{aborted, describe_outcomes};
+use harness::topology::Wording;
 use oracle::Summary;
+use outcome::{RunRecord, Warning};
 use plan::{Plan, System, Terms};
 use sorted::Map;
 use state::MAX_LISTED;
@@ -34,22 +35,26 @@ impl Reporter for Kafka {
         client_errors::setup_error(plan, error)
     }
 
-    fn describe_counts(&self, plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    fn warnings(&self, plan: &Plan, recording: &Recording) -> Vec<Warning> {
+        crate::keys::check(plan, recording)
+    }
+
+    fn describe_counts(&self, plan: &Plan, recording: &Recording, summary: &Summary) -> String {
         let acked = summary.total.acked;
         let called_services = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
         let unanswered: u64 = called_services.map(|row| row.records.failed + row.records.unknown).sum();
         if unanswered > 0 {
             return format!("{acked} answered calls, no violation; {unanswered} more failed or had no answer");
         }
-        describe_outcomes(plan, &format!("{acked} acknowledged records"), &run_data.results.fates, summary)
+        describe_outcomes(plan, &format!("{acked} acknowledged records"), &recording.results.fates, summary)
     }
 
     /// Names the first client that gave up, the first topic without a successful write, and the aborts if no transaction
     /// committed.
-    fn describe_errors(&self, plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
-        let clients = run_data.results.folds.client_error.clone();
+    fn describe_errors(&self, plan: &Plan, recording: &Recording, summary: &Summary) -> String {
+        let clients = recording.results.folds.client_error.clone();
         let mut unwritable = summary.topics.iter().filter(|row| row.records.acked == 0);
-        let writes = unwritable.find_map(|row| client_errors::write_error(plan, &run_data.results.tally, row));
+        let writes = unwritable.find_map(|row| client_errors::write_error(plan, &recording.results.tally, row));
         let is_all_aborted = summary.transactions_begun > 0 && summary.transactions_committed == 0;
         let aborts = aborted(summary).filter(|_| is_all_aborted);
         [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()

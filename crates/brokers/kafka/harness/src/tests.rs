@@ -1,6 +1,6 @@
 //! Tests which conditions an exemption of a partition excuses.
 
-use harness::excuses::is_excused;
+use harness::conclude::is_excused;
 use oracle::LivenessExemption;
 use plan::Condition;
 use scenario::Scenario;

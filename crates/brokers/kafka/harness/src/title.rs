@@ -28,5 +28,5 @@ pub(super) fn title(plan: &Plan) -> String {
         false => counted(metadata.count, "controller"),
     };
     let nodes = format!("{}, {metadata_nodes}", counted(brokers, "broker"));
-    format!("{}, seed {}: {nodes}{topics}{flaws}", plan.name, plan.seed)
+    format!("{nodes}{topics}{flaws}")
 }

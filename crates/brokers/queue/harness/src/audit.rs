@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::{BoxFuture, Host, Time};
 use plan::{Core, Plan};
 use trace::{DrainOutcome, EventId, EventKind, Name, broker_name};

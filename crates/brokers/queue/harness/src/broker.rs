@@ -1,8 +1,10 @@
 //! The interface between this crate and one kind of queue broker.
 
-use harness::component::{Fold, Listener, Wording};
+use harness::context::Listener;
+use harness::context::RunContext;
+use harness::judge::Fold;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
+use harness::topology::Wording;
 use host::sim::WorldOptions;
 use host::{BoxFuture, Framing};
 use plan::{Plan, System};

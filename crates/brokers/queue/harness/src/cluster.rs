@@ -2,10 +2,13 @@
 
 use std::rc::Rc;
 
-use harness::component::{Cluster, Component, Fold, Listener, StartOrder, Wording};
+use harness::component::{Cluster, Component, StartOrder};
+use harness::context::Listener;
+use harness::context::RunContext;
 use harness::coverage::AbstractStates;
+use harness::judge::Fold;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
+use harness::topology::{Topology, Wording};
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use oracle::{Context, FateRow, Visibility};
@@ -42,7 +45,7 @@ impl Component for QueueCluster {
     fn extend_context(&self, run: &RunContext, context: &mut Context) {
         *context = Context::for_queues(&run.plan, Visibility::All);
         // External brokers report no events.
-        if let Some(queues) = context.queues.as_mut().filter(|_| run.has_external_brokers()) {
+        if let Some(queues) = context.queues.as_mut().filter(|_| run.has_external_brokers) {
             queues.visibility = Visibility::Clients;
         }
     }
@@ -73,10 +76,6 @@ impl Component for QueueCluster {
 }
 
 impl Cluster for QueueCluster {
-    fn wording(&self) -> &'static Wording {
-        &self.0.profile().wording
-    }
-
     fn world_defaults(&self) -> WorldOptions {
         self.0.world_defaults()
     }
@@ -87,6 +86,12 @@ impl Cluster for QueueCluster {
 
     fn is_recovering(&self, state: &ClusterState, node: Name) -> bool {
         self.0.is_recovering(state, node)
+    }
+}
+
+impl Topology for QueueCluster {
+    fn wording(&self) -> &'static Wording {
+        &self.0.profile().wording
     }
 
     fn stops_services_for_final_read(&self) -> bool {

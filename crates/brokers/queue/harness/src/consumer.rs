@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::{BoxFuture, Host};
 use plan::{Plan, Subscriber};
 use tokio::sync::SetOnce;

@@ -3,8 +3,8 @@
 //! The copy is a persistent message of the consumer's node, with the original's body. Its `correlation-id` names the original.
 
 use bytes::Bytes;
-use harness::flows::Publish;
-use harness::run_state::RunState;
+use harness::context::RunState;
+use harness::judge::flows::Publish;
 use host::{BoxFuture, Host};
 use plan::Plan;
 use trace::{EventId, EventKind, Name, PublishFailure, Text};

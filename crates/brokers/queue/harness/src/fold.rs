@@ -1,9 +1,9 @@
 //! Keeps the history of a queue broker that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
-use harness::component::{Fold, FoldResults};
-use harness::flows::{End, Side, Sources};
-use harness::marks::Marks;
-use harness::view::View;
+use harness::judge::Marks;
+use harness::judge::View;
+use harness::judge::flows::{End, Side, Sources};
+use harness::judge::{Fold, FoldResults};
 use plan::{Comparison, Flow, Function, Plan, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, EventKind, Name};

@@ -1,6 +1,6 @@
 //! Decides when and how a consumer settles a delivery.
 
-use harness::failing::Reaction;
+use harness::services::failing::Reaction;
 use plan::Ack;
 use trace::Settlement;
 

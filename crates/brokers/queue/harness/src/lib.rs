@@ -33,7 +33,8 @@ pub mod worker;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Reporter, built_in_services};
+use harness::component::{Component, built_in_services};
+use harness::conclude::Reporter;
 use plan::Plan;
 
 pub use self::broker::{Broker, PRODUCER_WAITS, Profile};

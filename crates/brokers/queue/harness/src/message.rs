@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use harness::input::{InputRecords, Record};
-use harness::run_state::RunState;
+use harness::component::input::{InputRecords, Record};
+use harness::context::RunState;
 use host::Host;
 use plan::{Plan, Producer, Publisher, Renderer};
 use trace::{Name, RecordText, Text};

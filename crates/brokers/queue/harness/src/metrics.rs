@@ -1,6 +1,6 @@
 //! Evaluates the condition functions of queue brokers on the cluster state.
 
-use harness::view::View;
+use harness::judge::View;
 use plan::{Function, Target};
 use state::{ClientState, PublisherState, QueueState};
 use trace::{Name, Phase};

@@ -1,6 +1,6 @@
 //! Finds the reason why a queue or a service of a queue broker makes no progress.
 
-use harness::view::View;
+use harness::judge::View;
 use plan::Target;
 use state::Obstacle;
 use trace::Name;

@@ -3,9 +3,9 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use harness::flows::Publish;
-use harness::run_state::RunState;
-use harness::send_schedule::SendSchedule;
+use harness::context::RunState;
+use harness::judge::flows::Publish;
+use harness::services::send_schedule::SendSchedule;
 use host::{Host, Time};
 use plan::Plan;
 use trace::{EventId, EventKind, Name, Text};

@@ -1,12 +1,13 @@
 //! Describes the result of a run on a queue broker: the verdict's sentence, the digest's closing lines and the table of queues.
 
-use harness::component::{Cluster, Reporter};
+use harness::conclude::Recording;
+use harness::conclude::Reporter;
 use harness::conclude::bucket;
-use harness::outcome::RunRecord;
-use harness::phases::RunData;
-use harness::service_rows::service_of;
-use harness::{tables, verdict};
+use harness::conclude::{tables, verdict};
+use harness::topology::Topology;
+use harness::topology::service_of;
 use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
+use outcome::RunRecord;
 use plan::{Plan, Terms};
 use state::Columns;
 
@@ -17,7 +18,7 @@ impl Reporter for QueueCluster {
         self.0.title(plan)
     }
 
-    fn describe_counts(&self, plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    fn describe_counts(&self, plan: &Plan, recording: &Recording, summary: &Summary) -> String {
         let RecordCounts { acked, failed, unknown, .. } = summary.total;
         // A dead letter counts in the queue that it left, and not again in a target without consumers.
         let is_counted = |row: &&FateRow| {
@@ -25,7 +26,7 @@ impl Reporter for QueueCluster {
                 |it: &ClientRow| it.topic == row.topic && !plan.failure_policies.contains_key(service_of(it.client));
             self.is_consumed(plan, row) || summary.clients.iter().any(is_original)
         };
-        let fates: Vec<FateRow> = run_data.results.fates.iter().filter(is_counted).cloned().collect();
+        let fates: Vec<FateRow> = recording.results.fates.iter().filter(is_counted).cloned().collect();
         let unconfirmed = match failed + unknown {
             0 => String::new(),
             count => format!("; {count} more {}", self.0.profile().not_accepted),
@@ -42,14 +43,14 @@ impl Reporter for QueueCluster {
     }
 
     /// Names the first client that a broker kept refusing, or else the first queue without a confirm.
-    fn describe_errors(&self, _: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    fn describe_errors(&self, _: &Plan, recording: &Recording, summary: &Summary) -> String {
         let without_confirm = summary.topics.iter().filter(|row| row.records.acked == 0).find_map(|row| {
             let (reason, _) = row.refusals.iter().chain(&row.failures).max_by_key(|(_, count)| **count)?;
             let sends = self.0.profile().sends;
             Some(format!("{sends} to {} failed: {reason}", row.topic))
         });
-        let error = run_data.results.folds.client_error.clone().or(without_confirm);
-        error.map(|error| format!("; {error}")).unwrap_or_default() + &run_data.results.folds.reached_limits
+        let error = recording.results.folds.client_error.clone().or(without_confirm);
+        error.map(|error| format!("; {error}")).unwrap_or_default() + &recording.results.folds.reached_limits
     }
 
     /// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault

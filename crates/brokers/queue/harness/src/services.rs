@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use harness::context::{RunContext, RunState};
 use harness::judge::Judge;
-use harness::program::was_declared;
-use harness::run_state::{RunContext, RunState};
 use host::Host;
 use plan::{Plan, Producer};
+use program_harness::was_declared;
 use trace::{EventId, Name};
 
 /// The delay between a broken connection and the attempt on the next broker.

@@ -1,6 +1,6 @@
 //! Warns about a name that a client of ActiveMQ gives both to a durable subscription and to one that is not durable.
 
-use harness::warnings::Warning;
+use outcome::Warning;
 use sorted::Set;
 use trace::{EventKind, Name, QueueType};
 

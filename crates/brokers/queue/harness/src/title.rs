@@ -20,5 +20,5 @@ pub fn title(plan: &Plan, product: &str, others: Vec<String>, more: &str) -> Str
     let mut parts = vec![format!("{product} {version}, {}", strings::counted(brokers, "broker"))];
     parts.extend((!queues.is_empty()).then(|| queues.join(", ")));
     parts.extend((!plan.cluster.flaws.is_empty()).then(|| format!("with flaw {}", plan.cluster.flaws.join(", "))));
-    format!("{}, seed {}: {}", plan.name, plan.seed, parts.join("; "))
+    parts.join("; ")
 }

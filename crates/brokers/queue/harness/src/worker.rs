@@ -5,8 +5,8 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use harness::failing::{FailureHandler, Reaction, RecordId};
-use harness::run_state::RunState;
+use harness::context::RunState;
+use harness::services::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Notify, Time};
 use plan::{Ack, Plan, Subscriber};
 use trace::{EventId, EventKind, Name, Settlement};
@@ -100,7 +100,7 @@ impl<'a> Worker<'a> {
         processing_time: Duration,
     ) -> Worker<'a> {
         let (jobs, is_finishing, is_busy, changed, job_ended) = Default::default();
-        let failures = FailureHandler::new(host, plan, &subscriber.name, state);
+        let failures = FailureHandler::new(host, plan, &subscriber.name, &state.failing_records);
         Worker {
             host,
             plan,

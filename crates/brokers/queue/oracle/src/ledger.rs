@@ -349,8 +349,8 @@ impl Ledger {
     /// The last fault that gave the broker an empty disk.
     pub fn disk_replacement(&self, broker: Name) -> Option<Occurrence> {
         let faults = self.state.faults.values();
-        let replacements = faults.filter(|it| it.kind.as_str() == plan::FaultType::ReplaceDisk.name());
-        let last = replacements.filter(|it| it.parsed_target().contains(broker)).max_by_key(|it| it.event)?;
+        let replacements = faults.filter(|it| it.fault_type == Some(plan::FaultType::ReplaceDisk));
+        let last = replacements.filter(|it| it.scope.contains(broker)).max_by_key(|it| it.event)?;
         Some(Occurrence { event: last.event, at: last.began, name: broker })
     }
 }

@@ -2,8 +2,8 @@
 
 use std::cell::RefCell;
 
-use harness::failing;
-use harness::run_state::RunState;
+use harness::context::RunState;
+use harness::services::failing;
 use host::{BoxFuture, Host};
 use plan::{Ack, Plan};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};

@@ -15,9 +15,13 @@ mod setup;
 
 use std::rc::Rc;
 
-use harness::component::{Component, Fold, Listener, Reporter, Wording};
+use harness::component::Component;
+use harness::conclude::Reporter;
+use harness::context::Listener;
+use harness::context::RunContext;
+use harness::judge::Fold;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
+use harness::topology::Wording;
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use plan::{Plan, System};

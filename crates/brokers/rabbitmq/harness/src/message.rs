@@ -1,7 +1,7 @@
 //! Builds a producer's messages, and reads the identity and the history of a delivered one.
 
 use bytes::Bytes;
-use harness::input::Record;
+use harness::component::input::Record;
 use queue_harness::message::{MessageInfo, MessageSource, number_in};
 use rabbitmq_client::{AMQPValue, Content, FieldTable, Properties, ShortString};
 
@@ -56,7 +56,7 @@ pub fn info(content: &Content) -> MessageInfo {
 }
 
 /// The headers that are texts, numbers or booleans, each as a text.
-pub fn texts(headers: &FieldTable) -> harness::flows::Headers {
+pub fn texts(headers: &FieldTable) -> harness::judge::flows::Headers {
     let text = |value: &AMQPValue| {
         Some(match value {
             AMQPValue::LongString(it) => it.as_bytes().to_vec(),

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use harness::context::{RunContext, SharedState};
 use harness::judge::Judge;
-use harness::run_state::{RunContext, SharedState};
 use host::{Address, Host, LocalBoxFuture};
 use plan::{Plan, QueueType};
 use queue_harness::nodes::{Role, supervise};

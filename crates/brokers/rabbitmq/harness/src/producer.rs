@@ -1,6 +1,6 @@
 //! The built-in producer service. It publishes the messages of `queue::producer` on one channel after another.
 
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::{Host, Time};
 use plan::{Plan, Publisher};
 use queue_harness::message::MessageInfo;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::Host;
 use plan::Plan;
 use queue_harness::services::CONNECT_TIMEOUT;

@@ -1,6 +1,7 @@
 //! Defines the commands and their arguments. The doc comments are the `--help` text.
 
 mod assess;
+pub mod command_line;
 mod help;
 mod images;
 mod original;
@@ -26,8 +27,10 @@ pub use sweep::{Merge, Sweep};
 pub use test::Test;
 use values::{duration, seed, seeds, time};
 
-use crate::kafka::settings_file::SettingsFile;
+use crate::deployment_files::kafka::SettingsFile;
 
+/// A run that takes more wall time than this is reported as hung.
+pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
 /// The default of `--timeout` for `sweep` and `test`.
 pub const LONG_TIMEOUT: Duration = Duration::from_secs(300);
 /// The default of `--timeout` for `shrink` and `likelihood`.

@@ -10,8 +10,7 @@ use serve::control::api::TopicRequest;
 
 use super::Changes;
 use super::values::{seed, validated_time};
-use crate::kafka::settings_file::SettingsFile;
-use crate::profile::Profile;
+use crate::deployment_files::kafka::SettingsFile;
 
 /// `odradek serve`
 #[derive(Args)]
@@ -120,7 +119,7 @@ pub struct Serve {
 
 impl Serve {
     /// The users of `--user`. clap does not parse them, because its errors repeat the argument.
-    pub fn users(&self) -> Result<Vec<scenario::User>, crate::error::CliError> {
+    pub fn users(&self) -> Result<Vec<scenario::User>, runner::error::CliError> {
         let mut users: Vec<scenario::User> = Vec::new();
         for argument in &self.user {
             let user = match argument.split_once(':') {
@@ -130,14 +129,14 @@ impl Serve {
                 }
                 Some((name, password)) => scenario::User::new(name.to_owned(), password.to_owned()),
             };
-            users.push(user.map_err(|problem| crate::error::CliError::input(format!("error: --user: {problem}")))?);
+            users.push(user.map_err(|problem| runner::error::CliError::input(format!("error: --user: {problem}")))?);
         }
         Ok(users)
     }
 
     /// The number of brokers.
     pub fn brokers(&self) -> u32 {
-        self.brokers.unwrap_or_else(Profile::of(self.system).default_brokers)
+        self.brokers.unwrap_or_else(|| serve::default_brokers(self.system))
     }
 
     /// The `NAME=VALUE` settings of `--short-timeouts` and then those of `--set`, which override them.

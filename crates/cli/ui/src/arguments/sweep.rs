@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use results::crash_points::Failure;
 
 use super::values::{duration, seeds, shard};
 use super::{Changes, Variants};
@@ -23,7 +25,7 @@ pub struct Sweep {
     #[arg(long, conflicts_with_all = ["guided", "ledger"], group = "work")]
     pub crash_points: bool,
     #[command(flatten)]
-    pub filter: crate::crash_points::Filter,
+    pub filter: Filter,
     /// Spend half of the runs on further faults at rare states; needs --seeds or --budget.
     #[arg(long)]
     pub guided: bool,
@@ -90,4 +92,27 @@ pub struct Merge {
     /// Print the summary as one JSON object.
     #[arg(long)]
     pub json: bool,
+}
+
+/// The options that limit a table. An empty list selects everything.
+#[derive(Args)]
+pub struct Filter {
+    /// With --crash-points: try only the steps of this service (repeatable).
+    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "crash_points")]
+    pub service: Vec<String>,
+    /// With --crash-points: try only the steps whose name contains this text (repeatable).
+    #[arg(long, value_name = "TEXT", requires = "crash_points")]
+    pub step: Vec<String>,
+    /// With --crash-points: try only this failure (repeatable).
+    #[arg(long, value_name = "NAME", value_delimiter = ',', ignore_case = true, value_parser = failure(), requires = "crash_points")]
+    pub failure: Vec<Failure>,
+}
+
+fn failure() -> impl TypedValueParser<Value = Failure> {
+    let mut all = Failure::ALL;
+    all.sort();
+    let by_name =
+        move |name: String| all.into_iter().find(|it| it.slug().eq_ignore_ascii_case(&name)).expect("a listed name");
+    // clap keeps the names for the life of the process.
+    PossibleValuesParser::new(all.map(|it| &*it.slug().leak())).map(by_name)
 }

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use assess::{Error, Run, RunResult, Runner, ScenarioFile};
+use runner::progress::BatchProgress;
 use runner::{Job, Pool, Worker, WorkerError};
 use scenario::{Plan, Scenario};
 
-use crate::commands::run::RUN_TIMEOUT;
-use crate::progress::BatchProgress;
+use crate::arguments::RUN_TIMEOUT;
 
 /// Runs each batch on a pool of workers, and keeps the scenarios.
 pub struct PoolRunner<'a> {

@@ -5,10 +5,11 @@ use std::path::Path;
 
 use assess::{Assessment, Effect, Evidence, Finding, Severity};
 use deployment::Location;
+use runner::error::CliError;
+use runner::files::encoding;
 
 use crate::arguments::{Assess, FailOn};
-use crate::error::CliError;
-use crate::{encoding, input};
+use crate::input;
 
 /// The options `--fail-on`, `--fail-on-limits` and `--accept`.
 pub struct Gate {

@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 
 use assess::RunReference;
 use deployment::{Deployment, Options};
+use runner::shell_quote;
 
 use super::scenario_folder::file_of;
+use crate::arguments::command_line::{program, run_command};
 use crate::arguments::{Assess, Changes};
-use crate::commands::{program, run_command, shell_quote};
 use crate::deployment_files;
 
 /// The way in which a run is repeated.

@@ -8,7 +8,12 @@ use deployment::Location;
 use serde_json::{Value, json};
 
 use super::{Report, text};
-use crate::deployment_files;
+use crate::{deployment_files, output};
+
+pub const SARIF: output::Kind = output::Kind("a SARIF report", |file| {
+    serde_json::from_str::<serde_json::Value>(&output::text_of(file))
+        .is_ok_and(|report| report["runs"][0]["tool"]["driver"]["name"] == "Odradek")
+});
 
 /// The number of edits of one change, and of ids, that a message lists.
 const MAX_EDITS: usize = 10;

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use assess::{Assessment, ScenarioFile};
+use runner::error::CliError;
 
-use crate::error::CliError;
 use crate::{input, output};
+
+pub const SCENARIO: output::Kind = output::Kind("a scenario", |file| output::start_of(file).starts_with(MARKER));
 
 /// The first line of each scenario, which allows a later assessment to replace the file.
 pub const MARKER: &str = "# Written by `odradek assess`, which may replace it. Move this file before you edit it.";
@@ -21,7 +23,7 @@ pub fn file_of(folder: &Path, scenario: &str) -> PathBuf {
 /// Creates the folder, and checks that scenarios can be written to it. The names of the scenarios depend on the runs, so
 /// any TOML file of another origin is refused.
 pub fn check(folder: &Path) -> Result<(), CliError> {
-    output::check(&file_of(folder, "scenario"), output::Kind::AssessedScenario)?;
+    output::check(&file_of(folder, "scenario"), SCENARIO)?;
     let entries = fs::read_dir(folder).map_err(|error| CliError::file(folder, "read", &error))?;
     let is_foreign = |file: &PathBuf| {
         file.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) && !input::file::begins_with(file, MARKER)
@@ -48,11 +50,7 @@ pub fn write(
     let cells = assessment.table.iter().chain(edited).flat_map(|row| &row.cells).chain(evidence);
     let names: BTreeSet<&String> = cells.map(|cell| &cell.run.scenario).collect();
     for scenario in scenarios.values().filter(|scenario| names.contains(&scenario.name)) {
-        output::write(
-            &file_of(folder, &scenario.name),
-            output::Kind::AssessedScenario,
-            &format!("{MARKER}\n{}", scenario.text),
-        )?;
+        output::write(&file_of(folder, &scenario.name), SCENARIO, &format!("{MARKER}\n{}", scenario.text))?;
     }
     Ok(())
 }

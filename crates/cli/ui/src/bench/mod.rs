@@ -11,10 +11,12 @@ pub mod table;
 
 use std::path::{Path, PathBuf};
 
+use runner::error::CliError;
 use scenario::{Flaw, Options, Scenario};
 
-use crate::error::CliError;
-use crate::input;
+use crate::{input, output};
+
+pub const PLAN: output::Kind = output::Kind("a plan", |file| scenario::Plan::parse("", &output::text_of(file)).is_ok());
 
 /// The seeds under which a directed scenario is run.
 pub const DIRECTED_SEEDS: std::ops::Range<u64> = 1..4;
@@ -32,7 +34,7 @@ pub struct Bench {
 /// Returns the plan of a scenario's first seed, unless it runs on an original.
 fn without_original(scenario: &Scenario) -> Result<scenario::Plan, CliError> {
     let plan = scenario.resolve(0, None)?;
-    crate::originals::refuse(&plan, "only the built-in ones have flaws", "move it out of the folder")?;
+    crate::input::originals::refuse(&plan, "only the built-in ones have flaws", "move it out of the folder")?;
     Ok(plan)
 }
 

@@ -6,19 +6,18 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use runner::directory::PLAN;
+use runner::error::CliError;
+use runner::files::lines::JsonLines;
+use runner::resume::key_of;
 use runner::{Job, Pool, Worker};
 use scenario::{Flaw, Plan};
+use shrink::ShrinkTarget;
 use sim::Verdict;
 use sorted::Map;
 
 use super::score::{Detection, RangeScore, Run, Score, Shrunk};
 use super::{Bench, DIRECTED_SEEDS};
-use shrink::ShrinkTarget;
-
-use crate::directory::PLAN;
-use crate::error::CliError;
-use crate::lines::JsonLines;
-use crate::sweep::Key;
 use crate::{output, shrinking};
 
 /// The file of finished runs.
@@ -145,7 +144,7 @@ impl PartRunner<'_> {
     /// Runs a plan, or returns its cached result.
     fn run(&mut self, plan: &Plan) -> Result<Run, CliError> {
         let text = plan.to_toml();
-        let key = Key::of(&text, None).to_string();
+        let key = key_of(&text, None).to_string();
         if let Some(run) = self.cache.lock().expect("the lock is not poisoned").runs.get(&key) {
             return Ok(run.clone());
         }
@@ -208,7 +207,7 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
     for score in scores {
         let Some(found) = score.first_detection() else { continue };
         let wanted = found.catch.signature.clone();
-        let key = Key::of(&format!("{}{wanted}{}", found.plan.to_toml(), options.shrink_attempts), None).to_string();
+        let key = key_of(&format!("{}{wanted}{}", found.plan.to_toml(), options.shrink_attempts), None).to_string();
         if let Some(shrunk) = cached.get(&key) {
             score.shrunk = Some(shrunk.clone());
             continue;
@@ -226,8 +225,8 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         )?;
         let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
-        output::check(&path, output::Kind::Plan)?;
-        output::write(&path, output::Kind::Plan, &shrunk_plan.to_toml())?;
+        output::check(&path, super::PLAN)?;
+        output::write(&path, super::PLAN, &shrunk_plan.to_toml())?;
         let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
         let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
         errln!("   {} faults are left; {}", shrunk.faults, path.display());

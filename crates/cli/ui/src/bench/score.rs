@@ -143,6 +143,7 @@ impl Score {
 #[cfg(test)]
 pub mod tests {
     use super::*;
+    use runner::examples::plan;
 
     /// A run with these findings.
     pub fn run(findings: &[(&str, &str)]) -> Run {
@@ -173,13 +174,6 @@ pub mod tests {
             ranges: runs.iter().map(range).collect(),
             shrunk: Some(Shrunk { key: String::new(), faults: 1, kinds: vec!["power-loss".into()] }),
         }
-    }
-
-    /// Builds a minimal plan with one broker.
-    pub fn plan() -> scenario::Plan {
-        let text = "schema = 1\nname = \"x\"\nintent = \"x\"\nseed = 1\n[cluster]\nbrokers = 1\nzookeepers = 1\n[[topic]]\n\
-                    name = \"t\"\npartitions = 1\nreplication = 1\n[phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"9s\"\n";
-        scenario::Plan::parse("x.toml", text).unwrap_or_else(|error| panic!("{error}"))
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use runner::error::CliError;
 use serde::Deserialize;
 use sorted::{Map, Set};
 
 use super::score::Score;
-use crate::error::CliError;
 
 /// Remarks for the Markdown page, by flaw name, from the `--reasons` file.
 #[derive(Default, Deserialize)]
@@ -22,7 +22,8 @@ pub struct Reasons {
 /// Reads the reasons; every name must be in the catalogue.
 pub fn reasons(path: &Path) -> Result<Reasons, CliError> {
     let invalid = |error: String| CliError::input(format!("error: {}: {error}", path.display()));
-    let reasons: Reasons = toml::from_str(&crate::input::text(path)?).map_err(|error| invalid(error.to_string()))?;
+    let reasons: Reasons =
+        toml::from_str(&runner::files::input::text(path)?).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| scenario::flaw(name).is_none()) {
         return Err(invalid(format!("unknown flaw `{name}`; `odradek flaws` lists all")));
     }
@@ -161,8 +162,8 @@ fn escape_cell(cell: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::score::tests::score;
     use super::*;
+    use crate::bench::score::tests::score;
 
     #[test]
     fn the_table_marks_ranges_without_a_detection_as_missed() {

@@ -5,16 +5,19 @@ use std::path::PathBuf;
 
 use assess::{Assessment, ChangeOptions, Error, PatchScope, RunReference};
 use deployment::{Deployment, Options};
-use runner::Pool;
+use runner::error::CliError;
+use runner::{Pool, Status};
 
 use crate::arguments::Assess;
-use crate::assess::batches::{self, PoolRunner};
+use crate::assess::batches::PoolRunner;
 use crate::assess::gate::Gate;
+use crate::assess::patch::PATCH;
 use crate::assess::repeat::Repeat;
-use crate::assess::terminal::{self, understood};
-use crate::assess::{Report, html, json, patch, sarif, scenario_folder};
-use crate::error::CliError;
-use crate::{Status, deployment_files, output};
+use crate::assess::sarif::SARIF;
+use crate::assess::terminal::understood;
+use crate::assess::{Report, batches, html, json, patch, sarif, scenario_folder, terminal};
+use crate::report::HTML;
+use crate::{deployment_files, output};
 
 /// Reads the files, and assesses them unless the arguments ask for less.
 pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
@@ -49,10 +52,10 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
         false => terminal::results(&report, arguments.verbose).print()?,
     }
     if let Some(path) = &arguments.html {
-        output::write(path, output::Kind::Html, &html::render(&report))?;
+        output::write(path, HTML, &html::render(&report))?;
     }
     if let Some(path) = &arguments.sarif {
-        output::write(path, output::Kind::Sarif, &sarif::render(&report))?;
+        output::write(path, SARIF, &sarif::render(&report))?;
     }
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
@@ -88,11 +91,8 @@ fn check_outputs(arguments: &Assess) -> Result<(), CliError> {
              help: name the files that produce it, such as the chart's values, or save it to a file first",
         ));
     }
-    let outputs = [
-        ("--html", &arguments.html, output::Kind::Html),
-        ("--sarif", &arguments.sarif, output::Kind::Sarif),
-        ("--patch", &arguments.patch, output::Kind::Patch),
-    ];
+    let outputs =
+        [("--html", &arguments.html, HTML), ("--sarif", &arguments.sarif, SARIF), ("--patch", &arguments.patch, PATCH)];
     let outputs: Vec<_> = outputs.iter().filter_map(|(name, path, kind)| Some((name, path.as_ref()?, *kind))).collect();
     for (index, (name, path, kind)) in outputs.iter().enumerate() {
         output::check(path, *kind)?;

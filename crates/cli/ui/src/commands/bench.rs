@@ -6,18 +6,24 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ValueEnum;
-use runner::build;
+use runner::error::CliError;
+use runner::{Status, build, shell_quote};
 use scenario::{Flaw, System};
 
-use super::shell_quote;
-use crate::Status;
 use crate::arguments::{Flaws, SearchKind};
-use crate::bench::compare::{self, CompareOptions};
+use crate::bench::compare::CompareOptions;
 use crate::bench::parts::{BenchOptions, run_benches};
-use crate::bench::table::{self, BenchInfo};
-use crate::bench::{Bench, score::Score};
-use crate::error::CliError;
+use crate::bench::score::Score;
+use crate::bench::table::BenchInfo;
+use crate::bench::{Bench, compare, table};
 use crate::output;
+
+pub const PAGE: output::Kind = output::Kind("a table of flaws", |file| {
+    output::start_of(file).trim_start_matches("# Flaw bench\n\nWritten by ").starts_with("`odradek flaws ")
+});
+
+pub const ROWS: output::Kind =
+    output::Kind("a table of flaws", |file| output::start_of(file).starts_with("{\"type\":\"searches\""));
 
 /// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
 pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
@@ -26,7 +32,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
         return compare_searches(arguments, budget, &out);
     }
     // All input is checked before anything runs.
-    let flaws = select_flaws(&arguments.names, crate::kafka::SEED_RANGE_BENCH)?;
+    let flaws = select_flaws(&arguments.names, crate::brokers::kafka::SEED_RANGE_BENCH)?;
     let benches =
         flaws.into_iter().map(|(_, flaw)| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
     let ranges = split(&arguments.seeds, arguments.ranges)?;
@@ -36,7 +42,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             .filter(|path| path.exists())
             .map_or(Ok(Default::default()), table::reasons)?,
     };
-    arguments.markdown.as_deref().map(|path| output::check(path, output::Kind::BenchPage)).transpose()?;
+    arguments.markdown.as_deref().map(|path| output::check(path, PAGE)).transpose()?;
     let jobs = runner::pool::size(arguments.jobs);
     let options = BenchOptions {
         ranges: &ranges,
@@ -65,7 +71,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             scenarios: benches.iter().map(|bench| bench.chaos.len()).max().unwrap_or(0),
         };
         let page = table::markdown(&scores, &reasons, &info);
-        output::write(path, output::Kind::BenchPage, &page)?;
+        output::write(path, PAGE, &page)?;
     }
     Ok(if scores.iter().all(Score::directed_passes) { Status::Good } else { Status::Failed })
 }
@@ -79,8 +85,8 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let is_selected = |search: &SearchKind| arguments.search.is_empty() || arguments.search.contains(search);
     let searches: Vec<_> = SearchKind::value_variants().iter().copied().filter(is_selected).collect();
     let (page_path, rows_path) = (arguments.markdown.clone().unwrap_or(out.join("table.md")), out.join("table.jsonl"));
-    output::check(&page_path, output::Kind::BenchPage)?;
-    output::check(&rows_path, output::Kind::BenchRows)?;
+    output::check(&page_path, PAGE)?;
+    output::check(&rows_path, ROWS)?;
     let Flaws { first_seed, jobs, timeout, ref scenarios, .. } = *arguments;
     let options = CompareOptions { searches: &searches, budget, first_seed, scenarios, jobs, timeout, out };
     let rows = compare::compare(&flaws, &options)?;
@@ -88,8 +94,8 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
     output::stdout().write_all(text.as_bytes())?;
     let page = compare::table::markdown(&rows, &searches, &command(arguments), build::commit());
-    output::write(&rows_path, output::Kind::BenchRows, &json)?;
-    output::write(&page_path, output::Kind::BenchPage, &page)?;
+    output::write(&rows_path, ROWS, &json)?;
+    output::write(&page_path, PAGE, &page)?;
     Ok(Status::Good)
 }
 

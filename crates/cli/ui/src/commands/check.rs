@@ -3,19 +3,19 @@
 use std::io::Write;
 use std::path::Path;
 
-use runner::{Job, Worker};
+use runner::directory::TRACE;
+use runner::error::CliError;
+use runner::progress::RunProgress;
+use runner::{Job, Status, Worker, programs, shell_quote};
 use trace::Mode;
 
-use super::diff::{self, NamedTrace};
+use super::diff::NamedTrace;
 use super::replay::temp_folder;
 use super::run::run_timeout;
-use super::{several, shell_quote};
-use crate::Status;
+use super::{diff, several};
 use crate::arguments::Check;
-use crate::directory::TRACE;
-use crate::error::CliError;
-use crate::progress::RunProgress;
-use crate::{input, originals, output, programs};
+use crate::input::originals;
+use crate::{input, output};
 
 /// Checks a scenario, or each one of a folder.
 pub fn check(arguments: &Check) -> Result<Status, CliError> {

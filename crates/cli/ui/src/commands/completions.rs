@@ -1,10 +1,10 @@
 //! `odradek completions`: generates a shell completion script.
 
 use clap::CommandFactory;
+use runner::Status;
+use runner::error::CliError;
 
-use crate::Status;
 use crate::arguments::{Arguments, Completions};
-use crate::error::CliError;
 
 /// Prints the script.
 pub fn completions(arguments: &Completions) -> Result<Status, CliError> {

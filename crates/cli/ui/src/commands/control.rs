@@ -3,15 +3,16 @@
 use std::io::Write;
 use std::time::Duration;
 
+use runner::Status;
+use runner::error::CliError;
 use serde::de::DeserializeOwned;
+use serve::control::api;
 use serve::control::api::{
-    self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, NodeState, QueueState, SharedStoreState,
+    ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, NodeState, QueueState, SharedStoreState,
     StateResponse, Verdict,
 };
 
-use crate::Status;
 use crate::arguments::{Control, Fault, FaultKind};
-use crate::error::CliError;
 use crate::output;
 
 /// The environment variable with the default for `--control`.

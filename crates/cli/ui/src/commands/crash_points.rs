@@ -3,16 +3,20 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use runner::{Limits, Pool, interrupt};
-use scenario::Scenario;
+use crash_points::store::TABLES;
+use crash_points::{Filter, Options, store};
+use results::crash_points::Table;
+use runner::error::CliError;
+use runner::{Limits, Pool, Status};
 use sim::Conclusion;
 
-use super::program;
+use crate::arguments::command_line::program;
 use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};
-use crate::crash_points::{self, Journal, Options, Search, Table, store};
-use crate::error::CliError;
-use crate::sweep::markdown;
-use crate::{Status, input, originals, output};
+use crate::input::originals;
+use crate::screens::crash_points::text::TableText;
+use crate::screens::junit::JUNIT;
+use crate::screens::markdown;
+use crate::{input, output};
 
 /// Prints a table for each scenario and seed.
 pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
@@ -46,68 +50,29 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         )));
     }
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("crash-points"));
-    arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
-    output::check(&out.join(store::FILE), output::Kind::CrashPoints)?;
+    arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
+    output::check(&out.join(store::FILE), TABLES)?;
     let invalid: Vec<Table> =
         loaded.invalid.iter().map(|it| Table::of_invalid_file(it.display().to_string())).collect();
+    let filter = &arguments.filter;
     let options = Options {
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         limits: Limits::new(arguments.budget, arguments.fail_fast),
-        filter: arguments.filter.clone(),
+        has_budget: arguments.budget.is_some(),
+        filter: Filter { service: filter.service.clone(), step: filter.step.clone(), failure: filter.failure.clone() },
         is_verbose: true,
         uses_checkpoints: !arguments.no_checkpoints,
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
     };
     let pool = &mut Pool::new(Some(originals::jobs(arguments.jobs, &plans)));
-    let tables = fill_tables(arguments, &scenarios, &invalid, &options, pool)?;
+    let mut is_first = true;
+    let on_table = &mut |table: &Table| print(table, std::mem::take(&mut is_first), arguments.json);
+    let tables =
+        crash_points::sweep(&scenarios, arguments.seeds.clone().unwrap_or(1..2), &invalid, &options, pool, on_table)?;
+    print_total(&tables, arguments.json)?;
     let status = report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)?;
     Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
-}
-
-/// Runs the first round of every table before any second round. Stores and prints the tables.
-fn fill_tables(
-    arguments: &Sweep,
-    scenarios: &[(&Path, &Scenario)],
-    invalid: &[Table],
-    options: &Options<'_>,
-    pool: &mut Pool,
-) -> Result<Vec<Table>, CliError> {
-    let store = |searches: &[Search<'_>]| {
-        let tables: Vec<Table> = searches.iter().map(Search::table).chain(invalid.iter().cloned()).collect();
-        store::write(options.out, &tables).map(|()| tables)
-    };
-    let (mut journal, mut searches, mut printed) = (Journal::open(options.out)?, Vec::new(), 0);
-    interrupt::defer();
-    // The tables of the first seed that does not finish stand for all later ones.
-    'seeds: for seed in arguments.seeds.clone().unwrap_or(1..2) {
-        for (file, scenario) in scenarios {
-            searches.push(Search::new(file, scenario, scenario.resolve(seed, None)?, options));
-        }
-        for index in searches.len() - scenarios.len()..searches.len() {
-            store(&searches)?;
-            if !options.limits.may_start() {
-                break 'seeds;
-            }
-            searches[index].first_round(pool, &mut journal)?;
-            let table = searches[index].table();
-            if Status::of(table.checks.conclusion(), true) != Status::Good {
-                options.limits.on_failure();
-            }
-            if arguments.budget.is_none() {
-                print(&table, index == 0, arguments.json)?;
-                printed += 1;
-            }
-        }
-    }
-    if arguments.budget.is_some() && options.limits.may_start() {
-        store(&searches)?;
-        searches.iter_mut().try_for_each(|search| search.second_round(pool, &mut journal))?;
-    }
-    let tables = store(&searches)?;
-    (printed..searches.len()).try_for_each(|index| print(&tables[index], index == 0, arguments.json))?;
-    print_total(&tables, arguments.json)?;
-    Ok(tables)
 }
 
 /// Joins the tables of shards. A cell of the first round that no shard has tried makes the result incomplete.
@@ -151,7 +116,7 @@ fn conclusion(tables: &[Table]) -> Conclusion {
 
 /// Writes the JUnit report, and returns the exit status.
 fn report(tables: &[Table], junit: Option<&Path>, allows_incomplete: bool) -> Result<Status, CliError> {
-    junit.iter().try_for_each(|path| crash_points::write_junit(path, tables, allows_incomplete))?;
+    junit.iter().try_for_each(|path| crate::screens::crash_points::junit::write(path, tables, allows_incomplete))?;
     Ok(Status::of(conclusion(tables), allows_incomplete))
 }
 
@@ -165,7 +130,7 @@ fn print_total(tables: &[Table], is_json: bool) -> Result<(), CliError> {
 }
 
 fn print(table: &Table, is_first: bool, is_json: bool) -> Result<(), CliError> {
-    let screen = table.screen(&program());
+    let screen = TableText(table).screen(&program());
     markdown::append_with(|| markdown::block(&screen.render(false)));
     if is_json {
         return Ok(output::stdout().write_all(store::to_lines(std::slice::from_ref(table))?.as_bytes())?);

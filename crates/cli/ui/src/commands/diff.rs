@@ -2,16 +2,16 @@
 
 use std::io::Write;
 
+use runner::Status;
+use runner::error::CliError;
 use scenario::System;
 use serde_json::{Value, json};
 use sorted::Map;
 use state::{Causes, Side, StoryDivergence, describe_on, divergence, format_event_on, story_divergence, system_of};
 use trace::{Event, Header};
 
-use crate::Status;
 use crate::arguments::Diff;
-use crate::error::CliError;
-use crate::profile::Profile;
+use crate::brokers::Profile;
 use crate::{input, output};
 
 /// The maximum number of events printed of a causal chain.

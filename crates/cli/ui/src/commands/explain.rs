@@ -2,12 +2,13 @@
 
 use std::io::Write;
 
+use runner::Status;
+use runner::error::CliError;
 use trace::EventKind;
 
-use crate::Status;
-use crate::arguments::{self, Explain};
-use crate::error::CliError;
-use crate::kafka;
+use crate::arguments;
+use crate::arguments::Explain;
+use crate::brokers::kafka;
 
 /// Explains one word or phrase, or lists all.
 pub fn explain(arguments: &Explain) -> Result<Status, CliError> {

@@ -1,16 +1,18 @@
 //! `odradek export`: converts a trace to the format of another tool.
 
-use std::io::{self, BufWriter, Write};
+use std::io;
+use std::io::{BufWriter, Write};
 
+use runner::Status;
+use runner::error::CliError;
 use scenario::System;
 use trace::Event;
 
-use crate::Status;
 use crate::arguments::{Export, Format};
-use crate::error::CliError;
 use crate::export::{csv, perfetto, shiviz, svg};
-use crate::input::{self, Events};
-use crate::output::{self, OutputFile, Printable};
+use crate::input::Events;
+use crate::output::{OutputFile, Printable};
+use crate::{input, output};
 
 /// ShiViz is unusably slow with more events than this.
 const MAX_SHIVIZ_EVENTS: usize = 20_000;
@@ -21,7 +23,7 @@ const FIRST_EVENTS: usize = 10_000;
 pub fn export(arguments: &Export) -> Result<Status, CliError> {
     let trace = Events::open_partial(&arguments.trace)?;
     let title = format!("{}, seed {}", trace.header().scenario, trace.header().seed);
-    let kind = output::Kind::Export(arguments.format);
+    let kind = kind_of(arguments.format);
     let create = |path| OutputFile::create(path, kind).map_err(|error| CliError::file(path, "write", &error));
     let file = arguments.out.as_deref().map(create).transpose()?;
     let header = trace.header().clone();
@@ -107,6 +109,19 @@ fn collect_limited(
 fn format_exact_time(at: u64) -> String {
     let digits = format!("{}.{:09}", at / 1_000_000_000, at % 1_000_000_000);
     format!("{}s", digits.trim_end_matches('0').trim_end_matches('.'))
+}
+
+fn kind_of(format: Format) -> output::Kind {
+    use output::{Kind, start_of};
+    match format {
+        Format::Perfetto => Kind("an export for Perfetto", |file| start_of(file).starts_with(perfetto::PREFIX)),
+        Format::Shiviz => Kind("an export for ShiViz", |file| start_of(file).starts_with(shiviz::REGEX)),
+        Format::Svg => Kind("an SVG diagram", |file| {
+            let start = start_of(file);
+            start.starts_with("<svg ") && start.contains("</style>\n<rect class=\"page\"")
+        }),
+        Format::Csv => Kind("a CSV export", |file| start_of(file).lines().next() == Some(csv::HEADER)),
+    }
 }
 
 #[cfg(test)]

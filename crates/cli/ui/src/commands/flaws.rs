@@ -2,10 +2,9 @@
 
 use std::io::Write;
 
+use runner::Status;
+use runner::error::CliError;
 use scenario::{Flaw, System};
-
-use crate::Status;
-use crate::error::CliError;
 
 /// Prints one line per flaw.
 pub fn flaws() -> Result<Status, CliError> {

@@ -3,10 +3,11 @@
 use std::io::Write;
 
 use images::{Cache, CacheEntry, ImageError};
+use runner::Status;
+use runner::error::CliError;
 
 use crate::arguments::Images;
-use crate::error::CliError;
-use crate::{Status, output};
+use crate::output;
 
 const SECONDS_PER_DAY: u64 = 24 * 3600;
 

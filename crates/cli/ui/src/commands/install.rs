@@ -4,12 +4,12 @@ use std::io::Write;
 
 use original::install::Installed;
 use original::location;
+use runner::Status;
+use runner::error::CliError;
 use scenario::System;
 
-use super::program;
-use crate::Status;
 use crate::arguments::Install;
-use crate::error::CliError;
+use crate::arguments::command_line::program;
 use crate::output;
 
 /// Installs the release that the arguments name, if any.

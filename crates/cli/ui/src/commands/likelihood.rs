@@ -4,20 +4,22 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use runner::{Job, Pool, Worker};
+use runner::directory::{PLAN, TRACE};
+use runner::error::CliError;
+use runner::progress::LineThrottle;
+use runner::report::main_violation;
+use runner::{Job, Pool, Status, Worker, directory, programs, shell_quote};
 use scenario::Plan;
 use sim::RunRecord;
 use trace::{Event, EventKind};
 
 use super::replay::temp_folder;
-use super::{main_violation, program, shell_quote};
-use crate::Status;
+use crate::arguments::command_line::program;
 use crate::arguments::{Changes, Likelihood as Arguments, SHORT_TIMEOUT};
-use crate::directory::{self, PLAN, TRACE};
-use crate::error::CliError;
-use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
-use crate::progress::LineThrottle;
-use crate::{input, originals, programs};
+use crate::input;
+use crate::input::originals;
+use crate::screens::likelihood;
+use crate::screens::likelihood::{Jump, Likelihood, Point, instants, jumps, with_tail};
 
 /// Samples the failure's probability over time and prints the curves.
 pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
@@ -25,7 +27,8 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let mut plan = input::plan(&path, &Changes::default(), None, None)?;
-    crate::containers::resolve(&mut plan, true)?.inspect(|change| errln!("warning: {}", state::one_line(change)));
+    crate::input::containers::resolve(&mut plan, true)?
+        .inspect(|change| errln!("warning: {}", state::one_line(change)));
     programs::files::warn_of_changes(&plan);
     let recorded = directory.map(directory::read_record).transpose()?.flatten();
     originals::prepare(&plan)?;

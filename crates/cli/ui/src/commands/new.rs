@@ -1,17 +1,18 @@
 //! `odradek new`: writes a commented scenario to start from.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
+use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::Path;
 
 use learn::samples::Sample;
+use runner::Status;
+use runner::error::CliError;
 use scenario::{ProgramTemplate, Scenario};
 
-use super::{new_learn, program};
-use crate::Status;
+use super::new_learn;
 use crate::arguments::New;
-use crate::error::CliError;
-use crate::kafka::import;
+use crate::arguments::command_line::program;
 
 const FOLDER: &str = "scenarios";
 
@@ -42,7 +43,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         return super::new_from::new_from(arguments, &path, sample.as_ref());
     }
     let text = match (&arguments.topics, &arguments.command[..]) {
-        (Some(path), _) => import::topics(arguments, path)?,
+        (Some(path), _) => crate::brokers::kafka::topics::topics(arguments, path)?,
         (None, []) => arguments.system.template(&arguments.name),
         (None, [command]) => program_scenario(arguments, command, sample.as_ref())?,
         (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),

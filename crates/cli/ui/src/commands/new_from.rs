@@ -1,20 +1,21 @@
 //! `odradek new --from`: writes the scenario for the application of a compose file.
 
-use std::io::{self, BufRead, IsTerminal, Write};
+use std::io::{BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use std::{env, fs};
+use std::{env, fs, io};
 
 use deployment::application::{Application, EntryKind, Machine, MissingCommand, listed_files};
 use deployment::{Input, Options};
 use learn::samples::Sample;
+use runner::Status;
+use runner::error::CliError;
 use scenario::{Problem, Scenario};
 
 use super::new::create;
-use super::program;
-use crate::Status;
 use crate::arguments::New;
-use crate::deployment_files::{self, Disk};
-use crate::error::CliError;
+use crate::arguments::command_line::program;
+use crate::deployment_files;
+use crate::deployment_files::Disk;
 
 /// The files that compose looks for in a folder, in its order.
 const USUAL_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];

@@ -5,10 +5,10 @@ use std::path::Path;
 use deployment::Input;
 use deployment::application::{Application, FoundImage, WantedImage};
 use images::{ImageError, Tool};
+use runner::shell_quote;
 
-use super::shell_quote;
 use crate::arguments::New;
-use crate::containers;
+use crate::input::containers;
 
 /// Lets the services run from the images that can be had. Returns the advice for getting the others, if there are any.
 pub(super) fn use_images(application: &mut Application, arguments: &New, files: &[Input]) -> Option<String> {

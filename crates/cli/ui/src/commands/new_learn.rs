@@ -6,17 +6,19 @@ use std::path::Path;
 
 use learn::samples::{Message, Sample};
 use learn::{Learned, RunResult, Runner};
-use runner::files::output::{self as files, FileKind};
-use runner::{Job, Report, Worker};
+use runner::error::CliError;
+use runner::files::output as files;
+use runner::files::output::FileKind;
+use runner::progress::RunProgress;
+use runner::{Job, Report, Status, Worker, shell_quote};
 use scenario::{Options, Plan, Scenario};
 use sim::{CheckResult, Conclusion};
 
-use super::{program, shell_quote};
 use crate::arguments::New;
-use crate::error::CliError;
-use crate::progress::RunProgress;
-use crate::source::{Source, read_named_file};
-use crate::{Status, containers, input, output};
+use crate::arguments::command_line::program;
+use crate::input::containers;
+use crate::input::source::{Source, read_named_file};
+use crate::{input, output};
 
 /// The size of a sample's file above which it is refused, in bytes.
 const MAX_SAMPLE_BYTES: u64 = 8 << 20;

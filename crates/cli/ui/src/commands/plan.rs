@@ -3,14 +3,14 @@
 use std::io::Write;
 use std::path::Path;
 
+use runner::error::CliError;
+use runner::{Status, shell_quote};
 use scenario::{Core, FaultKind, Scenario, Trigger};
 
-use super::{several, shell_quote};
-use crate::Status;
+use super::several;
 use crate::arguments::Plan;
-use crate::error::CliError;
+use crate::brokers::View;
 use crate::input;
-use crate::profile::View;
 
 /// Prints the plan of a scenario, or of each one of a folder.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {

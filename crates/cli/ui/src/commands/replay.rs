@@ -3,18 +3,18 @@
 use std::io::Write;
 use std::path::Path;
 
-use runner::{Job, Worker, build};
+use runner::directory::{PLAN, TRACE};
+use runner::error::CliError;
+use runner::progress::RunProgress;
+use runner::{Job, Status, Worker, build, directory, programs, shell_quote};
 use sim::RunRecord;
 
-use super::diff::{self, NamedTrace};
+use super::diff;
+use super::diff::NamedTrace;
 use super::run::run_timeout;
-use super::shell_quote;
-use crate::Status;
 use crate::arguments::{Changes, Replay};
-use crate::directory::{self, PLAN, TRACE};
-use crate::error::CliError;
-use crate::progress::RunProgress;
-use crate::{input, originals, output, programs};
+use crate::input::originals;
+use crate::{input, output};
 
 /// Runs a run directory or a plan again.
 pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
@@ -32,7 +32,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     }
     let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     originals::prepare(&plan)?;
-    let changed_images = crate::containers::resolve(&mut plan, true)?;
+    let changed_images = crate::input::containers::resolve(&mut plan, true)?;
     let folder = temp_folder()?;
     let new_trace = folder.path().join(TRACE);
     let job = Job {
@@ -50,7 +50,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     progress.finish();
     let Some(recorded) = recorded else {
         let report = report?.finished()?;
-        crate::result::screen(&report, false).print()?;
+        crate::screens::result::screen(&report, false).print()?;
         writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.record.fingerprint)?;
         return Ok(report.record.verdict.into());
     };
@@ -133,7 +133,7 @@ mod tests {
     use sim::Verdict;
 
     use super::*;
-    use crate::sweep::line::examples::hung;
+    use runner::examples::hung;
 
     fn compare(recorded: &RunRecord, replayed: &RunRecord) -> (Status, String) {
         let mut out = Vec::new();

@@ -3,18 +3,18 @@
 use std::io::Write;
 use std::path::Path;
 
+use runner::directory::{DIGEST, PLAN, REPORT, TRACE};
+use runner::error::CliError;
+use runner::report::main_violation;
+use runner::{Status, directory, programs};
 use scenario::{Plan, System};
 use trace::{Event, EventKind, Journey};
 
-use super::main_violation;
 use super::show::print_causes;
-use crate::Status;
 use crate::arguments::Report as Arguments;
-use crate::directory::{self, DIGEST, PLAN, REPORT, TRACE};
-use crate::error::CliError;
-use crate::profile::{View, cluster_system};
-use crate::report::{Report, application, html, lanes};
-use crate::{input, output, programs};
+use crate::brokers::{View, cluster_system};
+use crate::report::{HTML, Report, application, html, lanes};
+use crate::{input, output};
 
 /// Writes the report of a run directory.
 pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
@@ -31,7 +31,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let digest = directory.join(DIGEST);
     let digest = if digest.exists() { input::text(&digest)? } else { String::new() };
     let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
-    output::check(&report_path, output::Kind::Html)?;
+    output::check(&report_path, HTML)?;
     let Traced { build, events, journeys } = read_trace(directory)?;
     let has_trace = !events.is_empty();
     let violation = main_violation_event(&events, &record);
@@ -58,7 +58,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         hides_passwords,
         build: &build,
     });
-    output::write(&report_path, output::Kind::Html, &state::printable(&page))?;
+    output::write(&report_path, HTML, &state::printable(&page))?;
     // The stream may be standard output itself.
     if !output::is_stream(&report_path) {
         writeln!(output::listing(), "{}", report_path.display())?;

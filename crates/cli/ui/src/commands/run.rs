@@ -5,24 +5,24 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
-use runner::{Job, Report, Worker};
+use runner::directory::{Draft, Location, PLAN, continue_option};
+use runner::error::CliError;
+use runner::progress::RunProgress;
+use runner::report::main_violation;
+use runner::{Job, Report, Status, Worker, directory, programs, shell_quote};
 use scenario::{Plan, Scenario, System};
 use sim::{Conclusion, RunRecord, ViolationRecord};
 
-use super::several::{self, FileStatuses};
-use super::{continue_option, main_violation, program, run_command, shell_quote, sweep_command};
-use crate::Status;
-use crate::arguments::{Changes, Run, TraceMode, Variants};
-use crate::directory::{self, Draft, Location, PLAN};
-use crate::error::CliError;
+use super::several;
+use super::several::FileStatuses;
+use crate::arguments::command_line::{program, run_command, sweep_command};
+use crate::arguments::{Changes, RUN_TIMEOUT, Run, TraceMode, Variants};
+use crate::brokers::cluster_system;
+use crate::input::originals;
+use crate::input::source::is_standard_input;
 use crate::output::Screen;
-use crate::profile::{Profile, cluster_system};
-use crate::progress::RunProgress;
-use crate::source::is_standard_input;
-use crate::{input, originals, output, programs, result, table};
-
-/// A run that takes more wall time than this is reported as hung.
-pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
+use crate::screens::{result, systems, variants};
+use crate::{input, output};
 
 /// The timeout of a command that has no `--timeout`.
 pub fn run_timeout(plan: &Plan) -> Duration {
@@ -162,10 +162,13 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
         commands.push(("more", format!("{} --verbose", done.again)));
     }
     if done.report.record.violations.is_empty() && done.conclusion() == Conclusion::Pass && !is_standard_input(path) {
-        if crate::crash_points::check(plan).is_ok() {
+        if crash_points::check(plan).is_ok() {
             let variant: Vec<String> =
                 arguments.variants.variant.iter().flat_map(|it| ["--variant".into(), it.clone()]).collect();
-            commands.push(("steps", super::crash_points_command(path, &arguments.changes, &variant)));
+            commands.push((
+                "steps",
+                crate::arguments::command_line::crash_points_command(path, &arguments.changes, &variant),
+            ));
         }
         commands.push(("sweep", case.sweep.clone()));
     }
@@ -200,7 +203,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        let mut rows = table::Rows::default();
+        let mut rows = results::variants::Rows::default();
         for (case, done) in variants.iter().zip(&done) {
             rows.add(&done.report.record, cluster_system(&case.plan), done.report.measures.as_ref());
         }
@@ -237,7 +240,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
 
 /// Adds the warnings of the variants' programs, and their last lines for each variant that failed.
 fn add_programs(screen: &mut Screen, done: &[FinishedRun]) {
-    let mut warnings = programs::warnings::Warnings::default();
+    let mut warnings = results::programs::Warnings::default();
     for Report { record, programs, .. } in done.iter().map(|done| &done.report) {
         let Some(programs) = programs else { continue };
         warnings.merge(&programs.summary.warnings);
@@ -248,23 +251,29 @@ fn add_programs(screen: &mut Screen, done: &[FinishedRun]) {
 }
 
 /// Adds the table of variants on different systems.
-fn compare_systems(screen: &mut Screen, rows: &[table::Row]) {
-    let text = table::systems::render_single_seed(&rows.iter().collect::<Vec<_>>());
+fn compare_systems(screen: &mut Screen, rows: &[results::variants::Row]) {
+    let text = systems::render_single_seed(&rows.iter().collect::<Vec<_>>());
     for (index, line) in text.lines().enumerate() {
-        screen.line(if index < table::systems::HEADER_LINES { Style::new().bold() } else { Style::new() }, line);
+        screen.line(if index < systems::HEADER_LINES { Style::new().bold() } else { Style::new() }, line);
     }
     screen.blank();
 }
 
 /// Adds the tables of variants on one system.
-fn compare_settings(screen: &mut Screen, system: System, rows: &[table::Row], done: &[FinishedRun], verbose: bool) {
+fn compare_settings(
+    screen: &mut Screen,
+    system: System,
+    rows: &[results::variants::Row],
+    done: &[FinishedRun],
+    verbose: bool,
+) {
     let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.record).collect();
-    screen.table(&table::render_single_seed(system, rows));
+    screen.table(&variants::render_single_seed(system, rows));
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
-    let routing = Profile::of(system).readers.routing_table(&records);
+    let routing = results::variants::readers(system).routing_table(&records);
     let reports: Vec<&Report> = done.iter().map(|done| &done.report).collect();
-    for table in routing.into_iter().chain(table::reader_tables(&reports, verbose)) {
+    for table in routing.into_iter().chain(variants::reader_tables(&reports, verbose)) {
         screen.table(&table);
         screen.blank();
     }
@@ -339,7 +348,7 @@ fn traced_violation(report: &Report) -> Option<(usize, &ViolationRecord)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sweep::line::examples::hung;
+    use runner::examples::hung;
 
     /// Builds a report with one violation per partition, of which the trace holds the last `traced_violations`.
     fn report(expected: &[bool], traced_violations: usize) -> Report {
@@ -351,7 +360,7 @@ mod tests {
             ..one.clone()
         };
         record.violations = expected.iter().enumerate().map(violation).collect();
-        Report { traced_violations, ..Report::new(&crate::bench::score::tests::plan(), record) }
+        Report { traced_violations, ..Report::new(&runner::examples::plan(), record) }
     }
 
     #[test]

@@ -4,14 +4,15 @@ use std::fs;
 use std::io::Write;
 use std::path::Path;
 
+use runner::directory::VERDICT;
+use runner::error::CliError;
+use runner::{Status, directory};
 use scenario::Scenario;
 use sorted::Set;
 
-use crate::Status;
 use crate::arguments::{Changes, Scenarios};
-use crate::directory::{self, VERDICT};
-use crate::error::CliError;
-use crate::{embedded, input, output};
+use crate::input::embedded;
+use crate::{input, output};
 
 /// The built-in folders that test Odradek itself.
 const INTERNAL_FOLDERS: [&str; 2] = ["regressions/", "search/"];

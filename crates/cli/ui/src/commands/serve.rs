@@ -2,27 +2,23 @@
 
 use std::io::Write;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use host::real::SharedRecorder;
-use runner::build;
+use runner::error::CliError;
+use runner::{Status, build};
 use serve::control::Control;
-use serve::{
-    Certificates, Cluster, ClusterSetup, DataDirectory, EventFormatter, Node, PendingElections, Readiness, ServeError,
-    TraceFile,
-};
+use serve::{Certificates, Cluster, DataDirectory, EventFormatter, Node, PendingElections, Readiness, TraceFile};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use trace::{Event, Mode, Name};
 
 use super::control::{TOKEN_ENV, print_verdict};
 use super::serve_scenario::serve_scenario;
-use crate::Status;
 use crate::arguments::Serve;
-use crate::error::CliError;
-use crate::profile::Profile;
+use crate::brokers::Profile;
+use crate::brokers::served::{ServedCluster, to_cli_error};
 
 /// How often events are logged and written to the trace.
 const TICK: Duration = Duration::from_millis(100);
@@ -38,26 +34,6 @@ const MAX_REPORT_LINES: usize = 8;
 const MAX_INTERNED_BYTES: usize = 256 << 20;
 /// The exit status after SIGINT or SIGTERM.
 pub(super) const INTERRUPTED: i32 = 130;
-
-/// The cluster that the options describe.
-pub struct ServedCluster {
-    pub setup: Arc<dyn ClusterSetup>,
-    /// Called when the cluster is ready.
-    pub ready: Box<dyn Fn() -> ReadyBlock>,
-}
-
-/// The parts of the ready block that depend on the kind of broker.
-#[derive(Clone)]
-pub struct ReadyBlock {
-    /// The numbers of nodes, such as `3 brokers, 3 controllers`.
-    pub summary: String,
-    /// The addresses for clients, each with its label.
-    pub addresses: Vec<(&'static str, String)>,
-    /// A command that lists the cluster's contents. `{ca}` stands for the file with the certificate authority.
-    pub look: Option<String>,
-    /// Further fields of the JSON object.
-    pub fields: Vec<(&'static str, serde_json::Value)>,
-}
 
 /// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
 pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
@@ -176,14 +152,6 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     Ok(if healthy { status } else { Status::Broken })
 }
 
-/// Fails for the first option that is marked as given. These options apply only to the broker `product`.
-pub fn refuse_options(options: &[(&str, bool)], product: &str, help: &str) -> Result<(), CliError> {
-    match options.iter().find(|(_, is_given)| *is_given) {
-        Some((option, _)) => Err(CliError::input(format!("error: {option} applies only to {product}\nhelp: {help}"))),
-        None => Ok(()),
-    }
-}
-
 /// Prints the first lines to standard error, and the number of the others.
 fn print_limited(prefix: &str, lines: &[String]) {
     for line in lines.iter().take(MAX_REPORT_LINES) {
@@ -258,7 +226,7 @@ fn print_ready(
     let mut ready = (served.ready)();
     if let Some(Certificates { authority, truststore, truststore_password, .. }) = certificates {
         let (authority, truststore) = (authority.display().to_string(), truststore.display().to_string());
-        ready.look = ready.look.map(|command| command.replace("{ca}", &super::shell_quote(&authority)));
+        ready.look = ready.look.map(|command| command.replace("{ca}", &runner::shell_quote(&authority)));
         ready.addresses.push(("ca", authority.clone()));
         ready.addresses.push(("truststore", format!("{truststore} (for Java; password {truststore_password})")));
         ready.fields.extend([("ca", authority.into()), ("truststore", truststore.into())]);
@@ -290,9 +258,4 @@ fn print_ready(
         writeln!(out, "{label:<18} {value}")?;
     }
     Ok(out.flush()?)
-}
-
-pub fn to_cli_error(error: ServeError) -> CliError {
-    let message = format!("error: {error}");
-    if matches!(error, ServeError::Thread { .. }) { CliError::broken(message) } else { CliError::input(message) }
 }

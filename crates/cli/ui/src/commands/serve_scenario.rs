@@ -7,7 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use runner::Report;
+use runner::directory::{DIGEST, Draft, PLAN, VERDICT};
+use runner::error::CliError;
+use runner::progress::RunProgress;
+use runner::report::main_violation;
+use runner::trace_spool::SpoolWriter;
+use runner::{Report, Status, directory, programs, shell_quote};
 use scenario::Plan;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -15,16 +20,12 @@ use sim::{Outcome, Progress, RunOptions};
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
-use super::{main_violation, program, run_command, shell_quote};
-use crate::Status;
+use crate::arguments::command_line::{program, run_command};
 use crate::arguments::{Changes, Serve};
-use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
-use crate::error::CliError;
+use crate::brokers::Profile;
 use crate::output::Screen;
-use crate::profile::Profile;
-use crate::progress::RunProgress;
-use crate::trace_spool::SpoolWriter;
-use crate::{input, output, programs, result};
+use crate::screens::result;
+use crate::{input, output};
 
 /// How often the progress display is updated.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
@@ -36,7 +37,11 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     let scenario = load_one_variant(path, &changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
     let help = "use `odradek run`; or start a cluster with `odradek serve`, start the program yourself, and use `odradek fault`";
-    crate::originals::refuse(&plan, "`serve` starts the built-in ones", "use `odradek run` or `odradek confirm`")?;
+    crate::input::originals::refuse(
+        &plan,
+        "`serve` starts the built-in ones",
+        "use `odradek run` or `odradek confirm`",
+    )?;
     programs::refuse_in_real_time(&plan, "serve --scenario", help)?;
     input::warn([&plan]);
     let ((plan, skipped), written) = (sim::for_real(&plan), plan);
@@ -44,7 +49,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         errln!("skipped: {fault}");
     }
     let data = DataFolder::new(arguments.data.as_deref())?;
-    arguments.trace.as_deref().map(|path| output::check(path, output::Kind::Trace)).transpose()?;
+    arguments.trace.as_deref().map(|path| output::check(path, runner::trace_spool::TraceFile)).transpose()?;
     clean_up_when_interrupted(&data)?;
     let draft = arguments.out.as_deref().map(Draft::begin).transpose()?;
     let again = run_command(path, &changes, arguments.variant.as_deref(), plan.seed, None);

@@ -3,10 +3,11 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use runner::Status;
+use runner::error::CliError;
 use sim::Conclusion;
 
-use crate::error::CliError;
-use crate::{Status, input, output};
+use crate::{input, output};
 
 /// The exit status of each file so far, and the label of each that did not pass.
 #[derive(Default)]

@@ -3,16 +3,16 @@
 use std::io::Write;
 
 use figures::journey::{is_flow, journeys};
+use runner::Status;
+use runner::error::CliError;
 use scenario::System;
 use sorted::{Map, Set};
 use state::{ClusterState, explain_event_on, format_event, format_event_on};
 use trace::{Event, EventId, EventKind, Header};
 
-use crate::Status;
 use crate::arguments::Show;
-use crate::error::CliError;
+use crate::brokers::{Profile, View};
 use crate::input;
-use crate::profile::{Profile, View};
 
 /// Prints the view that the options select, or an overview.
 pub fn show(arguments: &Show) -> Result<Status, CliError> {
@@ -151,7 +151,7 @@ fn print_journey(out: &mut impl Write, events: &[Event], selector: &str) -> Resu
         None => selector.parse().ok().map(EventId),
     };
     if let Some((_, journey)) = journeys(events).find(|(violation, _)| Some(*violation) == selected) {
-        writeln!(out, "{}\nthe causes, the effect first:", crate::journey::render(journey))?;
+        writeln!(out, "{}\nthe causes, the effect first:", crate::screens::journey::render(journey))?;
     }
     Ok(())
 }

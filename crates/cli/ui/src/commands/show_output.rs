@@ -2,15 +2,17 @@
 
 use std::io::Write;
 
+use runner::Status;
+use runner::directory::TRACE;
+use runner::error::CliError;
+use runner::programs::output;
+use runner::programs::output::Printed;
 use state::one_line;
 
-use crate::Status;
 use crate::arguments::Show;
-use crate::directory::TRACE;
-use crate::error::CliError;
 use crate::input;
-use crate::programs::output::{self, Printed};
-use crate::story::{self, Entry, Row};
+use crate::report::story;
+use crate::report::story::{Entry, Row};
 
 /// Prints the lines that the options select. Without a complete trace there is no story.
 pub fn show_output(arguments: &Show) -> Result<Status, CliError> {

@@ -4,16 +4,17 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use runner::{Checkpoints, Job, Pool, Report, Worker};
+use runner::directory::{Draft, Location, PLAN};
+use runner::error::CliError;
+use runner::{Checkpoints, Job, Pool, Report, Status, Worker, directory, programs, shell_quote};
 use shrink::{ShrinkTarget, Size};
 use sim::{CheckRecord, Checks};
 
-use super::{program, shell_quote};
-use crate::Status;
+use crate::arguments::command_line::program;
 use crate::arguments::{SHORT_TIMEOUT, Shrink};
-use crate::directory::{self, Draft, Location, PLAN};
-use crate::error::CliError;
-use crate::{input, originals, programs, regression, shrinking};
+use crate::input::originals;
+use crate::shrinking::regression;
+use crate::{input, shrinking};
 
 /// The default number of candidates.
 const MAX_ATTEMPTS: usize = 2_000;
@@ -30,7 +31,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let directory = is_run.then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let mut scenario = input::scenario(&path, &arguments.changes, arguments.variant.as_deref())?;
-    crate::containers::resolve_scenario(&mut scenario)?;
+    crate::input::containers::resolve_scenario(&mut scenario)?;
     let plan = scenario.continue_plan(input::resolve(&scenario, arguments.seed, None)?, &arguments.continuations)?;
     input::warn([&plan]);
     programs::files::warn_of_changes(&plan);

@@ -4,10 +4,10 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::shell_quote;
-use crate::Status;
+use runner::error::CliError;
+use runner::{Status, shell_quote};
+
 use crate::arguments::View;
-use crate::error::CliError;
 
 const APP: &str = "odradek-visualizer";
 
@@ -15,7 +15,7 @@ const APP: &str = "odradek-visualizer";
 pub fn view(arguments: &View) -> Result<Status, CliError> {
     let executable = env::current_exe().map_err(|error| CliError::broken(format!("error: {error}")))?;
     let program = find(&executable).ok_or_else(|| {
-        let help = install_command(&executable, Path::new(crate::embedded::get().package_folder));
+        let help = install_command(&executable, Path::new(crate::input::embedded::get().package_folder));
         CliError::input(format!(
             "error: the desktop app is not installed: {APP} is not beside this program or on the PATH\nhelp: {help}"
         ))

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::file;
-use crate::directory::VERDICT;
-use crate::error::CliError;
-use crate::{embedded, encoding, source};
+use runner::directory::VERDICT;
+use runner::error::CliError;
+use runner::files::{encoding, input};
+
+use super::{embedded, source};
 
 /// The names of other tools' files, in lower case and without `.toml`.
 const TOOL_FILES: [&str; 12] = [
@@ -106,7 +107,7 @@ fn leads_above(link: &Path, root: &Path) -> bool {
 
 /// Whether a TOML file may be a scenario. In doubt it is one, so that loading it reports what is wrong.
 fn is_scenario(path: &Path) -> bool {
-    let text = file::peek(path, file::TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
+    let text = input::peek(path, input::TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
     let table = text.and_then(|text| text.parse::<toml::Table>().ok());
     if table.as_ref().is_some_and(|table| SCENARIO_KEYS.iter().any(|key| table.contains_key(*key))) {
         return true;
@@ -181,6 +182,6 @@ mod tests {
     fn a_folder_without_a_scenario_is_bad_input() {
         let folder = folder_with(&[("pyproject.toml", "[project]")]);
         let error = scenario_files(&["mail".into(), folder.path().to_owned()]).unwrap_err();
-        assert!(error.status() == crate::Status::BadInput && error.to_string().contains("no scenario found"));
+        assert!(error.status() == runner::Status::BadInput && error.to_string().contains("no scenario found"));
     }
 }

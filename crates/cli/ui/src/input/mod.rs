@@ -1,6 +1,10 @@
 //! Reads scenarios, plans and traces.
 
+pub mod containers;
+pub mod embedded;
 mod folders;
+pub mod originals;
+pub mod source;
 
 use std::path::{Path, PathBuf};
 
@@ -11,10 +15,11 @@ use trace::{Event, Header, TraceError, TraceReader};
 pub use folders::{is_folder, scenario_files, scenarios_below};
 
 use crate::arguments::{Changes, Release, Variants};
-use crate::directory::{self, TRACE};
-use crate::error::CliError;
-use crate::kafka::settings_file::SettingsFile;
-use crate::source::Source;
+use crate::deployment_files::kafka::SettingsFile;
+use crate::input::source::Source;
+use runner::directory;
+use runner::directory::TRACE;
+use runner::error::CliError;
 
 /// Loads a scenario with the command line's changes and, if one is named, a variant.
 pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
@@ -60,11 +65,11 @@ pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec
             .collect::<Result<_, _>>()?,
     };
     let mut all = match &changes.original {
-        Some(release) => crate::originals::fitting_variants(release, all)?,
+        Some(release) => crate::input::originals::fitting_variants(release, all)?,
         None => all,
     };
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(&all));
-    all.iter_mut().try_for_each(crate::containers::resolve_scenario)?;
+    all.iter_mut().try_for_each(crate::input::containers::resolve_scenario)?;
     Ok(all)
 }
 

@@ -1,13 +1,12 @@
 //! Writes results to standard output and to files.
 
-mod kind;
 mod screen;
 
 use std::io::{self, IsTerminal, StdoutLock, Write};
 
-pub use kind::Kind;
 pub use runner::files::output::{
-    OutputFile, append, check, create_new, folder_of, is_same_file, is_stream, refuse_input, remove, update, write,
+    Kind, OutputFile, append, check, create_new, folder_of, is_same_file, is_stream, refuse_input, remove, start_of,
+    text_of, write,
 };
 pub use screen::Screen;
 

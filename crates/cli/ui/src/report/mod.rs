@@ -4,18 +4,23 @@ pub mod application;
 pub mod chart;
 mod journey;
 pub mod lanes;
+pub mod story;
 pub mod timeline;
 
 use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
 use figures::outcome::Outcome;
 use maud::{Markup, PreEscaped, html};
+
+use crate::output;
 pub use runner::directory::HTML_PREFIX;
 use scenario::System;
 use sim::{RunRecord, Verdict};
 use state::Digest;
 
-use crate::programs::output::Printed;
-use crate::story::{self, Kind, Row};
+use crate::report::story::{Kind, Row};
+use runner::programs::output::Printed;
+
+pub const HTML: output::Kind = output::Kind("a report in HTML", |file| output::start_of(file).starts_with(HTML_PREFIX));
 
 /// The maximum number of violations listed.
 const MAX_VIOLATIONS: usize = 40;
@@ -70,7 +75,7 @@ pub struct Report<'a> {
 pub fn html(report: &Report<'_>) -> String {
     let record = report.record;
     let title = format!("{}, seed {}", record.scenario, record.seed);
-    let outcome = crate::result::outcome(record);
+    let outcome = crate::report::story::outcome(record);
     let (word, class) = match record.verdict {
         Verdict::Pass if outcome.has_trouble() => ("PASS", "warn"),
         Verdict::Pass => ("PASS", "pass"),
@@ -209,7 +214,7 @@ fn timeline_section(lanes: &lanes::Lanes, has_cluster: bool) -> Markup {
 
 /// The table of counts and the table of outages, with these headers.
 pub fn records(record: &RunRecord, count_headers: &[&str; 7], outage_headers: &[&str; 2]) -> Markup {
-    let (counts, blocked) = (&record.records, crate::table::longest_outages(record));
+    let (counts, blocked) = (&record.records, results::variants::longest_outages(record));
     html! {
         (numbers(count_headers, html! {
             tr {
@@ -292,7 +297,7 @@ mod tests {
 
     fn record() -> RunRecord {
         let error = runner::WorkerError::Runner("<script>alert(1)</script> & \"more\"".into());
-        let mut plan = crate::bench::score::tests::plan();
+        let mut plan = runner::examples::plan();
         plan.name = "<i>name</i>".into();
         let job =
             runner::Job { again: "odradek run 'a&b' --seed 3".into(), ..runner::Job::new(&plan, Default::default()) };
@@ -312,9 +317,9 @@ mod tests {
             output: &[Printed { at: 0, node: "a-0".into(), text: "<script>printed".into() }],
             lanes: None,
             connections: Default::default(),
-            cluster: &crate::kafka::report::KafkaReport,
+            cluster: &crate::brokers::kafka::report::KafkaReport,
             why: Some("<a href=x>why</a>".into()),
-            journeys: &[crate::journey::tests::journey("<script>in a journey")],
+            journeys: &[crate::screens::journey::tests::journey("<script>in a journey")],
             plan: "name = \"<em>\"",
             hides_passwords: false,
             build: "1 <2>",

@@ -2,11 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use runner::error::CliError;
+use runner::files::encoding;
+use runner::files::input::{TEXT_LIMIT, peek};
+use runner::programs;
+
 use super::{diff, flows};
-use crate::error::CliError;
-use crate::input::file::{TEXT_LIMIT, peek};
-use crate::output::{self, Kind};
-use crate::{encoding, programs};
+use crate::output;
+
+pub const SNAPSHOT: output::Kind = output::Kind("a snapshot", |file| read(file).is_some());
 
 /// The value of `source` in the header. A project may keep the snapshots of other tools in the same folder.
 const SOURCE: &str = "odradek test";
@@ -80,8 +84,8 @@ impl Comparison {
     }
 
     fn write(&self, path: &Path) -> Result<(), CliError> {
-        output::check(path, Kind::Snapshot)?;
-        output::write(path, Kind::Snapshot, &serialize(&self.current))
+        output::check(path, SNAPSHOT)?;
+        output::write(path, SNAPSHOT, &serialize(&self.current))
     }
 }
 
@@ -91,7 +95,7 @@ fn pending(snapshot: &Path) -> PathBuf {
 
 /// Removes the `.snap.new` of a snapshot, if this program wrote it.
 pub fn remove_pending(snapshot: &Path) -> Result<(), CliError> {
-    output::remove(&pending(snapshot), Kind::Snapshot)
+    output::remove(&pending(snapshot), SNAPSHOT)
 }
 
 #[cfg(test)]

@@ -10,12 +10,12 @@ pub mod text;
 use std::path::Path;
 
 use runner::Report;
+use runner::error::CliError;
 use scenario::{Plan, Scenario};
 use sim::Outcome;
 
 use self::file::Comparison;
 use self::project::{Subject, VerdictOnly};
-use crate::error::CliError;
 
 /// Whether the faults of this plan are all drawn from the seed. Such a run tells no story that its author chose, and
 /// any change of the scenario may draw another one, so it has no snapshot.

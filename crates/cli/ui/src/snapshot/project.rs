@@ -9,8 +9,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::error::CliError;
-use crate::programs::files::shorten;
+use runner::error::CliError;
+use runner::programs::files::shorten;
+
 use crate::{input, output};
 
 const SCENARIOS: &str = "scenarios";

@@ -11,7 +11,7 @@ use state::printable;
 use super::programs;
 
 /// The beginnings of the lines about oracles, from the last one of a digest backwards.
-const ORACLE_LINES: [&[&str]; 3] = [&[crate::originals::UNCHECKED], &["not applicable: "], &["proved   ", "vacuous  "]];
+const ORACLE_LINES: [&[&str]; 3] = [&[runner::warnings::UNCHECKED], &["not applicable: "], &["proved   ", "vacuous  "]];
 /// The ratio of the ends of a range of waits. A wait that doubles always shows, and jitter seldom does.
 const WAIT_FACTOR: u64 = 2;
 

@@ -12,7 +12,7 @@ use std::fmt;
 pub(crate) use self::declare::declare_allowances;
 pub use self::effects::Effect;
 use crate::diagnostic::nearest;
-use crate::{Plan, Problem, System};
+use crate::{Plan, Problem, Signature, System};
 
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
 /// violation's signature such as `lost-write/acked-one`.
@@ -45,7 +45,8 @@ pub struct AllowanceRule {
 impl AllowanceRule {
     /// The effects of this cause to which a signature belongs.
     pub fn effects_with(&self, signature: &str) -> impl Iterator<Item = Effect> {
-        let has_signature = move |effect: &Effect| effect.signatures().iter().any(|it| begins_with(signature, it));
+        let has_signature =
+            move |effect: &Effect| effect.signatures().iter().any(|it| Signature(signature).begins_with(it));
         self.effects.iter().copied().filter(has_signature)
     }
 
@@ -109,15 +110,10 @@ impl System {
     }
 }
 
-/// Whether `prefix` is the signature, or a beginning of it that ends at a `/`.
-fn begins_with(signature: &str, prefix: &str) -> bool {
-    signature.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-}
-
 /// Checks that an entry which begins with an oracle's name continues like one of its signatures.
 pub fn check_suffix(system: System, entry: &str) -> Result<(), Problem> {
     let signatures = system.signatures();
-    let is_known = |prefix: &str| signatures.iter().any(|signature| begins_with(signature, prefix));
+    let is_known = |prefix: &str| signatures.iter().any(|signature| Signature(signature).begins_with(prefix));
     let mut stems = entry.rmatch_indices('/').map(|(index, _)| (&entry[..index], &entry[index + 1..]));
     let Some((stem, rest)) = stems.find(|(stem, _)| is_known(stem)).filter(|_| !is_known(entry)) else { return Ok(()) };
     let endings = signatures.iter().filter_map(|it| it.strip_prefix(stem)?.strip_prefix('/'));
@@ -136,5 +132,5 @@ pub fn check_suffix(system: System, entry: &str) -> Result<(), Problem> {
 
 /// Whether an entry of `expect.allow` is the signature, or a prefix of it that ends at a `/`.
 pub fn covers_signature(entry: &str, signature: &str) -> bool {
-    signature.strip_prefix(entry).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    Signature(signature).begins_with(entry)
 }

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use harness::program::original::{CachedFolder, Launch};
+use program_harness::original::{CachedFolder, Launch};
 use scenario::Plan;
 
 use super::connectors;

@@ -11,7 +11,7 @@ pub mod status;
 mod store;
 mod support;
 
-use harness::warnings::Warning;
+use outcome::Warning;
 use scenario::{Condition, Plan, System};
 
 use crate::product::{Folders, Product};

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use harness::program::original::{Launch, Original, Probe};
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
+use program_harness::original::{Launch, Original, Probe};
 use scenario::{Plan, STORE_NODE, Scenario};
 use sorted::Map;
 use trace::{EventKind, Name, broker_id};

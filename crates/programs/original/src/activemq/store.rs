@@ -10,8 +10,8 @@ use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use activemq_store::{STORE_NODE, STORE_PORT, StoreClient, StoreConfig};
-use harness::program::original::{Probe, SharedFolder};
 use host::{Address, Host, LocalBoxFuture, Notify, Time, World};
+use program_harness::original::{Probe, SharedFolder};
 use sorted::Map;
 use trace::EventId;
 use tracer::{Clock, FileRequest, FileResponse, FileServer};

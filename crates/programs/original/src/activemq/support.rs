@@ -1,6 +1,6 @@
 //! Lists the parts of a plan that the original ActiveMQ follows only in part.
 
-use harness::warnings::Warning;
+use outcome::Warning;
 use scenario::{ClientKind, Plan};
 
 /// A warning for each service that stands for the Java client. Such a service speaks AMQP, and only the built-in broker

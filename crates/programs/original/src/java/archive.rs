@@ -7,10 +7,10 @@ use std::process::Command;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use harness::component::Observer;
-use harness::program::original::{CachedFolder, Launch, Original, Probe, folder_of};
-use harness::run_state::RunContext;
+use harness::context::Observer;
+use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
+use program_harness::original::{CachedFolder, Launch, Original, Probe, folder_of};
 use scenario::Plan;
 use sorted::Set;
 use trace::{EventId, Name};

@@ -4,8 +4,8 @@
 //! 1,500 requests cost as much CPU time as ten simulated seconds. So one voter starts as if it had been restarted just
 //! after its first timeout. No setting changes, and later elections are Kafka's own.
 
-use harness::program::original::folder_of;
-use harness::run_state::RunContext;
+use harness::context::RunContext;
+use program_harness::original::folder_of;
 use trace::Name;
 
 use super::properties::Role;

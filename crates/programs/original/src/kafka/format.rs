@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use harness::program::original::CachedFolder;
+use program_harness::original::CachedFolder;
 use scenario::Plan;
 
 use super::launch::{CLUSTER_ID, Runnable};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use harness::program::original::Launch;
+use program_harness::original::Launch;
 use scenario::Plan;
 
 use super::format::Formatted;

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use harness::component::Observer;
-use harness::program::original::{Launch, Original, Probe};
-use harness::run_state::RunContext;
+use harness::context::Observer;
+use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
 use oracle::ScannedReplica;
+use program_harness::original::{Launch, Original, Probe};
 use scenario::{Options, Plan, Scenario};
 use trace::{EventId, Name};
 

@@ -5,7 +5,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use harness::program::original::CachedFolder;
+use program_harness::original::CachedFolder;
 
 use super::release::RabbitMq;
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use harness::program::original::{CachedFolder, Launch};
+use program_harness::original::{CachedFolder, Launch};
 use scenario::Plan;
 use tracer::WORKING_DIRECTORY;
 

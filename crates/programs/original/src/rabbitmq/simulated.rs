@@ -5,9 +5,9 @@ use std::path::Path;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
 
-use harness::program::original::{Launch, Original, Probe};
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::{Host, LocalBoxFuture};
+use program_harness::original::{Launch, Original, Probe};
 use scenario::Plan;
 use sorted::Map;
 use trace::{Name, broker_id};

@@ -9,9 +9,9 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use harness::program::original::{CachedFolder, Launch, Original, Probe, folder_of};
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::{Host, LocalBoxFuture};
+use program_harness::original::{CachedFolder, Launch, Original, Probe, folder_of};
 use scenario::{Options, Plan, QueueType, Scenario};
 use sorted::Map;
 use trace::{Name, broker_name};

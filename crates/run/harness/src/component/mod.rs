@@ -1,34 +1,31 @@
-//! A run is a list of components: a cluster, its services, programs and stubs.
+//! A run is a list of components: a cluster, its services, and any others, such as programs and stubs.
 //!
 //! The phases call each [`Component`] in turn, and never ask which kind it is. A cluster also implements [`Cluster`], and
 //! a component that takes part in the judging has a [`Fold`].
 
 mod cluster;
-mod fold;
-mod listener;
-mod reporter;
+mod external;
+pub mod input;
+mod node_control;
 mod service;
-mod without_cluster;
 
 use std::rc::Rc;
 
 use host::BoxFuture;
+pub use judge::FaultPeriod;
 use oracle::{Context, FreshRead};
 use plan::Plan;
 use trace::EventId;
 
-pub use self::cluster::{Cluster, ExternalNodeFn, Wording};
-pub use self::fold::{Fold, FoldResults};
-pub use self::listener::{Listener, NewObserver, Observer};
-pub use self::reporter::Reporter;
-pub(crate) use self::service::start_service;
-pub use self::service::{ServiceIndex, built_in_services};
-use self::without_cluster::WithoutCluster;
+pub use self::cluster::Cluster;
+pub use self::external::{ExternalNodeFn, ExternalNodes};
+pub use self::node_control::NodeControl;
+use self::node_control::SimulatedNodes;
+pub use self::service::{ServiceIndex, built_in_services, start_service};
+use crate::conclude::{ComponentRecords, Subject, WithoutCluster};
+use crate::context::{Listener, RunContext};
 use crate::coverage::AbstractStates;
-use crate::judge::Judge;
-use crate::phases::RunData;
-use crate::run_state::RunContext;
-use crate::warnings::Warning;
+use crate::judge::{Fold, Judge};
 
 /// A part of a run with its nodes. One value serves one run, and no method is called for each event.
 ///
@@ -36,6 +33,11 @@ use crate::warnings::Warning;
 pub trait Component {
     /// The component as a cluster of brokers, if it is one.
     fn as_cluster(&self) -> Option<&dyn Cluster> {
+        None
+    }
+
+    /// The way in which faults reach the nodes, if the component has nodes whose processes or disks are not simulated.
+    fn as_node_control(&self) -> Option<&dyn NodeControl> {
         None
     }
 
@@ -71,6 +73,35 @@ pub trait Component {
         Box::pin(async {})
     }
 
+    /// Whether the component has the evidence of a recovery that it needs, so that the inputs may stop early.
+    fn has_recovered(&self, _plan: &Plan, _period: FaultPeriod) -> bool {
+        true
+    }
+
+    /// Whether the inputs should go on beyond their planned end, for that evidence.
+    fn needs_more_time(&self, _plan: &Plan, _period: FaultPeriod) -> bool {
+        false
+    }
+
+    /// Notes the evidence when the wait for it ends.
+    fn note_recovery(&self, _period: FaultPeriod) {}
+
+    /// Stops the inputs of nodes that do not read `RunState::stop_producing`.
+    fn stop_inputs(&self, _run: &RunContext) {}
+
+    /// Whether settle must not end early, because a request is open.
+    fn is_busy(&self) -> bool {
+        false
+    }
+
+    /// Ends the requests that are still open at the end of settle.
+    fn end_settle(&self, _run: &RunContext) {}
+
+    /// Stops the nodes that must not run during the final read.
+    fn stop<'a>(&'a self, _run: &'a RunContext, _judge: &'a Judge, _cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// Reads everything that is stored, as a new client would. Returns the reads of partitions; all others are events.
     fn final_read<'a>(
         &'a self,
@@ -81,10 +112,8 @@ pub trait Component {
         Box::pin(async { Vec::new() })
     }
 
-    /// The warnings that only this kind of component knows.
-    fn warnings(&self, _plan: &Plan, _run_data: &RunData) -> Vec<Warning> {
-        Vec::new()
-    }
+    /// Adds the facts that the conclusion needs, and that are no events.
+    fn record(&self, _run: &RunContext, _records: &mut ComponentRecords) {}
 }
 
 /// A component's turn to start during warm-up. Components with the same turn start in the order of the list.
@@ -130,9 +159,19 @@ impl Components {
         self.iter().find_map(Component::as_cluster)
     }
 
-    /// The source of the sentences and tables about the run as a whole.
-    pub fn reporter(&self) -> &dyn Reporter {
-        self.cluster().map_or(&WithoutCluster, |cluster| cluster)
+    /// The parts that the conclusion of a run needs.
+    pub fn subject(&self) -> Subject<'_> {
+        let cluster = self.cluster();
+        Subject { cluster: cluster.map(|it| it as _), reporter: cluster.map_or(&WithoutCluster, |it| it) }
+    }
+
+    /// The abstract states of the components that have any.
+    pub fn abstract_states(&self, context: &Context) -> Vec<Box<dyn AbstractStates>> {
+        self.iter().filter_map(|component| component.abstract_states(context)).collect()
+    }
+
+    pub(crate) fn node_control(&self) -> &dyn NodeControl {
+        self.iter().find_map(Component::as_node_control).unwrap_or(&SimulatedNodes)
     }
 
     /// The groups of nodes that form the cluster, in start order.

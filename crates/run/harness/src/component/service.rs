@@ -7,8 +7,8 @@ use plan::Plan;
 use trace::{EventId, Name};
 
 use super::{Component, StartOrder};
+use crate::context::RunContext;
 use crate::judge::Judge;
-use crate::run_state::RunContext;
 
 /// Identifies a service in its plan. Producers are ordered before consumers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -21,7 +21,7 @@ pub enum ServiceIndex {
 
 impl ServiceIndex {
     /// All producers and consumers of the plan, in order.
-    pub(crate) fn all(plan: &Plan) -> impl Iterator<Item = ServiceIndex> {
+    pub fn all(plan: &Plan) -> impl Iterator<Item = ServiceIndex> {
         let producers = (0..plan.producers.len()).map(ServiceIndex::Producer);
         producers.chain((0..plan.consumers.len()).map(ServiceIndex::Consumer))
     }
@@ -66,7 +66,7 @@ impl Component for BuiltInService {
 }
 
 /// Starts a service's nodes, except those that a fault adds later.
-pub(crate) fn start_service(RunContext { world, plan, .. }: &RunContext, service: &str, cause: EventId) {
+pub fn start_service(RunContext { world, plan, .. }: &RunContext, service: &str, cause: EventId) {
     for node in plan.first_nodes(service) {
         world.start(&node, cause);
     }

@@ -8,7 +8,6 @@ mod nodes;
 mod reached;
 mod step;
 
-use oracle::Context;
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 use trace::{Event, EventKind, Phase};
@@ -18,7 +17,6 @@ pub use self::nodes::{Members, Process, Processes};
 use self::reached::hash_text;
 pub use self::reached::{Reached, Subject, bucket, hash};
 use self::step::Step;
-use crate::component::Components;
 
 /// The abstract states and transitions of one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -57,14 +55,14 @@ pub struct Collector {
 }
 
 impl Collector {
-    /// Creates a collector for a run with the topics and nodes of `context`.
-    pub fn new(components: &Components, context: &Context) -> Collector {
+    /// Creates a collector for a run whose components have these states.
+    pub fn new(components: Vec<Box<dyn AbstractStates>>) -> Collector {
         Collector {
             reached: Reached::default(),
             last_steps: Map::new(),
             processes: Processes::default(),
             faults: ActiveFaults::default(),
-            components: components.iter().filter_map(|component| component.abstract_states(context)).collect(),
+            components,
             has_ended: false,
         }
     }

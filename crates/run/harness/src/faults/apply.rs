@@ -6,9 +6,8 @@ use host::sim::{ClockSetting, DiskFault, HoldRule};
 use plan::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
-use super::{ActiveFault, Effect, HealAction, Injector, latency};
-use crate::program::{disk, original};
-use crate::run_state::AdminTask;
+use super::{ActiveFault, Effect, HealAction, Injector};
+use crate::context::{AdminTask, latency};
 
 impl Injector {
     pub(super) fn apply(&self, fault_index: usize, fault: &Fault, begun: EventId, first: &[Name], second: &[Name]) {
@@ -21,7 +20,7 @@ impl Injector {
             | FaultKind::ReplaceDisk { .. }
             | FaultKind::NewAddress { .. }
             | FaultKind::Pause { .. } => {
-                original::upgrade(&self.0.run, fault, first);
+                self.nodes().upgrade(&self.0.run, fault, first);
                 self.stop(&fault.kind, begun, first)
             }
             FaultKind::Partition { direction, .. }
@@ -130,13 +129,13 @@ impl Injector {
                         plan::Keep::None => host::sim::Keep::None,
                         plan::Keep::All => host::sim::Keep::All,
                     };
-                    disk::lose_power(&self.0.run, *node, begun, keep);
+                    self.nodes().lose_power(&self.0.run, *node, begun, keep);
                 }
                 FaultKind::ReplaceDisk { .. } => {
                     world.power_loss(*node, begun, host::sim::Keep::None);
-                    disk::replace(&self.0.run, *node, begun);
+                    self.nodes().replace_disk(&self.0.run, *node, begun);
                 }
-                FaultKind::Shutdown { .. } if self.0.run.request_shutdown(*node, begun) => {}
+                FaultKind::Shutdown { .. } if self.request_shutdown(*node, begun) => {}
                 FaultKind::NewAddress { .. } => {
                     *self.0.run.state.address_changes.borrow_mut().entry(*node).or_default() += 1;
                     world.kill(*node, begun);
@@ -161,7 +160,7 @@ impl Injector {
     pub(super) fn apply_to_links(&self, kind: &FaultKind, begun: EventId, links: Vec<(Name, Name)>) -> HealAction {
         let world = &self.0.run.world;
         match kind {
-            FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, super::latency(latency)),
+            FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, crate::context::latency(latency)),
             FaultKind::LossyLink { loss, .. } => world.lossy(begun, &links, loss.0),
             _ => world.cut(begun, &links),
         }
@@ -183,7 +182,7 @@ impl Injector {
                 }
                 _ => unreachable!("{} is not a disk fault", kind.name()),
             };
-            disk::add_fault(&self.0.run, begun, *node, disk_fault);
+            self.nodes().add_disk_fault(&self.0.run, begun, *node, disk_fault);
         }
         HealAction::Disks(nodes.to_vec())
     }
@@ -192,7 +191,7 @@ impl Injector {
     fn apply_to_log_dirs(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> HealAction {
         for prefix in self.cluster().log_dir_prefixes(&self.0.run.plan, log_dir) {
             for node in nodes {
-                disk::add_fault(&self.0.run, begun, *node, DiskFault::Error { prefix: prefix.clone() });
+                self.nodes().add_disk_fault(&self.0.run, begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }
         }
         HealAction::Directories(nodes.to_vec())

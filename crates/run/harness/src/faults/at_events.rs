@@ -9,7 +9,7 @@ use plan::{Condition, Duration};
 use trace::{EventId, Name};
 
 use super::Injector;
-use crate::triggers::Firing;
+use crate::judge::triggers::Firing;
 
 impl Injector {
     pub(super) fn arm_at_event(&self, fault_index: usize, condition: &Condition, after: Duration) {
@@ -34,14 +34,14 @@ impl Injector {
     }
 
     fn is_waiting(&self) -> bool {
-        self.0.judge.triggers().has_actions() || self.0.run.state.programs.steps.triggers.is_waiting()
+        self.0.judge.triggers().has_actions() || self.0.run.state.steps.triggers.is_waiting()
     }
 
     /// Injects the faults that a task has made due. Returns whether others still wait.
     fn after_task(&self) -> bool {
         self.0.judge.catch_up();
         self.0.judge.triggers().run_due_actions();
-        while let Some(reached) = self.0.run.state.programs.steps.triggers.pop_reached() {
+        while let Some(reached) = self.0.run.state.steps.triggers.pop_reached() {
             let (fault_index, firing) =
                 (reached.fault_index, Firing { cause: reached.event, emitter: Some(reached.node) });
             let plan = &self.0.run.plan;

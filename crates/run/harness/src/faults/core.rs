@@ -21,9 +21,9 @@ impl Injector {
     /// Heals every fault in the live core and starts the core's nodes.
     pub fn settle(&self) {
         self.0.judge.triggers().disarm_actions();
-        self.0.run.state.programs.steps.triggers.disarm();
+        self.0.run.state.steps.triggers.disarm();
         let plan = &self.0.run.plan;
-        let groups = self.0.run.components.node_groups(plan).into_iter();
+        let groups = self.0.components.node_groups(plan).into_iter();
         let nodes: Vec<String> = groups.flat_map(|group| plan.group(group).unwrap_or_default()).collect();
         let is_excluded = |node: &&String| matches!(&plan.core, Core::Nodes(core) if !core.contains(node));
         let healed = HealedNodes { excluded: nodes.iter().filter(is_excluded).map(|node| Name::new(node)).collect() };

@@ -17,10 +17,10 @@ impl Injector {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
         let plan = &self.0.run.plan;
-        let is_service = |node: &String| plan.service(crate::service_rows::service_of(Name::new(node))).is_some();
+        let is_service = |node: &String| plan.service(crate::topology::service_of(Name::new(node))).is_some();
         let limits_clients = matches!(fault.kind, FaultKind::KillClient { .. }) || targets.iter().any(is_service);
         let others = limits_clients.then_some("clients").into_iter().chain([Server::GROUP]);
-        for group in self.0.run.components.node_groups(plan).into_iter().rev().chain(others) {
+        for group in self.0.components.node_groups(plan).into_iter().rev().chain(others) {
             let members = self.0.run.plan.group(group).unwrap_or_default();
             let affected: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
             if affected.is_empty() {

@@ -27,7 +27,7 @@ impl Injector {
                 FaultKind::AddMember { .. } => {
                     world.start(*node, begun);
                 }
-                _ if self.0.run.request_shutdown(*node, begun) => {}
+                _ if self.request_shutdown(*node, begun) => {}
                 // The node has not registered for shutdown requests yet.
                 _ => {
                     world.kill(*node, begun);

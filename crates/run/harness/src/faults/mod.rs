@@ -6,7 +6,6 @@ mod core;
 mod limit;
 mod members;
 mod precedence;
-mod requests;
 mod rolling;
 mod steps;
 mod target;
@@ -20,16 +19,11 @@ use sorted::{Map, Set};
 use state::Roles;
 use trace::{EventId, EventKind, Name};
 
-pub use self::requests::RequestFaults;
-use crate::component::Cluster;
+use crate::component::{Cluster, Components, NodeControl};
+use crate::conclude::Effect;
+use crate::context::request_faults::RequestFault;
+use crate::context::{AdminTask, RunContext};
 use crate::judge::Judge;
-use crate::program::disk;
-use crate::run_state::{AdminTask, RunContext};
-
-/// Converts a scenario's latency to the host's type.
-pub fn latency(latency: &plan::Latency) -> host::sim::Latency {
-    host::sim::Latency { p50_ns: latency.p50.nanos(), p99_ns: latency.p99.nanos() }
-}
 
 /// The action that heals an active fault.
 #[derive(Clone)]
@@ -58,7 +52,7 @@ enum HealAction {
     /// Restore the links that a flap or a swizzle has currently cut.
     Steps(Rc<steps::Cuts>),
     /// Stop refusing or repeating requests.
-    Requests(Rc<requests::RequestFault>),
+    Requests(Rc<RequestFault>),
     /// Nothing: the program's process ends the stall of its connection.
     Stall,
 }
@@ -68,23 +62,13 @@ struct ActiveFault {
     heal_action: HealAction,
 }
 
-/// The result of a fault.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect {
-    /// The fault's time or condition was never reached.
-    NeverFired,
-    /// The fault fired and hit nothing, for the given reason.
-    Nothing(String),
-    /// The fault hit something.
-    Hit,
-}
-
 /// The fault injector of one run. Clones share it.
 #[derive(Clone)]
 pub struct Injector(Rc<Inner>);
 
 struct Inner {
     run: RunContext,
+    components: Components,
     judge: Judge,
     active: RefCell<Map<usize, ActiveFault>>,
     effects: RefCell<Vec<Effect>>,
@@ -102,11 +86,12 @@ struct Inner {
 
 impl Injector {
     /// Creates the injector. No fault fires before [`Injector::start`].
-    pub fn new(run: &RunContext, judge: Judge) -> Injector {
+    pub fn new(run: &RunContext, components: Components, judge: Judge) -> Injector {
         let effects = RefCell::new(vec![Effect::NeverFired; run.plan.faults.len()]);
         let (active, permanent, emitters, peers, step, stopped, chaos_began_ns) = Default::default();
         Injector(Rc::new(Inner {
             run: run.clone(),
+            components,
             judge,
             active,
             effects,
@@ -121,7 +106,16 @@ impl Injector {
 
     /// The cluster, for a fault that acts on one.
     fn cluster(&self) -> &dyn Cluster {
-        self.0.run.components.cluster().expect("only a scenario with a cluster can have this fault")
+        self.0.components.cluster().expect("only a scenario with a cluster can have this fault")
+    }
+
+    fn nodes(&self) -> &dyn NodeControl {
+        self.0.components.node_control()
+    }
+
+    /// Sends SIGTERM to a node's process. Returns false if the process does not handle it, and must be killed instead.
+    fn request_shutdown(&self, node: Name, cause: EventId) -> bool {
+        self.nodes().request_shutdown(&self.0.run, node, cause)
     }
 
     /// Prevents new faults. Active faults still heal on schedule.
@@ -137,7 +131,7 @@ impl Injector {
         for (fault_index, fault) in self.0.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
                 Trigger::At(after) if let Some(step) = self.0.run.plan.fault_steps.get(&fault.id) => {
-                    self.0.run.state.programs.steps.triggers.arm(fault_index, step, began + after.nanos());
+                    self.0.run.state.steps.triggers.arm(fault_index, step, began + after.nanos());
                 }
                 Trigger::At(after) => timed.push((began + after.nanos(), fault_index)),
                 Trigger::When { condition, after } if condition.counts_events() => {
@@ -267,9 +261,9 @@ impl Injector {
             target: target::event_target(&fault.kind, &first, &second).to_name(),
         };
         let begun = self.0.run.world.emit(cause, kind);
-        self.0.run.state.programs.has_had_faults.set(true);
+        self.0.run.state.has_had_faults.set(true);
         self.apply(fault_index, fault, begun, &first, &second);
-        self.0.run.state.programs.has_active_fault.set(!self.0.active.borrow().is_empty());
+        self.0.run.state.has_active_fault.set(!self.0.active.borrow().is_empty());
     }
 
     /// Heals a fault if it is still active.
@@ -277,7 +271,7 @@ impl Injector {
         let Some(active) = self.0.active.borrow_mut().remove(&fault_index) else { return };
         let fault = &self.0.run.plan.faults[fault_index];
         let world = &self.0.run.world;
-        self.0.run.state.programs.has_active_fault.set(!self.0.active.borrow().is_empty());
+        self.0.run.state.has_active_fault.set(!self.0.active.borrow().is_empty());
         let effect = self.effect(&fault.kind, &active);
         let ended = self.record_end(fault_index, fault, active.begun, effect);
         match active.heal_action {
@@ -296,11 +290,11 @@ impl Injector {
             }
             HealAction::Links(_) => world.heal(active.begun),
             HealAction::Disks(nodes) => {
-                disk::heal(&self.0.run, active.begun);
+                self.nodes().heal_disks(&self.0.run, active.begun);
                 nodes.into_iter().for_each(|node| self.resume_after_disk_fault(&fault.kind, node, ended));
             }
             HealAction::Directories(nodes) => {
-                disk::heal(&self.0.run, active.begun);
+                self.nodes().heal_disks(&self.0.run, active.begun);
                 for node in nodes {
                     let injector = self.clone();
                     world.spawn(async move { injector.restart(node, ended).await });
@@ -339,13 +333,8 @@ impl Injector {
             }
             HealAction::Links(_) => links(hit(&[active.begun])),
             HealAction::Steps(cuts) => links(hit(&cuts.all())),
-            HealAction::Disks(_) | HealAction::Directories(_)
-                if self.0.run.state.programs.disks.was_hit_by(active.begun) =>
-            {
-                Effect::Hit
-            }
             HealAction::Disks(nodes) | HealAction::Directories(nodes)
-                if nodes.iter().all(|node| world.disk_hit(active.begun, *node) == 0) =>
+                if !self.nodes().was_disk_hit(&self.0.run, active.begun, nodes) =>
             {
                 Effect::Nothing("nothing used the disk while it lasted".into())
             }
@@ -376,8 +365,8 @@ impl Injector {
     fn resume_after_disk_fault(&self, kind: &FaultKind, node: Name, cause: EventId) {
         let run = &self.0.run;
         let may_lack_directory = matches!(kind, FaultKind::DiskError { .. } | FaultKind::FullDisk { .. })
-            && !run.state.programs.has_node(node)
-            && run.components.cluster().is_some_and(|cluster| cluster.survives_disk_failure(&run.plan, node))
+            && !self.nodes().is_application(run, node)
+            && self.0.components.cluster().is_some_and(|cluster| cluster.survives_disk_failure(&run.plan, node))
             && run.world.is_up(node)
             && self.0.judge.view(|view| self.cluster().is_recovering(view.state, node));
         if !may_lack_directory {
@@ -392,7 +381,7 @@ impl Injector {
         const SHUTDOWN_TIMEOUT_MS: u64 = 10_000;
         const POLL_INTERVAL_MS: u64 = 100;
         let world = &self.0.run.world;
-        if world.is_up(node) && self.0.run.request_shutdown(node, cause) {
+        if world.is_up(node) && self.request_shutdown(node, cause) {
             for _ in 0..SHUTDOWN_TIMEOUT_MS / POLL_INTERVAL_MS {
                 if !world.is_up(node) {
                     break;
@@ -419,7 +408,7 @@ impl Injector {
 
     /// Whether the node's program still runs after SIGTERM.
     fn is_in_grace(&self, node: Name) -> bool {
-        self.0.run.state.programs.is_stopping(node) && self.0.run.world.is_up(node)
+        self.nodes().is_stopping(&self.0.run, node) && self.0.run.world.is_up(node)
     }
 
     /// Waits until a program that was sent SIGTERM has exited or been killed.
@@ -432,8 +421,8 @@ impl Injector {
 
     /// Starts a node that is down, unless an active fault keeps it down or its program has done its work.
     fn start_node(&self, node: Name, cause: EventId) {
-        let RunContext { world, state, .. } = &self.0.run;
-        if !self.is_held_down(node) && !world.is_up(node) && !state.programs.is_done(node, state) {
+        let world = &self.0.run.world;
+        if !self.is_held_down(node) && !world.is_up(node) && !self.nodes().is_done(&self.0.run, node) {
             world.start(node, cause);
         }
     }

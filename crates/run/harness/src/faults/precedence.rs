@@ -4,7 +4,7 @@ use plan::{Fault, FaultType, Trigger};
 use trace::{EventId, Name};
 
 use super::Injector;
-use crate::warnings::is_drawn;
+use crate::conclude::is_drawn;
 
 /// The time before and after the start of a written fault in which no drawn fault may preempt it.
 const MARGIN_NS: u64 = 1_000_000_000;
@@ -31,7 +31,7 @@ impl Injector {
         let (first, second) = self.targets(fault);
         let second = second.filter(|_| fault.kind.fault_type() != FaultType::Isolate);
         let nodes = first.into_iter().chain(second.into_iter().flatten());
-        nodes.filter(|node| self.0.run.state.programs.has_node(Name::new(node))).collect()
+        nodes.filter(|node| self.nodes().is_application(&self.0.run, Name::new(node))).collect()
     }
 
     /// Whether `drawn` can leave nothing for `written` to hit. A fault that ends a process needs only that process. Any

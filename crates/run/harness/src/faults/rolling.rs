@@ -49,11 +49,11 @@ impl Injector {
                 return;
             }
             // A node that is down gets the new release at its next start.
-            crate::program::original::upgrade(&self.0.run, &self.0.run.plan.faults[fault_index], &[node]);
+            self.nodes().upgrade(&self.0.run, &self.0.run.plan.faults[fault_index], &[node]);
             if !world.is_up(node) {
                 continue;
             }
-            if !self.0.run.request_shutdown(node, begun) {
+            if !self.request_shutdown(node, begun) {
                 world.kill(node, begun);
             }
             restart.down.borrow_mut().push(node);

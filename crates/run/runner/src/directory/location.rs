@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use outcome::Warning;
 use scenario::Continuation;
-use sim::{Measures, RunRecord, RunWarning};
+use sim::{Measures, RunRecord};
 use strings::fnv;
 
 use super::draft::{holds_plan, is_replaceable};
@@ -119,7 +120,7 @@ impl Location {
         &self,
         record: &RunRecord,
         measures: Option<Measures>,
-        warnings: &[RunWarning],
+        warnings: &[Warning],
     ) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
         json_line(&VerdictFile {

@@ -5,8 +5,9 @@ mod location;
 
 use std::path::{Path, PathBuf};
 
+use outcome::Warning;
 use serde::{Deserialize, Serialize};
-use sim::{Measures, RunRecord, RunWarning};
+use sim::{Measures, RunRecord};
 
 pub use draft::Draft;
 pub use location::{Location, continue_option, source_of};
@@ -51,7 +52,7 @@ pub struct VerdictFile<Record = RunRecord> {
     pub record: Record,
     /// The facts that limit the meaning of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<RunWarning>,
+    pub warnings: Vec<Warning>,
     /// The figures for a comparison with other systems, if the scenario makes one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<Measures>,
@@ -66,11 +67,7 @@ pub struct VerdictFile<Record = RunRecord> {
 }
 
 /// Serializes a record with this build's commit, for `verdict.json` and `--json`.
-pub fn record_line(
-    record: &RunRecord,
-    measures: Option<Measures>,
-    warnings: &[RunWarning],
-) -> Result<String, CliError> {
+pub fn record_line(record: &RunRecord, measures: Option<Measures>, warnings: &[Warning]) -> Result<String, CliError> {
     let warnings = warnings.to_vec();
     json_line(&VerdictFile {
         record,

@@ -35,6 +35,35 @@ pub trait FileKind {
     }
 }
 
+/// A kind of file that is recognised by its content. The module that writes it defines it.
+#[derive(Clone, Copy)]
+pub struct Kind(pub &'static str, pub fn(&Path) -> bool);
+
+impl FileKind for Kind {
+    fn description(&self) -> &'static str {
+        self.0
+    }
+
+    fn matches(&self, file: &Path) -> bool {
+        self.1(file)
+    }
+}
+
+/// The beginning of a file, for [`Kind`] to look for its marks.
+pub fn start_of(file: &Path) -> String {
+    read_up_to(file, 4096)
+}
+
+/// The text of a file, for [`Kind`] to parse.
+pub fn text_of(file: &Path) -> String {
+    read_up_to(file, input::TEXT_LIMIT)
+}
+
+/// Git may have changed the line endings of a file that was committed.
+fn read_up_to(file: &Path, limit: u64) -> String {
+    String::from_utf8_lossy(&input::peek(file, limit).unwrap_or_default()).replace("\r\n", "\n")
+}
+
 /// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
 /// read.
 pub fn check(path: &Path, kind: impl FileKind) -> Result<(), CliError> {

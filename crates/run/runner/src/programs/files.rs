@@ -7,15 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::SystemTime;
 
+pub use results::programs::{Hashes, is_listing};
 use scenario::Plan;
 use sim::ProgramLog;
 use siphasher::sip::SipHasher13;
 
 use crate::files::input;
-
-/// The hash of each file, by its path: relative to the current folder if it is below it, and otherwise absolute.
-/// A path that was only listed or looked up has its name and its state as in [`ProgramLog::paths`].
-pub type Hashes = BTreeMap<String, String>;
 
 /// Stands for the hash of a file that changed during its run, so that it equals no later hash.
 const UNKNOWN: &str = "0000000000000000";
@@ -62,12 +59,6 @@ pub(crate) fn stamp(path: &Path, since: SystemTime) -> Option<String> {
     // Package managers set the time of modification, but cannot set that of the last change.
     let stamp = format!("{} {}.{}", metadata.len(), metadata.ctime(), metadata.ctime_nsec());
     Some(if (since..=SystemTime::now()).contains(&metadata.modified().ok()?) { UNKNOWN.into() } else { stamp })
-}
-
-/// Whether an entry of [`Hashes`] is the listing of a folder. Shards of one version can differ in those, since each
-/// machine may have its own logs there.
-pub fn is_listing(path: &str) -> bool {
-    path.ends_with('/')
 }
 
 /// Returns the hashes that a plan has recorded.

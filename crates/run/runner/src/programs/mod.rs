@@ -2,16 +2,16 @@
 
 pub mod files;
 pub mod output;
-pub mod warnings;
 
 use std::time::SystemTime;
 
+use results::programs::{ProgramSummary, Warnings};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use sim::{ProgramLog, RunRecord, Verdict};
+use trace::NodeName;
 
 use self::files::Hashes;
-use self::warnings::Warnings;
 use crate::error::CliError;
 
 /// The explanation for two runs of one plan with programs that differ.
@@ -52,28 +52,19 @@ pub struct ProgramReport {
     pub steps: Vec<sim::StepKind>,
 }
 
-/// The part of a [`ProgramReport`] that a sweep stores for each run.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ProgramSummary {
-    /// The hashes of the programs' files. A sweep repeats a run that has none.
-    pub files: Hashes,
-    /// The lines of output that come with a failure.
-    pub last_lines: Vec<String>,
-    /// The warnings of the programs.
-    pub warnings: Warnings,
-}
-
 impl ProgramReport {
     /// Builds the report for a plan that has its hashes. `None` for a run without programs.
     pub fn of(plan: &Plan, record: &RunRecord, log: &ProgramLog, started: SystemTime) -> Option<ProgramReport> {
         if !plan.has_processes() {
             return None;
         }
+        let mut warnings = Warnings::default();
+        log.warnings.iter().for_each(|it| warnings.add(&it.problem, NodeName::of(&it.node).group(), &it.subject));
         let summary = ProgramSummary {
             // Such a failure is often cured elsewhere, for example by installing a library.
             files: if fails_at_start(record) { Hashes::new() } else { files::with_original(plan) },
             last_lines: output::last_lines(plan, record, log),
-            warnings: Warnings::of(log),
+            warnings,
         };
         Some(ProgramReport {
             plan: plan.to_toml(),
@@ -87,10 +78,11 @@ impl ProgramReport {
 
 /// Whether the programs of this run never began to work, for a reason that no fault explains.
 pub fn fails_at_start(record: &RunRecord) -> bool {
-    let has = |prefix: &str| record.violations.iter().any(|it| !it.expected && it.signature.starts_with(prefix));
+    let signatures = record.violations.iter().filter(|it| !it.expected).map(|it| plan::Signature(&it.signature));
+    let mut of_programs = signatures.filter(|it| it.oracle() == plan::Program::SLUG);
     // A run that hung or aborted has no events, and its faults are unknown.
     let is_early = record.faults == 0 && record.events > 0;
-    has("program/never-") || (is_early && (has("program/") || record.verdict == Verdict::Error))
+    of_programs.any(|it| is_early || it.kind().starts_with("never-")) || (is_early && record.verdict == Verdict::Error)
 }
 
 /// Refuses a plan without a cluster, or with programs or stubs, for a command that runs in real time.

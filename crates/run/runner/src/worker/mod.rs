@@ -1,10 +1,11 @@
 //! Runs plans in worker processes, so that a hung run can be killed, an abort becomes a verdict, and leaked memory is
 //! freed.
 //!
-//! The protocol is JSON Lines. A worker reads a `Request`, writes `Reply::Reached` periodically, then
-//! `Reply::Used` if it had a cache, and then one final `Reply`.
+//! The protocol is JSON Lines. A worker reads a `Request` for one attempt, and writes `Reply::Reached` periodically. It ends
+//! with `Reply::Again`, or else with `Reply::Used` if it had a cache, and then the result.
 
 mod error;
+mod pass;
 mod process;
 
 use std::io::{BufRead, BufReader, Write};
@@ -16,16 +17,19 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
+use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use sim::cache::CacheUsage;
+use sim::retries::{Attempt, Retry, repeat};
 use trace::Mode;
 
 pub use self::error::WorkerError;
+use self::pass::Pass;
 pub use self::process::serve;
-use crate::checkpoints::{CacheFolder, Decision};
+use crate::checkpoints::CacheFolder;
 use crate::error::CliError;
 use crate::report::error_record;
-use crate::{Checkpoints, Job, Report, interrupt};
+use crate::{Job, Report, interrupt};
 
 /// A worker is replaced after this many runs, which frees interned names and the memory that its allocator keeps.
 const MAX_RUNS_PER_PROCESS: u32 = 200;
@@ -49,6 +53,9 @@ struct Request {
     again: String,
     #[serde(default)]
     cache: Option<CacheFolder>,
+    /// The reasons that the worker has given for the same plan just before.
+    #[serde(default)]
+    retries: Vec<Retry>,
 }
 
 /// The progress of a run.
@@ -71,6 +78,7 @@ impl Reached {
 enum Reply {
     Reached(Reached),
     Used(CacheUsage),
+    Again(Retry),
     Done(Box<Report>),
     Broke(WorkerError),
 }
@@ -94,56 +102,44 @@ impl Worker {
         job: &Job<'_>,
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Report, CliError> {
-        let Some((checkpoints, folder)) = job.checkpoints.and_then(|it| Some((it, it.folder_for(job.plan)?))) else {
-            // The scope of the cache repeats all work, so the rest of this attempt is not needed.
-            return match job.checkpoints.is_some_and(Checkpoints::must_repeat) {
-                true => Err(CliError::broken("error: the checkpoints were rejected")),
-                false => self.run_once(job, None, &mut None, on_progress),
-            };
-        };
-        let mut usage = None;
-        let result = self.run_once(job, Some(folder), &mut usage, on_progress);
-        let finished = result.as_ref().ok().filter(|report| report.error.is_none());
-        match checkpoints.decide(finished, usage, job.repeats_failure) {
-            _ if interrupt::is_requested() => Err(CliError::broken("error: interrupted")),
-            Decision::Confirmed => result,
-            Decision::Unconfirmed => result.map(|report| Report { rests_on_cache: true, ..report }),
-            Decision::Repeat => self.confirm(job, finished.map(|it| &*it.record.fingerprint), on_progress),
-        }
+        let mut pass = Pass::first(job)?;
+        let (report, retries) = repeat(|retries| {
+            if let Some(retry) = retries.last().filter(|retry| !retry.is_of_simulation()) {
+                pass.follow(retry)?;
+            }
+            let of_simulation = retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
+            match self.attempt(&mut pass, of_simulation, on_progress) {
+                Ok(Attempt::Continue(retry)) => Ok(Attempt::Continue(retry)),
+                result => pass.decide(result.map(|attempt| attempt.break_value().expect("the attempt has a report"))),
+            }
+        })?;
+        Ok(Report { retries, ..report })
     }
 
-    /// Runs a job from the start, and rejects its cache unless that has given the same result. `cached` is `None` for a run without one.
-    pub(crate) fn confirm(
+    /// Has the process simulate the plan once.
+    fn attempt(
         &mut self,
-        job: &Job<'_>,
-        cached: Option<&str>,
+        pass: &mut Pass<'_>,
+        retries: &[Retry],
         on_progress: &mut dyn FnMut(Reached),
-    ) -> Result<Report, CliError> {
-        let report = self.run_once(job, None, &mut None, on_progress)?;
-        if cached != report.error.is_none().then_some(&report.record.fingerprint) {
-            job.checkpoints.inspect(|it| it.reject("a run with them differs from the same run from the start"));
-        }
-        Ok(report)
-    }
-
-    fn run_once(
-        &mut self,
-        job: &Job<'_>,
-        cache: Option<CacheFolder>,
-        usage: &mut Option<CacheUsage>,
-        on_progress: &mut dyn FnMut(Reached),
-    ) -> Result<Report, CliError> {
+    ) -> Result<Attempt<Report>, CliError> {
         let mut process = self.0.take().map_or_else(Process::start, Ok)?;
-        let mut report = match process.run(job, cache, usage, on_progress) {
+        let mut report = match process.run(pass, retries, on_progress) {
             // The signal may have reached the run's programs, so its result does not count.
             _ if interrupt::is_requested() => return Err(CliError::broken("error: interrupted")),
-            Ok(report) => *report,
+            Ok(Attempt::Continue(retry)) => {
+                self.0 = Some(process);
+                return Ok(Attempt::Continue(retry));
+            }
+            Ok(Attempt::Break(report)) => *report,
             Err(WorkerError::Program(message)) => return Err(CliError::input(format!("error: {message}"))),
-            Err(error) => Report { error: Some(error.clone()), ..Report::new(job.plan, error_record(job, &error)) },
+            Err(error) => {
+                Report { error: Some(error.clone()), ..Report::new(pass.job.plan, error_record(&pass.job, &error)) }
+            }
         };
         self.0 = Some(process).filter(|process| report.error.is_none() && process.runs < MAX_RUNS_PER_PROCESS);
-        report.warnings.extend(job.warning.clone());
-        Ok(report)
+        report.warnings.extend(pass.job.warning.clone());
+        Ok(Attempt::Break(report))
     }
 }
 
@@ -180,22 +176,31 @@ impl Process {
         Ok(Process { child, input, replies, runs: 0 })
     }
 
-    fn run(
-        &mut self,
-        job: &Job<'_>,
-        cache: Option<CacheFolder>,
-        usage: &mut Option<CacheUsage>,
-        on_progress: &mut dyn FnMut(Reached),
-    ) -> JobResult {
+    fn run(&mut self, pass: &mut Pass<'_>, retries: &[Retry], on_progress: &mut dyn FnMut(Reached)) -> JobResult {
         self.runs += 1;
-        let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, .. } = job.clone();
-        let (plan, learning, variant) = (plan.to_toml(), plan.learning, variant.map(str::to_owned));
-        let request = Request { plan, learning, trace, trace_file, variant, is_measured, has_coverage, again, cache };
+        let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, timeout, .. } = pass.job.clone();
+        let (learning, variant, cache) = (plan.learning, variant.map(str::to_owned), pass.cache.clone());
+        let plan =
+            if pass.has_full_settle { Plan { ends_early: false, ..plan.clone() }.to_toml() } else { plan.to_toml() };
+        let request = Request {
+            plan,
+            learning,
+            trace,
+            trace_file,
+            variant,
+            is_measured,
+            has_coverage,
+            again,
+            cache,
+            retries: retries.to_vec(),
+        };
         let line = serde_json::to_string(&request).map_err(|error| WorkerError::Runner(error.to_string()))? + "\n";
         let sent = self.input.write_all(line.as_bytes()).map_err(|_| RecvTimeoutError::Disconnected);
-        match sent.and_then(|()| wait_for_result(&self.replies, job.timeout, usage, on_progress)) {
+        match sent.and_then(|()| {
+            wait_for_result(&self.replies, timeout.saturating_sub(pass.began.elapsed()), &mut pass.usage, on_progress)
+        }) {
             Ok(result) => result,
-            Err(RecvTimeoutError::Timeout) => Err(WorkerError::Hung(job.timeout)),
+            Err(RecvTimeoutError::Timeout) => Err(WorkerError::Hung(timeout)),
             Err(RecvTimeoutError::Disconnected) => {
                 let status = self.child.wait().map_err(|error| WorkerError::Died(error.to_string(), None))?;
                 // Ctrl-C reaches the whole process group, and may reach this process last.
@@ -208,7 +213,7 @@ impl Process {
     }
 }
 
-type JobResult = Result<Box<Report>, WorkerError>;
+type JobResult = Result<Attempt<Box<Report>>, WorkerError>;
 
 /// Waits for a job's final reply, and passes progress replies to `on_progress`.
 fn wait_for_result(
@@ -224,7 +229,8 @@ fn wait_for_result(
             Ok(Reply::Reached(_)) if interrupt::is_requested() => return Err(RecvTimeoutError::Timeout),
             Ok(Reply::Reached(reached)) => on_progress(reached),
             Ok(Reply::Used(used)) => *usage = Some(used),
-            Ok(Reply::Done(report)) => return Ok(Ok(report)),
+            Ok(Reply::Done(report)) => return Ok(Ok(Attempt::Break(report))),
+            Ok(Reply::Again(retry)) => return Ok(Ok(Attempt::Continue(retry))),
             Ok(Reply::Broke(error)) => return Ok(Err(error)),
             Err(error) => return Ok(Err(WorkerError::Runner(format!("cannot parse the worker's reply: {error}")))),
         }

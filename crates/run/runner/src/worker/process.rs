@@ -10,8 +10,9 @@ use scenario::Plan;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
-use sim::cache::{Cache, run_plan_cached};
-use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions};
+use sim::cache::Cache;
+use sim::retries::Attempt;
+use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions, RunRequest};
 
 use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
 use crate::checkpoints::CacheFolder;
@@ -21,12 +22,32 @@ use crate::programs::{self, ProgramReport};
 use crate::trace_spool::{SpoolWriter, discarding_sink};
 use crate::{Report, Status, cpu, interrupt};
 
+/// The beginning of the first attempt at a plan. A report covers all its attempts.
+struct Start {
+    instant: Instant,
+    time: SystemTime,
+    cpu_seconds: f64,
+    progress: Progress,
+}
+
+impl Start {
+    fn now() -> Start {
+        Start {
+            instant: Instant::now(),
+            time: SystemTime::now(),
+            cpu_seconds: cpu::process_seconds(),
+            progress: Progress::default(),
+        }
+    }
+}
+
 /// Implements `odradek worker`: runs the jobs on standard input until it is closed.
 pub fn serve() -> Result<Status, CliError> {
     let mut signals = Signals::new(interrupt::SIGNALS)?;
     thread::Builder::new().spawn(move || signals.forever().for_each(end_with))?;
     // A cache keeps the tapes that it has read.
     let mut open: Option<(CacheFolder, Cache)> = None;
+    let mut start = Start::now();
     for line in io::stdin().lock().lines() {
         let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
         let job: Request = serde_json::from_str(&line)
@@ -35,12 +56,19 @@ pub fn serve() -> Result<Status, CliError> {
             open.take_if(|(known, _)| known != folder);
             &open.get_or_insert_with(|| (folder.clone(), Cache::new(&folder.path, folder.max_bytes))).1
         });
-        let result = run_job(&job, cache);
-        cache.iter().try_for_each(|cache| write_reply(&Reply::Used(cache.take_usage())))?;
-        write_reply(&match result {
-            Ok(report) => Reply::Done(Box::new(report)),
+        if job.retries.is_empty() {
+            start = Start::now();
+        }
+        let reply = match run_job(&job, cache, &start) {
+            Ok(Attempt::Continue(retry)) => {
+                write_reply(&Reply::Again(retry))?;
+                continue;
+            }
+            Ok(Attempt::Break(report)) => Reply::Done(Box::new(report)),
             Err(error) => Reply::Broke(error),
-        })?;
+        };
+        cache.iter().try_for_each(|cache| write_reply(&Reply::Used(cache.take_usage())))?;
+        write_reply(&reply)?;
     }
     Ok(Status::Good)
 }
@@ -82,14 +110,13 @@ fn with_progress<T>(
     })
 }
 
-fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> {
-    let cpu_before = cpu::process_seconds();
+fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attempt<Report>, WorkerError> {
+    let Start { instant: started, time: start_time, cpu_seconds: cpu_before, ref progress } = *start;
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     plan.learning = job.learning;
     if let Some(message) = crate::memory::refusal(&plan) {
         return Err(WorkerError::TooLarge(message));
     }
-    let progress = Progress::default();
     let options = RunOptions {
         trace: job.trace,
         variant: job.variant.clone(),
@@ -99,20 +126,24 @@ fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> 
     let start_writer = |path| Ok((path, SpoolWriter::start(folder_of(path), &plan).map_err(write_error(path))?));
     let writer = job.trace_file.as_deref().map(start_writer).transpose()?;
     let sink = writer.as_ref().map_or_else(discarding_sink, |(_, writer)| writer.sink());
-    let (started, start_time) = (Instant::now(), SystemTime::now());
     // A closed pipe means that the parent is gone. The run's programs end with this process.
     let on_progress = |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| end_with(SIGTERM));
-    let extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
-    let run = || run_plan_cached(&plan, &options, extras, Some(sink), cache);
-    let result = with_progress(&progress, PROGRESS_INTERVAL, on_progress, run);
+    let mut request = RunRequest::new(&plan, &options);
+    request.extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
+    (request.sink, request.cache) = (Some(sink), cache.cloned());
+    let result = with_progress(progress, PROGRESS_INTERVAL, on_progress, move || request.attempt(&job.retries));
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));
-    let DetailedOutcome {
-        mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, inventory, ..
-    } = result.map_err(|error| match error {
+    let attempt = result.map_err(|error| match error {
         RunError::Program(message) => WorkerError::Program(message),
         other => WorkerError::Runner(other.to_string()),
     })?;
+    let DetailedOutcome {
+        mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, inventory, ..
+    } = match attempt {
+        Attempt::Continue(retry) => return Ok(Attempt::Continue(retry)),
+        Attempt::Break(outcome) => outcome,
+    };
     outcome.record.wall_seconds = wall_seconds;
     programs::files::record(&mut plan, &log, start_time);
     let mut traced_violations = 0;
@@ -123,11 +154,23 @@ fn run_job(job: &Request, cache: Option<&Cache>) -> Result<Report, WorkerError> 
     }
     let programs = ProgramReport::of(&plan, &outcome.record, &log, start_time);
     let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
-    let report =
-        Report { measures, programs, coverage, consulted_flaws, warnings, inventory, ..Report::of(&plan, &outcome) };
+    let report = Report {
+        measures,
+        programs,
+        coverage,
+        consulted_flaws,
+        warnings: warnings.into_iter().map(Into::into).collect(),
+        inventory,
+        ..Report::of(&plan, &outcome)
+    };
     let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
     let warmup_seconds = progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64());
-    Ok(Report { traced_violations, warmup_seconds, cpu_seconds: cpu::process_seconds() - cpu_before, ..report })
+    Ok(Attempt::Break(Report {
+        traced_violations,
+        warmup_seconds,
+        cpu_seconds: cpu::process_seconds() - cpu_before,
+        ..report
+    }))
 }
 
 fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {

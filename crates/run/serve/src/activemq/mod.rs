@@ -17,6 +17,7 @@ use crate::queue;
 
 pub(crate) static PROFILE: Profile = Profile {
     title_with_article: "an ActiveMQ",
+    default_brokers: || crate::ActiveMqOptions::default().brokers,
     short_timeouts: &["lockAcquireSleepInterval=200"],
     node_groups: &["brokers", "store"],
     port_help: PortHelp {

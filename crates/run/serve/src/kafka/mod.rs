@@ -21,6 +21,7 @@ use crate::profile::{PortHelp, Profile};
 
 pub(crate) static PROFILE: Profile = Profile {
     title_with_article: "a Kafka",
+    default_brokers: || 3,
     short_timeouts: &[
         "broker.session.timeout.ms=2000",
         "broker.heartbeat.interval.ms=300",

@@ -18,6 +18,7 @@ use crate::{Node, queue};
 
 pub(crate) static PROFILE: Profile = Profile {
     title_with_article: "a RabbitMQ",
+    default_brokers: || 3,
     short_timeouts: &["net_ticktime=4", "raft.adaptive_failure_detector.poll_interval=1000"],
     node_groups: &["brokers", "zookeepers", "controllers"],
     port_help: queue::PORT_HELP,

@@ -18,7 +18,7 @@ fn plan() -> Plan {
 
 /// Collects events of a Kafka cluster that are one second apart.
 fn collect(events: Vec<(Name, EventKind)>) -> Coverage {
-    let mut collector = Collector::new(&components(&plan()), &Context::default());
+    let mut collector = Collector::new(components(&plan()).abstract_states(&Context::default()));
     for ((node, kind), index) in events.into_iter().zip(1..) {
         collector.observe(&Event { id: EventId(index), at: index * 1_000_000_000, node, cause: EventId::ROOT, kind });
     }

@@ -1,7 +1,8 @@
 //! Tells each story in the events of Kafka and in those of queues, and requires the same measures from both.
 
-use harness::measures::{Measures, Meter};
+use harness::meter::Meter;
 use oracle::{Fate, FateRow, FreshRead};
+use outcome::Measures;
 use scenario::{Options, Plan, Scenario};
 use trace::{Event, EventId, EventKind, Name, Partition, PublishFailure, Text};
 
@@ -95,7 +96,7 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
             counts: fates.iter().copied().collect(),
             causes: Vec::new(),
         };
-        meter.finish(&plan, components(&plan).cluster(), &[row])
+        meter.finish(&plan, components(&plan).subject().cluster, &[row])
     });
     assert_eq!(kafka, queues);
     kafka

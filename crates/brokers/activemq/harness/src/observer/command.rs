@@ -1,7 +1,7 @@
 //! Defines the commands that OpenWire and STOMP have in common, and the reader that finds them in frames.
 
 use bytes::Bytes;
-use harness::flows::Headers;
+use harness::judge::flows::Headers;
 use trace::Settlement;
 
 /// Reads one connection of a protocol.

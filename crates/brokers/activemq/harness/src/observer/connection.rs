@@ -6,12 +6,12 @@ use std::rc::Rc;
 
 use activemq_broker::DEAD_LETTER_QUEUE;
 use bytes::Bytes;
-use harness::flows::Publish;
-use harness::program::steps::labels::Mode;
-use harness::program::steps::{Item, Role, Step, StepReader, Stream};
+use harness::judge::flows::Publish;
 use queue_harness::message::MessageInfo;
 use queue_harness::observer::{Decoder, Observation, Transaction, Unconfirmed};
 use queue_harness::step_label;
+use steps::labels::Mode;
+use steps::{Item, Role, Step, StepReader, Stream};
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source};

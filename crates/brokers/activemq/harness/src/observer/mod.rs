@@ -15,7 +15,7 @@ use std::rc::Rc;
 
 use activemq_broker::{OPENWIRE_PORT, STOMP_PORT, openwire_framing, stomp_framing};
 use amqp_client::Message;
-use harness::component::Listener;
+use harness::context::Listener;
 use host::Framing;
 use plan::Plan;
 use queue_harness::message::MessageInfo;

@@ -13,8 +13,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::component::Observer;
-use harness::run_state::RunContext;
+use harness::context::Observer;
+use harness::context::RunContext;
 use host::Host;
 use plan::Plan;
 use trace::{EventId, EventKind, Name};

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::{CommitOffset, Consumer, Outcome, PolledRecord, Producer, Record};
-use harness::failing::{FailureHandler, Reaction, RecordId};
-use harness::run_state::RunState;
+use harness::context::RunState;
+use harness::services::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Time};
 use plan::Plan;
 use trace::{EventId, EventKind, Name, Partition};
@@ -46,7 +46,7 @@ pub(super) struct Attempts<'a> {
 
 impl<'a> Attempts<'a> {
     pub fn new(host: &'a Host, plan: &Plan, consumer: &plan::Consumer, state: &'a RunState) -> Attempts<'a> {
-        let handler = FailureHandler::new(host, plan, &consumer.name, state);
+        let handler = FailureHandler::new(host, plan, &consumer.name, &state.failing_records);
         let (processing_time, (failed, paused)) = (Duration::from_nanos(consumer.process.nanos()), Default::default());
         Attempts { host, state, handler, processing_time, failed, paused }
     }

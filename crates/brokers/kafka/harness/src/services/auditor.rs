@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::PolledRecord;
-use harness::flows::{self, PartitionContents, StoredRecord};
+use harness::context::RunContext;
 use harness::judge::Judge;
-use harness::run_state::RunContext;
+use harness::judge::flows::{self, PartitionContents, StoredRecord};
 use host::{Address, Host};
 use oracle::FreshRead;
 use plan::{Core, Metrics, Plan, Topic};

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use broker::Flaw;
 use client::{Consumer, ConsumerConfig, ConsumerFlaws, GroupError, Polled, PolledRecord, Producer, Receipt};
-use harness::failing;
-use harness::run_state::RunState;
+use harness::context::RunState;
+use harness::services::failing;
 use host::Host;
 use plan::{Commit, CommitOffset, Config, Plan, Scope};
 use trace::{EventId, EventKind, Partition};

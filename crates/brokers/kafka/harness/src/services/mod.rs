@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 pub use auditor::AUDITOR;
 use broker::Flaws;
 pub use consumer::{CLOSE_TIMEOUT, copier_config};
-use harness::run_state::{RunState, SharedState};
+use harness::context::{RunState, SharedState};
 use host::Address;
 pub use operator::operator_name;
 use plan::{ClientLibrary, Config, Plan};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use client::{Admin, ClientConfig, ClientError, NewTopic};
-use harness::run_state::AdminTask;
+use harness::context::AdminTask;
 use host::{BoxFuture, Host};
 use plan::{Fault, FaultKind, Plan};
 use trace::{EventId, Name, Partition};

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use client::{Consumer, Outcome, Polled, PolledRecord, Producer, Record, TransactionError};
-use harness::run_state::RunState;
+use harness::context::RunState;
 use host::Host;
 use plan::{Output, Plan};
 use trace::{EventId, Name};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
-use harness::input::InputRecords;
-use harness::send_schedule::SendSchedule;
+use harness::component::input::InputRecords;
+use harness::services::send_schedule::SendSchedule;
 use host::Host;
 use oracle::Tombstones;
 use plan::{ClientLibrary, Config, Plan, Renderer};

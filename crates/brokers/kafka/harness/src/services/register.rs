@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use harness::component::{Component, ServiceIndex, StartOrder};
+use harness::context::{RunContext, SharedState};
 use harness::judge::Judge;
-use harness::run_state::{RunContext, SharedState};
 use host::{BoxFuture, Host, LocalBoxFuture};
 use oracle::FreshRead;
 use plan::Plan;

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use client::{AcknowledgeType, AcknowledgementMode, ShareConfig, ShareConsumer, ShareError, ShareRecord};
-use harness::failing::{FailureHandler, Reaction, RecordId};
+use harness::services::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Time};
 use plan::{Commit, Plan};
 use trace::{Abandonment, EventId, EventKind, Name};
@@ -36,7 +36,7 @@ pub async fn consume_shared(
     });
     let mut service = Service {
         kafka: ShareConsumer::new(host.clone(), bootstrap(plan), config.clone()),
-        failures: FailureHandler::new(&host, plan, &consumer.name, &state),
+        failures: FailureHandler::new(&host, plan, &consumer.name, &state.failing_records),
         renew_every: plan.options_of(&consumer.name).renew_every.map(|it| Duration::from_nanos(it.nanos())),
         records: VecDeque::new(),
         renew_at: None,

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::program::steps::labels::{MAX_ENTRIES, Mode, stable_name};
-use harness::program::steps::{Cover, Item, NewStepReader, Role, Step, StepReader, Stream};
+use steps::labels::{MAX_ENTRIES, Mode, stable_name};
+use steps::{Cover, Item, NewStepReader, Role, Step, StepReader, Stream};
 use trace::Name;
 use wire::kafka::messages::{FetchResponse, ProduceRequest, ShareFetchResponse};
 use wire::kafka::share::AcknowledgeType;

@@ -1,6 +1,6 @@
 use bytes::Bytes;
-use harness::program::steps::Step;
 use host::Entropy;
+use steps::Step;
 use wire::batch::BatchBuilder;
 use wire::kafka::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use wire::kafka::messages::produce_request::{PartitionProduceData, TopicProduceData};

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use harness::flows::Stamp;
-use harness::service_rows::service_of;
+use harness::judge::flows::Stamp;
+use harness::topology::service_of;
 use plan::{Ack, Plan, Queue, Queueing};
 use sorted::Set;
 use state::ClusterState;

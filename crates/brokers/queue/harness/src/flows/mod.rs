@@ -6,7 +6,9 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness::flows::{self, End, Envelope, IdReader, Item, Location, Progress, Publish, Side, Sources, Stamp, workers};
+use harness::judge::flows::{
+    self, End, Envelope, IdReader, Item, Location, Progress, Publish, Side, Sources, Stamp, workers,
+};
 use plan::{Flow, FlowEnd, Plan};
 use sorted::{Map, Set};
 use state::{ClusterState, Router};

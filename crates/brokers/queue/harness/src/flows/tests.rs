@@ -1,7 +1,7 @@
 //! Tests which messages of a queue count as inputs and outputs, on made-up events.
 
-use harness::component::Fold;
-use harness::flows::{Contents, FlowResult, History, Publish, Sources, check};
+use harness::judge::Fold;
+use harness::judge::flows::{Contents, FlowResult, History, Publish, Sources, check};
 use harness::judge::initial_state;
 use plan::Plan;
 use scenario::Scenario;

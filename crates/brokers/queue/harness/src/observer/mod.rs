@@ -7,9 +7,9 @@ pub mod v10;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use harness::component::Observer;
-use harness::flows::Publish;
-use harness::run_state::RunContext;
+use harness::context::Observer;
+use harness::context::RunContext;
+use harness::judge::flows::Publish;
 use host::Host;
 use oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
@@ -158,11 +158,11 @@ impl QueueObserver {
         match observation {
             Observation::Event(kind) => [None, None, Some(kind)],
             Observation::Unreadable(frame) => {
-                harness::program::on_unreadable(&self.run, &self.host, frame, last);
+                program_harness::on_unreadable(&self.run, &self.host, frame, last);
                 [None, None, None]
             }
             Observation::Conflict { kind, name, reply } => {
-                harness::program::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
+                program_harness::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
                 [None, None, None]
             }
             Observation::Published { message, content, is_persistent, expires } => {

@@ -7,7 +7,7 @@ use amqp::v10::{
     Payload, Performative, Role, Transactional, Transfer, Value, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
-use harness::flows::Publish;
+use harness::judge::flows::Publish;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 
 use super::{Decoder, Observation, Peers, Transaction, Unconfirmed};

@@ -6,8 +6,8 @@ mod v091;
 mod v10;
 
 use bytes::Bytes;
-use harness::program::steps::labels::stable_name;
-use harness::program::steps::{Step, StepReader};
+use steps::labels::stable_name;
+use steps::{Step, StepReader};
 
 /// The texts after which the rest of a queue's name is generated: by RabbitMQ, Spring AMQP and JMS clients.
 const GENERATED_AFTER: [&str; 5] = ["amq.gen-", "amq.rabbitmq.reply-to.", "spring.gen-", ".anonymous.", "ID:"];

@@ -1,8 +1,8 @@
 use amqp::v10::{self, Accepted, Begin, DeliveryState, Disposition, Handle, Performative, Role, Target, Transfer};
 use amqp::v091::{self, Method};
 use bytes::Bytes;
-use harness::program::steps::{Step, StepReader};
 use host::Entropy;
+use steps::{Step, StepReader};
 
 use super::AmqpSteps;
 

@@ -5,8 +5,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use amqp::v091::{Assembler, Command, Content, Frame, MAX_FRAME_LENGTH, Method, Payload};
 use bytes::{Bytes, BytesMut};
-use harness::program::steps::labels::{MAX_ENTRIES, Mode, expect};
-use harness::program::steps::{Item, Role, Step, StepReader, Stream};
+use steps::labels::{MAX_ENTRIES, Mode, expect};
+use steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
 

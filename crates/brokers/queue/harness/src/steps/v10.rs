@@ -7,8 +7,8 @@ use amqp::v10::{
     Performative, Transactional, Transfer, condition_name, target_of,
 };
 use bytes::{Bytes, BytesMut};
-use harness::program::steps::labels::{MAX_ENTRIES, Mode};
-use harness::program::steps::{Item, Role, Step, StepReader, Stream};
+use steps::labels::{MAX_ENTRIES, Mode};
+use steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
 

@@ -44,7 +44,7 @@ fn is_member(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
     let Some(subscription) = subscription else { return true };
     let last_start = ledger.subscription(queue, Name::new(&subscription.node), life.steps[0].event).map(|it| it.began);
     let is_removal = |fault: &state::FaultState| {
-        fault.kind.as_str() == FaultType::RemoveMember.name()
+        fault.fault_type == Some(FaultType::RemoveMember)
             && fault.target.as_str() == subscription.node
             && life.acceptance().is_some_and(|accepted| fault.event < accepted.event)
             && last_start.is_none_or(|start| start < fault.event)
@@ -164,8 +164,8 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
 /// Whether a fault had moved the clock of a node that handled the message, or of any broker, before the removal.
 fn has_clock_fault(ledger: &Ledger, life: &MessageLife, removal: &MessageStep) -> bool {
     let is_involved = |node: Name| broker_id(node).is_some() || life.steps.iter().any(|step| step.node == node);
-    let mut faults = ledger.state.faults.values().filter(|fault| fault.kind.as_str() == FaultType::Clock.name());
-    faults.any(|it| it.event < removal.event && it.parsed_target().nodes().any(is_involved))
+    let mut faults = ledger.state.faults.values().filter(|fault| fault.fault_type == Some(FaultType::Clock));
+    faults.any(|it| it.event < removal.event && it.scope.nodes().any(is_involved))
 }
 
 /// Whether the producer audit must recognise the message when its producer sends it again.

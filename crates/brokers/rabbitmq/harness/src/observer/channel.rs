@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use amqp::v091::{Assembler, Command, Content, Method, Payload, Properties, ShortString};
 use bytes::Bytes;
-use harness::flows::Publish;
+use harness::judge::flows::Publish;
 use queue_harness::observer::Observation;
 use trace::{EventKind, Name, PublishFailure, Settlement};
 

@@ -23,7 +23,7 @@ fn a_commit_past_a_pending_write_is_a_worker_pool_and_past_an_abandoned_one_a_sk
     assert_eq!(overtaken(|run| _ = insert(run)), "offsets-stored-out-of-order-by-a-worker-pool");
     let abandon = |run: &mut Run| {
         insert(run);
-        run.log.add_close(run.process, ConnectionId(0));
+        run.log.add_close(run.process, 0);
     };
     assert_eq!(overtaken(abandon), "skipping-a-failed-record");
 }

@@ -6,7 +6,6 @@ use plan::FlowKey;
 use steps::labels::Mode;
 use steps::{Cover, LoggedStep, Role, Step, Stream};
 use trace::{EventId, JourneyRowKind, Partition, StopReason};
-use tracer::ConnectionId;
 
 use super::activity::{Change, Line, ProcessChange};
 use super::*;
@@ -66,8 +65,7 @@ impl Run {
         let modes = [Mode::InTransaction, Mode::AutomaticallyAcknowledged, Mode::WithoutConfirms, Mode::NoRequeue];
         let mode = modes.into_iter().find(|mode| mode.label() == detail).unwrap_or(Mode::Plain);
         let step = Step { items: vec![item], mode, detail: detail.into(), ..Step::new(name.into(), role) };
-        let (connection, is_received) =
-            (Some((ConnectionId(0), Name::new(peer))), role == Role::Input || role.is_response());
+        let (connection, is_received) = (Some((0, Name::new(peer))), role == Role::Input || role.is_response());
         self.log.steps.push(LoggedStep {
             step,
             at,
@@ -276,7 +274,7 @@ fn an_acknowledgement_after_an_error_or_a_timeout_is_a_mistake_unless_a_retry_su
             if has_error {
                 run.cover(call, "response; status 503", Role::Error);
             } else {
-                run.log.add_close(run.process, ConnectionId(0));
+                run.log.add_close(run.process, 0);
             }
             if !is_wrong {
                 let retry = run.add("bank", "POST /charge to bank", Role::Write, "o-1");

@@ -1,9 +1,8 @@
 //! Encodes an edited text as its file is encoded.
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use runner::files::encoding::decode_properties;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
-
-use crate::encoding::decode_properties;
 
 /// Returns the bytes of a file whose decoded text changes from `before` to `after`. An unchanged line keeps its line
 /// ending, and a new one gets that of the line in whose place it stands.

@@ -13,11 +13,15 @@ use std::path::{Path, PathBuf};
 
 use assess::ChangeSet;
 use deployment::EditedFile;
+use runner::error::CliError;
+use runner::files::input;
+use runner::files::input::TEXT_LIMIT;
+use runner::shell_quote;
 
-use crate::commands::shell_quote;
-use crate::error::CliError;
-use crate::input::file::{self, TEXT_LIMIT};
-use crate::output::{self, OutputFile};
+use crate::output;
+use crate::output::OutputFile;
+
+pub const PATCH: output::Kind = output::Kind("a patch", |file| output::start_of(file).starts_with(MARKER));
 
 /// The first line of a patch, which allows a later assessment to replace the file. `git apply` skips it.
 pub const MARKER: &str = "# Written by `odradek assess`, which may replace it.";
@@ -46,7 +50,7 @@ pub fn write(path: &Path, changes: &ChangeSet) -> Result<WrittenPatch, CliError>
         binary_files.extend(add_part(&mut content, file, name)?.map(|reason| (file.path.clone(), reason)));
     }
     let write = || {
-        let mut file = OutputFile::create(path, output::Kind::Patch)?;
+        let mut file = OutputFile::create(path, PATCH)?;
         file.write_all(&content)?;
         file.commit()
     };
@@ -69,7 +73,7 @@ fn common_folder<'a>(current: &'a Path, files: &'a [PathBuf]) -> &'a Path {
 
 /// Appends the part of one file, and returns the reason if it is binary.
 fn add_part(patch: &mut Vec<u8>, file: &EditedFile, name: &Path) -> Result<Option<&'static str>, CliError> {
-    let old = file::bytes(&file.path, TEXT_LIMIT)?;
+    let old = input::bytes(&file.path, TEXT_LIMIT)?;
     let new = bytes::edited(&old, &file.before, &file.after).map_err(|reason| {
         CliError::input(format!("error: cannot write a patch for {}: {reason}", file.path.display()))
     })?;

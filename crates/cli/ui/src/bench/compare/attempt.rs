@@ -4,6 +4,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use runner::cpu;
+use runner::error::CliError;
 use scenario::{Flaw, Plan, SEED_LIMIT, Scenario};
 use search::Search;
 use serde::{Deserialize, Serialize};
@@ -12,8 +14,6 @@ use super::cache::{FlawRunner, StoredRun, with_flaw};
 use super::sets::ScenarioSet;
 use crate::arguments::SearchKind;
 use crate::bench::score::Catch;
-use crate::cpu;
-use crate::error::CliError;
 
 /// The result of one search for one flaw.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]

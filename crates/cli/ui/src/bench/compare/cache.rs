@@ -6,18 +6,18 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use runner::{Job, Report, Worker, WorkerError};
+use results::Key;
+use runner::error::CliError;
+use runner::files::lines::JsonLines;
+use runner::resume::key_of;
+use runner::{Job, Report, Worker, WorkerError, cpu};
 use scenario::{Flaw, Plan};
 use search::Observation;
 use serde::{Deserialize, Serialize};
 use sim::{RunRecord, Verdict};
 use sorted::Map;
 
-use crate::cpu;
-use crate::error::CliError;
-use crate::lines::JsonLines;
-use crate::profile::Profile;
-use crate::sweep::Key;
+use crate::brokers::Profile;
 
 /// The result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -101,9 +101,9 @@ impl FlawRunner<'_> {
     /// Returns the result of the plan with the flaw, or without it if the plan cannot have it.
     pub fn run_with_flaw(&mut self, plan: &Plan) -> Result<Arc<StoredRun>, CliError> {
         let Some(flawed) = with_flaw(plan, self.flaw) else { return self.run_without_flaw(plan) };
-        let (text, flawless_key) = (flawed.to_toml(), Key::of(&plan.to_toml(), None));
+        let (text, flawless_key) = (flawed.to_toml(), key_of(&plan.to_toml(), None));
         let flawless = self.flawless_runs.get(flawless_key).filter(|run| run.is_independent_of(self.flaw));
-        if let Some(run) = flawless.or_else(|| self.flawed_runs.get(Key::of(&text, None))) {
+        if let Some(run) = flawless.or_else(|| self.flawed_runs.get(key_of(&text, None))) {
             return Ok(run);
         }
         let run = self.run(&flawed, text)?;
@@ -116,14 +116,14 @@ impl FlawRunner<'_> {
     /// Returns the result of the plan as it is.
     pub fn run_without_flaw(&mut self, plan: &Plan) -> Result<Arc<StoredRun>, CliError> {
         let text = plan.to_toml();
-        match self.flawless_runs.get(Key::of(&text, None)) {
+        match self.flawless_runs.get(key_of(&text, None)) {
             Some(run) => Ok(run),
             None => self.flawless_runs.insert(self.run(plan, text)?),
         }
     }
 
     fn run(&mut self, plan: &Plan, text: String) -> Result<StoredRun, CliError> {
-        let key = Key::of(&text, None);
+        let key = key_of(&text, None);
         let job = Job { has_coverage: true, ..Job::new(plan, self.timeout) };
         let started = Instant::now();
         let (result, own_seconds) = cpu::measure(|| self.worker.run(&job));
@@ -152,8 +152,8 @@ pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::score::tests::plan;
-    use crate::kafka::KAFKA_VERSION;
+    use crate::brokers::kafka::KAFKA_VERSION;
+    use runner::examples::plan;
 
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {

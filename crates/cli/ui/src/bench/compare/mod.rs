@@ -12,6 +12,10 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use results::Key;
+use runner::error::CliError;
+use runner::files::lines::JsonLines;
+use runner::resume::key_of;
 use runner::{Pool, Worker, pool};
 use scenario::{Flaw, System};
 use serde::{Deserialize, Serialize};
@@ -21,10 +25,8 @@ use self::attempt::Attempt;
 use self::cache::{FlawRunner, RunStore};
 use self::sets::ScenarioSet;
 use crate::arguments::SearchKind;
-use crate::error::CliError;
-use crate::lines::JsonLines;
+use crate::bench::PLAN;
 use crate::output;
-use crate::sweep::Key;
 
 /// The settings of one comparison.
 pub struct CompareOptions<'a> {
@@ -108,7 +110,7 @@ impl Comparison<'_> {
     ) -> Result<Vec<Attempt>, CliError> {
         let CompareOptions { budget, first_seed, timeout, out, .. } = *self.options;
         let key = |set: &ScenarioSet| {
-            Key::of(&format!("{} {} {first_seed} {budget:?} {}", flaw.name, set.search.name(), set.text), None)
+            key_of(&format!("{} {} {first_seed} {budget:?} {}", flaw.name, set.search.name(), set.text), None)
         };
         // A flaw's runs are many, so they are read only if a search is left.
         if let Some(attempts) = sets.iter().map(|set| self.finished.get(&key(set)).cloned()).collect() {
@@ -123,7 +125,7 @@ impl Comparison<'_> {
             }
             let (attempt, plan) = attempt::search(set, first_seed, budget, &mut runner)?;
             if let Some(plan) = plan {
-                output::write(&folder.join(format!("{}.toml", set.search.name())), output::Kind::Plan, &plan)?;
+                output::write(&folder.join(format!("{}.toml", set.search.name())), PLAN, &plan)?;
             }
             errln!("{}: {}", flaw.name, table::describe(&attempt));
             let stored = StoredAttempt { key: key(set), attempt };

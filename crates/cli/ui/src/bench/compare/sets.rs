@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use runner::error::CliError;
 use scenario::{Scenario, System};
 
 use crate::arguments::{Changes, SearchKind, Variants};
 use crate::bench::files;
-use crate::error::CliError;
+use crate::brokers::Profile;
 use crate::input;
-use crate::profile::Profile;
 
 /// The scenarios that one search runs for all flaws of one system, unchanged.
 pub struct ScenarioSet {

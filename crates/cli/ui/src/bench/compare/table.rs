@@ -75,8 +75,8 @@ pub fn json_lines(rows: &[Row]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::attempt::Found;
     use super::*;
+    use crate::bench::compare::attempt::Found;
     use crate::bench::score::Catch;
 
     #[test]

@@ -3,21 +3,21 @@
 mod report;
 mod simulated;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use confirm::{Cluster, Comparison, ConfirmError, RealPlan};
-use scenario::{Plan, System};
+use runner::directory::PLAN;
+use runner::error::CliError;
+use runner::{Status, programs};
+use scenario::Plan;
 use sim::RunOptions;
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
 use super::serve_scenario::{DataFolder, load_one_variant, run_in_real_time};
-use crate::Status;
 use crate::arguments::Confirm;
-use crate::directory::PLAN;
-use crate::error::CliError;
-use crate::profile::{FoundInstallation, Profile};
-use crate::{input, programs};
+use crate::brokers::{FoundInstallation, Profile};
+use crate::input;
 
 /// Runs the plan in the simulator and on the real broker, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
@@ -77,17 +77,4 @@ fn installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
     let installation = (Profile::of(plan.system).find_installation)(arguments, plan)?;
     installation.check(plan)?;
     Ok(installation)
-}
-
-/// The folder that the option for the plan's broker names, or else the environment `variable`.
-///
-/// # Errors
-/// If the option of another broker is given.
-pub fn given_folder(arguments: &Confirm, plan: &Plan, variable: Option<&str>) -> Result<Option<PathBuf>, String> {
-    let (name, system) = (&plan.name, plan.system);
-    match System::ALL.iter().find_map(|it| Some((*it, (Profile::of(*it).installation_option)(arguments)?))) {
-        Some((given, folder)) if given == system => Ok(Some(folder)),
-        Some((other, _)) => Err(format!("{name} is for {}: replace --{other} with --{system} DIR", system.title())),
-        None => Ok(variable.and_then(std::env::var_os).filter(|folder| !folder.is_empty()).map(PathBuf::from)),
-    }
 }

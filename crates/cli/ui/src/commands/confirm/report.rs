@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::io::Write;
 
 use confirm::{Answer, Comparison};
+use runner::Status;
+use runner::error::CliError;
 use scenario::Plan;
 use serde::Serialize;
 use sim::Outcome;
 
 use crate::arguments::Confirm;
-use crate::error::CliError;
-use crate::{Status, output};
+use crate::output;
 
 /// Prints the comparison of the built-in brokers' run with that of the release `version`, and returns its status.
 pub fn print(

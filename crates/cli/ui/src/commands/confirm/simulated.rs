@@ -3,19 +3,19 @@
 use std::path::Path;
 
 use confirm::{Comparison, ConfirmError, RealPlan};
+use runner::directory::{DIGEST, Draft, PLAN, VERDICT};
+use runner::error::CliError;
+use runner::progress::RunProgress;
+use runner::trace_spool::SpoolWriter;
+use runner::{Status, directory};
 use scenario::Plan;
 use sim::{Outcome, RunError, RunOptions};
 use trace::Mode;
 
-use super::{given_folder, report};
-use crate::Status;
+use super::report;
 use crate::arguments::Confirm;
+use crate::brokers::{Profile, given_folder};
 use crate::commands::serve_scenario::run_with_progress;
-use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
-use crate::error::CliError;
-use crate::profile::Profile;
-use crate::progress::RunProgress;
-use crate::trace_spool::SpoolWriter;
 
 /// The run directories below `--data`.
 const FOLDERS: [&str; 2] = ["built-in", "original"];
@@ -25,7 +25,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     plan.original.release = Some(release(arguments, &plan)?);
     let drafts = arguments.data.iter().flat_map(|data| FOLDERS.map(|folder| Draft::begin(&data.join(folder))));
     let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
-    crate::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
+    crate::input::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
     let built_in = Plan { original: Default::default(), ..plan.clone() };
     let ours = confirm::simulate(&mut plan).map_err(|error| match error {
         ConfirmError::Run(error) => run_error(error),

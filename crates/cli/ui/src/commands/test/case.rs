@@ -2,17 +2,18 @@
 
 use std::path::Path;
 
+use runner::directory::Location;
+use runner::error::CliError;
+use runner::programs::files::shorten;
 use runner::warnings::AllWarnings;
-use runner::{Job, Report, Worker, WorkerError};
+use runner::{Job, Report, Worker, WorkerError, directory, shell_quote};
 
 use super::result::{State, TestResult};
 use super::suite::Case;
+use crate::arguments::command_line::{program, run_command};
 use crate::arguments::{LONG_TIMEOUT, Test};
-use crate::commands::{program, run, run_command, shell_quote};
-use crate::directory::{self, Location};
-use crate::error::CliError;
-use crate::originals;
-use crate::programs::files::shorten;
+use crate::commands::run;
+use crate::input::originals;
 use crate::snapshot::file::{Comparison, remove_pending};
 use crate::snapshot::text;
 
@@ -49,7 +50,7 @@ fn judge(
         None | Some(WorkerError::TooLarge(_)) => report.finished()?,
         Some(error) => return Err(CliError::broken(format!("error: {error}"))),
     };
-    result.flows = crate::result::outcome(&report.record).describe_flows();
+    result.flows = crate::report::story::outcome(&report.record).describe_flows();
     result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
     compare(case, || text::render(&case.plan, &report), arguments.accept, result)?;
     // The result stands even if the run cannot be kept, as in a read-only checkout.

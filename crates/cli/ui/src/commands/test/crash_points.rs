@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use crash_points::{Journal, Options, Search, without_faults};
+use runner::programs::files::shorten;
 use runner::{Limits, Pool};
 
 use super::case::{RUNS, compare};
 use super::result::{State, TestResult};
 use super::suite::Case;
+use crate::arguments::command_line::{crash_points_command, program};
 use crate::arguments::{LONG_TIMEOUT, Test};
-use crate::commands::{crash_points_command, program};
-use crate::crash_points::{Journal, Options, Search, without_faults};
-use crate::originals;
-use crate::programs::files::shorten;
+use crate::input::originals;
+use crate::screens::crash_points::text::TableText;
 
 /// Runs a test on all workers. An error ends only this test.
 pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
@@ -24,6 +25,7 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
     let options = Options {
         timeout,
         limits: Limits::default(),
+        has_budget: false,
         filter: Default::default(),
         is_verbose: false,
         uses_checkpoints: !arguments.no_checkpoints,
@@ -33,16 +35,17 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
     let mut search = Search::new(&case.file, &case.scenario, case.plan.clone(), &options);
     let judged = search.first_round(pool, &mut Journal::default()).and_then(|()| {
         let table = search.table();
-        (result.reason, result.wall_seconds) = (table.verdict_line(), table.wall_seconds);
+        let text = TableText(&table);
+        (result.reason, result.wall_seconds) = (text.verdict_line(), table.wall_seconds);
         result.set_checks(&table.checks, arguments.allow_incomplete);
         match result.state {
             State::Pass => {
-                let not_tried = table.describe_not_tried().into_iter().map(|text| format!("not tried: {text}"));
+                let not_tried = text.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
                 result.warnings.extend(not_tried.chain(table.warnings.clone()));
             }
-            _ => result.table = table.screen(&program()).render(false).lines().map(str::to_owned).collect(),
+            _ => result.table = text.screen(&program()).render(false).lines().map(str::to_owned).collect(),
         }
-        compare(case, || table.snapshot(), arguments.accept, &mut result)
+        compare(case, || text.snapshot(), arguments.accept, &mut result)
     });
     if let Err(error) = judged {
         result.set_error(&error);

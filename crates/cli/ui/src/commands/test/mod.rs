@@ -10,21 +10,23 @@ mod terminal;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use runner::{Limits, Pool, Worker};
+use runner::error::CliError;
+use runner::progress::SweepProgress;
+use runner::{Limits, Pool, Status, Worker};
 
 use self::result::{Summary, TestResult};
 use self::suite::{Case, InvalidFile, Suite};
 use self::terminal::Answer;
 use crate::arguments::Test;
-use crate::error::CliError;
-use crate::progress::SweepProgress;
-use crate::{Status, input, originals, output};
+use crate::input::originals;
+use crate::screens::junit::JUNIT;
+use crate::{input, output};
 
 /// Runs the tests, and reports them.
 pub fn test(arguments: &Test) -> Result<Status, CliError> {
     let started = Instant::now();
     let Suite { cases, invalid, orphans } = Suite::load(arguments)?;
-    arguments.junit.as_deref().map(|path| output::check(path, output::Kind::Junit)).transpose()?;
+    arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
     input::warn(cases.iter().filter(|case| case.plan.has_processes()).map(|case| &case.plan));
     let mut tests: Vec<TestResult> = invalid.iter().map(invalid_result).collect();
     if !arguments.json {

@@ -1,18 +1,19 @@
 //! Writes the results of tests for CI: JSON Lines, JUnit XML and the summary of a GitHub job.
 
-use std::io::{self, Write};
+use std::io;
+use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
 use quick_junit::{Report, TestCase, TestSuite};
+use runner::error::CliError;
 use runner::junit::{properties, status};
 use state::{one_line, printable};
 
 use super::result::{Summary, TestResult};
-use crate::error::CliError;
 use crate::output;
-use crate::sweep::junit;
-use crate::sweep::markdown::{self, block, cell, code, fenced};
+use crate::screens::markdown::{block, cell, code, fenced};
+use crate::screens::{junit, markdown};
 
 /// GitHub drops a summary above 1 MiB, so no further test is described after this many bytes.
 const MAX_MARKDOWN: usize = 500_000;

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use runner::Status;
+use runner::error::CliError;
 use serde::Serialize;
 use sim::{Checks, Conclusion};
 
-use crate::Status;
-use crate::error::CliError;
 use crate::snapshot::file::Comparison;
 
 /// The version of the objects that `--json` prints.
@@ -132,7 +132,7 @@ impl TestResult {
             _ => State::Broken,
         };
         if self.is_good() {
-            self.warnings.extend(checks.missing().map(crate::result::describe_check));
+            self.warnings.extend(checks.missing().map(crate::screens::result::describe_check));
         }
     }
 

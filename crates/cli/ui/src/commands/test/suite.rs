@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use runner::error::CliError;
+use runner::programs::files::shorten;
 use scenario::{Plan, Scenario};
 
 use crate::arguments::{Changes, Release, Test, Variants};
-use crate::error::CliError;
-use crate::programs::files::shorten;
-use crate::snapshot::project::{self, Project, Subject, VerdictOnly};
-use crate::{input, originals, snapshot, source};
+use crate::input::{originals, source};
+use crate::snapshot::project;
+use crate::snapshot::project::{Project, Subject, VerdictOnly};
+use crate::{input, snapshot};
 
 /// The end of the name of a test of crash points.
 const CRASH_POINTS: &str = "crash-points";
@@ -75,7 +77,7 @@ impl Suite {
             projects.insert(subject.project);
         }
         if !skipped.is_empty() {
-            let skipped = crate::programs::files::list(&skipped);
+            let skipped = runner::programs::files::list(&skipped);
             errln!("note: these scenarios are left out, because --original is not their kind of broker: {skipped}");
             if suite.cases.is_empty() && suite.invalid.is_empty() {
                 return Err(CliError::input("error: no scenario is left\nhelp: `odradek install` lists the releases"));
@@ -101,7 +103,7 @@ impl Suite {
     /// Makes the tests invalid that their original cannot run. With `renames`, names the snapshots after the release.
     fn prepare_originals(&mut self, renames: bool) {
         self.cases.retain_mut(|case| {
-            let of_crash_points = case.is_crash_points.then(|| crate::crash_points::without_faults(&case.plan));
+            let of_crash_points = case.is_crash_points.then(|| crash_points::without_faults(&case.plan));
             match originals::prepare(of_crash_points.as_ref().unwrap_or(&case.plan)) {
                 Ok(Some(original)) if renames => {
                     case.snapshot = case.snapshot.as_deref().map(|path| on_release(path, &original.releases[0]));

@@ -1,12 +1,14 @@
 //! Shows the results of tests in the terminal, and asks about pending snapshots.
 
-use std::io::{self, BufRead, Read};
+use std::io;
+use std::io::{BufRead, Read};
 
 use anstyle::{AnsiColor, Style};
+use runner::Status;
 
 use super::result::{State, Summary, TestResult};
 use crate::output::Screen;
-use crate::{Status, result};
+use crate::screens::result;
 
 /// The most bytes of an answer that are read.
 const MAX_ANSWER: u64 = 1024;

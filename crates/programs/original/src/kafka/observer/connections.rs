@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::component::Observer;
-use harness::run_state::RunContext;
-use harness::service_rows::service_of;
+use harness::context::Observer;
+use harness::context::RunContext;
+use harness::topology::service_of;
 use host::Host;
 use trace::{EventId, EventKind, Name, Partition};
 use wire::kafka::{Api, Request, decode_request, decode_response};

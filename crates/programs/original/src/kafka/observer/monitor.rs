@@ -3,10 +3,10 @@
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
 
-use harness::program::original::folder_of;
-use harness::run_state::RunContext;
+use harness::context::RunContext;
 use host::Host;
 use oracle::ScannedReplica;
+use program_harness::original::folder_of;
 use scenario::Plan;
 use sorted::Set;
 use trace::{EventId, EventKind, GroupState, GroupType, Name, broker_id, broker_name};
@@ -51,7 +51,7 @@ impl Monitor {
     }
 
     /// Begins to follow a new process. Returns the observer of a broker's clients.
-    pub fn on_started(self: Rc<Self>, run: &RunContext, host: &Host) -> Option<Box<dyn harness::component::Observer>> {
+    pub fn on_started(self: Rc<Self>, run: &RunContext, host: &Host) -> Option<Box<dyn steps::Observer>> {
         let (broker, folder) = (broker_id(host.name())?, folder_of(run, host.name())?);
         let directories = broker::log_dirs("data", run.plan.cluster.log_dirs() as usize);
         self.replicas(broker).on_started(directories.iter().map(|name| folder.join(name)).collect());

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use harness::program::original::{LocalConnection, Probe};
+use program_harness::original::{LocalConnection, Probe};
 use trace::{EventId, Name, Partition};
 use wire::kafka::MAXIMUM_FRAME;
 

@@ -7,8 +7,8 @@ mod stomp;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::program::steps::{Step, StepReader};
 use queue_harness::observer::{Decoder, Observation, describe};
+use steps::{Step, StepReader};
 use trace::Name;
 
 use super::command::Reader;

@@ -73,13 +73,13 @@ impl Faults {
             let select = |is_listed: &dyn Fn(Name) -> bool| -> Vec<Name> {
                 nodes.iter().copied().filter(|it| is_listed(*it)).collect()
             };
-            let (targets, arrow, mut peers) = match fault.parsed_target() {
+            let (targets, arrow, mut peers) = match fault.scope {
                 FaultTarget::Links { from, arrow, to } => {
                     (select(&|it| from.contains(it)), Some(arrow), select(&|it| to.contains(it)))
                 }
                 target => (select(&|it| target.contains(it)), None, Vec::new()),
             };
-            let effect = FaultType::parse(fault.kind.as_str()).and_then(Effect::of);
+            let effect = fault.fault_type.and_then(Effect::of);
             if let Some(effect) = effect {
                 if arrow.is_none() {
                     let spared = spared_nodes(model.plan(), *id);

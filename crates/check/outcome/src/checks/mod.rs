@@ -1,0 +1,147 @@
+//! Lists each check of a scenario as held, failed or not checked. Every verdict, of one run or of many, follows from such a list.
+
+mod of_plan;
+mod record;
+mod stored;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::of_plan::declared_checks;
+pub use self::record::{CheckKind, CheckRecord, CheckResult};
+use crate::Verdict;
+
+/// The result of a list of checks, from the best to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Conclusion {
+    /// Every required check held.
+    Pass,
+    /// No check failed, and a required one was not made.
+    Incomplete,
+    /// A check failed.
+    Fail,
+    /// A run could not be carried out.
+    Error,
+}
+
+impl Conclusion {
+    /// The word with which the line of a verdict begins.
+    pub fn label(self) -> &'static str {
+        match self {
+            Conclusion::Pass => "PASS",
+            Conclusion::Incomplete => "INCOMPLETE",
+            Conclusion::Fail => "FAIL",
+            Conclusion::Error => "ERROR",
+        }
+    }
+
+    /// The value of the field `verdict`, whose readers know only three.
+    pub fn verdict(self) -> Verdict {
+        match self {
+            Conclusion::Pass => Verdict::Pass,
+            Conclusion::Incomplete | Conclusion::Fail => Verdict::Fail,
+            Conclusion::Error => Verdict::Error,
+        }
+    }
+}
+
+/// The checks of a result, each with one entry.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+#[non_exhaustive]
+pub struct Checks(Vec<CheckRecord>);
+
+impl Checks {
+    /// Adds an entry. Of two entries for one check the more significant stays, or else the first.
+    pub fn add(&mut self, check: CheckRecord) {
+        match self.0.iter_mut().find(|known| known.is_same_check(&check)) {
+            Some(known) if known.significance() < check.significance() => *known = check,
+            Some(_) => {}
+            None => self.0.push(check),
+        }
+    }
+
+    /// Adds the entries of another run. The result does not depend on the order of the runs.
+    pub fn merge(&mut self, other: &Checks) {
+        for check in other.iter() {
+            match self.0.iter_mut().find(|known| known.is_same_check(check)) {
+                Some(known) if (known.significance(), check) < (check.significance(), &*known) => {
+                    known.clone_from(check)
+                }
+                Some(_) => {}
+                None => self.0.insert(self.0.partition_point(|known| known < check), check.clone()),
+            }
+        }
+    }
+
+    /// The entries.
+    pub fn iter(&self) -> std::slice::Iter<'_, CheckRecord> {
+        self.0.iter()
+    }
+
+    /// Whether the list has no entry.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The worst result among the required checks. An empty list proves nothing.
+    pub fn conclusion(&self) -> Conclusion {
+        self.iter().map(CheckRecord::conclusion).max().unwrap_or(Conclusion::Incomplete)
+    }
+
+    /// The first entry that causes the conclusion, unless that is a pass.
+    pub fn decisive(&self) -> Option<&CheckRecord> {
+        let conclusion = self.conclusion();
+        self.iter().find(|check| conclusion != Conclusion::Pass && check.conclusion() == conclusion)
+    }
+
+    /// The required checks that were not made.
+    pub fn missing(&self) -> impl Iterator<Item = &CheckRecord> {
+        self.iter().filter(|check| check.conclusion() == Conclusion::Incomplete)
+    }
+}
+
+impl Extend<CheckRecord> for Checks {
+    fn extend<I: IntoIterator<Item = CheckRecord>>(&mut self, checks: I) {
+        checks.into_iter().for_each(|check| self.add(check));
+    }
+}
+
+impl FromIterator<CheckRecord> for Checks {
+    fn from_iter<I: IntoIterator<Item = CheckRecord>>(entries: I) -> Checks {
+        let mut checks = Checks::default();
+        checks.extend(entries);
+        checks
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn flow(name: &str) -> CheckRecord {
+        CheckRecord::held(CheckKind::Flow, name)
+    }
+
+    #[test]
+    fn only_a_list_whose_required_checks_all_held_passes() {
+        let with = |check| Checks::from_iter([flow("a"), check]).conclusion();
+        assert_eq!(with(flow("b").not_checked("").optional()), Conclusion::Pass);
+        assert_eq!(with(flow("b").not_checked("")), Conclusion::Incomplete);
+        assert_eq!(with(flow("a").not_checked("")), Conclusion::Incomplete);
+        assert_eq!(with(flow("a").failed("")), Conclusion::Fail);
+        assert_eq!(Checks::default().conclusion(), Conclusion::Incomplete);
+    }
+
+    #[test]
+    fn merged_runs_keep_the_worst_entry_of_each_check_in_any_order() {
+        let entries =
+            [flow("b").failed("2"), flow("a").not_checked("").optional(), flow("b").failed("1"), flow("a"), flow("b")];
+        for first in 0..entries.len() {
+            let mut merged = Checks::default();
+            let runs = entries.iter().cycle().skip(first).take(entries.len());
+            runs.for_each(|entry| merged.merge(&Checks::from_iter([entry.clone()])));
+            assert_eq!(merged, Checks::from_iter([flow("a"), flow("b").failed("1")]));
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Derives the checks that a plan asks for, and those that a rewritten plan has lost.
+
+use plan::{Expect, Plan};
+
+use super::{CheckKind, CheckRecord, Checks};
+
+/// The entry of `expect.always` that selects all oracles.
+pub(super) const DEFAULT: &str = "default";
+
+/// The checks of a plan, each as held.
+pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
+    // A new key of `[expect]` does not compile until it is listed here.
+    let Expect { always, never, sometimes, allow: _, eventually, violation } = &plan.expect;
+    let mut checks: Vec<_> = plan.flows.iter().map(|flow| CheckRecord::held(CheckKind::Flow, flow.name())).collect();
+    let queries = plan.servers.iter().flat_map(|server| server.checks.keys());
+    checks.extend(queries.map(|name| CheckRecord::held(CheckKind::Query, name)));
+    checks.extend(never.iter().map(|condition| CheckRecord::held(CheckKind::Never, condition)));
+    checks.extend(eventually.iter().map(|entry| CheckRecord::held(CheckKind::Eventually, &entry.that)));
+    let oracles = always.iter().filter(|entry| plan.has_cluster() && !entry.starts_with('-'));
+    checks.extend(oracles.map(|slug| CheckRecord::held(CheckKind::Always, slug)));
+    checks.extend(violation.iter().map(|slug| CheckRecord::held(CheckKind::Violation, slug)));
+    // Only a sweep of seeds requires the marks.
+    checks.extend(sometimes.iter().map(|mark| CheckRecord::held(CheckKind::Sometimes, mark).optional()));
+    let faults = plan.faults.iter().filter(|fault| !fault.optional);
+    checks.extend(faults.map(|fault| CheckRecord::held(CheckKind::Fault, &fault.id)));
+    checks.extend(plan.programs.iter().map(|program| CheckRecord::held(CheckKind::Service, &program.service)));
+    checks
+}
+
+impl Checks {
+    /// All checks of a plan, as not made.
+    pub fn none_made(plan: &Plan, reason: &str) -> Checks {
+        declared_checks(plan).into_iter().map(|check| check.not_checked(reason)).collect()
+    }
+
+    /// The checks of `written` that `rewritten` lacks, as not made. The plans are compared, so code that rewrites a plan supplies
+    /// only the reasons, and cannot omit an entry. An oracle that only `default` selects is not required.
+    pub fn left_out(written: &Plan, rewritten: &Plan, reason: &dyn Fn(&CheckRecord) -> String) -> Checks {
+        let (kept, kept_oracles) = (declared_checks(rewritten), rewritten.oracles());
+        let lost = declared_checks(written).into_iter().filter(|check| !kept.contains(check));
+        let oracles = written.oracles().into_iter().filter(|slug| !kept_oracles.contains(slug));
+        let oracles = oracles.map(|slug| CheckRecord::held(CheckKind::Always, slug).optional());
+        lost.chain(oracles).map(|check| check.clone().not_checked(reason(&check))).collect()
+    }
+}

@@ -1,0 +1,42 @@
+//! Defines the counts of a flow in a run's record.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use trace::Mistake;
+
+/// The counts of one flow, whether or not its `times` and `expect.allow` permit them.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FlowRecord {
+    /// For example `orders to invoices`.
+    pub flow: String,
+    /// The inputs that were compared.
+    pub inputs: u64,
+    /// The inputs that will never get an output.
+    pub lost: u64,
+    /// The outputs that repeat another.
+    pub duplicates: u64,
+    /// The inputs that have no output: the lost, the dead-lettered and the unfinished ones.
+    #[serde(default)]
+    pub without_output: u64,
+    /// The longest time from an input to its first output. `None` if no output has a time, as the rows of a query have none.
+    #[serde(default)]
+    pub longest_delay_ms: Option<u64>,
+    /// The known mistakes that the steps of the programs prove, by the signature of their violation.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub mistakes: BTreeMap<String, Mistake>,
+}
+
+impl FlowRecord {
+    /// The headers of a table of flows.
+    pub const HEADERS: [&str; 5] = ["flow", "inputs", "without output", "repeated", "longest delay"];
+
+    /// The flow's row below [`FlowRecord::HEADERS`].
+    pub fn cells(&self) -> [String; 5] {
+        let [inputs, without_output, repeated] =
+            [self.inputs, self.without_output, self.duplicates].map(|it| it.to_string());
+        let delay = self.longest_delay_ms.map_or("-".to_owned(), |ms| format!("{:.1} s", ms as f64 / 1e3));
+        [self.flow.clone(), inputs, without_output, repeated, delay]
+    }
+}

@@ -1,0 +1,22 @@
+//! Defines the result of a run as data: its checks, its verdict and its counts. Readers of results need no simulator.
+//!
+//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
+
+mod callers;
+mod checks;
+mod flows;
+mod measures;
+mod run;
+mod services;
+mod warning;
+
+pub use self::callers::CallerRecord;
+pub use self::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, declared_checks};
+pub use self::flows::FlowRecord;
+pub use self::measures::Measures;
+pub use self::run::{
+    EXPECTED_VIOLATION, ErrorRecord, FateRecord, GroupRecord, OracleRecord, OriginalRecord, Outcome, Percentiles,
+    Records, RunRecord, Verdict, ViolationRecord,
+};
+pub use self::services::{Activity, ServiceRow};
+pub use self::warning::Warning;

@@ -1,0 +1,82 @@
+//! Builds the command lines that results suggest.
+
+use std::path::Path;
+
+use runner::shell_quote;
+
+use super::Changes;
+
+/// Returns the command with which the user started this program, so that suggested commands can be pasted.
+pub fn program() -> String {
+    if std::env::var_os("CARGO").is_some() {
+        let release = if cfg!(debug_assertions) { "" } else { " --release" };
+        return format!("cargo run{release} --");
+    }
+    std::env::args().next().map_or_else(|| "odradek".into(), |program| shell_quote(&program))
+}
+
+/// Returns the arguments, without the program's name, that run this scenario with this seed.
+pub fn run_command(
+    path: &Path,
+    changes: &Changes,
+    variant: Option<&str>,
+    seed: u64,
+    schedule_seed: Option<u64>,
+) -> String {
+    let mut args = vec!["run".to_owned(), shell_quote(&path.display().to_string()), "--seed".into(), seed.to_string()];
+    if let Some(variant) = variant {
+        args.extend(["--variant".into(), shell_quote(variant)]);
+    }
+    if let Some(schedule_seed) = schedule_seed {
+        args.extend(["--schedule-seed".into(), schedule_seed.to_string()]);
+    }
+    args.extend(change_arguments(changes));
+    args.join(" ")
+}
+
+/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds, or 5 on an original.
+/// `variants` are the options that choose among its variants.
+pub fn sweep_command(path: &Path, changes: &Changes, variants: &[String]) -> String {
+    sweep_with(if changes.original.is_some() { "--seeds 5" } else { "--seeds 50" }, path, changes, variants)
+}
+
+/// Like [`sweep_command`], for the scenario's crash points.
+pub fn crash_points_command(path: &Path, changes: &Changes, variants: &[String]) -> String {
+    sweep_with("--crash-points", path, changes, variants)
+}
+
+fn sweep_with(option: &str, path: &Path, changes: &Changes, variants: &[String]) -> String {
+    let mut args = vec!["sweep".to_owned(), shell_quote(&path.display().to_string()), option.into()];
+    args.extend(variants.iter().map(|argument| shell_quote(argument)));
+    args.extend(change_arguments(changes));
+    args.join(" ")
+}
+
+fn change_arguments(changes: &Changes) -> Vec<String> {
+    let mut args = Vec::new();
+    for file in &changes.properties {
+        args.extend(["--properties".into(), shell_quote(&file.argument)]);
+    }
+    for set in &changes.set {
+        args.extend(["--set".into(), shell_quote(&without_password(set))]);
+    }
+    if changes.without_flaws {
+        args.push("--without-flaws".into());
+    }
+    if let Some(release) = &changes.original {
+        args.extend(["--original".into(), shell_quote(&release.argument)]);
+    }
+    args
+}
+
+/// Hides the value of a `--set` that gives a secret, since commands are printed and stored.
+fn without_password(set: &str) -> String {
+    let (path, value) = set.split_once('=').map_or((set, ""), |(path, value)| (path.trim(), value));
+    // A value may be a table of variables or headers, or a command with options.
+    let is_compound = value.trim_start().starts_with(['{', '[']);
+    let is_break = |it: char| !it.is_alphanumeric() && !"._-".contains(it);
+    let keys = value.rsplit('=').skip(1).filter_map(|before| before.rsplit(is_break).find(|word| !word.is_empty()));
+    let inner = keys.chain(value.split(is_break).filter(|word| word.starts_with("--"))).filter(|_| is_compound);
+    let is_secret = path == "user" || path.rsplit('.').take(1).chain(inner).any(scenario::is_secret_name);
+    if is_secret { format!("{path}=(hidden)") } else { scenario::hide_url_passwords(set.to_owned()) }
+}

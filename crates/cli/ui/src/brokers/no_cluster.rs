@@ -1,0 +1,104 @@
+//! Shows a plan that has only programs and stubs.
+
+use std::io;
+use std::io::Write;
+
+use figures::outcome::Outcome;
+use maud::{Markup, html};
+use scenario::Plan;
+use sim::RunRecord;
+use state::ClusterState;
+use trace::Event;
+
+use super::View;
+use super::state_listing::{print_problems, retain_node};
+use crate::report::ClusterReport;
+use crate::report::lanes::Lanes;
+
+pub static VIEW: View =
+    View { print_topology: |_, _| Ok(()), initial_state: |_| ClusterState::default(), print_state, new_report };
+
+fn print_state(out: &mut dyn Write, mut state: ClusterState, node: Option<&str>) -> io::Result<()> {
+    retain_node(&mut state, node, |_, _| {});
+    print_problems(out, &state)
+}
+
+fn new_report(_: &Plan, _: &[Event], _: Option<&Event>, lanes: Option<&mut Lanes>) -> Box<dyn ClusterReport> {
+    if let Some(lanes) = lanes {
+        lanes.subjects = "programs and stubs";
+    }
+    Box::new(EmptyReport)
+}
+
+/// A report without sections on a cluster.
+struct EmptyReport;
+
+impl ClusterReport for EmptyReport {
+    fn render(&self, _: &RunRecord, _: &Outcome) -> Markup {
+        html! {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::brokers::cluster_system;
+    use crate::report;
+    use runner::programs;
+
+    fn plan() -> Plan {
+        let mut plan = runner::examples::plan();
+        plan.cluster.brokers = 0;
+        plan
+    }
+
+    #[track_caller]
+    fn assert_names_no_cluster(text: &str) {
+        let words = ["broker", "controller", "record", "topic", "acked", "leader"];
+        assert!(words.iter().all(|word| !text.to_lowercase().contains(word)), "{text}");
+    }
+
+    #[test]
+    fn without_a_cluster_the_plan_the_state_and_the_sweep_name_no_broker_or_record() {
+        let (plan, mut printed) = (plan(), Vec::new());
+        (View::of(&plan).print_topology)(&mut printed, &plan).unwrap();
+        (View::of(&plan).print_state)(&mut printed, ClusterState::default(), None).unwrap();
+        assert!(printed.is_empty());
+        let mut rows = results::variants::Rows::default();
+        let record = RunRecord { variant: Some("slow".into()), ..runner::examples::hung() };
+        rows.add(&record, cluster_system(&plan), None);
+        let text = crate::screens::variants::render_sweep(&rows.finish(), "odradek");
+        assert!(text.contains("slow") && text.contains("0 of 1"), "{text}");
+        assert_names_no_cluster(&text);
+    }
+
+    #[test]
+    fn without_a_cluster_the_report_names_no_broker_or_record() {
+        let (plan, mut lanes) = (plan(), report::lanes::lanes(&[], &[]));
+        let cluster = (View::of(&plan).new_report)(&plan, &[], None, Some(&mut lanes));
+        let page = report::html(&report::Report {
+            record: &runner::examples::hung(),
+            system: cluster_system(&plan),
+            intent: "",
+            story: None,
+            digest: "",
+            output: &[],
+            lanes: Some(lanes),
+            connections: Default::default(),
+            cluster: &*cluster,
+            why: None,
+            journeys: &[],
+            ways: Vec::new(),
+            plan: "",
+            hides_passwords: false,
+            build: "",
+        });
+        assert_names_no_cluster(page.split_once("<body>").unwrap().1);
+    }
+
+    #[test]
+    fn a_command_in_real_time_refuses_a_plan_without_a_cluster() {
+        let error = programs::refuse_in_real_time(&plan(), "confirm", "").unwrap_err().to_string();
+        assert!(error.contains("has no cluster"), "{error}");
+    }
+}

@@ -1,0 +1,195 @@
+//! The parts of the report that only queue brokers need: the tables of messages and queues, and one message's life.
+
+mod lanes;
+
+use figures::outcome::Outcome;
+use figures::text::format_time;
+use maud::{Markup, html};
+use oracle::{MessageHistory, message_of};
+use scenario::{Plan, Terms};
+use sim::RunRecord;
+use trace::{Event, EventKind, RemovalReason};
+
+pub use self::lanes::ServerLanes;
+use self::lanes::{QueueLanes, QueueTotals};
+use crate::report::lanes::Lanes;
+use crate::report::{ClusterReport, chart, fates, numbers, records, section};
+
+/// The maximum number of a message's steps listed. A message in a retry loop can have more.
+const MAX_STEPS: usize = 100;
+
+/// The lanes and the sentences of one queue broker's report.
+pub struct Layout {
+    pub new_lanes: fn() -> Box<dyn ServerLanes>,
+    /// See [`Lanes::subjects`].
+    pub timeline_subjects: &'static str,
+    /// The header of the column of each queue's longest outage.
+    pub outage_header: &'static str,
+    /// The reason for showing a message that was delivered or sent again.
+    pub first_repeated: &'static str,
+}
+
+/// The content of a report on a queue broker.
+pub struct QueueReport {
+    layout: &'static Layout,
+    terms: Terms,
+    /// Whether every publisher uses confirms.
+    has_confirms: bool,
+    /// Empty without a complete trace.
+    totals: Vec<QueueTotals>,
+    /// One message, and the reason why it was chosen.
+    message: Option<(&'static str, MessageHistory)>,
+}
+
+impl QueueReport {
+    /// Collects the content, and appends the lanes of queues to `lanes`. `events` is empty without a complete trace.
+    pub fn new(
+        layout: &'static Layout,
+        plan: &Plan,
+        events: &[Event],
+        violation: Option<&Event>,
+        lanes: Option<&mut Lanes>,
+    ) -> QueueReport {
+        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(plan, events, (layout.new_lanes)());
+        if let Some(lanes) = lanes {
+            lanes.lanes.extend(own_lanes);
+            lanes.omitted_queues = omitted;
+            if lanes.has_charts() {
+                lanes.subjects = layout.timeline_subjects;
+            }
+        }
+        let message = choose_message(layout, events, violation);
+        QueueReport {
+            layout,
+            terms: Terms::of(plan.system),
+            has_confirms: plan.queueing.publishers.iter().all(|publisher| publisher.confirms),
+            totals,
+            message: message.map(|(reason, id)| (reason, MessageHistory::of(Some(plan), events, id))),
+        }
+    }
+}
+
+impl ClusterReport for QueueReport {
+    fn style(&self) -> &'static str {
+        chart::STYLE
+    }
+
+    fn render(&self, record: &RunRecord, _: &Outcome) -> Markup {
+        let Terms { published, acked, unconfirmed, .. } = self.terms;
+        let accepted = if self.has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
+        let counts = [published, &accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
+        html! {
+            (section("Messages", html! {
+                (records(record, &counts, &["queue", self.layout.outage_header]))
+                (fates(record, &["queue", "consumers", &accepted, "fate"]))
+                @if !self.totals.is_empty() { (totals(&self.totals)) }
+            }))
+            @if let Some((reason, history)) = &self.message { (section("One message", life(reason, history))) }
+        }
+    }
+}
+
+/// Chooses the violation's message, or else the first one that left its normal way, or else the first one.
+fn choose_message(layout: &Layout, events: &[Event], violation: Option<&Event>) -> Option<(&'static str, u64)> {
+    let first = |is_wanted: fn(&EventKind) -> bool| events.iter().find(|event| is_wanted(&event.kind));
+    let is_dropped =
+        |kind: &EventKind| matches!(kind, EventKind::MessageRemoved { reason, .. } if *reason != RemovalReason::Acked);
+    let is_repeated =
+        |kind: &EventKind| matches!(kind, EventKind::MessageRequeued { .. } | EventKind::PublishFailed { .. });
+    let candidates = [
+        ("the message of the main violation", violation),
+        ("the first message that was dead-lettered or dropped", first(is_dropped)),
+        (layout.first_repeated, first(is_repeated)),
+        ("the first message", first(|kind| matches!(kind, EventKind::MessagePublished { .. }))),
+    ];
+    candidates.into_iter().find_map(|(reason, event)| Some((reason, message_of(events, event?)?)))
+}
+
+fn totals(queues: &[QueueTotals]) -> Markup {
+    let headers = ["queue", "type", "enqueued", "greatest depth", "dead-lettered", "left before the final read"];
+    let rows = html! {
+        @for it in queues {
+            tr {
+                td { (it.queue) } td { (it.queue_type) }
+                @for count in [it.enqueued, it.peak, it.dead_letters, it.left] { td { (count) } }
+            }
+        }
+    };
+    numbers(&headers, rows)
+}
+
+fn life(reason: &str, history: &MessageHistory) -> Markup {
+    html! {
+        p { code { (history.name) } " is " (reason) "." }
+        @for outcome in &history.outcomes { div class=[outcome.is_bad.then_some("bad")] { (outcome.text) } }
+        table.story {
+            @for step in history.steps.iter().take(MAX_STEPS) {
+                tr class=[step.is_failure.then_some("bad")] {
+                    td { (format_time(step.at)) } td { (step.node) " " (step.text) }
+                } "\n"
+            }
+        }
+        @if history.steps.len() > MAX_STEPS { p.quiet { "... and " (history.steps.len() - MAX_STEPS) " more steps" } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::{BrokerList, DeadLetter, EventId, Name, Phase, QueueType, StopReason, Text};
+
+    use super::*;
+    use crate::brokers::rabbitmq::report::LAYOUT;
+    use crate::report::lanes::lanes;
+
+    /// One event per second. The leader of a queue with markup in its name crashes, and the next one dead-letters a message.
+    fn events() -> Vec<Event> {
+        use EventKind as K;
+        let (queue, message, entry, members) = (Name::new("<i>q"), 7, 1, BrokerList::new([1, 2]));
+        let (exchange, text) = (Name::new(""), Text(None));
+        let (reason, dead_letter) = (RemovalReason::Expired, DeadLetter::AtMostOnce);
+        let kinds = [
+            ("broker-1", K::QueueDeclared { queue, queue_type: QueueType::Quorum, durable: true, members, index: 1 }),
+            ("broker-1", K::QueueLeaderStarted { queue, term: 1 }),
+            ("shop-0", K::MessagePublished { message, sequence: 17, exchange, routing_key: queue, attempt: 0, text }),
+            ("broker-1", K::MessageEnqueued { queue, entry, message, change: 1 }),
+            ("broker-1", K::NodeStopped { reason: StopReason::Crash }),
+            ("broker-2", K::QueueLeaderStarted { queue, term: 2 }),
+            ("broker-2", K::MessageEnqueued { queue, entry, message, change: 1 }),
+            ("broker-2", K::MessageRemoved { queue, entry, message, reason, dead_letter, change: 2 }),
+            ("world", K::PhaseBegan { phase: Phase::Verify }),
+        ];
+        let event = |((node, kind), id): ((&str, K), u64)| Event {
+            id: EventId(id),
+            at: id * 1_000_000_000,
+            node: Name::new(node),
+            cause: EventId::ROOT,
+            kind,
+        };
+        kinds.into_iter().zip(1..).map(event).collect()
+    }
+
+    #[test]
+    fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
+        let QueueLanes { lanes, totals, .. } =
+            QueueLanes::of(&runner::examples::plan(), &events(), (LAYOUT.new_lanes)());
+        let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
+        let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
+        assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);
+        let QueueTotals { enqueued, peak, dead_letters, left, .. } = totals[0];
+        assert_eq!((enqueued, peak, dead_letters, left), (1, 1, 1, 0));
+    }
+
+    #[test]
+    fn the_chart_the_table_and_the_life_escape_the_name_of_a_queue() {
+        let (events, plan) = (events(), runner::examples::plan());
+        let mut lanes = lanes(&events, &[]);
+        let report = QueueReport::new(&LAYOUT, &plan, &events, None, Some(&mut lanes));
+        let (reason, history) = report.message.as_ref().unwrap();
+        let parts = [crate::report::timeline::render(&lanes), totals(&report.totals), life(reason, history)];
+        assert!(parts.iter().all(|part| part.0.contains("&lt;i&gt;q") && !part.0.contains("<i>")));
+        assert!(
+            parts[2].0.contains("shop-0:17")
+                && parts[2].0.contains("broker-2 dead-lettered it from &lt;i&gt;q: expired")
+        );
+    }
+}

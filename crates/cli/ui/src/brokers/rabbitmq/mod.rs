@@ -1,0 +1,51 @@
+//! The parts of the commands that only RabbitMQ needs.
+
+mod plan;
+pub mod report;
+pub(crate) mod serve;
+mod state;
+
+use ::state::ClusterState;
+use confirm::{Installation, RabbitMq};
+use runner::Report;
+use scenario::Plan;
+
+use super::queue::report::QueueReport;
+use super::{FoundInstallation, Profile, View, given_folder};
+use crate::arguments::Confirm;
+
+/// The environment variable with the default for `--rabbitmq`.
+const FOLDER_ENV: &str = "ODRADEK_RABBITMQ";
+
+pub static PROFILE: Profile = Profile {
+    view: View {
+        print_topology: plan::print_topology,
+        initial_state: |_| ClusterState::default(),
+        print_state: state::print,
+        new_report: |plan, events, violation, lanes| {
+            Box::new(QueueReport::new(&report::LAYOUT, plan, events, violation, lanes))
+        },
+    },
+    committed_header: "acked",
+    failed_with: "got no confirm:",
+    missing_confirms_note,
+    story_roles: "leaders",
+    notable_events: "fault, election, ISR change or truncation",
+    leadership_event: "QueueLeaderStarted",
+    configure_served: serve::configure,
+    installation_option: |arguments| arguments.rabbitmq.clone(),
+    find_installation,
+    modelled_release: |plan| if plan.queueing.is_rabbitmq_3() { "3.10.8" } else { "4.2.5" },
+    chaos_scenarios: "rabbitmq/chaos.toml",
+    prepare_for_flaw: |plan, _| Some(plan),
+};
+
+fn missing_confirms_note(report: &Report) -> Option<&'static str> {
+    report
+        .lacks_confirms
+        .then_some("Without confirms, a message counts as confirmed once it is written to the connection.")
+}
+
+fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
+    Ok(Installation::RabbitMq(RabbitMq::find(given_folder(arguments, plan, Some(FOLDER_ENV))?.as_deref())?))
+}

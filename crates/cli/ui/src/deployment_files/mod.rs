@@ -1,0 +1,210 @@
+//! Reads the files and folders that describe a cluster, such as a compose file.
+
+pub mod kafka;
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use deployment::{Deployment, Files, Input, Location, Message, Options, Sources};
+use runner::error::CliError;
+use runner::files::input::TEXT_LIMIT;
+use runner::files::{encoding, input};
+
+/// The maximum number of files and subfolders in all folders together.
+const MAX_ENTRIES: usize = 10_000;
+/// The maximum size of the text in all folders together, in bytes.
+const MAX_FOLDER_BYTES: usize = 128 << 20;
+/// The number of bytes at the start of a file that decide whether it is binary.
+const SNIFFED_BYTES: u64 = 1024;
+/// Folders of build results and dependencies.
+const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
+
+/// Reads the cluster that files, folders and standard input (`-`) describe together.
+///
+/// # Errors
+/// If a file cannot be read or is invalid, or the files describe no cluster or several.
+pub fn read(paths: &[PathBuf], options: &Options) -> Result<Deployment, CliError> {
+    collect(paths)?.read(options)
+}
+
+/// Loads the text of files, folders and standard input (`-`).
+///
+/// # Errors
+/// If a file that the user named cannot be read, or a folder is too large.
+pub fn collect(paths: &[PathBuf]) -> Result<Collected, CliError> {
+    // A file that is named must have a known format, even if it is also in a named folder.
+    let named = paths.iter().filter_map(|path| path.canonicalize().ok()).collect();
+    let mut collector = Collector { named, ..Collector::default() };
+    for path in paths {
+        collector.add(path)?;
+    }
+    Ok(Collected { inputs: collector.inputs, skipped: collector.skipped })
+}
+
+/// The text files that the user named, or that are in the named folders.
+pub struct Collected {
+    inputs: Vec<Input>,
+    skipped: Vec<Message>,
+}
+
+impl Collected {
+    /// Reads the cluster that the files describe together.
+    ///
+    /// # Errors
+    /// If a file is invalid, or the files describe no cluster or several.
+    pub fn read(&self, options: &Options) -> Result<Deployment, CliError> {
+        let mut deployment = read_inputs(&self.inputs, options)?;
+        deployment.skipped.extend_from_slice(&self.skipped);
+        Ok(deployment)
+    }
+
+    /// The files, for edits in memory.
+    pub fn sources<'a>(&'a self, options: &'a Options) -> Sources<'a> {
+        Sources::new(&self.inputs, &Disk, options)
+    }
+}
+
+/// The options without any choice of the user: only the environment of this process.
+pub fn default_options() -> Options {
+    let as_text = |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
+    // Only a shell keeps PWD current, and compose names a project after its folder.
+    let current = std::env::current_dir().ok().filter(|folder| {
+        std::env::var_os("PWD").and_then(|it| Path::new(&it).canonicalize().ok()).as_ref() != Some(folder)
+    });
+    let variables = std::env::vars_os().chain(current.map(|folder| ("PWD".into(), folder.into())));
+    Options { environment: variables.filter_map(as_text).collect(), ..Options::default() }
+}
+
+/// A file that the user named.
+pub fn input(path: &Path, text: String) -> Input {
+    Input { path: shown_path(path), text, is_from_folder: false }
+}
+
+/// Reads and decodes a file, or standard input for `-`.
+///
+/// # Errors
+/// If the file cannot be read, or is not text.
+pub fn text(path: &Path) -> Result<String, CliError> {
+    let bytes = match path == Path::new("-") {
+        true => input::standard_input().map_err(|error| CliError::file(&shown_path(path), "read", &error))?,
+        false => input::bytes(path, TEXT_LIMIT)?,
+    };
+    encoding::decode_properties(&bytes)
+        .map_err(|reason| CliError::input(format!("error: {}: {reason}", shown_path(path).display())))
+}
+
+/// As [`read`], for files that were already read.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
+    let deployment = deployment::read(inputs, &Disk, options);
+    let deployment = deployment.map_err(|message| CliError::input(format!("error: {message}")))?;
+    // The other files of a folder stay unprotected, so that a report can replace an earlier one.
+    deployment.files.iter().for_each(|summary| input::protect(Path::new(&summary.path)));
+    Ok(deployment)
+}
+
+fn shown_path(path: &Path) -> PathBuf {
+    if path == Path::new("-") { "standard input".into() } else { path.to_owned() }
+}
+
+/// The files that an input refers to.
+pub struct Disk;
+
+impl Files for Disk {
+    fn read(&self, path: &Path) -> Result<Option<String>, String> {
+        // Opening a named pipe or a device could block.
+        let text = path.is_file().then(|| text(path)).transpose();
+        text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
+    }
+}
+
+/// Collects the text files below the given paths, each once.
+#[derive(Default)]
+struct Collector {
+    inputs: Vec<Input>,
+    skipped: Vec<Message>,
+    /// The canonical paths that the user named.
+    named: BTreeSet<PathBuf>,
+    /// The canonical paths that were read. They also end a loop of links.
+    visited: BTreeSet<PathBuf>,
+    entry_count: usize,
+    folder_bytes: usize,
+}
+
+impl Collector {
+    fn add(&mut self, path: &Path) -> Result<(), CliError> {
+        let canonical = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        if !self.visited.insert(canonical) {
+            return Ok(());
+        }
+        if !path.is_dir() {
+            self.inputs.push(input(path, text(path)?));
+            return Ok(());
+        }
+        self.add_folder(path, path)?;
+        match self.inputs.is_empty() && self.named.len() == 1 {
+            true => Err(CliError::input(format!("error: {}: this folder has no text files", path.display()))),
+            false => Ok(()),
+        }
+    }
+
+    fn add_folder(&mut self, folder: &Path, root: &Path) -> Result<(), CliError> {
+        let entries = fs::read_dir(folder)
+            .and_then(|entries| entries.take(MAX_ENTRIES + 1).map(|entry| Ok(entry?.path())).collect());
+        let entries: BTreeSet<PathBuf> = entries.map_err(|error| CliError::file(folder, "read", &error))?;
+        self.entry_count += entries.len();
+        for path in entries {
+            self.check_limits(root)?;
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            let is_excluded = name.starts_with('.') || (path.is_dir() && SKIPPED_FOLDERS.contains(&&*name));
+            let Ok(canonical) = path.canonicalize() else { continue };
+            if is_excluded || self.named.contains(&canonical) || !self.visited.insert(canonical) {
+                continue;
+            }
+            if path.is_dir() {
+                self.add_folder(&path, root)?;
+            } else if path.is_file() {
+                match folder_text(&path) {
+                    Ok(text) => {
+                        self.folder_bytes += text.len();
+                        self.inputs.push(Input { path, text, is_from_folder: true });
+                    }
+                    Err(reason) => {
+                        let location = Location { file: path.display().to_string().into(), line: 1 };
+                        self.skipped.push(Message::new(location, reason));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_limits(&self, root: &Path) -> Result<(), CliError> {
+        let limit = match (self.entry_count > MAX_ENTRIES, self.folder_bytes > MAX_FOLDER_BYTES) {
+            (true, _) => format!("{MAX_ENTRIES} files"),
+            (_, true) => format!("{} MiB of text", MAX_FOLDER_BYTES >> 20),
+            _ => return Ok(()),
+        };
+        Err(CliError::input(format!(
+            "error: {}: this folder has more than the limit of {limit}\nhelp: name the files or subfolders that describe the cluster",
+            root.display()
+        )))
+    }
+}
+
+/// The text of a file in a folder, or the reason why it is skipped.
+fn folder_text(path: &Path) -> Result<String, String> {
+    let peek = |limit| input::peek(path, limit).ok_or("this file cannot be read");
+    let start = peek(SNIFFED_BYTES)?;
+    if start.contains(&0) && encoding_rs::Encoding::for_bom(&start).is_none() {
+        return Err("this is not a text file".into());
+    }
+    if path.metadata().is_ok_and(|metadata| metadata.len() > TEXT_LIMIT) {
+        return Err(format!("this file is larger than the limit of {} MiB", TEXT_LIMIT >> 20));
+    }
+    encoding::decode_properties(&peek(TEXT_LIMIT)?)
+}

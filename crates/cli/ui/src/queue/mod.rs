@@ -1,5 +1,0 @@
-//! The parts of states, results and reports that all queue brokers share.
-
-pub mod readers;
-pub mod report;
-pub mod state;

@@ -1,0 +1,4 @@
+//! Renders tables of crash points.
+
+pub mod junit;
+pub mod text;

@@ -1,0 +1,147 @@
+//! Writes a sweep's summary as Markdown for a CI job. GitHub shows the file that `GITHUB_STEP_SUMMARY` names on the
+//! job's page.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use results::sweep::Summary;
+use state::{one_line, printable};
+use sweep::ledger;
+use sweep::ledger::KnownFailures;
+
+use crate::output;
+
+/// Appends the summary to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
+pub fn append(summary: &Summary, program: &str, known: &KnownFailures) {
+    append_with(|| text(summary, program, known));
+}
+
+/// Like [`append`], for any text.
+pub fn append_with(text: impl FnOnce() -> String) {
+    let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
+    if let Err(error) = output::append(Path::new(&path), &text()) {
+        errln!("{error}\nwarning: the job summary was not written");
+    }
+}
+
+fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
+    let mut text = format!("## odradek sweep: {}\n\n", summary.verdict_label());
+    let Summary { rechecked, fingerprint_mismatches, .. } = summary;
+    let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
+    line(format!("{}: {}.", summary.runs_label(), summary.describe_counts()));
+    line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
+    crate::screens::sweep::notes(summary).iter().for_each(|note| line(format!("{}.", cell(note))));
+    let coverage = summary.coverage.lines();
+    if !(summary.missing.is_empty()
+        && coverage.is_empty()
+        && summary.mismatches.is_empty()
+        && summary.unreached_marks.is_empty()
+        && summary.warnings.is_empty())
+    {
+        line(String::new());
+    }
+    for coverage in &coverage {
+        line(format!("- {}", cell(coverage)));
+    }
+    for missing in &summary.missing {
+        line(format!("- **missing**: {}", cell(missing)));
+    }
+    for seed in &summary.mismatches {
+        line(format!("- **not deterministic**: {}", cell(seed)));
+    }
+    for mark in &summary.unreached_marks {
+        line(format!("- **never reached**: {}", cell(mark)));
+    }
+    for warning in &summary.warnings {
+        line(format!("- **warning**: {}", cell(warning)));
+    }
+    if !summary.signatures.is_empty() {
+        line("\n| failure | runs | | first seed | fastest example | again |".into());
+        line("|---|---:|---|---:|---|---|".into());
+    }
+    let mut commands_below_table = Vec::new();
+    for it in &summary.signatures {
+        let again = format!("{program} {}", it.again);
+        // A `|` needs a backslash in a table, and a command copied from the file would contain it.
+        let again = if again.contains('|') {
+            commands_below_table.push(format!("\n{} again:\n\n{}", code(&it.signature), block(&one_line(&again))));
+            "see below".to_owned()
+        } else {
+            code(&again)
+        };
+        line(format!(
+            "| {} | {} | {} | {} | {}: {} | {again} |",
+            code(&it.signature).replace('|', "\\|"),
+            it.count,
+            cell(&ledger::age(known, &it.signature)),
+            it.first_seed,
+            cell(&it.scenario),
+            cell(&it.summary),
+        ));
+    }
+    commands_below_table.into_iter().for_each(&mut line);
+    let saves = summary.signatures.iter().filter_map(|it| it.save.as_ref());
+    let saves: Vec<String> = saves.map(|save| one_line(&format!("{program} {save}")).to_string()).collect();
+    if !saves.is_empty() {
+        line(format!("\nShrink each failure and save it as a regression test:\n\n{}", block(&saves.join("\n"))));
+    }
+    for it in summary.signatures.iter().filter(|it| !it.output.is_empty()) {
+        let output: Vec<_> = crate::screens::sweep::output_lines(it).map(one_line).collect();
+        line(format!("\n{}:\n\n{}", code(&it.signature), block(&output.join("\n"))));
+    }
+    if !summary.variants.is_empty() {
+        line(format!("\n{}", block(&printable(&super::variants::render_sweep(&summary.variants, program)))));
+    }
+    text.push('\n');
+    text
+}
+
+/// Escapes text so that it is shown literally and stays within its table cell.
+pub fn cell(text: &str) -> String {
+    let escape = |character| match character {
+        '\\' | '|' | '`' | '*' | '_' | '~' | '[' | ']' | '<' | '&' | '$' => format!("\\{character}"),
+        other => other.to_string(),
+    };
+    one_line(text).chars().map(escape).collect()
+}
+
+/// A code span. Markdown has no escapes within one, so the delimiter is longer than any run of backticks in the text.
+pub fn code(text: &str) -> String {
+    let (text, delimiter) = (one_line(text), backticks(text, 1));
+    let padding = if delimiter.len() > 1 { " " } else { "" };
+    format!("{delimiter}{padding}{text}{padding}{delimiter}")
+}
+
+/// A fenced code block.
+pub fn block(text: &str) -> String {
+    fenced("", text)
+}
+
+/// A fenced code block that is highlighted as `language`.
+pub fn fenced(language: &str, text: &str) -> String {
+    let fence = backticks(text, 3);
+    format!("{fence}{language}\n{}\n{fence}", text.trim_end_matches('\n'))
+}
+
+/// Returns at least `min` backticks, and more than `text` has in a row.
+fn backticks(text: &str, min: usize) -> String {
+    let longest = text.split(|character| character != '`').map(str::len).max().unwrap_or(0);
+    "`".repeat(min.max(longest + 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn markdown_syntax_in_a_cell_is_escaped() {
+        assert_eq!(cell("a \\| b\n`c` <d> ![e](f)"), r"a \\\| b\\n\`c\` \<d> !\[e\](f)");
+    }
+
+    #[test]
+    fn code_delimiters_are_longer_than_any_backticks_inside() {
+        assert_eq!(code("a < b"), "`a < b`");
+        assert_eq!(code("`a` ``b``"), "``` `a` ``b`` ```");
+        assert_eq!(block("```\n"), "````\n```\n````");
+    }
+}

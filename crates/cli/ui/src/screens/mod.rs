@@ -1,0 +1,11 @@
+//! Renders results for the terminal, for JUnit and for Markdown.
+
+pub mod crash_points;
+pub mod journey;
+pub mod junit;
+pub mod likelihood;
+pub mod markdown;
+pub mod result;
+pub mod sweep;
+pub mod systems;
+pub mod variants;

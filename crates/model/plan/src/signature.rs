@@ -1,0 +1,57 @@
+//! Reads the signature of a violation, `ORACLE[/KIND[/SUBJECT]]`. Stored results and `expect.allow` have it as text.
+
+/// The text by which violations are grouped and allowed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Signature<'a>(pub &'a str);
+
+/// The effect of a violation on the work of a service.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Consequence {
+    /// An input will never get its output.
+    Lost,
+    /// The work has not resumed.
+    Stuck,
+    /// An output was repeated.
+    Twice,
+    /// Any other rule is violated.
+    Wrong,
+}
+
+impl<'a> Signature<'a> {
+    /// The slug of the oracle.
+    pub fn oracle(self) -> &'a str {
+        self.0.split_once('/').map_or(self.0, |(oracle, _)| oracle)
+    }
+
+    /// All that follows the oracle. For a condition or a query, which have no kinds, this is its text or name.
+    pub fn detail(self) -> &'a str {
+        self.0.split_once('/').map_or("", |(_, detail)| detail)
+    }
+
+    /// The kind of evidence.
+    pub fn kind(self) -> &'a str {
+        Signature(self.detail()).oracle()
+    }
+
+    /// All that follows the kind, such as a flow or a service.
+    pub fn subject(self) -> &'a str {
+        Signature(self.detail()).detail()
+    }
+
+    /// Whether `prefix` is the signature, or a beginning of it that ends at a `/`.
+    pub fn begins_with(self, prefix: &str) -> bool {
+        self.0.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
+    /// The effect on the work of a service.
+    pub fn consequence(self) -> Consequence {
+        match (self.oracle(), self.kind()) {
+            ("flow", "missing" | "skipped" | "dropped" | "dead-lettered" | "lost") => Consequence::Lost,
+            (oracle, _) if oracle.starts_with("lost-") => Consequence::Lost,
+            ("flow", "unfinished" | "stalled") | ("liveness" | "program", _) => Consequence::Stuck,
+            ("unseen", kind) if kind.starts_with("unfinished") => Consequence::Stuck,
+            ("flow", "duplicate") => Consequence::Twice,
+            _ => Consequence::Wrong,
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! Starts a program with its command and environment.
+
+use crate::HasPrograms;
+use std::ffi::OsString;
+use std::time::Duration;
+
+use host::Host;
+use indexmap::IndexMap;
+use processes::environment::{CONTAINER_DEFAULTS, DEFAULTS, INHERITED, SPIN_LIMIT, SPIN_VARIABLE};
+use processes::{Failure, Folder};
+
+use super::node::Node;
+use harness::context::RunContext;
+
+/// Starts the node's program in its working folder.
+pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
+    let of_original = node.original().map(|original| original.program());
+    let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
+    let argument = |text: &String| {
+        let text = node.expand(plan, text);
+        if program.shared_folders.is_some() { text.into() } else { locate(folder, text) }
+    };
+    if let Some(keys) = program.container.as_ref().filter(|_| node.name == host.name()) {
+        let renewed =
+            if keys.recreate { folder.overlay.replace_container() } else { folder.overlay.restart_container() };
+        renewed.map_err(|error| Failure::of_folder(program, &error))?;
+    }
+    let mut env = default_variables(node);
+    env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
+    if plan.uses_tls() && node.original().is_none() {
+        // A server's client finds the server's files.
+        if node.name == host.name() {
+            run.state
+                .programs()
+                .tls
+                .write_authority(run, folder)
+                .map_err(|error| Failure::of_folder(program, &error))?;
+        }
+        let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
+        env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
+    }
+    let prefix = node.container.iter().flat_map(|container| &container.prefix).map(OsString::from);
+    let options = tracer::Options {
+        command: prefix.chain(program.words().map(argument)).collect(),
+        env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
+        dir: folder.source.clone(),
+        host_name: node.name.to_string(),
+        hosts: run.state.programs().directory(run).hosts.clone(),
+        seed: host.entropy("program").below(u64::MAX),
+        spin_limit: spin_limit()?,
+    };
+    if let Some(container) = &node.container {
+        let started = tracer::Program::start_in_container(&options, &folder.overlay, &container.process);
+        return started.map_err(|error| Failure::of_start(program, &error));
+    }
+    if node.original().is_none() {
+        folder.project.borrow_mut().add_named(program);
+        folder.overlay.show_parents();
+    }
+    // The files in the working folder are listed when the program opens them.
+    for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
+        if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
+            run.state.programs().log.borrow_mut().add_input(&program.service, word.clone(), None);
+        }
+    }
+    let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
+    start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+}
+
+/// The variables that a node's program has unless the scenario sets them.
+fn default_variables(node: &Node) -> IndexMap<&str, OsString> {
+    let Some(container) = &node.container else {
+        let fixed = DEFAULTS.map(|(name, value)| (name, value.into()));
+        return inherited().chain(fixed).chain([("TMPDIR", Folder::shown_temporary().into())]).collect();
+    };
+    let of_image = container.env.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let all = CONTAINER_DEFAULTS.into_iter().chain([("HOSTNAME", node.name.as_str())]).chain(of_image);
+    all.map(|(name, value)| (name, value.into())).collect()
+}
+
+/// The variables of `INHERITED` that are set.
+pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
+    INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
+}
+
+/// Makes a path that leaves `dir` absolute, so that a program without `shared_folders` changes the real files there.
+fn locate(folder: &Folder, text: String) -> OsString {
+    let path = folder.source.join(&text);
+    if text.starts_with("../") && path.exists() { path.into() } else { text.into() }
+}
+
+fn spin_limit() -> Result<Duration, Failure> {
+    let Some(value) = std::env::var_os(SPIN_VARIABLE) else { return Ok(SPIN_LIMIT) };
+    let seconds = value.to_str().and_then(|text| text.parse().ok()).filter(|seconds| *seconds > 0.0);
+    seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).ok_or_else(|| {
+        let message = format!("{SPIN_VARIABLE} is `{}`", value.display());
+        Failure::Start(plan::InputError::new(message, "set it to a positive number of seconds"))
+    })
+}

@@ -1,0 +1,230 @@
+//! Runs the user's own programs as nodes, with their servers, the stubs that they call, and the callers that call them.
+//!
+//! A node's task drives a [`tracer::Program`] on the simulation's thread, so simulated time stands still while the program computes.
+//! Each program is a component. All programs stop together, in the order of their nodes' names.
+//!
+//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
+
+mod all_programs;
+mod caller;
+mod component;
+mod declarations;
+mod disk;
+mod exec;
+mod launch;
+mod listeners;
+mod node;
+pub mod original;
+mod prepared;
+mod process;
+mod readiness;
+mod refusals;
+mod routes;
+mod server;
+mod steps;
+mod stub;
+mod tls;
+mod unserved;
+mod warnings;
+
+use std::cell::{OnceCell, RefCell};
+use std::io;
+use std::rc::Rc;
+
+use flows::inventory::Inventory;
+use harness::conclude::{Abort, Recording};
+use harness::context::{RunContext, RunState};
+use harness::services::user::UserServices;
+use harness::topology::service_of;
+use host::Host;
+use plan::Plan;
+use processes::{Failure, Severity, frames, lines};
+pub use processes::{NodeOutput, OutputLine, ProgramLog, ProgramWarning, Root, path_state, remove_folders_and_exit};
+use sorted::Map;
+use trace::{EventId, EventKind, Name};
+pub use tracer::{Cache, CacheUsage};
+
+pub use self::component::components;
+pub use self::declarations::{on_conflict, was_declared};
+pub use self::launch::inherited as inherited_variables;
+use self::node::Node;
+pub use self::prepared::Prepared;
+pub use self::refusals::Refusal;
+use self::routes::{Directory, Route, connect, is_listening};
+
+/// The number of warnings that a node gets for one kind of problem.
+const MAX_WARNINGS: usize = 20;
+/// The length at which the subject of a warning is cut, in bytes.
+const MAX_SUBJECT_BYTES: usize = 200;
+
+/// The end of an address with the usual port of OpenWire.
+const OPENWIRE_PORT: &str = ":61616";
+
+/// The state of a run's programs.
+#[derive(Default)]
+pub(crate) struct Programs {
+    nodes: RefCell<Map<Name, Rc<Node>>>,
+    /// The containers of the services, by name.
+    containers: RefCell<Map<String, images::Container>>,
+    servers: server::Servers,
+    pub originals: original::Originals,
+    root: OnceCell<Root>,
+    /// The tapes and checkpoints of earlier runs.
+    cache: OnceCell<Cache>,
+    directory: OnceCell<Directory>,
+    tls: tls::Server,
+    pub disks: disk::Disks,
+    secrets: OnceCell<plan::secrets::Secrets>,
+    pub log: RefCell<ProgramLog>,
+    /// The provisional queue whose declaration by a program has ended the run.
+    pub conflicting_queue: RefCell<Option<String>>,
+    /// The number of refused requests, by stub, fact and status.
+    refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
+}
+
+/// Gives the state of a run the state of its programs.
+trait HasPrograms {
+    fn programs(&self) -> &Programs;
+}
+
+impl HasPrograms for RunState {
+    fn programs(&self) -> &Programs {
+        self.shared()
+    }
+}
+
+impl Programs {
+    fn node(&self, name: Name) -> Option<Rc<Node>> {
+        self.nodes.borrow().get(&name).cloned()
+    }
+
+    fn secrets(&self) -> &plan::secrets::Secrets {
+        self.secrets.get().expect("`Prepared::install` has set the secrets")
+    }
+
+    fn all_nodes(&self) -> Vec<Rc<Node>> {
+        self.nodes.borrow().values().cloned().collect()
+    }
+
+    fn root(&self) -> io::Result<&Root> {
+        match self.root.get() {
+            Some(root) => Ok(root),
+            None => Root::create(&std::env::temp_dir()).map(|root| self.root.get_or_init(|| root)),
+        }
+    }
+
+    fn directory(&self, run: &RunContext) -> &Directory {
+        self.directory.get_or_init(|| Directory::new(&run.plan))
+    }
+
+    /// Notes that a node's program connects along this route.
+    fn note_route(&self, run: &RunContext, node: &Node, route: &Route) {
+        if route.listener.is_none() && node.owner.is_none() && self.originals.contains(route.first_node()) {
+            self.originals.unobserved_ports.borrow_mut().insert(node.program.service.clone(), route.port());
+        }
+        let target = service_of(route.first_node());
+        if target != node.program.service && run.plan.program(target).is_some() && run.plan.keeps_contents() {
+            self.log.borrow_mut().indirect.insert(node.program.service.clone());
+        }
+    }
+
+    /// Records a warning, unless the node has had it or too many like it. Returns its event or `cause`.
+    fn warn(&self, host: &Host, cause: EventId, problem: &str, subject: &str) -> EventId {
+        if self.originals.get(host.name()).is_some_and(|node| node.original.is_harmless(problem, subject)) {
+            return cause;
+        }
+        let is_openwire = problem == "bad-protocol" && subject.starts_with(frames::OPENWIRE)
+            || problem == "address-refused" && subject.ends_with(OPENWIRE_PORT);
+        let problem = if is_openwire { "openwire" } else { problem };
+        let (node, subject) =
+            (host.name().to_string(), lines::truncate(&self.secrets().hide(subject.into()), MAX_SUBJECT_BYTES));
+        let warnings = &mut self.log.borrow_mut().warnings;
+        let mut similar = warnings.iter().filter(|it| it.node == node && it.problem == problem);
+        if similar.clone().count() >= MAX_WARNINGS || similar.any(|it| it.subject == subject) {
+            return cause;
+        }
+        let kind = EventKind::ProgramWarned { problem: Name::new(problem), subject: Name::new(&subject) };
+        warnings.push(ProgramWarning::new(node, problem, subject));
+        host.emit(cause, kind)
+    }
+}
+
+/// Refuses a plan whose programs cannot run on this machine or beside these user services.
+///
+/// # Errors
+/// The reason, and a line with `help:`.
+pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), String> {
+    if let Some(service) = user_services.services.keys().next().filter(|_| plan.original.is_selected()) {
+        return Err(format!(
+            "`{service}` is a Rust function, which cannot use an original broker\n\
+             help: build `{service}` as a program and give it a `command`, or remove `original.release`"
+        ));
+    }
+    let Some(program) = plan.all_programs().next() else { return Ok(()) };
+    if let Some(service) = user_services.services.keys().next() {
+        return Err(format!(
+            "service `{}` has a `command`, and `{service}` is a Rust function; one run cannot have both\n\
+             help: build `{service}` as a program and give it a `command` too, or remove the other's",
+            program.service
+        ));
+    }
+    match Failure::of_start(program, &tracer::Error::Unsupported) {
+        failure @ Failure::Start(_) if !tracer::IS_SUPPORTED => Err(failure.message()),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a plan with programs or stubs for a run on real sockets.
+///
+/// # Errors
+/// As [`check_plan`].
+pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
+    let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
+    let programs = programs.chain(plan.servers.iter().map(|server| format!("the server `{}`", server.name)));
+    let programs = programs.chain(plan.original.release.iter().map(|release| format!("the original {release}")));
+    let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));
+    subjects.next().map_or(Ok(()), |subject| {
+        Err(format!(
+            "{subject} runs only in simulated time, not on real sockets\n\
+             help: use `odradek run`; or start a cluster with `odradek serve`, and the program yourself"
+        ))
+    })
+}
+
+/// Warns of a frame that an observer cannot read. `frame` describes it.
+pub fn on_unreadable(run: &RunContext, host: &Host, frame: &str, cause: EventId) {
+    run.state.programs().warn(host, cause, "bad-protocol", &format!("{frame}, so oracles may miss its messages"));
+}
+
+/// Ends the run because of a node's failure, which `event` shows. An earlier reason stays.
+fn abort(state: &RunState, node: Name, event: EventId, failure: Failure) {
+    _ = state.abort.set(match failure {
+        Failure::Start(error) => Abort::BadInput(error),
+        Failure::Run { severity: Severity::Error, message, .. } => Abort::Error(message),
+        Failure::Run { severity: Severity::Violation, problem, message } => {
+            Abort::Violation { node, event, problem, message }
+        }
+    });
+}
+
+/// The results of a run that only its programs have.
+pub struct ProgramResults {
+    /// The output, warnings and files of the programs.
+    pub log: ProgramLog,
+    /// `None` unless the plan has `learning`. The failure that has ended the run is among its problems.
+    pub inventory: Option<Inventory>,
+    /// The provisional queue that a program declared differently. The run must be repeated without it.
+    pub conflicting_queue: Option<String>,
+}
+
+impl ProgramResults {
+    /// Removes the results from a finished run.
+    pub fn take(RunContext { plan, state, .. }: &RunContext, recording: &Recording) -> ProgramResults {
+        let (mut log, mut inventory) = (state.programs().log.take(), state.inventory.take());
+        log.lacks_confirms = recording.unconfirmed_publishers().any(|service| plan.program(service).is_some());
+        log.steps.clone_from(&recording.steps);
+        inventory.problems.extend(recording.abort.iter().map(|abort| (String::new(), abort.message())));
+        let conflicting_queue = state.programs().conflicting_queue.take();
+        ProgramResults { log, inventory: plan.learning.map(|_| inventory), conflicting_queue }
+    }
+}

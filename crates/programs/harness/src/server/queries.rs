@@ -1,0 +1,81 @@
+//! Runs a server's queries and checks in the final read.
+
+use std::rc::Rc;
+
+use harness::context::RunContext;
+use oracle::Finding;
+use plan::{Query, Server};
+use processes::Severity;
+use processes::lines::truncate;
+use servers::Client as _;
+use trace::{EventId, EventKind, Name};
+
+use super::TIMEOUT;
+use super::client::Client;
+use super::node::ServerNode;
+use crate::HasPrograms;
+
+/// The length at which the row in a violation is cut, in bytes.
+const MAX_ROW_BYTES: usize = 300;
+
+/// Records each row of a query as a fact, and keeps the result of each check. A query that fails ends the run.
+pub async fn run_all(run: &RunContext, node: &Rc<ServerNode>) {
+    let queries = node.server.queries.iter().map(|query| (query, false));
+    for ((name, query), is_check) in queries.chain(node.server.checks.iter().map(|check| (check, true))) {
+        let advice = database_advice(&node.server, query);
+        let (name, query) = (Name::new(name), query.clone());
+        let work = node.with_client(run, TIMEOUT, move |client| {
+            Box::pin(async move { rows(client, &query).await.map(|rows| record(client, name, &rows, is_check)) })
+        });
+        if let Err(error) = work.await {
+            let noun = if is_check { "check" } else { "query" };
+            let predicate = format!("failed in the {noun} `{name}`: {error}{advice}");
+            node.end_run(run, node.failure("query", Severity::Error, predicate.replace("\nhelp: ", "; "))).await;
+        }
+    }
+}
+
+/// Names the database of a statement that has none of its own, since its tables may be in another.
+fn database_advice(server: &Server, query: &Query) -> String {
+    let Query::Text(_) = query else { return String::new() };
+    let form = r#"{ database = "NAME", query = "..." }"#;
+    format!(". It ran in the database `{}`; for another, write {form}", server.database)
+}
+
+pub async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, String> {
+    let preset = || client.server.preset.as_ref().expect("only a preset has a query language");
+    match query {
+        Query::Text(text) => preset().query(client, &client.server.server.database, text).await,
+        Query::InDatabase { database, text } => preset().query(client, database, text).await,
+        Query::Command(command) => {
+            let command = command.iter().map(|word| client.run.plan.expand(word, &client.server.server.name));
+            let output = client.run(command.collect(), &[]).await?;
+            Ok(output.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect())
+        }
+    }
+}
+
+fn record(client: &Client, name: Name, rows: &[String], is_check: bool) {
+    let Client { host, run, .. } = client;
+    let event = host.emit(client.cause(), EventKind::QueryRan { query: name, rows: rows.len() as u64 });
+    if is_check {
+        let check = violation(run, host.name(), name, rows, (event, run.world.now_ns()));
+        return run.state.programs().servers.checks.borrow_mut().push(check);
+    }
+    rows.iter().for_each(|row| _ = host.emit(event, EventKind::Did { what: name, id: row.as_str().into() }));
+}
+
+/// The violation of a check that returned rows.
+fn violation(
+    run: &RunContext,
+    server: Name,
+    name: Name,
+    rows: &[String],
+    (event, at): (EventId, u64),
+) -> Option<Finding> {
+    let count = if rows.len() == 1 { "1 row".to_owned() } else { format!("{} rows, first", rows.len()) };
+    let summary =
+        format!("the check `{name}` of {server} returned {count}: {}", truncate(rows.first()?, MAX_ROW_BYTES));
+    let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.state.programs().secrets().hide(summary));
+    Some(Finding { oracle: Query::SLUG, signature, summary, event, at, evidence: Vec::new(), partition: None })
+}

@@ -1,0 +1,154 @@
+//! Finds and records the steps of one process.
+
+use bytes::Bytes;
+use host::Host;
+use plan::{AtStep, Program};
+use processes::frames::FrameBuffer;
+use processes::{Connections, Failure, Peer};
+use sorted::Map;
+use steps::{ErrorSeries, Item, LoggedStep, Role, Step, StepReader, Stream, protocols, without_ids};
+use trace::{Name, Protocol};
+use tracer::ConnectionId;
+
+use crate::node::Node;
+use harness::conclude::is_allowed;
+use harness::context::RunContext;
+use harness::topology::service_of;
+
+/// The steps that one write, arrival, output or sync completes. No fault can come between them.
+#[derive(Default)]
+pub struct Found {
+    steps: Vec<Step>,
+    /// The connection, and the node at its other end.
+    pub connection: Option<(ConnectionId, Name)>,
+    is_received: bool,
+}
+
+struct ConnectionSteps {
+    peer: Name,
+    reader: Box<dyn StepReader>,
+    /// The written bytes of a connection to a broker, until they are a whole frame.
+    frames: Option<FrameBuffer>,
+}
+
+/// The readers of one process's connections. A server and its clients have no steps.
+pub struct ProcessSteps<'a> {
+    host: &'a Host,
+    run: &'a RunContext,
+    node: &'a Node,
+    readers: Map<ConnectionId, ConnectionSteps>,
+    errors: ErrorSeries,
+}
+
+impl<'a> ProcessSteps<'a> {
+    pub fn new(host: &'a Host, run: &'a RunContext, node: &'a Node) -> ProcessSteps<'a> {
+        ProcessSteps { host, run, node, readers: Map::new(), errors: ErrorSeries::default() }
+    }
+
+    fn connection(&mut self, id: ConnectionId, connections: &Connections) -> Option<&mut ConnectionSteps> {
+        if !self.readers.contains_key(&id) && self.node.owner.is_none() {
+            let Peer { node: peer, listener, framing, is_accepted } = connections.peer(id)?;
+            let plan = &self.run.plan;
+            let name = if plan.group(peer.as_str()).is_some() { peer.as_str() } else { service_of(peer) };
+            let (reader, frames) = match listener.and_then(|index| self.run.listeners[index].steps.as_ref()) {
+                Some(new) => (new(name), (framing.protocol != Protocol::Tcp).then(|| FrameBuffer::new(framing))),
+                None => (protocols::reader(plan, name, is_accepted), None),
+            };
+            self.readers.insert(id, ConnectionSteps { peer, reader, frames });
+        }
+        self.readers.get_mut(&id)
+    }
+
+    pub fn in_write(&mut self, id: ConnectionId, bytes: &[u8], connections: &Connections) -> Found {
+        let Some(ConnectionSteps { peer, reader, frames }) = self.connection(id, connections) else {
+            return Found::default();
+        };
+        let steps = match frames {
+            Some(frames) => {
+                frames.push(bytes);
+                std::iter::from_fn(|| frames.next_frame().ok()?).flat_map(|frame| reader.on_sent(&frame)).collect()
+            }
+            None => reader.on_sent(&Bytes::copy_from_slice(bytes)),
+        };
+        Found { steps, connection: Some((id, *peer)), is_received: false }
+    }
+
+    pub fn in_arrival(&mut self, id: ConnectionId, bytes: &[u8], connections: &Connections) -> Found {
+        self.connection(id, connections).map_or_else(Found::default, |ConnectionSteps { peer, reader, .. }| Found {
+            steps: reader.on_received(&Bytes::copy_from_slice(bytes)),
+            connection: Some((id, *peer)),
+            is_received: true,
+        })
+    }
+
+    pub fn in_lines(&self, lines: &[String]) -> Found {
+        let step = |(fact, id): (Name, &str)| Step {
+            items: vec![Item {
+                content: id.to_owned().into(),
+                stream: Stream::Connection(0),
+                index: 0,
+                body_hash: None,
+            }],
+            ..Step::new(Step::fact_name(fact), Role::Fact)
+        };
+        Found {
+            steps: lines.iter().flat_map(|line| self.node.facts.find(line)).map(step).collect(),
+            ..Found::default()
+        }
+    }
+
+    pub fn in_sync(file: &str) -> Found {
+        Found { steps: vec![Step::new(format!("fsync of {}", without_ids(file)), Role::Sync)], ..Found::default() }
+    }
+
+    pub fn on_closed(&mut self, id: ConnectionId) {
+        if self.readers.remove(&id).is_some() && !self.run.plan.flows.is_empty() {
+            self.run.state.steps.log.borrow_mut().add_close(self.host.started(), id.0);
+        }
+    }
+
+    /// Returns the faults that fire before or after these steps, each with its index.
+    pub fn due_faults(&self, found: &Found, is_before: bool) -> Vec<(usize, AtStep)> {
+        let triggers = &self.run.state.steps.triggers;
+        triggers.count(&self.node.program.service, &found.steps, is_before, self.run.world.now_ns())
+    }
+
+    /// Ends the run at a request loop that no fault explains, since each of its seconds costs several of CPU time.
+    fn check_for_loop(&mut self, step: &Step, now_ns: u64) {
+        let RunContext { world, plan, state, .. } = self.run;
+        if state.has_active_fault.get() {
+            self.errors = ErrorSeries::default();
+        } else if let Some((count, seconds)) = self.errors.add(step, now_ns)
+            && !is_allowed(plan, &format!("{}/{}", Program::REQUEST_LOOP, self.node.program.service))
+        {
+            self.node.fail(
+                self.run,
+                world.last_event(),
+                Failure::request_loop(self.node.name.as_str(), step, count, seconds),
+            );
+        }
+    }
+
+    /// Records steps that have taken effect.
+    pub fn record(&mut self, Found { steps, connection, is_received }: Found) {
+        let RunContext { world, plan, state, .. } = self.run;
+        let (all, at) = (&state.steps, world.now_ns());
+        let in_chaos = at.checked_sub(plan.phases.chaos_starts().nanos()).filter(|_| !state.services_stopped.get());
+        let timeout_ms = connection.and_then(|(id, _)| self.readers.get(&id)).map_or(0, |it| it.reader.timeout_ms());
+        for step in steps {
+            self.check_for_loop(&step, at);
+            if matches!(step.role, Role::Input | Role::Write | Role::Fact) {
+                all.last_work.set(at);
+            }
+            if let Some(time) = in_chaos {
+                let occurrence = (time, connection.map(|(_, peer)| peer));
+                all.counts.borrow_mut().add(&self.node.program.service, &step, is_received, timeout_ms, occurrence);
+            }
+            if plan.keeps_contents() {
+                let (event, node, process) = (world.last_event(), self.node.name, self.host.started());
+                let connection = connection.map(|(id, peer)| (id.0, peer));
+                all.log.borrow_mut().add(LoggedStep { step, at, event, node, process, connection, is_received });
+            }
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Fills the table of one scenario and seed: tries each failure at each step, and then at the steps of recoveries.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use results::crash_points::{Cell, Failure, Obstacle, Row, Table, name_of};
+use runner::error::CliError;
+use runner::progress::BatchProgress;
+use runner::warnings::AllWarnings;
+use runner::{Checkpoints, Pool, Worker, resume};
+use scenario::{Plan, Scenario};
+use sim::{Checks, Conclusion};
+
+use crate::cost::Cost;
+use crate::journal::{CellResult, Journal, Recovery};
+use crate::recording::{Recording, row_of};
+use crate::recordings::Recordings;
+use crate::runs::{Options, Runs, Trials};
+
+/// The crash points of one scenario and seed.
+pub struct Search<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) runs: Runs<'a>,
+    pub(super) table: Table,
+    pub(super) warnings: AllWarnings,
+    /// The rows of the second round, each with the first trial that has shown its step.
+    recovery_rows: Vec<(Row, Recording)>,
+    cost: Cost,
+}
+
+/// The workers of a round, and their cache.
+pub(super) struct Executor<'a> {
+    pub pool: &'a mut Pool,
+    pub checkpoints: Option<&'a Checkpoints>,
+}
+
+impl<'a> Search<'a> {
+    /// Prepares the search of a plan that [`crate::check`] has accepted.
+    pub fn new(file: &'a Path, scenario: &'a Scenario, plan: Plan, options: &'a Options<'a>) -> Search<'a> {
+        let runs = Runs { options, file, plan, variant: scenario.variant(), count: AtomicU64::new(0) };
+        let table = Table {
+            filter: options.filter.describe(),
+            ..Table::new(name_of(&runs.plan.name, runs.variant), runs.plan.seed)
+        };
+        Search {
+            scenario,
+            runs,
+            table,
+            warnings: AllWarnings::default(),
+            recovery_rows: Vec::new(),
+            cost: Cost::default(),
+        }
+    }
+
+    /// The result so far.
+    pub fn table(&self) -> Table {
+        let (warnings, runs) = (self.warnings.paragraphs(), self.runs.count.load(Ordering::Relaxed));
+        let mut table = Table { warnings, runs, ..self.table.clone() };
+        let limits = &self.runs.options.limits;
+        let reason = if limits.may_start() { "a sweep ended before this table" } else { limits.reason() };
+        if table.checks.is_empty() {
+            table.checks = Checks::none_made(&self.runs.plan, reason);
+            table.obstacle = Some(Obstacle::new(Conclusion::Incomplete, reason, Vec::new()));
+        }
+        table.conclude(reason);
+        table
+    }
+
+    /// Records the steps, and tries the cells of this shard.
+    pub fn first_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
+        self.round(pool, journal, Search::try_recorded_steps)
+    }
+
+    /// Tries each step that no run without faults has.
+    pub fn second_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
+        self.round(pool, journal, Search::try_recovery_steps)
+    }
+
+    /// Runs a round with a cache of its own. If that is rejected, the round begins again.
+    fn round(
+        &mut self,
+        pool: &mut Pool,
+        journal: &mut Journal,
+        run: fn(&mut Self, &mut Executor<'_>, &mut Journal) -> Result<(), CliError>,
+    ) -> Result<(), CliError> {
+        let (options, before) =
+            (self.runs.options, (self.table.clone(), self.warnings.clone(), self.recovery_rows.clone()));
+        Checkpoints::scope(options.uses_checkpoints, |checkpoints| {
+            (self.table, self.warnings, self.recovery_rows) = before.clone();
+            let result = run(self, &mut Executor { pool, checkpoints }, journal);
+            journal.end_round(options.out, checkpoints.is_some_and(Checkpoints::must_repeat)).and(result)
+        })
+    }
+
+    fn try_recorded_steps(&mut self, executor: &mut Executor<'_>, journal: &mut Journal) -> Result<(), CliError> {
+        let started = Instant::now();
+        let recordings = self.record(executor)?;
+        self.table.wall_seconds += started.elapsed().as_secs_f64();
+        let Some(recordings) = recordings else { return Ok(()) };
+        let (trials, (shard, shards)) = (self.add_rows(&recordings), self.runs.options.shard);
+        let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
+        self.table.left_to_other_shards = self.table.cells().count() - trials.len();
+        self.cost = recordings.cost;
+        for (earlier, recovery) in self.fill(executor, journal, "failures at each step", &trials)? {
+            for (kind, position) in recovery.rows() {
+                let label = format!("{}: {}", kind.service, kind.name);
+                let is_known = recordings.as_written.iter().any(|it| it.kind(&kind.service, &kind.name).is_some());
+                let row = row_of(kind, position, Some(earlier.clone()));
+                if !is_known && self.runs.options.filter.has_row(&row) && !self.table.recovery_steps.contains(&label) {
+                    self.table.recovery_steps.push(label);
+                    self.recovery_rows.push((row, recovery.clone()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn try_recovery_steps(&mut self, executor: &mut Executor<'_>, journal: &mut Journal) -> Result<(), CliError> {
+        let (rows, mut trials) = (std::mem::take(&mut self.recovery_rows), Vec::new());
+        for (row, recovery) in &rows {
+            let (index, bases) = (self.table.rows.len(), std::slice::from_ref(recovery));
+            let is_wanted = |it: &Failure| {
+                self.runs.options.filter.has_failure(*it) && *it != Failure::Rebalance && !it.is_once_for_each_peer()
+            };
+            trials
+                .extend(Failure::ALL.into_iter().filter(is_wanted).filter_map(|it| Trials::new(index, row, it, bases)));
+            self.table.rows.push(row.clone());
+        }
+        self.fill(executor, journal, "failures during a recovery", &trials).map(drop)
+    }
+
+    /// Adds the rows of the first round, and returns the trials of their cells.
+    fn add_rows<'r>(&mut self, recordings: &'r Recordings) -> Vec<Trials<'r>> {
+        let (filter, rows) = (&self.runs.options.filter, &mut self.table.rows);
+        *rows = recordings.rows();
+        if let Some(text) = filter.unknown_step(rows) {
+            let names = rows.drain(..).map(|row| format!("{}: {}", row.service, row.name()));
+            let details = std::iter::once("The steps are:".to_owned()).chain(names).collect();
+            self.table.obstacle =
+                Some(Obstacle::new(Conclusion::Incomplete, &format!("no step contains `{text}`"), details));
+        }
+        rows.retain(|row| filter.has_row(row));
+        let trials = recordings.cells(rows, filter);
+        trials.iter().for_each(|it| _ = rows[it.row].cells.insert(it.failure, Cell::NOT_TRIED));
+        trials
+    }
+
+    /// Fills the cells of these trials. Returns the trials that passed, each with its description.
+    fn fill(
+        &mut self,
+        executor: &mut Executor<'_>,
+        journal: &mut Journal,
+        title: &str,
+        trials: &[Trials<'_>],
+    ) -> Result<Vec<(String, Recording)>, CliError> {
+        let (started, mut passed) = (Instant::now(), Vec::new());
+        for (trials, result) in trials.iter().zip(self.resume_or_run(executor, journal, title, trials)?) {
+            let row = &mut self.table.rows[trials.row];
+            row.cells.insert(trials.failure, result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone()));
+            let Some(result) = result else { continue };
+            self.table.checks.extend(result.checks.iter().cloned());
+            self.warnings.merge(&result.warnings);
+            passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows, .. }| {
+                let (plan, base) = trials.plans.get(trial)?;
+                Some((row.describe(trials.failure), Recording { plan: plan.clone(), load: base.load, steps, flows }))
+            }));
+        }
+        self.table.wall_seconds += started.elapsed().as_secs_f64();
+        Ok(passed)
+    }
+
+    /// Returns the result of each cell that is stored, or that the limits let start.
+    fn resume_or_run(
+        &mut self,
+        executor: &mut Executor<'_>,
+        journal: &mut Journal,
+        title: &str,
+        trials: &[Trials<'_>],
+    ) -> Result<Vec<Option<CellResult>>, CliError> {
+        let Search { runs, table, cost, .. } = self;
+        let keys: Vec<_> = trials.iter().map(|it| it.key(runs.variant, &table.fingerprint)).collect();
+        let mut changed = Vec::new();
+        let mut results: Vec<_> =
+            keys.iter().map(|key| journal.take(*key).map_err(|files| changed.extend(files)).ok()).collect();
+        resume::note_changes(changed);
+        if results.iter().flatten().any(|result| result.cell.failed.is_some()) {
+            runs.options.limits.on_failure();
+        }
+        let open: Vec<usize> = (0..trials.len()).filter(|index| results[*index].is_none()).collect();
+        table.reused += (trials.len() - open.len()) as u64;
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
+            errln!(
+                "{}: {}",
+                table.scenario,
+                cost.describe(open.iter().map(|index| &trials[*index]), executor.checkpoints.is_some())
+            );
+        }
+        let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
+        progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
+        let Executor { pool, checkpoints } = executor;
+        let run = |worker: &mut Worker, index: usize| {
+            runs.run_cell(worker, &trials[open[index]], keys[open[index]], *checkpoints)
+        };
+        let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {
+            progress.step();
+            let Trials { row, failure, .. } = trials[open[index]];
+            if let Some(trial) = result
+                .cell
+                .failed
+                .as_ref()
+                .filter(|it| runs.options.is_verbose && signatures.insert(it.signature.clone()))
+            {
+                let (label, title) = (result.cell.label(), table.rows[row].describe(failure));
+                progress.print(&format!("found: {label} {title}; the run is in {}", trial.directory.display()));
+            }
+            journal.add(results[open[index]].insert(result))
+        });
+        progress.finish();
+        ended.map(|()| results)
+    }
+}

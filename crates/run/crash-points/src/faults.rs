@@ -1,0 +1,321 @@
+//! Chooses the faults with which each failure is tried at a step.
+
+use std::collections::BTreeSet;
+
+use results::crash_points::{Failure, Load};
+use scenario::{AtStep, Direction, Duration, FaultKind, FaultType, FlowEnd, Keep, Latency, Plan, Selector};
+use sim::{StepKind, StepRole};
+
+use crate::plans::RESTART;
+use crate::recording::{Position, Recording};
+use crate::trial::Trial;
+
+const fn seconds(count: u64) -> Duration {
+    Duration::from_secs(count)
+}
+
+/// The outage of a peer that is no broker, and the shortest pause or silence. Usual timeouts and leases are at most a minute.
+const OUTAGE: Duration = seconds(70);
+/// A pause that outlasts the usual session of 45 s, and not the usual timeout of a transaction, which is 60 s.
+const SHORT_PAUSE: Duration = seconds(55);
+/// The longest silence, whatever a client has negotiated.
+const MAX_SILENCE: Duration = seconds(45 * 60);
+/// The outage of a leader that stays dead. A standstill is reported a minute after the failover.
+const LEADER_OUTAGE: Duration = seconds(90);
+/// An outage that outlasts the first attempts to connect.
+const SHORT_OUTAGE: Duration = seconds(20);
+/// A stall in which other workers finish their inputs, and that no usual timeout ends.
+const SHORT_STALL: Duration = seconds(1);
+/// A stall in which the next input overtakes, and that a caller's default timeout outlasts.
+const LATENESS: Duration = seconds(3);
+/// A stall that includes an automatic commit, which Kafka's clients make every 5 s, or a rebalance.
+const LONG_STALL: Duration = seconds(6);
+/// The time in which clients reconnect after a reset.
+const RECONNECT: Duration = seconds(12);
+/// The errors in a row that end the retries of most clients, and stay below the delivery limit of a quorum queue, which is 20.
+const MANY_ERRORS: u32 = 12;
+const BROKERS: &str = "brokers";
+
+/// The plans with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
+pub fn trials(base: &Recording, kind: &StepKind, position: Position, failure: Failure) -> Vec<Plan> {
+    let response = base.steps.iter().find(|it| it.responds_to(kind));
+    let Some(step) = (if failure == Failure::ResponseLost { response } else { Some(kind) }) else { return Vec::new() };
+    let mut occurrences = BTreeSet::from([base.chosen(step, position)]);
+    if matches!(failure, Failure::RequestLost | Failure::Error)
+        && base.plan.flows.iter().any(|flow| flow.order.is_some())
+    {
+        // The first request of a backlog has the most that can overtake its retry.
+        occurrences.insert(base.first(step, position));
+    }
+    if matches!(failure, Failure::RequestLost | Failure::Error | Failure::Late) && base.load == Load::LastBacklog {
+        // An input may be the last one with its key, which nothing can overtake.
+        occurrences.insert(base.chosen(step, position) + position.repeats + 1);
+    }
+    let points = occurrences.into_iter().filter_map(|index| Trial::new(base, step, index, failure)).map(|trial| {
+        let group = trial.peer.map(|peer| group_of(&base.plan, peer)).unwrap_or_default();
+        Point { base, kind, has_response: response.is_some(), group, trial }
+    });
+    points.flat_map(|point| point.trials(failure)).map(|trial| trial.plan).collect()
+}
+
+/// One occurrence of a step.
+struct Point<'a> {
+    base: &'a Recording,
+    kind: &'a StepKind,
+    has_response: bool,
+    /// The name of all nodes that can replace the peer. Empty for a step without a connection.
+    group: String,
+    /// The trial without faults.
+    trial: Trial<'a>,
+}
+
+impl<'a> Point<'a> {
+    fn trials(&self, failure: Failure) -> Vec<Trial<'a>> {
+        let (plan, node, down) = (&self.base.plan, Selector::emitter(), Some(RESTART));
+        let (kill, is_single) = (FaultKind::KillClient { node: node.clone(), down }, self.base.load == Load::Single);
+        match failure {
+            Failure::KillBefore => vec![self.with(kill)],
+            Failure::KillAfter => {
+                let mut trial = self.trial.clone().after().with(kill);
+                // A timer that a restart sets may repeat an output much later.
+                trial.plan.ends_early = !is_single;
+                vec![trial]
+            }
+            Failure::Sigterm => vec![self.with(FaultKind::Shutdown { node, down })],
+            Failure::StallKill if matches!(self.kind.role, StepRole::Read | StepRole::Write | StepRole::Commit) => {
+                let stalls = if is_single { &[LONG_STALL][..] } else { &[SHORT_STALL, LONG_STALL] };
+                stalls.iter().map(|stall| self.trial.clone().with_stall(Some(*stall), kill.clone())).collect()
+            }
+            Failure::Pause => {
+                let session = plan.has_cluster().then(|| plan.system.catalogue().long_outages.session);
+                let is_open_transaction = is_single && self.kind.role == StepRole::Commit && self.group == BROKERS;
+                let times = is_open_transaction.then_some(SHORT_PAUSE).into_iter().chain(session.max(Some(OUTAGE)));
+                times.map(|time| self.with(FaultKind::Pause { node: node.clone(), lasts: Some(time) })).collect()
+            }
+            _ if self.group.is_empty() => Vec::new(),
+            Failure::RequestLost | Failure::ResponseLost => vec![self.with(self.reset(node))],
+            Failure::InputTwice if is_single && self.kind.role == StepRole::Input => self.input_twice(),
+            // A caller is the source of the inputs, and no part of the application.
+            _ if plan.caller(&self.group).is_some() => Vec::new(),
+            Failure::Late if !self.kind.is_received => self.late(),
+            Failure::Error => self.errors(),
+            Failure::PeerDown => vec![self.with(self.outage())],
+            Failure::Silence => self.silence(),
+            Failure::LeaderMoves if self.group == BROKERS && plan.cluster.brokers > 1 => self.leader_moves(),
+            Failure::DownAtStart if is_single => self.down_at_start(),
+            Failure::FailsAgain => self.fails_again(),
+            Failure::Rebalance if self.base.load == Load::Backlog => self.rebalance(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn with(&self, kind: FaultKind) -> Trial<'a> {
+        self.trial.clone().with(kind)
+    }
+
+    fn service(&self) -> Selector {
+        Selector::Group(self.kind.service.clone())
+    }
+
+    fn peers(&self) -> Selector {
+        Selector::Group(self.group.clone())
+    }
+
+    fn peer(&self) -> Selector {
+        Selector::Node(self.trial.peer.expect("the step has a connection").into())
+    }
+
+    fn reset(&self, from: Selector) -> FaultKind {
+        FaultKind::ResetConnections { from, to: self.peers() }
+    }
+
+    fn stall(&self, lasts: Duration) -> FaultKind {
+        FaultKind::StallConnection { from: Selector::emitter(), to: self.peers(), lasts: Some(lasts) }
+    }
+
+    fn outage(&self) -> FaultKind {
+        let outages = self.base.plan.system.catalogue().long_outages;
+        match outages.fault {
+            _ if self.group != BROKERS => FaultKind::Crash { node: self.peers(), down: Some(OUTAGE) },
+            FaultType::Partition => cut(Selector::emitter(), self.peer(), outages.request),
+            _ => FaultKind::Crash { node: self.peer(), down: Some(outages.request) },
+        }
+    }
+
+    /// Delays the request, and with a backlog also its response.
+    fn late(&self) -> Vec<Trial<'a>> {
+        let response = || self.trial.clone().after().with(self.stall(LATENESS));
+        let has_both = self.has_response && self.base.load != Load::Single;
+        std::iter::once(self.with(self.stall(LATENESS))).chain(has_both.then(response)).collect()
+    }
+
+    /// Refuses a single input's request many times, and one request of a backlog once.
+    fn errors(&self) -> Vec<Trial<'a>> {
+        const TOO_MANY_REQUESTS: u32 = 429;
+        let stub = self.base.plan.stub(&self.group);
+        let (times, lasts, code) = match self.base.load {
+            Load::Single => (MANY_ERRORS, SHORT_OUTAGE, None),
+            // If a library writes a publish in pieces, only the next one can be refused.
+            _ => (1, LATENESS, stub.filter(|stub| stub.preset.is_none()).map(|_| TOO_MANY_REQUESTS)),
+        };
+        let (from, to) = (Selector::emitter(), self.peers());
+        let fault = FaultKind::ErrorResponse { from, to, api: None, code, times: Some(times), lasts: Some(lasts) };
+        Vec::from_iter((stub.is_some() || self.kind.is_refusable).then(|| self.with(fault)))
+    }
+
+    /// A silence in which the timeouts of the service's connections expire, and its first attempts to reconnect fail.
+    fn silence_time(&self) -> Duration {
+        Duration::from_millis(self.kind.timeout_ms.min(MAX_SILENCE.millis()) * 4 / 3)
+            .plus(SHORT_OUTAGE)
+            .clamp(OUTAGE, MAX_SILENCE)
+    }
+
+    /// Drops all frames to and from the peers, or with a backlog only those of the step's connection.
+    fn silence(&self) -> Vec<Trial<'a>> {
+        match self.base.load {
+            Load::Single => {
+                let (time, is_delivery) = (self.silence_time(), is_delivery(&self.base.plan, self.kind));
+                // The kernel of a frozen broker acknowledges all frames, so TCP never reports the end of the connection.
+                let frozen = || {
+                    self.then_power_loss(
+                        self.with(FaultKind::Pause { node: self.peer(), lasts: Some(time.plus(SHORT_STALL)) }),
+                        time,
+                    )
+                };
+                std::iter::once(self.with(cut(Selector::emitter(), self.peers(), time)))
+                    .chain(is_delivery.then(frozen))
+                    .collect()
+            }
+            Load::Backlog => vec![self.with(self.stall(self.silence_time()))],
+            Load::LastBacklog => Vec::new(),
+        }
+    }
+
+    /// Kills the leader for long, or moves it twice in a row.
+    fn leader_moves(&self) -> Vec<Trial<'a>> {
+        let plan = &self.base.plan;
+        let crash = |node| self.with(FaultKind::Crash { node, down: Some(LEADER_OUTAGE) });
+        let is_peer_leader = plan.system.catalogue().faults().any(|it| it == FaultType::ElectPreferred);
+        match self.base.load {
+            Load::Single if is_peer_leader => vec![crash(self.peer())],
+            Load::Single => self.destinations().map(|queue| crash(Selector::QueueLeader(queue.clone()))).collect(),
+            Load::Backlog if is_peer_leader => {
+                // The leader moves back while the client's first request to the new one is on its way.
+                let moved = self.with(FaultKind::Shutdown { node: self.peer(), down: Some(LATENESS) });
+                let moved = moved.then_at(Duration::ZERO, AtStep::ANY_CONTROL_REQUEST, self.stall(RECONNECT));
+                let elections = self.destinations().map(|topic| FaultKind::ElectPreferred { topic: topic.clone() });
+                vec![elections.fold(moved, |trial, election| trial.then(LATENESS.plus(LONG_STALL), election))]
+            }
+            Load::Backlog => {
+                let restart =
+                    FaultKind::RollingRestart { nodes: self.peers(), down: LATENESS, gap: RECONNECT, wait_for: None };
+                vec![self.with(restart).lasting(seconds(u64::from(plan.cluster.brokers) * 15))]
+            }
+            Load::LastBacklog => Vec::new(),
+        }
+    }
+
+    /// The declared topics or queues of the flows that the step may write, or else read.
+    fn destinations(&self) -> impl Iterator<Item = &'a String> {
+        let (plan, is_write) = (&self.base.plan, self.kind.role == StepRole::Write);
+        let ends = plan.flows.iter().map(|flow| if is_write { &flow.to } else { &flow.from });
+        let names = ends.filter_map(|end| if let FlowEnd::Messages(name) = end { Some(name) } else { None });
+        names.filter(|name| !plan.undeclared.contains(name)).collect::<BTreeSet<_>>().into_iter()
+    }
+
+    /// Starts the service while its peer is down: again while inputs arrive, and for the first time, when nothing exists that it creates.
+    fn down_at_start(&self) -> Vec<Trial<'a>> {
+        let plan = &self.base.plan;
+        let peer_down = FaultKind::Crash { node: self.peers(), down: Some(SHORT_OUTAGE) };
+        // The service is idle between two inputs, so that only its start is tried.
+        let kill = FaultKind::KillClient { node: self.service(), down: Some(RESTART) };
+        let again = self.trial.clone().then(SHORT_STALL, kill).then(SHORT_STALL, peer_down.clone());
+        // A correct service may miss the inputs from before its first subscription, so the inputs must be able to wait.
+        let can_wait =
+            plan.input_sources().next().is_some() && plan.producers.iter().all(|it| plan.program(&it.name).is_none());
+        let first = || self.trial.clone().before_first_start(peer_down, SHORT_OUTAGE.plus(OUTAGE));
+        std::iter::once(again).chain(can_wait.then(first)).collect()
+    }
+
+    /// Lets the new connection fail too: later without a sign, or while it is being set up.
+    fn fails_again(&self) -> Vec<Trial<'a>> {
+        let first = self.with(self.reset(Selector::emitter()));
+        match self.base.load {
+            Load::Single if self.group == BROKERS => vec![self.then_power_loss(first, RECONNECT.plus(SHORT_STALL))],
+            Load::Backlog => {
+                let again =
+                    |trial: Trial<'a>, (delay, name)| trial.then_at(delay, name, self.reset(Selector::emitter()));
+                let steps = [
+                    (Duration::ZERO, AtStep::ANY_CONTROL_REQUEST),
+                    (Duration::ZERO, AtStep::ANY_REQUEST),
+                    (RECONNECT, AtStep::ANY_REQUEST),
+                ];
+                let at_requests = steps.into_iter().fold(first.clone(), again);
+                [at_requests]
+                    .into_iter()
+                    .chain((self.kind.role == StepRole::Input).then(|| self.resets_in_handshakes(first)))
+                    .collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// A machine that loses power closes no connection, so the client needs the time of its own timeouts. The machine keeps its
+    /// pages, so that no message is at stake.
+    fn then_power_loss(&self, trial: Trial<'a>, delay: Duration) -> Trial<'a> {
+        let timeout = self.silence_time().max(self.base.plan.system.catalogue().long_outages.request);
+        let power_loss = FaultKind::PowerLoss { node: self.peer(), keep: Keep::All, down: Some(LONG_STALL) };
+        trial.then(delay, power_loss).with_longer_settle(timeout)
+    }
+
+    /// A handshake has no steps. On a slow link it takes seconds, so resets at growing intervals meet its different parts.
+    fn resets_in_handshakes(&self, first: Trial<'a>) -> Trial<'a> {
+        const RESETS_MS: [u64; 8] = [1_700, 4_100, 7_300, 11_400, 16_500, 22_700, 30_100, 38_800];
+        let latency = Latency { p50: Duration::from_millis(250), p99: Duration::from_millis(260) };
+        let (from, to, lasts) = (self.service(), self.peers(), Some(seconds(40)));
+        let slow = first.with(FaultKind::SlowLink { from, to, latency, direction: Direction::Both, lasts });
+        RESETS_MS.into_iter().fold(slow, |trial, ms| trial.then(Duration::from_millis(ms), self.reset(self.service())))
+    }
+
+    /// An instance joins while the step is stalled, and leaves later. With several instances, the step's own leaves for long.
+    fn rebalance(&self) -> Vec<Trial<'a>> {
+        let Some(consumer) = self.base.plan.consumers.iter().find(|it| it.name == self.kind.service) else {
+            return Vec::new();
+        };
+        let join = self.with(FaultKind::AddMember { consumer: self.service() }).with(self.stall(LONG_STALL));
+        let join = join.then(SHORT_OUTAGE, FaultKind::RemoveMember { consumer: self.service() });
+        let leave = || self.with(FaultKind::Shutdown { node: Selector::emitter(), down: Some(OUTAGE) });
+        std::iter::once(join).chain((consumer.count > 1).then(leave)).collect()
+    }
+
+    /// Repeats the next inputs. A caller without `retries` says that its requests never come twice.
+    fn input_twice(&self) -> Vec<Trial<'a>> {
+        let plan = &self.base.plan;
+        let is_source = |name: &&String| match plan.caller(name) {
+            Some(caller) => caller.retries > 0 && **name == self.group,
+            None => self.group == BROKERS,
+        };
+        let sources: Vec<_> = plan.input_sources().filter(is_source).cloned().map(Selector::Group).collect();
+        let rates = plan.producers.iter().map(|it| it.rate).chain(plan.callers.iter().map(|it| it.rate));
+        let lasts = rates.map(|rate| rate.interval().plus(LONG_STALL)).max();
+        Vec::from_iter(
+            (!sources.is_empty()).then(|| self.with(FaultKind::RepeatInput { node: Selector::List(sources), lasts })),
+        )
+    }
+}
+
+fn cut(from: Selector, to: Selector, lasts: Duration) -> FaultKind {
+    FaultKind::Partition { from, to, direction: Direction::Both, lasts: Some(lasts) }
+}
+
+/// The name of all nodes that can replace this one: the brokers, a service or a caller, or else the server or stub itself.
+pub fn group_of(plan: &Plan, node: &str) -> String {
+    let mut groups = std::iter::once(BROKERS).chain(plan.clients().map(|(name, _)| name));
+    groups.find(|group| plan.group(group).is_some_and(|nodes| nodes.iter().any(|it| it == node))).unwrap_or(node).into()
+}
+
+/// Whether the service gets inputs from a broker in this step.
+pub fn is_delivery(plan: &Plan, kind: &StepKind) -> bool {
+    kind.role == StepRole::Input
+        && kind.occurrences[0].peer.as_ref().is_some_and(|peer| group_of(plan, peer) == BROKERS)
+}

@@ -1,0 +1,121 @@
+//! Stores each cell when it is finished, so that a sweep resumes however it has ended.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use results::Key;
+use results::crash_points::{Cell, Outcome};
+use runner::directory;
+use runner::error::CliError;
+use runner::files::lines::JsonLines;
+use runner::programs::files::Hashes;
+use runner::resume::Freshness;
+use runner::warnings::AllWarnings;
+use serde::{Deserialize, Serialize};
+use sim::{Checks, FlowRecord, StepKind};
+
+/// The name of the file in a sweep's folder.
+const FILE: &str = "cells.jsonl";
+
+/// A cell with everything that its trials add to the table.
+#[derive(Serialize, Deserialize)]
+pub struct CellResult {
+    pub key: Key,
+    pub cell: Cell,
+    /// The checks that failed.
+    pub checks: Checks,
+    /// The fingerprint of the trial that failed.
+    pub fingerprint: String,
+    pub warnings: AllWarnings,
+    /// The files that the trials have read. A recovery may read more than a run without faults.
+    pub files: Hashes,
+    #[serde(skip)]
+    pub installed_files: Hashes,
+    /// The key under which `installed_files` are stored.
+    installed: Option<Key>,
+    pub recoveries: Vec<Recovery>,
+    /// See [`runner::Report::rests_on_cache`].
+    #[serde(skip)]
+    pub rests_on_cache: bool,
+}
+
+/// A trial that passed.
+#[derive(Serialize, Deserialize)]
+pub struct Recovery {
+    /// The index among the cell's plans.
+    pub trial: usize,
+    #[serde(default)]
+    pub fingerprint: String,
+    pub steps: Vec<StepKind>,
+    pub flows: Vec<FlowRecord>,
+}
+
+impl CellResult {
+    pub fn new(key: Key) -> CellResult {
+        let (checks, fingerprint, warnings, files, installed_files, installed, recoveries, rests_on_cache) =
+            Default::default();
+        let cell = Cell { outcome: Outcome::Fine, ..Cell::NOT_TRIED };
+        CellResult {
+            key,
+            cell,
+            checks,
+            fingerprint,
+            warnings,
+            files,
+            installed_files,
+            installed,
+            recoveries,
+            rests_on_cache,
+        }
+    }
+}
+
+/// The cells of earlier sweeps. The default stores nothing.
+#[derive(Default)]
+pub struct Journal {
+    files: Option<(JsonLines<CellResult>, Freshness)>,
+    stored: BTreeMap<Key, CellResult>,
+    /// The cells of the current round that rest on the cache.
+    unconfirmed: Vec<Key>,
+}
+
+impl Journal {
+    pub fn open(folder: &Path) -> Result<Journal, CliError> {
+        let mut stored = BTreeMap::new();
+        let file = JsonLines::open(&folder.join(FILE), |result: CellResult| drop(stored.insert(result.key, result)))?;
+        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored, unconfirmed: Vec::new() })
+    }
+
+    /// Ends a round. With `is_rejected`, withdraws its cells that rest on the cache, and offers the others for reuse.
+    pub(super) fn end_round(&mut self, folder: &Path, is_rejected: bool) -> Result<(), CliError> {
+        let unconfirmed = std::mem::take(&mut self.unconfirmed);
+        let Some((file, _)) = self.files.as_mut().filter(|_| is_rejected) else { return Ok(()) };
+        // The last result of a cell counts, and one without files is never reused.
+        unconfirmed.into_iter().try_for_each(|key| file.append(&CellResult::new(key)))?;
+        Journal::open(folder).map(|reopened| *self = reopened)
+    }
+
+    /// Removes a stored cell, and returns it if its files are unchanged and its failing run is still saved.
+    ///
+    /// # Errors
+    /// The files that have changed, if that is the reason.
+    pub(super) fn take(&mut self, key: Key) -> Result<CellResult, Vec<String>> {
+        let is_saved = |result: &CellResult| {
+            result.cell.failed.iter().all(|it| directory::holds_run(&it.directory, &result.fingerprint))
+        };
+        let result = self.stored.remove(&key).filter(is_saved).ok_or_else(Vec::new)?;
+        let (_, freshness) = self.files.as_mut().ok_or_else(Vec::new)?;
+        freshness.check(&result.files, result.installed).map(|()| result)
+    }
+
+    /// Stores a cell, unless a run broke: the cause may be the machine or `--timeout`.
+    pub(super) fn add(&mut self, result: &mut CellResult) -> Result<(), CliError> {
+        let installed = std::mem::take(&mut result.installed_files);
+        let Some((file, freshness)) = self.files.as_mut().filter(|_| result.cell.outcome != Outcome::Error) else {
+            return Ok(());
+        };
+        result.installed = Some(freshness.add(installed)?);
+        self.unconfirmed.extend(result.rests_on_cache.then_some(result.key));
+        file.append(result)
+    }
+}

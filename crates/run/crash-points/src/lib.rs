@@ -1,0 +1,32 @@
+//! Tries each failure at each step of the user's programs: `odradek sweep --crash-points`. The README names the job of each file.
+//!
+//! This crate is internal.
+
+// This crate is outside the simulation: it reads files and uses the real clock.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, missing_docs)]
+#![deny(clippy::print_stderr, clippy::print_stdout)]
+
+#[macro_use(errln)]
+extern crate runner;
+
+mod cells;
+mod cost;
+mod explore;
+mod faults;
+mod filter;
+mod journal;
+mod plans;
+mod recording;
+mod recordings;
+mod rounds;
+mod runs;
+pub mod store;
+mod trial;
+
+pub use self::explore::Search;
+pub use self::filter::Filter;
+pub use self::journal::Journal;
+pub use self::plans::{check, without_faults};
+pub use self::recordings::single_instance_help;
+pub use self::rounds::sweep;
+pub use self::runs::Options;

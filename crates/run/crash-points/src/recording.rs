@@ -1,0 +1,109 @@
+//! Finds the rows of the table in the steps of a run that has passed, and the occurrence at which each is tried.
+
+use results::crash_points::{Load, Row};
+use scenario::Plan;
+use sim::{FlowRecord, StepKind, StepRole};
+
+/// The time from the burst on in which the middle of a backlog is looked for, in nanoseconds.
+const BACKLOG_NS: u64 = 1_900_000_000;
+/// The pause that ends the work on one input, in a service whose inputs are no steps. In nanoseconds.
+const PAUSE_NS: u64 = 500_000_000;
+/// The number of inputs that must have a step equally often for it to get several rows.
+const COMPARED_INPUTS: usize = 3;
+/// The number of rows of one kind of step. Further occurrences are those of a loop.
+const MAX_POSITIONS: usize = 4;
+
+/// A plan that has passed, with the steps and the flows of its run.
+#[derive(Clone)]
+pub struct Recording {
+    pub plan: Plan,
+    pub load: Load,
+    pub steps: Vec<StepKind>,
+    pub flows: Vec<FlowRecord>,
+}
+
+/// The place of a step among those of its kind for one input.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Position {
+    /// From 0.
+    pub index: usize,
+    /// The number of occurrences for one input, after the first.
+    pub repeats: usize,
+}
+
+impl Recording {
+    pub fn kind(&self, service: &str, name: &str) -> Option<&StepKind> {
+        self.steps.iter().find(|kind| kind.service == service && kind.name == name)
+    }
+
+    /// The rows of the table, in the order in which a service works on an input.
+    pub fn rows(&self) -> Vec<(&StepKind, Position)> {
+        let kinds = self.steps.iter().filter(|kind| !kind.role.is_response());
+        let rows = kinds.flat_map(|kind| {
+            let count = self.count_for_each_input(kind).unwrap_or(1);
+            (0..count.min(MAX_POSITIONS)).map(move |index| (kind, Position { index, repeats: count - 1 }))
+        });
+        let mut rows: Vec<_> = rows.collect();
+        rows.sort_by_key(|(kind, position)| kind.occurrences[self.first(kind, *position)].at_ns);
+        rows
+    }
+
+    /// The kind of the service's first input.
+    fn input_of(&self, service: &str) -> Option<&StepKind> {
+        self.steps.iter().find(|it| it.service == service && it.role == StepRole::Input)
+    }
+
+    /// The index of the first occurrence that follows an input of the service. An earlier one finishes the work of warm-up.
+    fn first_after_input(&self, kind: &StepKind) -> usize {
+        let input = self.input_of(&kind.service).map_or(0, |it| it.occurrences[0].at_ns);
+        kind.occurrences.iter().position(|it| it.at_ns >= input).unwrap_or(0)
+    }
+
+    /// The number of occurrences for one input. `None` if that varies, and for a read, which may be a poll.
+    fn count_for_each_input(&self, kind: &StepKind) -> Option<usize> {
+        if self.load != Load::Single || !self.plan.faults.is_empty() || kind.role == StepRole::Read {
+            return None;
+        }
+        let times: Vec<u64> = kind.occurrences[self.first_after_input(kind)..].iter().map(|it| it.at_ns).collect();
+        let is_same_input = |one: &u64, next: &u64| match self.input_of(&kind.service) {
+            Some(input) => !input.occurrences.iter().any(|it| *one < it.at_ns && it.at_ns <= *next),
+            None => next - one < PAUSE_NS,
+        };
+        let counts: Vec<usize> = times.chunk_by(is_same_input).map(<[u64]>::len).take(COMPARED_INPUTS).collect();
+        (counts == [counts[0]; COMPARED_INPUTS]).then_some(counts[0])
+    }
+
+    /// The index of the occurrence that a trial hits: with a backlog, one that has work before it and after it.
+    pub fn chosen(&self, kind: &StepKind, position: Position) -> usize {
+        if !self.plan.faults.is_empty() {
+            // The last control request of a recovery is the one on whose response the work depends.
+            return if kind.role == StepRole::Control { kind.occurrences.len() - 1 } else { 0 };
+        }
+        let in_backlog = kind.occurrences.iter().filter(|it| it.at_ns < BACKLOG_NS).count();
+        let middle = match self.load {
+            Load::Single => 0,
+            Load::Backlog => in_backlog.saturating_sub(1) / 2,
+            // A message that is requeued from here on comes after all others, even with a small prefetch.
+            Load::LastBacklog => in_backlog.saturating_sub(1) * 2 / 3,
+        };
+        let earlier_inputs = middle.saturating_sub(self.first_after_input(kind)) / (position.repeats + 1);
+        self.first(kind, position) + earlier_inputs * (position.repeats + 1)
+    }
+
+    /// The index of the occurrence for the first input.
+    pub fn first(&self, kind: &StepKind, position: Position) -> usize {
+        self.first_after_input(kind) + position.index
+    }
+}
+
+/// The empty row of a step. `after` is the earlier failure that leads to a step of a recovery.
+pub fn row_of(kind: &StepKind, Position { index, repeats }: Position, after: Option<String>) -> Row {
+    Row {
+        service: kind.service.clone(),
+        step: kind.name.clone(),
+        position: index,
+        repeats,
+        after,
+        cells: Default::default(),
+    }
+}

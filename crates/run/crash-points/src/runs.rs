@@ -1,0 +1,209 @@
+//! Runs the trials of one cell, and saves the first that does not pass.
+
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use results::Key;
+use results::crash_points::{Cell, FailedTrial, Failure, Load, Outcome, Row};
+use runner::directory::{Draft, Location, source_of};
+use runner::error::CliError;
+use runner::resume::{key_of, key_of_plan};
+use runner::warnings::AllWarnings;
+use runner::{Checkpoints, Job, Limits, Reached, Report, Worker, shell_quote};
+use scenario::Plan;
+use sim::{Conclusion, RunRecord};
+use strings::fnv;
+
+use crate::filter::Filter;
+use crate::journal::{CellResult, Recovery};
+use crate::recording::{Position, Recording};
+
+/// The length at which the step in the name of a run's folder is cut.
+const MAX_SLUG_LENGTH: usize = 40;
+
+/// The limits and the folder of a crash-point sweep.
+pub struct Options<'a> {
+    /// The maximum wall time of one run.
+    pub timeout: Duration,
+    pub limits: Limits,
+    pub has_budget: bool,
+    pub filter: Filter,
+    /// Whether the expected cost and each new failure are printed while the trials run.
+    pub is_verbose: bool,
+    pub uses_checkpoints: bool,
+    /// I and N of `--shard I/N`.
+    pub shard: (usize, usize),
+    /// The folder for the directories of failing runs.
+    pub out: &'a Path,
+}
+
+/// The result of a plan.
+pub struct Run {
+    pub report: Report,
+    /// The folder of a run that did not pass.
+    pub directory: Option<PathBuf>,
+}
+
+/// The plans of one cell, each with the run that it continues.
+pub struct Trials<'a> {
+    pub row: usize,
+    pub failure: Failure,
+    /// The end of the name of a saved run's folder.
+    pub label: String,
+    pub plans: Vec<(Plan, &'a Recording)>,
+    /// The service of the row.
+    pub service: String,
+}
+
+impl<'a> Trials<'a> {
+    /// `None` if the failure does not apply to the row.
+    pub fn new(
+        index: usize,
+        row: &Row,
+        failure: Failure,
+        bases: impl IntoIterator<Item = &'a Recording>,
+    ) -> Option<Trials<'a>> {
+        let position = Position { index: row.position, repeats: row.repeats };
+        let of_base = |base: &'a Recording| {
+            let kind = base.kind(&row.service, &row.step).into_iter();
+            kind.flat_map(move |kind| crate::faults::trials(base, kind, position, failure))
+                .map(move |plan| (plan, base))
+        };
+        let (label, plans) = (folder_label(row, failure), bases.into_iter().flat_map(of_base).collect());
+        Some(Trials { row: index, failure, label, plans, service: row.service.clone() })
+            .filter(|it| !it.plans.is_empty())
+    }
+
+    /// Identifies the cell by its plans, and by the fingerprint of the run without faults.
+    pub fn key(&self, variant: Option<&str>, fingerprint: &str) -> Key {
+        let keys: String = self.plans.iter().map(|(plan, _)| key_of_plan(plan.clone(), variant).to_string()).collect();
+        key_of(&keys, Some(fingerprint))
+    }
+}
+
+/// The runs of one scenario and seed. All threads share it.
+pub struct Runs<'a> {
+    pub options: &'a Options<'a>,
+    pub file: &'a Path,
+    /// The scenario's own plan.
+    pub plan: Plan,
+    pub variant: Option<&'a str>,
+    pub count: AtomicU64,
+}
+
+impl Runs<'_> {
+    /// Runs a plan that may end early. A failure counts only if it also shows with all of settle, since a service may have been
+    /// waiting before a retry. That second run begins at the start, and is saved in a folder whose name ends with `label`.
+    pub fn run(
+        &self,
+        worker: &mut Worker,
+        plan: &Plan,
+        label: &str,
+        checkpoints: Option<&Checkpoints>,
+        on_progress: &mut dyn FnMut(Reached),
+    ) -> Result<Run, CliError> {
+        let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
+        let full = Plan { ends_early: false, ..plan.clone() };
+        let location = location.labelled(label).or_with_suffix(self.options.out, &full.to_toml());
+        let again = format!("odradek replay {}", shell_quote(&location.directory.display().to_string()));
+        let draft = Mutex::new(None);
+        let new_draft = || Draft::for_plan(&location.directory, &full.to_toml());
+        let trace_file = || Ok(draft.lock().expect("the lock is not poisoned").insert(new_draft()?).trace());
+        let job = Job {
+            variant: self.variant,
+            again,
+            checkpoints,
+            full_settle_trace: Some(&trace_file),
+            ..Job::new(plan, self.options.timeout)
+        };
+        let report = worker.run_with_progress(&job, on_progress)?;
+        let draft = draft.into_inner().expect("the lock is not poisoned");
+        self.count.fetch_add(1 + u64::from(draft.is_some()), Ordering::Relaxed);
+        if report.record.conclusion() == Conclusion::Pass {
+            return Ok(Run { report, directory: None });
+        }
+        match draft {
+            Some(draft) => draft.save(&full, &report, &location)?,
+            None => new_draft()?.save(plan, &report, &location)?,
+        };
+        Ok(Run { report, directory: Some(location.directory) })
+    }
+
+    /// Runs the plans of a cell up to the first that fails.
+    pub fn run_cell(
+        &self,
+        worker: &mut Worker,
+        trials: &Trials<'_>,
+        key: Key,
+        checkpoints: Option<&Checkpoints>,
+    ) -> Result<CellResult, CliError> {
+        let mut result = CellResult::new(key);
+        for (trial, (plan, base)) in trials.plans.iter().enumerate() {
+            let Run { report, directory } = self.run(worker, plan, &trials.label, checkpoints, &mut drop)?;
+            result.rests_on_cache |= report.rests_on_cache;
+            result.warnings.merge(&AllWarnings::of(&report));
+            let Report { record, programs, .. } = report;
+            let (mut steps, summary, installed) =
+                programs.map(|it| (it.steps, it.summary, it.installed)).unwrap_or_default();
+            result.files.extend(summary.files);
+            result.installed_files.extend(installed);
+            let outcome = Outcome::of(&record, &base.flows);
+            match directory {
+                None => {
+                    // A second round needs only the new steps. Its faults could delay a first start beyond that of the inputs.
+                    steps
+                        .retain(|kind| plan.programs_start.is_none() && base.kind(&kind.service, &kind.name).is_none());
+                    result.recoveries.push(Recovery {
+                        trial,
+                        fingerprint: record.fingerprint,
+                        steps,
+                        flows: record.flows,
+                    });
+                    if result.cell.was_tried() {
+                        result.cell.outcome = result.cell.outcome.max(outcome);
+                    }
+                }
+                Some(_) if record.incomplete => {
+                    let reason = record.checks.decisive().map(|check| format!("{}: {}", check.name(), check.reason));
+                    result.cell = Cell { outcome, failed: None, reason };
+                }
+                Some(directory) => {
+                    self.options.limits.on_failure();
+                    let failed = FailedTrial {
+                        adds_instance: self.plan.first_nodes(&trials.service).len() == 1
+                            && plan.group(&trials.service).is_some_and(|nodes| nodes.len() > 1),
+                        ..failed_trial(&record, outcome, base.load, directory)
+                    };
+                    result.cell = Cell { outcome, failed: Some(failed), reason: None };
+                    result
+                        .checks
+                        .extend(record.checks.iter().filter(|it| it.conclusion() >= Conclusion::Fail).cloned());
+                    result.fingerprint = record.fingerprint;
+                    break;
+                }
+            }
+        }
+        Ok(result)
+    }
+}
+
+fn failed_trial(record: &RunRecord, outcome: Outcome, load: Load, directory: PathBuf) -> FailedTrial {
+    let index = record.violations.iter().position(|it| Outcome::of_signature(&it.signature) == outcome);
+    let (signature, summary) = match index.map(|index| &record.violations[index]) {
+        Some(violation) => (violation.signature.clone(), violation.summary.clone()),
+        None => (record.signature().unwrap_or_default(), record.reason.clone()),
+    };
+    let (violation, mistake) = (index.map(|index| index + 1), record.mistake(&signature).cloned());
+    FailedTrial { load, signature, summary, violation, mistake, directory, adds_instance: false }
+}
+
+/// Names the folder of a cell's run, such as `billing-produce-to-invoices-1c0e-kill-before`. The hash keeps similar steps apart.
+fn folder_label(row: &Row, failure: Failure) -> String {
+    let text = format!("{} {}", row.service, row.name());
+    let words: Vec<&str> = text.split(|it: char| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
+    let slug: String = words.join("-").to_ascii_lowercase().chars().take(MAX_SLUG_LENGTH).collect();
+    let hash = fnv::hash64(text.bytes()) as u16;
+    format!("{}-{hash:04x}-{}", slug.trim_end_matches('-'), failure.slug())
+}

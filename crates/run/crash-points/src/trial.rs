@@ -1,0 +1,100 @@
+//! Builds the plan of a trial: a recorded run with faults that begin at one of its steps.
+
+use results::crash_points::Failure;
+use scenario::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
+use sim::StepKind;
+
+use crate::plans::{RESTART, limits_delay};
+use crate::recording::Recording;
+
+/// The time by which chaos outlasts the faults, so that a saved trial still reaches its step after the program has changed.
+const MARGIN: Duration = Duration::from_secs(5);
+
+/// A plan that is being built.
+#[derive(Clone)]
+pub struct Trial<'a> {
+    pub plan: Plan,
+    /// The node at the other end of the step's connection.
+    pub peer: Option<&'a str>,
+    step: AtStep,
+    /// The time of the step from the start of chaos, rounded up.
+    at: Duration,
+    /// The id of the first fault, and the beginning of the others'.
+    id: String,
+    added: usize,
+}
+
+impl<'a> Trial<'a> {
+    /// A trial whose faults fire before a step. `None` if the run lacks that occurrence.
+    pub fn new(base: &Recording, kind: &'a StepKind, index: usize, failure: Failure) -> Option<Trial<'a>> {
+        let (occurrence, mut plan) = (kind.occurrences.get(index)?, base.plan.clone());
+        plan.ends_early = true;
+        plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
+        let id = if plan.faults.is_empty() { failure.slug() } else { format!("then-{}", failure.slug()) };
+        if plan.faults.is_empty() {
+            plan.phases.chaos = Duration::ZERO;
+        }
+        let step = AtStep::new(kind.service.clone(), kind.name.clone(), true, index as u32 + 1);
+        let at = Duration::from_millis(occurrence.at_ns / 1_000_000 + 1);
+        Some(Trial { plan, peer: occurrence.peer.as_deref(), step, at, id, added: 0 })
+    }
+
+    /// Lets the faults that are added from now on fire after the step.
+    pub fn after(mut self) -> Self {
+        self.step.is_before = false;
+        self
+    }
+
+    /// Adds a fault at the step.
+    pub fn with(self, kind: FaultKind) -> Self {
+        self.with_stall(None, kind)
+    }
+
+    /// Adds a fault that fires after the step's connection has been stalled for some time.
+    pub fn with_stall(self, stall: Option<Duration>, kind: FaultKind) -> Self {
+        let mut step = self.step.clone();
+        step.stall = stall;
+        self.add(Duration::ZERO, Some(step), stall.unwrap_or(Duration::ZERO), kind)
+    }
+
+    /// Adds a fault some time after the step.
+    pub fn then(self, delay: Duration, kind: FaultKind) -> Self {
+        let at = self.at.plus(delay);
+        self.add(at, None, delay, kind)
+    }
+
+    /// Adds a fault before the service's first step with this name that comes at least `delay` after the step.
+    pub fn then_at(self, delay: Duration, name: &str, kind: FaultKind) -> Self {
+        let (at, step) = (self.at.plus(delay), AtStep::new(self.step.service.clone(), name.into(), true, 1));
+        self.add(at, Some(step), delay, kind)
+    }
+
+    /// Adds a fault at the start of chaos, after which the programs first start. The inputs begin after `inputs_delay`.
+    pub fn before_first_start(mut self, kind: FaultKind, inputs_delay: Duration) -> Self {
+        self.at = Duration::ZERO;
+        (self.plan.programs_start, self.plan.inputs_start) = (Some(RESTART), Some(inputs_delay));
+        self.then(Duration::ZERO, kind).lasting(inputs_delay)
+    }
+
+    /// Lets chaos last at least so long after the step.
+    pub fn lasting(mut self, duration: Duration) -> Self {
+        self.plan.phases.chaos = self.plan.phases.chaos.max(self.at.plus(duration).plus(MARGIN));
+        self
+    }
+
+    /// Gives the service this much more time to recover.
+    pub fn with_longer_settle(mut self, duration: Duration) -> Self {
+        self.plan.phases.settle = self.plan.phases.settle.plus(duration);
+        self
+    }
+
+    /// Only the first fault must hit, since the program's reaction decides whether the others can.
+    fn add(mut self, at: Duration, step: Option<AtStep>, delay: Duration, kind: FaultKind) -> Self {
+        self.added += 1;
+        let id = if self.added == 1 { self.id.clone() } else { format!("{}-{}", self.id, self.added) };
+        let end = delay.plus(kind.lasts().unwrap_or(Duration::ZERO));
+        self.plan.fault_steps.extend(step.map(|step| (id.clone(), step)));
+        self.plan.faults.push(Fault { id, trigger: Trigger::At(at), kind, optional: self.added > 1, max_down: None });
+        self.lasting(end)
+    }
+}

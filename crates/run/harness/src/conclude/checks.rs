@@ -1,0 +1,54 @@
+//! Gives each check of a plan its result, from the violations and the vacuous checks of its run.
+
+use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
+use plan::{Flow, Plan, Query};
+
+use super::Recording;
+use super::queries::names;
+use super::vacuous_checks::Vacuity;
+
+/// Lists the checks of a run. Those that explain the verdict best come first. `error` says why the run was not carried out.
+pub(crate) fn list(
+    plan: &Plan,
+    recording: &Recording,
+    error: Option<String>,
+    violations: &[ViolationRecord],
+    vacuities: &[Vacuity],
+) -> Checks {
+    let is_aborted = error.is_some() || recording.abort.is_some();
+    let mut checks: Checks = error.map(CheckRecord::error).into_iter().collect();
+    for violation in violations {
+        let failed = violated_check(plan, violation).failed(&violation.summary);
+        checks.add(if violation.expected { failed.optional() } else { failed });
+    }
+    checks.extend(vacuities.iter().map(|vacuity| vacuity.check.clone()));
+    checks.extend(recording.left_out.iter().cloned());
+    let is_found = |entry: &str| violations.iter().any(|it| names(entry, &it.oracle, &it.signature));
+    let is_allowed =
+        |query: &str| plan.expect.allow.iter().any(|it| names(it, Query::SLUG, &format!("{}/{query}", Query::SLUG)));
+    let is_reached = |mark: &str| recording.results.marks.iter().any(|(reached, _)| *reached == mark);
+    checks.extend(declared_checks(plan).into_iter().map(|check| match check.kind {
+        _ if is_aborted => check.not_checked("the run ended before its final checks"),
+        CheckKind::Violation if !is_found(&check.subject) => {
+            let reason = format!("the scenario expects a violation of {}, and none was found", check.subject);
+            check.failed(reason)
+        }
+        CheckKind::Query if is_allowed(&check.subject) => check.not_checked("`allow` permits its rows").optional(),
+        CheckKind::Sometimes if !is_reached(&check.subject) => check.not_checked("only a sweep of seeds must reach it"),
+        _ => check,
+    }));
+    checks
+}
+
+/// The check to which a violation belongs.
+fn violated_check(plan: &Plan, ViolationRecord { oracle, signature, .. }: &ViolationRecord) -> CheckRecord {
+    let signature = plan::Signature(signature);
+    match (oracle.as_str(), plan.flows.iter().find(|flow| flow.signature_suffix() == signature.subject())) {
+        (Flow::SLUG, Some(flow)) => CheckRecord::held(CheckKind::Flow, flow.name()),
+        (Query::SLUG, _) => CheckRecord::held(CheckKind::Query, signature.detail()),
+        ("never", _) => CheckRecord::held(CheckKind::Never, signature.detail()),
+        ("eventually", _) => CheckRecord::held(CheckKind::Eventually, signature.detail()),
+        ("program", _) => CheckRecord::held(CheckKind::Service, signature.subject()),
+        _ => CheckRecord::held(CheckKind::Always, oracle),
+    }
+}

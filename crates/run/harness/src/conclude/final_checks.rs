@@ -1,0 +1,75 @@
+//! Makes the checks that need the whole run: those of the user, the flows, the queries, the oracles, the recovery and the conditions.
+
+use flows::Contents;
+use flows::inventory::Inventory;
+use oracle::EndOfRun;
+use plan::{Condition, Plan};
+use trace::Name;
+
+use super::recovery::{self, FinalContext};
+use super::{ComponentRecords, Extension, is_excused, queries};
+use crate::judge::flows::Sources;
+use crate::judge::{Folds, View, obstacles};
+use crate::services::failing::FailingRecords;
+use crate::topology::Topology;
+
+/// The evidence that the events do not contain.
+pub(crate) struct FinalEvidence<'a> {
+    /// The results of the final read and of the scan of the disks.
+    pub end: EndOfRun,
+    pub contents: &'a Contents,
+    pub failing: &'a FailingRecords,
+    pub steps: &'a steps::Log,
+    pub components: &'a mut ComponentRecords,
+    /// Gets all messages and facts, if the plan has `learning`.
+    pub inventory: &'a mut Inventory,
+}
+
+/// Adds the findings to `folds`. Returns the extension with which a longer run could decide more.
+pub(crate) fn check(
+    plan: &Plan,
+    cluster: Option<&dyn Topology>,
+    folds: &mut Folds,
+    evidence: FinalEvidence<'_>,
+) -> Option<Extension> {
+    let FinalEvidence { end, contents, failing, steps, components, inventory } = evidence;
+    let Folds { state, history, oracles, findings, facts, flows, .. } = folds;
+    let first_new = findings.len();
+    // User checks and flows come first, because they describe a failure in the service's own terms.
+    findings.extend(folds.user_services.run_checks(facts, (state.last, state.at)));
+    if let Some(flow_history) = &folds.flow_history {
+        let sources = Sources {
+            plan,
+            history: flow_history,
+            folds: &history.folds,
+            contents,
+            failing,
+            facts,
+            router: &state.queueing.router,
+            services_keep_running: cluster.is_some_and(|cluster| !cluster.stops_services_for_final_read()),
+        };
+        *flows = sources.with_steps(steps, |run| {
+            if plan.learning.is_some() {
+                let topics: sorted::Set<Name> = state.partitions.keys().map(|it| it.topic).collect();
+                inventory.add_run(run, topics.into_iter().chain(state.queueing.queues.keys().copied()));
+            }
+            flows::check(run)
+        });
+        flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
+    }
+    folds.queries = queries::judge(plan, &components.queries, findings);
+    let first_of_oracles = findings.len();
+    oracles.finish(&end, findings);
+    let view = View { plan, state, history, oracles, now: state.at };
+    obstacles::explain(findings, first_new, &view);
+    let exemptions: Vec<_> = oracles.exemptions().collect();
+    let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
+    let (unrecovered, extension) = recovery::judge(&context, flows, &folds.served_readers, &mut components.callers);
+    findings.splice(first_of_oracles..first_of_oracles, unrecovered);
+    flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
+    recovery::add_standstill(plan, flows, &mut findings[first_new..]);
+    recovery::add_forgotten_consumer(plan, &mut findings[first_new..]);
+    let is_excused = |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, plan, cluster));
+    findings.extend(folds.expectations.finish(state.last, state.at, is_excused));
+    extension
+}

@@ -1,0 +1,281 @@
+//! Concludes a run from its plan and its [`Recording`]: the checks, the verdict, the warnings and the tables.
+//!
+//! All functions here are pure. `final_checks` makes the checks that need the whole run, and [`conclude`] builds the outcome.
+
+mod checks;
+mod exemptions;
+mod extension;
+pub(crate) mod final_checks;
+mod program_usage;
+mod queries;
+mod record_fates;
+mod recording;
+pub(crate) mod recovery;
+mod reporter;
+pub mod secrets;
+mod service_rows;
+pub mod tables;
+#[cfg(test)]
+mod tests;
+mod title;
+mod unacknowledged;
+mod vacuous_checks;
+pub mod verdict;
+pub mod warnings;
+
+use std::collections::BTreeMap;
+
+use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
+use outcome::{
+    CheckKind, CheckRecord, Conclusion, ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records,
+    RunRecord, Verdict, ViolationRecord,
+};
+use plan::Plan;
+use sorted::Map;
+
+pub use self::exemptions::is_excused;
+pub use self::extension::Extension;
+pub(crate) use self::extension::SettleRecord;
+pub use self::recording::{Abort, ComponentRecords, Recording};
+pub(crate) use self::recording::{Effect, ServiceRecords, is_drawn};
+pub use self::recovery::{CallerHistory, is_allowed};
+pub use self::reporter::Reporter;
+pub(crate) use self::reporter::WithoutCluster;
+pub use self::title::{new_digest, title};
+use crate::judge::JudgeResults;
+use crate::options::RunOptions;
+use crate::topology::Topology;
+
+/// The kind of broker of a run, as far as its conclusion depends on it.
+#[derive(Clone, Copy)]
+pub struct Subject<'a> {
+    /// `None` without a cluster.
+    pub cluster: Option<&'a dyn Topology>,
+    /// The source of the sentences and tables about the run as a whole.
+    pub reporter: &'a dyn Reporter,
+}
+
+/// The value of [`RunRecord::schema`].
+const RECORD_SCHEMA: u32 = 1;
+
+/// Decides the verdict and assembles the outcome.
+pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recording: Recording) -> Outcome {
+    let Subject { cluster, reporter } = subject;
+    let mut summary = recording.results.tally.summary();
+    let violations = violations(plan, &recording);
+    // A run that a program ended early has had no final read, without which each record would count as lost.
+    let is_aborted = recording.abort.is_some();
+    if is_aborted {
+        (summary.total.lost, summary.total.unreadable) = (0, 0);
+    }
+    let vacuities = if is_aborted { Vec::new() } else { vacuous_checks::find(plan, cluster, &recording, &summary) };
+    let checks = checks::list(plan, &recording, verdict::error(plan, subject, &recording), &violations, &vacuities);
+    let reason = verdict::describe(plan, subject, &recording, &checks, &violations, &vacuities, &summary);
+    let idle_oracles =
+        recording.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
+    let vacuous = vacuities.iter().filter_map(vacuous_checks::Vacuity::entry).chain(idle_oracles).collect();
+    let record = RunRecord {
+        kind: "run".into(),
+        schema: RECORD_SCHEMA,
+        scenario: plan.name.clone(),
+        variant: options.variant.clone(),
+        seed: plan.seed,
+        schedule_seed: plan.schedule_seed,
+        verdict: checks.conclusion().verdict(),
+        reason,
+        incomplete: checks.conclusion() == Conclusion::Incomplete,
+        checks,
+        fingerprint: recording.fingerprint.map_or_else(String::new, |fingerprint| format!("{fingerprint:016x}")),
+        records: records(&summary.total),
+        violations,
+        vacuous,
+        excused: recording.results.exemptions.iter().map(|exemption| exemption.proof.clone()).collect(),
+        original: recording.original.clone(),
+        oracles: recording.results.reports.iter().map(oracle_record).collect(),
+        unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
+        blocked_seconds: by_topic(&summary, |row| row.longest_ns),
+        read_blocked_seconds: recording.results.folds.read_blocked_seconds.clone(),
+        fates: record_fates::records(&recording.results.fates),
+        errors: errors(&summary),
+        groups: summary.groups.iter().map(group_record).collect(),
+        callers: recording.components.callers.iter().map(|it| (it.name.clone(), it.calls.result().record)).collect(),
+        flows: recording.results.flows.iter().filter_map(|flow| flow.record.clone()).collect(),
+        send_to_poll_ms: percentiles(&summary),
+        hops: plan.producers.iter().filter_map(|producer| Some(cluster?.hops(plan, producer))).max().unwrap_or(0),
+        marks: recording.results.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),
+        faults: vacuous_checks::effects(plan, &recording).filter(|(_, effect)| *effect == Effect::Hit).count() as u64,
+        events: recording.event_count,
+        simulated_seconds: recording.simulated_ns as f64 / 1e9,
+        wall_seconds: 0.0,
+        again: options.again.clone(),
+    };
+    let closing_lines = if is_aborted {
+        vec![record.reason.clone()]
+    } else {
+        closing_lines(plan, reporter, &record, &summary, &recording.results)
+    };
+    let not_judging = not_applicable(&recording.results).into_iter().chain(not_checked(&record));
+    let not_applicable: String = not_judging.map(|line| format!("\n{line}\n")).collect();
+    let mut digest = recording.results.digest.finish(closing_lines, &recording.results.state);
+    digest.title = title(plan, reporter, record.variant.as_deref(), record.original.as_ref());
+    if is_aborted {
+        let tables = "The run ended before the final read, so it has no counts.\n".into();
+        return Outcome { tables, services: Vec::new(), record, digest, events: recording.events };
+    }
+    let services = cluster.map_or_else(Vec::new, |cluster| {
+        service_rows::rows(plan, cluster, &recording.results.tally, &summary, &recording.results.fates)
+    });
+    Outcome {
+        tables: tables::render(reporter, &record, &summary) + &not_applicable,
+        services,
+        record,
+        digest,
+        events: recording.events,
+    }
+}
+
+fn records(counts: &RecordCounts) -> Records {
+    Records {
+        sent: counts.sent,
+        acked: counts.acked,
+        failed: counts.failed,
+        unknown: counts.unknown,
+        delivered: counts.delivered,
+        duplicated: counts.duplicated,
+        lost: counts.lost,
+        out_of_order: counts.out_of_order,
+        unreadable: counts.unreadable,
+        aborted: counts.aborted,
+        expired: counts.expired,
+        compacted: counts.compacted,
+        deleted: counts.deleted,
+    }
+}
+
+fn oracle_record(report: &OracleReport) -> OracleRecord {
+    OracleRecord { oracle: report.slug.to_owned(), facts: report.facts, violations: report.violations }
+}
+
+fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
+    let id = |finding: &oracle::Finding| {
+        let mut journeys = recording.results.flows.iter().flat_map(|flow| &flow.journeys);
+        let (_, journey) = journeys.find(|(signature, _)| *signature == finding.signature)?;
+        Some(journey.messages.first()?.id.clone())
+    };
+    let record = |(finding, subject): (&oracle::Finding, &Option<trace::Name>)| ViolationRecord {
+        oracle: finding.oracle.to_owned(),
+        expected: plan.expect.violation.iter().any(|it| queries::names(it, finding.oracle, &finding.signature))
+            && !flows::is_unfinished(finding),
+        signature: finding.signature.clone(),
+        event: finding.event.0,
+        at: format!("{:.3}s", finding.at as f64 / 1e9),
+        summary: finding.summary.clone(),
+        partition: finding.partition.map(|partition| partition.to_string()),
+        subject: subject.map(|subject| subject.to_string()),
+        id: id(finding),
+    };
+    recording.results.findings.iter().zip(&recording.results.subjects).map(record).collect()
+}
+
+fn by_topic(summary: &Summary, time: impl Fn(&TopicRow) -> u64) -> BTreeMap<String, f64> {
+    summary.topics.iter().map(|row| (row.topic.to_string(), seconds(time(row)))).collect()
+}
+
+fn errors(summary: &Summary) -> BTreeMap<String, ErrorRecord> {
+    let by_name = |errors: &Map<trace::Name, u64>| {
+        errors.iter().map(|(name, count)| (name.to_string(), *count)).collect::<BTreeMap<_, _>>()
+    };
+    let record = |row: &TopicRow| ErrorRecord {
+        failed: by_name(&row.failures),
+        refused: by_name(&row.refusals),
+        aborted: row.aborts.iter().map(|(reason, count)| (reason.to_string(), *count)).collect(),
+    };
+    let rows = summary.topics.iter().map(|row| (row.topic.to_string(), record(row)));
+    rows.filter(|(_, record)| *record != ErrorRecord::default()).collect()
+}
+
+fn seconds(ns: u64) -> f64 {
+    (ns / 1_000_000) as f64 / 1e3
+}
+
+fn group_record(row: &GroupRow) -> (String, GroupRecord) {
+    let record = GroupRecord {
+        generations: row.generations,
+        members: row.members,
+        reprocessed: row.reprocessed,
+        unowned_seconds: seconds(row.unowned_longest_ns),
+        unowned_seconds_total: seconds(row.unowned_total_ns),
+    };
+    (row.group.to_string(), record)
+}
+
+/// The send-to-poll latency in milliseconds of the topic with the highest median.
+fn percentiles(summary: &Summary) -> Percentiles {
+    let ms = |ns: u64| (ns / 1_000) as f64 / 1e3;
+    let slowest = summary.topics.iter().map(|row| row.end_to_end).max_by_key(|latency| latency.p50);
+    slowest.map_or_else(Percentiles::default, |it| Percentiles { p50: ms(it.p50), p99: ms(it.p99), max: ms(it.max) })
+}
+
+/// Rounds a duration to a coarse bucket, so that the digest does not change with the schedule.
+pub fn bucket(ns: u64) -> &'static str {
+    const SECOND: u64 = 1_000_000_000;
+    match ns {
+        0 => "0",
+        ns if ns < SECOND => "<1s",
+        ns if ns < 20 * SECOND => "<20s",
+        ns if ns < 45 * SECOND => "<45s",
+        ns if ns < 120 * SECOND => "<2m",
+        _ => ">2m",
+    }
+}
+
+/// The digest's last lines. Safety counts are exact, and durations are bucketed.
+fn closing_lines(
+    plan: &Plan,
+    reporter: &dyn Reporter,
+    record: &RunRecord,
+    summary: &Summary,
+    results: &JudgeResults,
+) -> Vec<String> {
+    let mut lines = reporter.closing_lines(plan, summary);
+    lines.extend(record.callers.iter().map(|(name, caller)| caller.digest_line(name)));
+    lines.extend(record_fates::digest(&results.fates));
+    lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
+    lines.push(coverage_line(record));
+    lines.extend(not_applicable(results));
+    lines.extend(not_checked(record));
+    lines.push(match record.verdict {
+        Verdict::Pass => "PASS".into(),
+        Verdict::Fail | Verdict::Error => record.reason.clone(),
+    });
+    lines
+}
+
+/// Lists the oracles that do not apply to the run's programs, if there are any.
+fn not_applicable(results: &JudgeResults) -> Option<String> {
+    (!results.not_applicable.is_empty()).then(|| format!("not applicable: {}", results.not_applicable.join(", ")))
+}
+
+/// Lists the checks that an original broker does not allow, if there are any.
+fn not_checked(record: &RunRecord) -> Option<String> {
+    let original = record.original.as_ref().filter(|original| !original.unchecked.is_empty())?;
+    Some(format!("not checked on the original: {}", original.unchecked.join(", ")))
+}
+
+fn coverage_line(record: &RunRecord) -> String {
+    let oracles = record.oracles.len();
+    let vacuous: Vec<&str> =
+        record.oracles.iter().filter(|oracle| oracle.facts == 0).map(|oracle| oracle.oracle.as_str()).collect();
+    let others = record.checks.missing().filter(|check| check.kind != CheckKind::Always);
+    let others: Vec<String> = others.map(CheckRecord::name).collect();
+    if !others.is_empty() {
+        format!("vacuous  {}", others.iter().map(String::as_str).chain(vacuous).collect::<Vec<_>>().join(", "))
+    } else if oracles == 0 {
+        // Only a run without a cluster can prove something without an oracle.
+        "proved   its conditions, none vacuous".to_owned()
+    } else if vacuous.is_empty() {
+        format!("proved   {oracles} oracles, none vacuous")
+    } else {
+        format!("proved   {} oracles; saw nothing: {}", oracles - vacuous.len(), vacuous.join(", "))
+    }
+}

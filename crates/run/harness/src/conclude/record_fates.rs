@@ -1,0 +1,85 @@
+//! Formats the fates of acknowledged records for a run's record, digest, tables and verdict.
+
+use std::fmt::Write as _;
+
+use oracle::{Fate, FateRow};
+use plan::Terms;
+use sorted::Map;
+
+use outcome::{FateRecord, RunRecord};
+
+/// Converts the rows for [`RunRecord::fates`].
+pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
+    let record = |row: &FateRow| FateRecord {
+        topic: row.topic.to_string(),
+        reader: row.reader.to_string(),
+        acked: row.acked,
+        fates: row.counts.clone().into_iter().collect(),
+        causes: row.causes.iter().map(oracle::FateCause::line).collect(),
+    };
+    rows.iter().map(record).collect()
+}
+
+/// Whether a fate gets a line in the digest: it is unintended, no other line reports it, and it does not need a
+/// message in flight at a fault.
+fn is_notable(fate: Fate) -> bool {
+    !matches!(
+        fate,
+        Fate::Committed
+            | Fate::Acknowledged
+            | Fate::Processed
+            | Fate::ProcessedAgain
+            | Fate::ProcessedAndDeadLettered
+            | Fate::Superseded
+            | Fate::Lost
+    )
+}
+
+/// The digest's lines about fates. They omit counts, which depend on the schedule.
+pub(crate) fn digest(rows: &[FateRow]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for row in rows {
+        for fate in row.counts.keys().filter(|fate| is_notable(**fate)) {
+            let mut causes = row.causes.iter().filter(|cause| cause.fate == *fate).peekable();
+            if causes.peek().is_none() {
+                lines.push(format!("{:<8} some {} ({})", row.topic.as_str(), fate.label(), row.reader));
+            }
+            lines.extend(causes.map(|cause| format!("{:<8} some {}: {}", row.topic.as_str(), fate.label(), cause.why)));
+        }
+    }
+    lines
+}
+
+/// Renders the table of fates: one line per topic and reader, and one per cause.
+pub(crate) fn table(record: &RunRecord, terms: Terms) -> String {
+    if record.fates.is_empty() {
+        return String::new();
+    }
+    let mut text = format!("\nwhat became of the {} {}s\n", terms.acknowledged, terms.record);
+    for row in &record.fates {
+        let group = if record.groups.contains_key(&row.reader) { "group " } else { "" };
+        let reader_label = format!("{group}{}", row.reader);
+        let counts: Vec<String> = row.fates.iter().map(|(fate, count)| format!("{count} {}", fate.label())).collect();
+        let name = format!("{} for {reader_label}", row.topic);
+        writeln!(text, "   {name:<34} {:>7}: {}", row.acked, counts.join(", "))
+            .expect("writing to a String cannot fail");
+        for cause in &row.causes {
+            writeln!(text, "      {cause}").expect("writing to a String cannot fail");
+        }
+    }
+    text
+}
+
+/// The fates that even a passing verdict mentions, such as `3 never read`: those of missed records, and the others.
+pub(crate) fn caveats(rows: &[FateRow]) -> [Vec<String>; 2] {
+    let mut sums: Map<Fate, u64> = Map::new();
+    // Lost records are counted once, by topic.
+    let is_listed = |fate: &Fate| !matches!(fate, Fate::Processed | Fate::Committed | Fate::Acknowledged | Fate::Lost);
+    for (fate, count) in rows.iter().flat_map(|row| &row.counts).filter(|(fate, _)| is_listed(fate)) {
+        *sums.entry(*fate).or_default() += count;
+    }
+    [true, false].map(|is_missed| {
+        let selected = sums.iter().filter(|(fate, _)| fate.is_missed() == is_missed);
+        selected.map(|(fate, count)| format!("{count} {}", fate.label())).collect()
+    })
+}

@@ -1,0 +1,172 @@
+//! Defines all that a run records. Its verdict follows from this and from its plan.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use oracle::Finding;
+use outcome::{Checks, Measures, OriginalRecord, Warning};
+use plan::Fault;
+use sorted::Map;
+use steps::StepKind;
+use trace::{Event, EventId, Name};
+
+use super::extension::{Extension, SettleRecord};
+use super::recovery::CallerHistory;
+use crate::judge::JudgeResults;
+
+/// The data collected from a run, before its verdict is decided.
+pub struct Recording {
+    /// The results of the oracles, the conditions and the flows.
+    pub results: JudgeResults,
+    /// The part that the components have recorded.
+    pub components: ComponentRecords,
+    /// `None` unless the run is measured.
+    pub measures: Option<Measures>,
+    /// The effect of each fault, in plan order.
+    pub(crate) effects: Vec<Effect>,
+    pub(crate) setup_error: Option<String>,
+    /// The reason why the run ended early, if it did.
+    pub abort: Option<Abort>,
+    /// `None` unless the brokers are the original ones.
+    pub original: Option<OriginalRecord>,
+    /// The checks of the scenario that this run's plan lacks.
+    pub left_out: Checks,
+    /// The services that are user code.
+    pub user_services: Vec<String>,
+    pub(crate) services: ServiceRecords,
+    /// The kinds of step from the start of chaos on.
+    pub steps: Vec<StepKind>,
+    pub(crate) settle: SettleRecord,
+    /// The events that the trace mode kept.
+    pub events: Vec<Event>,
+    pub(crate) event_count: u64,
+    /// `None` on real sockets.
+    pub fingerprint: Option<u64>,
+    pub(crate) simulated_ns: u64,
+}
+
+impl Recording {
+    /// Creates the recording of a run in which nothing happened but the events that the judge has seen.
+    pub(crate) fn new(results: JudgeResults) -> Recording {
+        let (components, measures, effects, setup_error, abort, original, left_out, user_services) = Default::default();
+        let (services, steps, settle, events, event_count, fingerprint, simulated_ns) = Default::default();
+        Recording {
+            results,
+            components,
+            measures,
+            effects,
+            setup_error,
+            abort,
+            original,
+            left_out,
+            user_services,
+            services,
+            steps,
+            settle,
+            events,
+            event_count,
+            fingerprint,
+            simulated_ns,
+        }
+    }
+
+    /// The extension with which the run must be repeated, because its flows may only have lacked time.
+    pub fn needed_extension(&self) -> Option<Extension> {
+        self.settle.next_extension()
+    }
+
+    /// The services that published a message without asking for a confirm. Complete only in a run with programs.
+    pub fn unconfirmed_publishers(&self) -> impl Iterator<Item = &'static str> {
+        self.results.load.unconfirmed_publishers.iter().map(|node| crate::topology::service_of(*node))
+    }
+}
+
+/// The facts that only the components know, and that are no events.
+#[derive(Default)]
+pub struct ComponentRecords {
+    /// The requests of each caller.
+    pub callers: Vec<CallerHistory>,
+    /// For each query that a server has checked, its violation if it returned rows.
+    pub queries: Vec<Option<Finding>>,
+    /// The services that may leave the use of the brokers to another one.
+    pub indirect_services: BTreeSet<String>,
+    /// Whether a service has printed a line.
+    pub has_output: bool,
+    /// The beginning of the reason of a run that does not pass, if something may have caused any failure.
+    pub likely_cause: String,
+    /// The components' own warnings.
+    pub warnings: Vec<Warning>,
+}
+
+/// The progress of the built-in services.
+#[derive(Default)]
+pub(crate) struct ServiceRecords {
+    /// The time at which producers were stopped, in nanoseconds.
+    pub stopped_at: Option<u64>,
+    /// The largest number of records that one node has created.
+    pub most_records_of_a_node: u64,
+    /// The number of records that each node has sent in bursts.
+    pub sent_in_bursts: Map<Name, u64>,
+    /// The numbers of the records on which each consumer has failed; `None` for a record without a number.
+    pub failed_numbers: BTreeMap<Name, BTreeSet<Option<u64>>>,
+}
+
+/// The reason why a component has ended a run before its final read.
+#[derive(Clone, Debug)]
+pub enum Abort {
+    /// The scenario cannot be run, so there is no verdict.
+    BadInput(plan::InputError),
+    /// The run could not be carried out.
+    Error(String),
+    /// A service has misbehaved, which fails the run.
+    Violation {
+        /// The service's node.
+        node: Name,
+        /// The event that shows the violation.
+        event: EventId,
+        /// The kind of violation, as its signature names it.
+        problem: &'static str,
+        /// The violation as a sentence.
+        message: String,
+    },
+}
+
+impl Abort {
+    /// The reason as text.
+    pub fn message(&self) -> String {
+        match self {
+            Abort::BadInput(error) => error.describe("service"),
+            Abort::Error(message) | Abort::Violation { message, .. } => message.clone(),
+        }
+    }
+
+    /// The finding of a violation, in a run that ends at `at`.
+    pub(crate) fn finding(&self, at: u64) -> Option<Finding> {
+        let Abort::Violation { node, event, problem, message } = self.clone() else { return None };
+        let signature = format!("{}/{problem}/{}", plan::Program::SLUG, crate::topology::service_of(node));
+        Some(Finding {
+            oracle: plan::Program::SLUG,
+            signature,
+            summary: message,
+            event,
+            at,
+            evidence: Vec::new(),
+            partition: None,
+        })
+    }
+}
+
+/// The result of a fault.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// The fault's time or condition was never reached.
+    NeverFired,
+    /// The fault fired and hit nothing, for the given reason.
+    Nothing(String),
+    /// The fault hit something.
+    Hit,
+}
+
+/// Whether `[chaos]` drew the fault.
+pub(crate) fn is_drawn(fault: &Fault) -> bool {
+    fault.optional && fault.id.starts_with("chaos-")
+}

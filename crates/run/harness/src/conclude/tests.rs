@@ -1,0 +1,47 @@
+//! Concludes recordings that no run has made.
+
+use super::*;
+use crate::judge::Folds;
+
+/// Concludes a plan with one service, after `change` has edited an empty recording.
+fn conclude_with(change: impl FnOnce(&mut Recording)) -> RunRecord {
+    let text = "schema = 1\nname = 's'\nintent = 'i'\n[[service]]\nname = 'api'\ncommand = ['true']\n";
+    let plan = scenario::Scenario::parse("s.toml", text).unwrap().resolve(1, None).unwrap();
+    let mut folds = Folds::new(&plan, Default::default(), new_digest(&plan), Vec::new(), Default::default());
+    let mut recording = Recording::new(folds.take_results(&plan));
+    change(&mut recording);
+    conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, &RunOptions::default(), recording).record
+}
+
+#[test]
+fn a_recording_without_evidence_is_incomplete() {
+    assert_eq!(conclude_with(|_| {}).conclusion(), Conclusion::Incomplete);
+}
+
+#[test]
+fn an_aborted_recording_is_an_error_with_the_reason_of_the_abort() {
+    let record = conclude_with(|recording| recording.abort = Some(Abort::Error("the disk is full".into())));
+    assert_eq!(record.conclusion(), Conclusion::Error);
+    assert!(record.reason.contains("the disk is full"), "{}", record.reason);
+}
+
+#[test]
+fn a_finding_fails_the_check_of_its_service() {
+    let (node, event) = (trace::Name::new("api-1"), trace::EventId::ROOT);
+    let exit = Abort::Violation { node, event, problem: "exit", message: "api-1 exited".into() };
+    let record = conclude_with(|recording| {
+        recording.results.findings.extend(exit.finding(0));
+        recording.results.subjects.push(None);
+    });
+    let check = record.checks.decisive().unwrap();
+    assert_eq!(
+        (record.conclusion(), check.kind, check.subject.as_str()),
+        (Conclusion::Fail, CheckKind::Service, "api")
+    );
+}
+
+#[test]
+fn durations_fall_into_coarse_buckets() {
+    let buckets = [0, 999_999_999, 1_000_000_000, 29_000_000_000, 300_000_000_000].map(bucket);
+    assert_eq!(buckets, ["0", "<1s", "<20s", "<45s", ">2m"]);
+}

@@ -1,0 +1,65 @@
+//! Warns of a built-in producer that stayed below its `rate` although no fault had begun.
+
+use plan::{Plan, Producer, Terms};
+use trace::Name;
+
+use super::{Recording, Subject, Warning};
+use crate::topology::Topology;
+
+/// The share of its rate that a producer must reach, in percent.
+const MIN_PERCENT: u64 = 90;
+/// The time after the run's first record within which a producer has connected.
+const START_NS: u64 = 1_000_000_000;
+/// The same for a transactional producer, which also waits for the creation of `__transaction_state`.
+const TRANSACTIONAL_START_NS: u64 = 3 * START_NS;
+
+pub(super) fn check(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<Warning> {
+    let stop = recording.services.stopped_at.filter(|_| plan.ends_early).unwrap_or(plan.end_of_inputs().nanos());
+    // The user's code sets its own rate, and a direct call never waits for an earlier one.
+    let is_checked = |it: &&Producer| {
+        let is_built_in = plan.program(&it.name).is_none() && !recording.user_services.contains(&it.name);
+        is_built_in && it.direct.is_none() && !plan.is_created_by_a_fault(&it.topic)
+    };
+    plan.producers
+        .iter()
+        .filter(is_checked)
+        .filter_map(|producer| shortfall(plan, subject.cluster?, producer, stop, recording))
+        .collect()
+}
+
+fn shortfall(
+    plan: &Plan,
+    cluster: &dyn Topology,
+    producer: &Producer,
+    stop: u64,
+    Recording { results, .. }: &Recording,
+) -> Option<Warning> {
+    let Producer { name, rate, count, .. } = producer;
+    let start =
+        results.tally.first_sent_at()?.saturating_add(plan.producer_delays.get(name).map_or(0, |it| it.nanos()));
+    let due_by = |time: u64| {
+        let bursts = plan.bursts_of(name).iter();
+        let begun = bursts.filter(|it| plan.phases.chaos_starts().plus(it.at).nanos().max(start) < time);
+        let in_bursts: u64 = begun.map(|it| u64::from(it.count)).sum();
+        (time.saturating_sub(start) / rate.interval().nanos().max(1) + in_bursts) * u64::from(*count)
+    };
+    let slack = if producer.transactions.is_some() { TRANSACTIONAL_START_NS } else { START_NS };
+    let is_behind = |sent: u64, time: u64| sent * 100 < due_by(time.saturating_sub(slack)) * MIN_PERCENT;
+
+    let nodes: Vec<Name> = plan.group(name)?.iter().map(|node| Name::new(node)).collect();
+    let sent = nodes.iter().filter_map(|node| results.state.clients.get(node)).map(|client| client.sent).sum();
+    let first_fault = results.load.at_first_fault.as_ref();
+    let is_explained =
+        first_fault.is_some_and(|(at, sent)| !is_behind(nodes.iter().filter_map(|node| sent.get(node)).sum(), *at));
+    (is_behind(sent, stop) && !is_explained).then(|| {
+        let (record, due) = (Terms::of(plan.system).record, due_by(stop));
+        let faults = if first_fault.is_some() { "and was behind before the first fault" } else { "without any fault" };
+        let waits = cluster.wording().producer_waits;
+        let rate = if plan.bursts_of(name).is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
+        let message = format!(
+            "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. The verdict \
+             holds only for that lower load. A node can wait {waits}; `count` divides a load among more nodes."
+        );
+        Warning::new("rate-not-reached", name, message)
+    })
+}

@@ -1,0 +1,193 @@
+//! The state that outlives the processes of a run.
+//!
+//! A service is a node that knows only its `Host`. Anything that must outlive its process, such as the next record's number, is kept
+//! in the [`RunState`], as a real service would keep it in its database.
+
+use std::any::Any;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use flows::inventory::Inventory;
+use host::{Address, Host, World};
+use plan::Plan;
+use sorted::{Map, Set};
+use tokio::sync::{Notify, SetOnce};
+use trace::{EventId, Name};
+
+use super::request_faults::RequestFaults;
+use crate::conclude::{Abort, ServiceRecords};
+use crate::services::failing::FailingRecords;
+use crate::services::send_schedule::BurstProgress;
+
+/// The distance between a broker's ports before and after `new-address`. It avoids the port of Kafka's controllers.
+const PORT_STEP: u16 = 100;
+
+/// A handle to the [`RunState`].
+pub type SharedState = Rc<RunState>;
+
+/// State that the services and the harness share, and that survives process restarts.
+#[derive(Default)]
+pub struct RunState {
+    /// Set once the topics or queues exist. Services wait for it.
+    pub topics_ready: Cell<Option<EventId>>,
+    /// The last error of creating the topics or queues, cleared on success.
+    pub setup_error: RefCell<Option<String>>,
+    /// Whether producers should stop.
+    pub stop_producing: Cell<bool>,
+    /// The active faults that refuse or repeat requests.
+    pub request_faults: RequestFaults,
+    /// The time at which `stop_producing` was set, in nanoseconds.
+    pub(crate) producers_stopped_at: Cell<Option<u64>>,
+    /// Whether the services have been stopped for the final read, and must not be restarted.
+    pub services_stopped: Cell<bool>,
+    /// The next record number of each producing node.
+    next_numbers: RefCell<Map<Name, Rc<Cell<u64>>>>,
+    /// The records that each node has sent in bursts.
+    pub bursts: BurstProgress,
+    /// The processing time per record of the consumers that a `slow-consumer` fault acts on.
+    pub(crate) processing_times: RefCell<Map<Name, Duration>>,
+    /// The nodes whose process exited on a fatal error, for the supervisor to restart.
+    pub(crate) failed_nodes: RefCell<Vec<Name>>,
+    /// Notified when a node is added to `failed_nodes`.
+    pub(crate) node_failed: Notify,
+    /// The number of times each broker has changed its address.
+    pub(crate) address_changes: RefCell<Map<Name, u16>>,
+    /// The operators' tasks, by the fault's index in the plan.
+    pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
+    /// The topics that faults have created, or the queues that their owners have declared.
+    pub created_topics: RefCell<Set<String>>,
+    /// The records on which consumers have failed, and their copies.
+    pub failing_records: FailingRecords,
+    /// The keys and values that flows compare.
+    pub contents: flows::Contents,
+    /// All messages, facts and rows. Complete only if the plan has `learning`.
+    pub inventory: RefCell<Inventory>,
+    /// The steps of the services, for which faults wait and by which flows explain a failure.
+    pub steps: Steps,
+    /// Whether a fault has begun, which may explain why a service exits.
+    pub has_had_faults: Cell<bool>,
+    /// Whether a fault has begun and is not healed yet.
+    pub has_active_fault: Cell<bool>,
+    /// The first reason to end the run early.
+    pub abort: SetOnce<Abort>,
+    of_components: ComponentStates,
+}
+
+/// The steps of all services of a run.
+#[derive(Default)]
+pub struct Steps {
+    /// Kept only in a run with flows.
+    pub log: RefCell<steps::Log>,
+    /// The kinds of step from the start of chaos on.
+    pub counts: RefCell<steps::Counts>,
+    /// The faults that wait for a step.
+    pub triggers: steps::Triggers,
+    /// The time at which a service last received an input or wrote a result, in nanoseconds.
+    pub last_work: Cell<u64>,
+}
+
+/// A list with one value of each type. It only grows, so a reference to a value stays valid.
+#[derive(Default)]
+struct ComponentStates(OnceCell<(Box<dyn Any>, Box<ComponentStates>)>);
+
+impl RunState {
+    pub(super) fn new(world: &World, plan: &Plan) -> RunState {
+        let state = RunState { bursts: BurstProgress::new(world, plan), ..RunState::default() };
+        state.contents.schemas.replace(formats::Registry::new(plan));
+        state
+    }
+
+    /// The state of type `T`, which several components share and the harness does not know. The first call creates it.
+    pub fn shared<T: Default + 'static>(&self) -> &T {
+        let mut list = &self.of_components;
+        loop {
+            let (value, rest) = list.0.get_or_init(|| (Box::<T>::default(), Box::default()));
+            match value.downcast_ref() {
+                Some(value) => return value,
+                None => list = rest,
+            }
+        }
+    }
+
+    /// The current address of a broker whose first port was `port`.
+    pub fn address_at(&self, broker: Name, port: u16) -> Address {
+        let moves = self.address_changes.borrow().get(&broker).copied().unwrap_or(0);
+        Address::new(broker, port + PORT_STEP * moves)
+    }
+
+    /// Whether this is the current or an earlier address of a broker whose first port was `port`.
+    pub fn has_had_address(&self, address: Address, port: u16) -> bool {
+        (port..=self.address_at(address.host, port).port).step_by(PORT_STEP.into()).any(|port| port == address.port)
+    }
+
+    /// Whether the topic has been created, by the setup node or by a fault.
+    pub fn has_topic(&self, plan: &Plan, topic: &str) -> bool {
+        self.topics_ready.get().is_some()
+            && (!plan.is_created_by_a_fault(topic) || self.created_topics.borrow().contains(topic))
+    }
+
+    /// Reports that a process exits on a fatal error. The supervisor may restart it.
+    pub fn report_failure(&self, host: &Host) {
+        self.failed_nodes.borrow_mut().push(host.name());
+        self.node_failed.notify_one();
+    }
+
+    /// The counter that holds the node's next record number.
+    #[inline]
+    pub fn next_number(&self, host: &Host) -> Rc<Cell<u64>> {
+        self.next_numbers.borrow_mut().entry(host.name()).or_default().clone()
+    }
+
+    pub(crate) fn record_services(&self) -> ServiceRecords {
+        ServiceRecords {
+            stopped_at: self.producers_stopped_at.get(),
+            most_records_of_a_node: self.next_numbers.borrow().values().map(|next| next.get()).max().unwrap_or(0),
+            sent_in_bursts: self.bursts.sent(),
+            failed_numbers: self.failing_records.failed_numbers(),
+        }
+    }
+
+    /// Returns the node's next record number and increments it.
+    #[inline]
+    pub fn take_number(&self, host: &Host) -> u64 {
+        let next = self.next_number(host);
+        next.replace(next.get() + 1)
+    }
+
+    /// Sleeps for the processing time of one record.
+    pub async fn simulate_processing(&self, host: &Host, configured: Duration) {
+        let time = self.time_per_record(host, configured);
+        if !time.is_zero() {
+            host.sleep(time).await;
+        }
+    }
+
+    /// The current processing time per record: `configured`, unless a fault overrides it.
+    #[inline]
+    pub fn time_per_record(&self, host: &Host, configured: Duration) -> Duration {
+        self.processing_times.borrow().get(&host.name()).copied().unwrap_or(configured)
+    }
+}
+
+/// The progress of an admin operation that a fault requested.
+#[derive(Default)]
+pub struct AdminTask {
+    /// The fault's `FaultBegan` event.
+    pub cause: Cell<EventId>,
+    /// Whether the cluster has carried out the operation.
+    pub succeeded: Cell<bool>,
+    /// Set when the fault ends. Failed requests are then no longer retried, except for topic creation.
+    pub expired: Cell<bool>,
+    /// The error of the last failed attempt.
+    pub last_error: RefCell<Option<String>>,
+    /// Notified when the operator has nothing left to do.
+    pub done: Notify,
+}
+
+impl AdminTask {
+    /// Waits until the operator has finished.
+    pub async fn wait_until_done(&self) {
+        self.done.notified().await;
+    }
+}

@@ -1,0 +1,216 @@
+//! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
+
+use oracle::Finding;
+use plan::{Condition, Duration, Eventually, Plan, Trigger};
+use sorted::Set;
+use trace::{Event, EventId, EventKind, Impact, Phase};
+
+use super::obstacles;
+use super::traffic::depends_on_traffic;
+use super::view::View;
+
+/// Builds the finding for a violated `never` or `eventually` condition.
+fn condition_finding(oracle: &'static str, condition: &Condition, summary: String, event: EventId, at: u64) -> Finding {
+    let signature = format!("{oracle}/{condition}");
+    Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
+}
+
+/// Tracks the scenario's expectations and notes during a run.
+pub struct Expectations {
+    never: Vec<NeverCondition>,
+    eventually: Vec<EventuallyCondition>,
+    notes: Vec<Option<NoteTrigger>>,
+    settle: Option<u64>,
+    chaos: Option<u64>,
+}
+
+/// A condition that must never be true.
+struct NeverCondition {
+    /// The condition as written in the scenario.
+    written: Condition,
+    /// The condition as evaluated; see [`Condition::for_any_partition`].
+    condition: Condition,
+    /// Whether the condition ever had a value.
+    was_known: bool,
+    depends_on_traffic: bool,
+    /// Whether the condition has been true. It is reported only once.
+    missed: bool,
+}
+
+/// A condition that must become true.
+struct EventuallyCondition {
+    spec: Eventually,
+    depends_on_traffic: bool,
+    reached: bool,
+    /// For a conjunction, each combination of its operands' values that occurred before the deadline.
+    operand_values: Set<Vec<bool>>,
+    /// Set after the deadline, with the reason why the condition stayed false.
+    missed: Option<Finding>,
+}
+
+struct NoteTrigger {
+    trigger: Trigger,
+    depends_on_traffic: bool,
+    was_true: bool,
+}
+
+impl Expectations {
+    pub fn new(plan: &Plan) -> Expectations {
+        let notes = plan.notes.iter();
+        let never_condition = |condition: &Condition| NeverCondition {
+            written: condition.clone(),
+            condition: condition.for_any_partition(),
+            was_known: false,
+            depends_on_traffic: depends_on_traffic(condition),
+            missed: false,
+        };
+        let note = |trigger: &Trigger| NoteTrigger {
+            trigger: trigger.clone(),
+            depends_on_traffic: match trigger {
+                Trigger::At(_) => true,
+                Trigger::When { condition, .. } => depends_on_traffic(condition),
+            },
+            was_true: true,
+        };
+        Expectations {
+            never: plan.expect.never.iter().map(never_condition).collect(),
+            eventually: plan.expect.eventually.iter().map(EventuallyCondition::new).collect(),
+            notes: notes.map(|it| Some(note(&it.trigger))).collect(),
+            settle: None,
+            chaos: None,
+        }
+    }
+
+    /// Records when the chaos and settle phases began.
+    pub fn observe(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::PhaseBegan { phase: Phase::Chaos } => self.chaos = Some(event.at),
+            EventKind::PhaseBegan { phase: Phase::Settle } => self.settle = Some(event.at),
+            _ => {}
+        }
+    }
+
+    /// Whether an `eventually` condition has neither become true nor passed its deadline.
+    pub fn await_condition(&self) -> bool {
+        self.eventually.iter().any(|it| !it.reached && it.missed.is_none())
+    }
+
+    /// Whether traffic alone can currently decide an expectation or trigger a note.
+    pub fn depend_on_traffic(&self) -> bool {
+        self.never.iter().any(|it| !it.missed && it.depends_on_traffic)
+            || (self.settle.is_some() && self.await_condition())
+            || self.notes.iter().flatten().any(|it| it.depends_on_traffic)
+    }
+
+    /// Evaluates the conditions that `impact` affects, in the state after `cause`. Returns the indexes of the notes to
+    /// show.
+    pub fn evaluate(
+        &mut self,
+        view: &View<'_>,
+        cause: EventId,
+        impact: Impact,
+        findings: &mut Vec<Finding>,
+    ) -> Vec<u32> {
+        let open = self.never.iter_mut().filter(|it| !it.missed && impact.affects(it.depends_on_traffic));
+        for NeverCondition { written, condition, was_known, missed, .. } in open {
+            let holds = condition.holds(view);
+            *was_known |= holds.is_some();
+            if holds == Some(true) {
+                *missed = true;
+                let obstacle = obstacles::find_obstacle(condition, view);
+                let state = obstacle.as_ref().map_or(String::new(), |obstacle| format!(": {}", obstacle.words));
+                let summary = format!("what the scenario says must never be true became true: {written}{state}");
+                // If time or traffic made the condition true, the preceding event is unrelated to it.
+                let obstacle = obstacle.map(|obstacle| obstacle.event);
+                let event = if obstacles::is_explained_by_event(condition) { cause } else { obstacle.unwrap_or(cause) };
+                let mut finding = condition_finding("never", written, summary, event, view.now);
+                finding.evidence.extend(obstacle.filter(|obstacle| ![event, EventId::ROOT].contains(obstacle)));
+                findings.push(finding);
+            }
+        }
+        if let Some(settle) = self.settle.filter(|settle| view.now >= *settle) {
+            self.eventually.iter_mut().for_each(|awaited| awaited.evaluate(settle, view, impact));
+        }
+        self.take_due_notes(view, impact)
+    }
+
+    fn take_due_notes(&mut self, view: &View<'_>, impact: Impact) -> Vec<u32> {
+        let Some(chaos) = self.chaos else { return Vec::new() };
+        let mut shown = Vec::new();
+        for (index, slot) in self.notes.iter_mut().enumerate() {
+            let Some(note) = slot.as_mut().filter(|note| impact.affects(note.depends_on_traffic)) else { continue };
+            if let Trigger::When { condition, after } = &note.trigger {
+                let holds = condition.holds(view) == Some(true);
+                if holds && !note.was_true {
+                    // From here on only time decides, so any event may show the note.
+                    note.trigger = Trigger::At(Duration::from_nanos(view.now - chaos).plus(*after));
+                    note.depends_on_traffic = true;
+                }
+                note.was_true = holds;
+            }
+            if matches!(note.trigger, Trigger::At(at) if view.now - chaos >= at.nanos()) {
+                shown.push(index as u32);
+                *slot = None;
+            }
+        }
+        shown
+    }
+
+    /// The `never` conditions that had no value at any time.
+    pub fn never_known(&self) -> Vec<Condition> {
+        self.never.iter().filter(|it| !it.was_known).map(|it| it.written.clone()).collect()
+    }
+
+    /// Returns a finding for each `eventually` condition that stayed false and is not excused.
+    pub fn finish(&self, last: EventId, at: u64, is_excused: impl Fn(&Condition) -> bool) -> Vec<Finding> {
+        let missed = self.eventually.iter().filter(|it| !it.reached && !it.is_excused(&is_excused));
+        let finding =
+            |it: &EventuallyCondition| Finding { at, ..it.missed.clone().unwrap_or_else(|| it.finding("", last)) };
+        missed.map(finding).collect()
+    }
+}
+
+impl EventuallyCondition {
+    fn new(spec: &Eventually) -> EventuallyCondition {
+        let depends_on_traffic = depends_on_traffic(&spec.that);
+        EventuallyCondition {
+            spec: spec.clone(),
+            depends_on_traffic,
+            reached: false,
+            operand_values: Set::new(),
+            missed: None,
+        }
+    }
+
+    /// Checks whether the condition has become true or its deadline has passed.
+    fn evaluate(&mut self, settle: u64, view: &View<'_>, impact: Impact) {
+        if self.reached || self.missed.is_some() {
+            return;
+        }
+        let that = &self.spec.that;
+        if view.now <= settle.saturating_add(self.spec.within.nanos()) {
+            self.reached = impact.affects(self.depends_on_traffic) && that.holds(view) == Some(true);
+            if let Condition::All(operands) = that
+                && impact.affects(self.depends_on_traffic)
+            {
+                self.operand_values.insert(operands.iter().map(|it| it.holds(view) == Some(true)).collect());
+            }
+            return;
+        }
+        let event = obstacles::find_obstacle(that, view).map_or(EventId::ROOT, |obstacle| obstacle.event);
+        self.missed = Some(self.finding(&obstacles::describe_state(that, view), event));
+    }
+
+    /// Whether the condition is excused. The operands of a conjunction that are not must have been true together.
+    fn is_excused(&self, is_excused: &impl Fn(&Condition) -> bool) -> bool {
+        let Condition::All(operands) = &self.spec.that else { return is_excused(&self.spec.that) };
+        let suffices = |values: &Vec<bool>| operands.iter().zip(values).all(|(it, holds)| *holds || is_excused(it));
+        self.operand_values.iter().any(suffices)
+    }
+
+    fn finding(&self, state: &str, event: EventId) -> Finding {
+        let Eventually { that, within } = &self.spec;
+        let summary = format!("{that} did not become true within {within} of healing{state}");
+        condition_finding("eventually", that, summary, event, 0)
+    }
+}

@@ -1,0 +1,31 @@
+//! Defects that tests add to a run, to prove that its verdict reports them. A test puts their names into `Plan::buggify`.
+//! No scenario can, since they are in no catalogue.
+
+use std::time::Duration;
+
+pub use host::DROP_RECORDS;
+use trace::Name;
+
+use crate::context::RunContext;
+
+/// Built-in consumers never finish the first record that they begin near the end of chaos.
+pub const HANG_CONSUMERS: &str = "sabotage/hang-consumers";
+/// Built-in producers stop sending near the end of chaos.
+pub const SILENCE_PRODUCERS: &str = "sabotage/silence-producers";
+
+/// The time before settle at which the services' defects begin, in nanoseconds.
+const LEAD_NS: u64 = 1_000_000_000;
+/// A processing time that is longer than any run.
+const HANG_TIME: Duration = Duration::from_secs(365 * 86_400);
+
+/// Waits until the plan's defects of services are due, and starts them. Returns at once if it has none.
+pub(crate) async fn start_when_due(RunContext { world, plan, state, .. }: &RunContext) {
+    let [hangs, is_silent] = [HANG_CONSUMERS, SILENCE_PRODUCERS].map(|name| plan.buggify.iter().any(|it| it == name));
+    if !hangs && !is_silent {
+        return;
+    }
+    world.sleep_until(plan.phases.settle_starts().nanos().saturating_sub(LEAD_NS)).await;
+    state.stop_producing.set(is_silent);
+    let nodes = plan.consumers.iter().filter(|_| hangs).flat_map(|it| plan.group(&it.name).unwrap_or_default());
+    state.processing_times.borrow_mut().extend(nodes.map(|node| (Name::new(&node), HANG_TIME)));
+}

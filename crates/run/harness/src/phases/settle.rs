@@ -1,0 +1,100 @@
+//! Decides when the two halves of settle end: as planned, sooner with `ends_early`, or later if evidence is missing.
+//!
+//! Callers are judged while the run goes on. Flows are known only after the final read, which ends the run, so a run whose
+//! flows need more time is repeated with an [`Extension`].
+
+use plan::Duration;
+use trace::Name;
+
+use super::Driver;
+use crate::conclude::recovery::fault_period;
+use crate::conclude::{Extension, SettleRecord};
+use crate::context::RunContext;
+
+/// The least time for which producers send after the healing.
+const MIN_INPUT_TIME: Duration = Duration::from_secs(5);
+/// The time without work after which programs are idle. Flows need more than 2 s to tell a loss from unfinished work.
+const IDLE_TIME: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The number of events after which the extension of one half ends, so that a program in a request loop still gets its verdict.
+const MAX_EXTENSION_EVENTS: u64 = 1_000_000;
+
+impl Driver {
+    /// Waits from the start of settle until the producers must stop.
+    pub(super) async fn wait_for_end_of_inputs(&self) {
+        let Driver { run: RunContext { world, plan, .. }, judge, components, .. } = self;
+        let (settle, planned) = (plan.phases.settle_starts().nanos(), plan.phases.producers_stop().nanos());
+        if !plan.has_application() {
+            return world.sleep_until(planned).await;
+        }
+        let (period, at_settle) = (judge.view(fault_period), self.acknowledged_counts());
+        let has_evidence = || {
+            world.now_ns() >= settle + MIN_INPUT_TIME.nanos()
+                && components.iter().all(|component| component.has_recovered(plan, period))
+                && self.acknowledged_counts().iter().zip(&at_settle).all(|(now, before)| now > before)
+                && !judge.awaits_condition()
+        };
+        let is_early = self.wait(planned, has_evidence).await;
+        let is_granted = self.settle.get().granted == Some(Extension::BothHalves);
+        self.extend(|| is_granted || components.iter().any(|component| component.needs_more_time(plan, period))).await;
+        components.iter().for_each(|component| component.note_recovery(period));
+        if is_early || self.settle.get().added_ns > 0 {
+            judge.set_input_time(world.now_ns() - settle);
+        }
+    }
+
+    /// Waits until the final read must begin.
+    pub(super) async fn wait_for_end_of_settle(&self) {
+        let Driver { run: RunContext { world, plan, state, .. }, judge, components, .. } = self;
+        let (began, first_event) = (world.now_ns(), world.last_event().0);
+        let mut busy_at = began;
+        let is_idle = || {
+            judge.catch_up();
+            if components.iter().any(|component| component.is_busy())
+                || judge.view(|view| view.folds().any(|fold| fold.has_backlog(view)))
+            {
+                busy_at = world.now_ns();
+            }
+            world.now_ns() >= busy_at.max(state.steps.last_work.get()) + IDLE_TIME.nanos() && !judge.awaits_condition()
+        };
+        self.wait(plan.phases.end().nanos() + self.settle.get().added_ns, is_idle).await;
+        self.extend(|| self.settle.get().granted.is_some()).await;
+        let elapsed_seconds = (world.now_ns() - began).div_ceil(1_000_000_000).max(1);
+        let events_per_second = (world.last_event().0 - first_event) / elapsed_seconds;
+        self.settle.update(|settle| SettleRecord { events_per_second, ..settle });
+    }
+
+    /// The number of acknowledged records of each node of the built-in producers.
+    fn acknowledged_counts(&self) -> Vec<u64> {
+        let plan = &self.run.plan;
+        let producers = plan.producers.iter().filter(|it| plan.program(&it.name).is_none() && it.direct.is_none());
+        let nodes = producers.flat_map(|producer| plan.first_nodes(&producer.name));
+        self.judge
+            .view(|view| nodes.map(|node| view.state.clients.get(&Name::new(&node)).map_or(0, |it| it.acked)).collect())
+    }
+
+    /// Waits until `deadline`, in nanoseconds. Returns true if the plan has `ends_early`, and `is_done` ended the wait before that.
+    async fn wait(&self, deadline: u64, mut is_done: impl FnMut() -> bool) -> bool {
+        let RunContext { world, plan, .. } = &self.run;
+        while plan.ends_early && world.now_ns() + POLL_INTERVAL.nanos() < deadline {
+            if is_done() {
+                return true;
+            }
+            world.sleep(POLL_INTERVAL.nanos()).await;
+        }
+        world.sleep_until(deadline).await;
+        false
+    }
+
+    /// Waits while `is_needed` holds, within the limits of one extension.
+    async fn extend(&self, is_needed: impl Fn() -> bool) {
+        let RunContext { world, plan, .. } = &self.run;
+        let (began, last_event) = (world.now_ns(), world.last_event().0 + MAX_EXTENSION_EVENTS);
+        let (limit, mut added) = (plan.max_extension().nanos(), 0);
+        while added < limit && world.last_event().0 < last_event && is_needed() {
+            added = limit.min(added + POLL_INTERVAL.nanos());
+            world.sleep_until(began + added).await;
+        }
+        self.settle.update(|settle| SettleRecord { added_ns: settle.added_ns + added, ..settle });
+    }
+}

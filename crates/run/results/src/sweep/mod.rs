@@ -1,0 +1,9 @@
+//! Defines the stored lines of a sweep, and its summary.
+
+pub mod extent;
+mod line;
+mod summary;
+
+pub use self::extent::Extent;
+pub use self::line::{Guided, Line, Position, RESULTS, StateIds};
+pub use self::summary::{FlowTotals, Signature, StateSummary, Summary, UNLIMITED_SEEDS};

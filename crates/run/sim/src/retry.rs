@@ -1,0 +1,48 @@
+//! The one loop that repeats a run, and the reasons for which it does so.
+
+use std::ops::ControlFlow;
+
+use harness::conclude::Extension;
+use serde::{Deserialize, Serialize};
+
+/// The reason why an attempt does not give the result. The reasons so far decide how the next attempt runs.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Retry {
+    /// The judge processed events in batches and found a violation, which must be recorded at its own instant.
+    FindingInBatch,
+    /// The flows may only have lacked time.
+    LongerSettle(Extension),
+    /// A program declared this provisional queue differently, so the scenario's declaration is left out.
+    ProvisionalQueue(String),
+    /// The attempt used checkpoints, and has failed or is in the sample that is confirmed from the start.
+    ConfirmCheckpoints,
+    /// A trial that may end early has failed. A service may have been waiting before a retry, so it gets all of settle.
+    FullSettle,
+    /// Checkpoints have turned out to be unreliable, after other results had come to rest on them.
+    CheckpointsRejected,
+}
+
+impl Retry {
+    /// Whether the simulation itself finds this reason. After any other, the next attempt forgets what earlier ones have found.
+    pub fn is_of_simulation(&self) -> bool {
+        matches!(self, Retry::FindingInBatch | Retry::LongerSettle(_) | Retry::ProvisionalQueue(_))
+    }
+}
+
+/// The result of one attempt.
+pub type Attempt<T> = ControlFlow<T, Retry>;
+
+/// Calls `attempt` with the reasons so far, until it has a result. Returns that with the reason for each attempt after the first.
+///
+/// # Errors
+/// The first error of `attempt`.
+pub fn repeat<T, E>(mut attempt: impl FnMut(&[Retry]) -> Result<Attempt<T>, E>) -> Result<(T, Vec<Retry>), E> {
+    let mut retries = Vec::new();
+    loop {
+        match attempt(&retries)? {
+            Attempt::Break(result) => return Ok((result, retries)),
+            Attempt::Continue(reason) => retries.push(reason),
+        }
+    }
+}

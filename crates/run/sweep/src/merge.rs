@@ -1,0 +1,65 @@
+//! Joins the stored results of several sweeps or shards.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use results::Key;
+use results::sweep::Line;
+use runner::error::CliError;
+use runner::programs::files::{self, Hashes};
+
+use crate::coverage::Coverage;
+use crate::versions::Versions;
+use crate::{Aggregate, Swept};
+
+/// Reads the files that are `present`. The result names each that is `absent`, as that of a shard whose job died.
+pub fn merge(present: &[&PathBuf], absent: &[&PathBuf]) -> Result<Swept, CliError> {
+    let (mut aggregate, mut coverage) = (Aggregate::default(), Coverage::default());
+    // A sweep repeats the runs of a program that has changed, so the last result of each counts.
+    let (mut with_programs, mut withdrawn) = (BTreeMap::new(), BTreeSet::new());
+    let mut versions = Versions::default();
+    for file in present {
+        coverage.begin_file(file.display().to_string());
+        runner::files::lines::read(file, |line: Line| {
+            if line.is_withdrawn {
+                withdrawn.insert(line.key);
+                with_programs.remove(&line.key);
+                return Ok(());
+            }
+            coverage.add(&line);
+            versions.add(&line);
+            match line.programs {
+                Some(_) => drop(with_programs.insert(line.key, line)),
+                None => aggregate.add(&line),
+            }
+            Ok(())
+        })?;
+    }
+    with_programs.values().for_each(|line| aggregate.add(line));
+    let mut missing: Vec<String> =
+        absent.iter().map(|file| format!("{}: no such file or folder; check the path", file.display())).collect();
+    missing.iter().for_each(|missing| errln!("error: cannot read {missing}"));
+    missing.extend(coverage.missing());
+    missing.extend(mixed_versions(&with_programs));
+    withdrawn.retain(|key| !with_programs.contains_key(key));
+    let count = Some(withdrawn.len()).filter(|count| *count > 0);
+    missing.extend(count.map(|count| format!("runs whose checkpoints were rejected: {count}; repeat their sweep")));
+    if missing.is_empty() {
+        coverage.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
+    }
+    Ok(Swept { aggregate, total: coverage.total(), missing, warnings: versions.warnings(), reused: 0 })
+}
+
+/// Describes the runs that are missing because the results are of several versions of a program, if they are.
+fn mixed_versions(lines: &BTreeMap<Key, Line>) -> Option<String> {
+    let (mut first, mut differing) = (Hashes::new(), BTreeSet::new());
+    for (path, hash) in lines.values().flat_map(|line| &line.programs).flat_map(|programs| &programs.files) {
+        if !files::is_listing(path) && first.entry(path.clone()).or_insert_with(|| hash.clone()) != hash {
+            differing.insert(path.clone());
+        }
+    }
+    let differing: Vec<String> = differing.into_iter().collect();
+    let files = files::list(&differing);
+    (!differing.is_empty())
+        .then(|| format!("runs of one version: the results differ in {files}; sweep all seeds again"))
+}
