@@ -328,7 +328,7 @@ fn the_app_leads_with_a_failed_flow_as_the_report_does() {
 name = "flow"
 intent = "The second input has no output."
 phases = { warmup = "1s", chaos = "2s", settle = "2s" }
-expect = { flows = [{ from = "fact(asked)", to = "fact(done)" }] }
+expect = { flows = [{ from = "fact(asked)", to = "fact(done)", by = "key" }] }
 [[service]]
 name = "app"
 command = ["sh", "-c", "echo asked a1; echo done a1; echo asked b2; sleep 100"]
