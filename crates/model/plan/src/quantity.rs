@@ -40,6 +40,18 @@ impl InputError {
         InputError { service: None, problem: Problem::with_help(message, help) }
     }
 
+    /// Replaces the reason, and keeps the help.
+    pub fn map_message(mut self, change: impl FnOnce(String) -> String) -> InputError {
+        self.problem.message = change(self.problem.message);
+        self
+    }
+
+    /// The reason and the help, as a part of a sentence.
+    pub fn in_one_line(&self) -> String {
+        let Problem { message, help } = &self.problem;
+        help.as_ref().map_or_else(|| message.clone(), |help| format!("{message}; {help}"))
+    }
+
     /// The reason, and a line with the help.
     pub fn without_subject(&self) -> String {
         let help = self.problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
@@ -49,6 +61,16 @@ impl InputError {
     /// The whole error. `noun` is `service` or `server`.
     pub fn describe(&self, noun: &str) -> String {
         self.service.as_ref().map(|name| format!("{noun} `{name}`: ")).unwrap_or_default() + &self.without_subject()
+    }
+}
+
+impl From<String> for InputError {
+    /// Reads an error of a crate whose errors are texts, which may end in a line with the help.
+    fn from(text: String) -> InputError {
+        match text.split_once("\nhelp: ") {
+            Some((message, help)) => InputError::new(message.to_owned(), help),
+            None => InputError { service: None, problem: Problem::new(text) },
+        }
     }
 }
 

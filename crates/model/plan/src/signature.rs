@@ -55,3 +55,26 @@ impl<'a> Signature<'a> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::System;
+
+    /// The oracles whose violations are neither a loss nor a standstill, unless their kind says so.
+    const WRONG: &str = "aborted-read assignment client-contract committed-durability control-fencing delivery \
+        duplicate ensemble exactly-once group-offsets high-watermark idempotence inconsistent-offsets isr-safety \
+        last-stable-offset list-offsets log-matching log-shape never-read nonmonotonic-poll one-holder \
+        one-leader-per-epoch one-primary out-of-order poll-skip precommitted-read preconditions prefetch \
+        producer-fencing quorum raft recovery redelivery retention share-window single-active-consumer skipped \
+        transaction-atomicity unprocessed unseen visibility";
+
+    #[test]
+    fn each_oracle_has_a_consequence_or_is_listed_as_wrong() {
+        for oracle in System::ALL.iter().flat_map(|system| system.catalogue().oracles).filter(|it| it.implemented) {
+            let is_wrong = Signature(oracle.slug).consequence() == Consequence::Wrong;
+            let is_listed = WRONG.split(' ').any(|slug| slug == oracle.slug);
+            assert_eq!(is_wrong, is_listed, "add {} either to `consequence` or to WRONG", oracle.slug);
+        }
+    }
+}

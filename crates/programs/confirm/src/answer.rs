@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn add_violation(outcome: &mut Outcome, signature: &str) {
-        let oracle = signature.split('/').next().unwrap().to_owned();
+        let oracle = plan::Signature(signature).oracle().to_owned();
         let (signature, at, summary) = (signature.to_owned(), String::new(), String::new());
         outcome.record.violations.push(ViolationRecord {
             oracle,

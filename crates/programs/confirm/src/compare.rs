@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plan::Signature;
 use scenario::Plan;
 use sim::{Outcome, ViolationRecord};
 
@@ -92,7 +93,7 @@ fn violation_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
 /// which is unknown on a real broker.
 pub fn violation_name(violation: &ViolationRecord) -> String {
     match violation.oracle.as_str() {
-        "never" | "eventually" => violation.signature.replacen('/', " ", 1),
+        oracle @ ("never" | "eventually") => format!("{oracle} {}", Signature(&violation.signature).detail()),
         oracle => oracle.to_owned(),
     }
 }

@@ -19,6 +19,7 @@ fn shell(script: &str) -> Result<String, ConfirmError> {
 }
 
 /// The machines' network.
+#[derive(Default)]
 pub struct Network {
     addresses: Map<Name, Ipv4Addr>,
     /// For each active fault, the machines that have its drop rules.
@@ -53,12 +54,7 @@ impl Network {
             );
         }
         shell(&script)?;
-        Ok(Network {
-            addresses,
-            cuts: RefCell::default(),
-            healed_hits: RefCell::default(),
-            disconnected: RefCell::default(),
-        })
+        Ok(Network { addresses, ..Network::default() })
     }
 
     /// The machine's IP address.

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use plan::Signature;
 use scenario::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector};
 use sim::Skipped;
 use sorted::{Map, Set};
@@ -54,6 +55,21 @@ pub struct RealPlan {
 }
 
 impl RealPlan {
+    /// A plan from which only the `skipped` faults are left out so far.
+    pub(crate) fn with_skipped(plan: Plan, skipped: Vec<Skipped>, simulated: &[Event]) -> RealPlan {
+        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
+        RealPlan {
+            plan,
+            left_out: faults.collect(),
+            skipped,
+            version_note: None,
+            fsync_shim: None,
+            internal_topics: Vec::new(),
+            clean_exits: simulation::clean_exits(simulated),
+            first_starts: simulation::first_starts(simulated),
+        }
+    }
+
     /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
     /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
     pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
@@ -78,19 +94,8 @@ impl RealPlan {
             let system_reason = || system_of(full_plan).unsupported_reason(full_plan, fault);
             kind_reason.or_else(system_reason).or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
         });
-        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
-        let mut left_out: Vec<Obstacle> = faults.collect();
-        left_out.extend(simulator_only(full_plan));
-        let mut real = RealPlan {
-            plan,
-            left_out,
-            skipped,
-            version_note: None,
-            fsync_shim: shim.ok().flatten(),
-            internal_topics: Vec::new(),
-            clean_exits: simulation::clean_exits(simulated),
-            first_starts: simulation::first_starts(simulated),
-        };
+        let mut real = RealPlan { fsync_shim: shim.ok().flatten(), ..RealPlan::with_skipped(plan, skipped, simulated) };
+        real.left_out.extend(simulator_only(full_plan));
         let unobservable = keep_real_time_checks(&mut real.plan);
         installation.release().adapt(&mut real, full_plan, simulated);
         real.left_out.extend(unobservable);
@@ -190,7 +195,7 @@ fn keep_real_time_checks(plan: &mut Plan) -> Vec<Obstacle> {
     expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
     expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
     expect.sometimes.clear();
-    expect.allow.retain(|entry| entry.split('/').next() != Some(Flow::SLUG));
+    expect.allow.retain(|entry| Signature(entry).oracle() != Flow::SLUG);
     obstacles.extend(
         plan.flows
             .drain(..)

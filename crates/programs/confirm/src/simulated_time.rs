@@ -1,12 +1,10 @@
 //! Adapts a plan for a comparison with the original broker in simulated time.
 
 use original::support;
-use scenario::{Condition, Plan};
-use sim::ViolationRecord;
+use scenario::Plan;
 use trace::Event;
 
 use crate::plan::{Obstacle, RealPlan, built_in_only};
-use crate::simulation;
 use crate::system::system_of;
 
 impl RealPlan {
@@ -23,17 +21,9 @@ impl RealPlan {
         plan.expect.violation.retain(|oracle| !support::is_unchecked(full_plan, oracle));
         plan.original.upgrades.retain(|id, _| skipped.iter().all(|it| it.fault != *id));
         system_of(full_plan).declare_choices(&mut plan, simulated);
-        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
-        RealPlan {
-            left_out: faults.chain(built_in_only(full_plan)).chain(original_only(full_plan)).collect(),
-            plan,
-            skipped,
-            version_note: None,
-            fsync_shim: None,
-            internal_topics: Vec::new(),
-            clean_exits: simulation::clean_exits(simulated),
-            first_starts: simulation::first_starts(simulated),
-        }
+        let mut real = RealPlan::with_skipped(plan, skipped, simulated);
+        real.left_out.extend(built_in_only(full_plan).into_iter().chain(original_only(full_plan)));
+        real
     }
 }
 
@@ -46,22 +36,10 @@ fn original_only(Plan { original, .. }: &Plan) -> impl Iterator<Item = Obstacle>
     parts.map(|part| Obstacle::new(part, "only the original broker has it"))
 }
 
-/// Whether a run on the plan's original makes the check that found this violation.
-pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
-    let is_observed = |condition: &Condition| {
-        violation.signature == format!("{}/{condition}", violation.oracle) && support::is_observable(plan, condition)
-    };
-    match violation.oracle.as_str() {
-        "never" => plan.expect.never.iter().any(is_observed),
-        "eventually" => plan.expect.eventually.iter().any(|eventually| is_observed(&eventually.that)),
-        "panic" => false,
-        oracle => !support::is_unchecked(plan, oracle),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use scenario::OFFSETS_TOPIC;
+    use sim::ViolationRecord;
 
     use super::*;
     use crate::testing::{plan, simulated};

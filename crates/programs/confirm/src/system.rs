@@ -5,6 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
+use original::support;
+use plan::Signature;
 use scenario::{Condition, Fault, Plan};
 use sim::{Outcome, ViolationRecord};
 use trace::Event;
@@ -97,13 +99,15 @@ pub fn implementation(system: scenario::System) -> &'static dyn System {
 
 /// Whether the real run of `plan` makes the check that found this violation.
 pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
-    if plan.original.is_selected() {
-        return crate::simulated_time::is_checked(plan, violation);
-    }
-    let matches_signature = |condition: &Condition| violation.signature == format!("{}/{condition}", violation.oracle);
+    let is_simulated_time = plan.original.is_selected();
+    let is_observed = |condition: &Condition| {
+        Signature(&violation.signature).detail() == condition.to_string()
+            && (!is_simulated_time || support::is_observable(plan, condition))
+    };
     match violation.oracle.as_str() {
-        "never" => plan.expect.never.iter().any(matches_signature),
-        "eventually" => plan.expect.eventually.iter().any(|eventually| matches_signature(&eventually.that)),
+        "never" => plan.expect.never.iter().any(is_observed),
+        "eventually" => plan.expect.eventually.iter().any(|eventually| is_observed(&eventually.that)),
+        oracle if is_simulated_time => oracle != "panic" && !support::is_unchecked(plan, oracle),
         oracle => system_of(plan).can_judge(plan, oracle),
     }
 }

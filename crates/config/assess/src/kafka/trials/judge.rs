@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use plan::Signature;
 use sim::{Activity, Fate, RunRecord, Verdict, ViolationRecord};
 
 use super::script::{Progress, Script};
@@ -127,9 +128,15 @@ impl<'a> Counts<'a> {
         fates.iter().filter_map(|fate| self.fates.get(fate)).sum()
     }
 
-    /// Whether a condition was violated whose signature begins with `prefix`.
-    fn violates(&self, prefix: &str) -> bool {
-        self.conditions.iter().any(|violation| violation.signature.starts_with(prefix))
+    /// Whether a condition of `never` or `eventually`, as `oracle` says, was violated.
+    fn violates(&self, oracle: &str) -> bool {
+        self.conditions.iter().any(|violation| violation.oracle == oracle)
+    }
+
+    /// Whether a condition of `never` was violated that begins with this function.
+    fn exceeds(&self, function: &str) -> bool {
+        let signatures = self.conditions.iter().map(|violation| Signature(&violation.signature));
+        signatures.filter(|it| it.oracle() == "never").any(|it| it.detail().split('(').next() == Some(function))
     }
 
     fn observe(mut self, script: &Script) -> Observation {
@@ -167,27 +174,27 @@ impl<'a> Counts<'a> {
         let is_backlog = matches!(script.progress, Progress::Backlog(_));
         let (side, event) = if self.acked == 0 {
             (Side::Write, format!("no write was ever acknowledged{error}"))
-        } else if self.violates("never/blocked(") {
+        } else if self.exceeds("blocked") {
             (Side::Write, format!("a partition took no writes for {:.0} s{error}", self.write_wait))
-        } else if self.violates("never/failed(") {
+        } else if self.exceeds("failed") {
             (Side::Write, format!("a partition refused all writes{error}"))
         } else if unread == self.acked {
             (Side::Read, "the group never got a record".into())
-        } else if self.violates("never/leaderless(") {
+        } else if self.exceeds("leaderless") {
             (Side::Write, format!("a partition had no leader for more than {} s", script.limit))
-        } else if is_backlog && self.violates("never/") {
+        } else if is_backlog && self.violates("never") {
             (Side::Read, format!("the group committed no offset, and processed {} records again", self.processed_twice))
-        } else if self.violates("never/done(") {
+        } else if self.exceeds("done") {
             (Side::Write, format!("no transaction was committed for more than {} s", script.limit))
-        } else if self.violates("never/lag(") {
+        } else if self.exceeds("lag") {
             (Side::Read, format!("the group could not commit its offsets for more than {} s", script.limit))
-        } else if self.violates("never/acked(") && script.progress == Progress::Records {
+        } else if self.exceeds("acked") && script.progress == Progress::Records {
             (Side::Read, "the consumers stayed with it and got none of its partitions' new records".into())
-        } else if self.violates("never/acked(") {
+        } else if self.exceeds("acked") {
             (Side::Read, format!("acknowledged records could not be read for {:.0} s", self.read_wait))
         } else if unread > 0 {
             (Side::Read, format!("the group never got {unread} of {} acknowledged records", self.acked))
-        } else if self.violates("eventually/") {
+        } else if self.violates("eventually") {
             (Side::Read, "the group never committed its last records".into())
         } else {
             return None;
