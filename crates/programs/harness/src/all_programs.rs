@@ -1,6 +1,5 @@
 //! The component that acts on all programs at once: it passes faults to them, stops them, and records their results.
 
-use crate::HasPrograms;
 use std::rc::Rc;
 
 use harness::component::{Component, NodeControl, StartOrder};
@@ -14,7 +13,7 @@ use processes::Failure;
 use trace::{EventId, Name};
 
 use crate::node::Node;
-use crate::{Refusal, declarations, disk, listeners, server, warnings};
+use crate::{HasPrograms, Refusal, declarations, disk, listeners, server, warnings};
 
 pub(crate) struct AllPrograms;
 
@@ -34,7 +33,7 @@ impl Component for AllPrograms {
     }
 
     fn stop_inputs(&self, run: &RunContext) {
-        for node in run.state.programs().all_nodes().iter().filter(|node| node.is_producer) {
+        for node in run.programs().all_nodes().iter().filter(|node| node.is_producer) {
             node.check_recovery(run);
             node.terminate(run, EventId::ROOT);
         }
@@ -48,40 +47,36 @@ impl Component for AllPrograms {
     }
 
     fn record(&self, run: &RunContext, records: &mut ComponentRecords) {
-        let log = run.state.programs().log.borrow();
+        let log = run.programs().log.borrow();
         (records.indirect_services, records.has_output) = (log.indirect.clone(), !log.lines.is_empty());
         records.likely_cause = Refusal::describe_first(&log);
-        records
-            .warnings
-            .extend(warnings::of_refused_requests(run).into_iter().chain(warnings::of_unobserved_ports(run)));
+        records.warnings.extend(warnings::of_refused_requests(run));
+        records.warnings.extend(warnings::of_unobserved_ports(run));
     }
 }
 
 impl NodeControl for AllPrograms {
     fn is_application(&self, run: &RunContext, node: Name) -> bool {
-        run.state.programs().node(node).is_some() && !run.state.programs().originals.contains(node)
+        run.programs().node(node).is_some() && !run.programs().originals.contains(node)
     }
 
     /// A program gets SIGKILL after its `grace`.
     fn request_shutdown(&self, run: &RunContext, node: Name, cause: EventId) -> bool {
-        run.state.programs().node(node).inspect(|node| node.terminate(run, cause)).is_some()
+        run.programs().node(node).inspect(|node| node.terminate(run, cause)).is_some()
             || run.shutdowns.request(node, cause)
     }
 
     fn is_stopping(&self, run: &RunContext, node: Name) -> bool {
-        run.state.programs().node(node).is_some_and(|node| node.is_stopping())
+        run.programs().node(node).is_some_and(|node| node.is_stopping())
     }
 
     fn is_done(&self, run: &RunContext, node: Name) -> bool {
-        run.state.programs().node(node).is_some_and(|node| node.is_done(&run.state))
+        run.programs().node(node).is_some_and(|node| node.is_done(&run.state))
     }
 
     fn upgrade(&self, run: &RunContext, fault: &Fault, nodes: &[Name]) {
         if let Some(release) = run.plan.original.upgrades.get(&fault.id) {
-            nodes
-                .iter()
-                .filter_map(|node| run.state.programs().originals.get(*node))
-                .for_each(|node| node.upgrade(release));
+            nodes.iter().filter_map(|node| run.programs().originals.get(*node)).for_each(|node| node.upgrade(release));
         }
     }
 
@@ -90,7 +85,7 @@ impl NodeControl for AllPrograms {
     }
 
     fn was_disk_hit(&self, run: &RunContext, begun: EventId, nodes: &[Name]) -> bool {
-        run.state.programs().disks.was_hit_by(begun) || nodes.iter().any(|node| run.world.disk_hit(begun, *node) > 0)
+        run.programs().disks.was_hit_by(begun) || nodes.iter().any(|node| run.world.disk_hit(begun, *node) > 0)
     }
 
     fn heal_disks(&self, run: &RunContext, begun: EventId) {
@@ -110,7 +105,7 @@ impl NodeControl for AllPrograms {
 async fn stop_all(run: &RunContext, cause: EventId) {
     // A server that is down explains why a service fails, so it is judged first. It stops after the final read.
     server::wait_until_ready(run, cause).await;
-    let mut nodes = run.state.programs().all_nodes();
+    let mut nodes = run.programs().all_nodes();
     nodes.retain(|node| node.owner.is_none());
     let Some(grace) = nodes.iter().map(|node| node.program.grace.nanos()).max() else { return };
     nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
@@ -137,11 +132,11 @@ fn check_connections(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
             || run.plan.service(service).is_some()
             || run.plan.producers.iter().any(|it| it.name == service && it.topic.is_empty())
                 && run.plan.keeps_contents()
-            || run.state.programs().log.borrow().indirect.contains(service)
+            || run.programs().log.borrow().indirect.contains(service)
     };
     let is_idle = |service: &str| !works(service) && !is_exempt(service);
     if let Some(node) = nodes.iter().find(|node| node.has_run() && is_idle(&node.program.service)) {
-        let (programs, service) = (run.state.programs(), &node.program.service);
+        let (programs, service) = (run.programs(), &node.program.service);
         let failure = match programs.originals.unobserved_ports.borrow().get(service) {
             Some(port) => Failure::never_observed(service, *port, address.0),
             None => Failure::never_connected(service, node.name.as_str(), address, &programs.log.borrow()),

@@ -1,13 +1,13 @@
 //! Checks the topics and queues that programs declare against the scenario.
 
-use crate::HasPrograms;
+use harness::context::RunContext;
+use harness::judge::Judge;
 use plan::Terms;
 use processes::{Failure, Severity};
 use state::ClusterState;
 use trace::{EventId, Name};
 
-use harness::context::RunContext;
-use harness::judge::Judge;
+use crate::HasPrograms;
 
 /// Whether the cluster has had this topic or queue at any time.
 pub fn was_declared(state: &ClusterState, name: &str) -> bool {
@@ -17,13 +17,13 @@ pub fn was_declared(state: &ClusterState, name: &str) -> bool {
 
 /// Fails the run if no program has declared a topic or queue that the scenario names and leaves to them.
 pub(crate) fn check_undeclared(run: &RunContext, judge: &Judge, cause: EventId) {
-    let RunContext { plan, state, .. } = run;
+    let plan = &run.plan;
     if plan.undeclared.is_empty() || plan.learning.is_some() {
         return;
     }
     judge.catch_up();
     let absent = plan.undeclared.iter().find(|name| !judge.view(|view| was_declared(view.state, name)));
-    let Some((name, node)) = absent.zip(state.programs().all_nodes().into_iter().find(|it| it.owner.is_none())) else {
+    let Some((name, node)) = absent.zip(run.programs().all_nodes().into_iter().find(|it| it.owner.is_none())) else {
         return;
     };
     let kind = Terms::of(plan.system).topic;
@@ -41,12 +41,12 @@ pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), rep
         "queue" => plan.queueing.queue(name).is_some_and(|queue| queue.owner.is_none()),
         _ => plan.queueing.exchange(name).is_some(),
     };
-    let Some(program) = state.programs().node(node).filter(|_| is_declared && !state.abort.initialized()) else {
+    let Some(program) = run.programs().node(node).filter(|_| is_declared && !state.abort.initialized()) else {
         return;
     };
     let is_provisional = kind == "queue" && plan.provisional_queues.iter().any(|it| it == name);
     if is_provisional && (plan.programs_start.is_some() || world.now_ns() < plan.phases.chaos_starts().nanos()) {
-        state.programs().conflicting_queue.replace(Some(name.to_owned()));
+        run.programs().conflicting_queue.replace(Some(name.to_owned()));
     }
     let remedy = match kind {
         _ if plan.definitions.has_entry(kind, name) => "Change the program, or that entry of the definitions file",

@@ -1,11 +1,11 @@
 //! Applies power losses and the faults of disks to a program's private files.
 
-use crate::HasPrograms;
 use std::cell::RefCell;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use harness::context::{RunContext, latency};
 use host::Entropy;
 use host::sim::{DiskFault, Keep, LatencyTable};
 use processes::{BitRot, Failure};
@@ -14,8 +14,7 @@ use trace::{EventId, EventKind, Name};
 
 use super::node::Node;
 use super::original::folder_of;
-use harness::context::RunContext;
-use harness::context::latency;
+use crate::HasPrograms;
 
 /// The time that a healthy disk takes to sync a folder or a clean file. Servers sync thousands when they recover.
 const CLEAN_SYNC_NS: u64 = 100_000;
@@ -102,11 +101,11 @@ impl Disks {
 /// Begins a fault on a node's disk: that of its program if it has one, or else the simulated one. A shared
 /// folder gets the fault too.
 pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault) {
-    if run.state.programs().originals.exported_by(node).is_some() {
-        run.state.programs().disks.device(run, node).faults.borrow_mut().push((begun, fault.clone()));
+    if run.programs().originals.exported_by(node).is_some() {
+        run.programs().disks.device(run, node).faults.borrow_mut().push((begun, fault.clone()));
     }
-    let Some(program) = run.state.programs().node(node) else { return run.world.disk_fault(begun, node, fault) };
-    let device = run.state.programs().disks.device(run, node);
+    let Some(program) = run.programs().node(node) else { return run.world.disk_fault(begun, node, fault) };
+    let device = run.programs().disks.device(run, node);
     let DiskFault::BitRot { path, position, length, flips } = fault else {
         return device.faults.borrow_mut().push((begun, fault));
     };
@@ -123,9 +122,9 @@ pub fn add_fault(run: &RunContext, begun: EventId, node: Name, fault: DiskFault)
 /// Ends a fault on the disks of all nodes.
 pub fn heal(run: &RunContext, begun: EventId) {
     run.world.heal(begun);
-    for (name, device) in run.state.programs().disks.0.borrow().iter() {
+    for (name, device) in run.programs().disks.0.borrow().iter() {
         device.faults.borrow_mut().retain(|(id, _)| *id != begun);
-        if let Some((rot, node)) = device.bit_rot.borrow_mut().remove(&begun).zip(run.state.programs().node(*name)) {
+        if let Some((rot, node)) = device.bit_rot.borrow_mut().remove(&begun).zip(run.programs().node(*name)) {
             or_fail(run, &node, begun, rot.heal());
         }
     }
@@ -140,10 +139,10 @@ pub fn lose_power(run: &RunContext, name: Name, cause: EventId, keep: Keep) {
             run.world.entropy(&format!("power-loss/{name}/{}", run.world.now_ns())).below(u64::MAX),
         ),
     };
-    if let Some(shared) = run.state.programs().originals.exported_by(name) {
+    if let Some(shared) = run.programs().originals.exported_by(name) {
         shared.on_power_loss(seeded_keep());
     }
-    let files = run.state.programs().node(name).and_then(|node| {
+    let files = run.programs().node(name).and_then(|node| {
         let keep = seeded_keep();
         let folder = node.created_folder()?;
         if keep != tracer::Keep::All {
@@ -171,7 +170,7 @@ fn is_jvm_counters(path: &Path) -> bool {
 /// Replaces the disk of a node that is down. A program has the files of its first start again.
 pub fn replace(run: &RunContext, name: Name, cause: EventId) {
     run.world.replace_disk(name);
-    if let Some(node) = run.state.programs().node(name)
+    if let Some(node) = run.programs().node(name)
         && let Some(folder) = node.created_folder()
     {
         or_fail(run, &node, cause, folder.replace_disk());
@@ -182,10 +181,8 @@ pub fn replace(run: &RunContext, name: Name, cause: EventId) {
 fn or_fail<T>(run: &RunContext, node: &Node, cause: EventId, result: io::Result<T>) -> Option<T> {
     let failure = |error| {
         let help = "set TMPDIR to a folder with free space that no other process changes";
-        Failure::Start(plan::InputError::new(
-            format!("cannot apply a fault to the files of `{}`: {error}", node.name),
-            help,
-        ))
+        let message = format!("cannot apply a fault to the files of `{}`: {error}", node.name);
+        Failure::Start(plan::InputError::new(message, help))
     };
     result.map_err(|error| node.fail(run, cause, failure(error))).ok()
 }

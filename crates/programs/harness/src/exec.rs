@@ -1,12 +1,12 @@
 //! Runs further commands on the node of a program or a server, as `docker exec` does in a container.
 
-use crate::HasPrograms;
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use harness::context::RunContext;
 use host::Host;
 use images::Container;
-use plan::Program;
+use plan::{InputError, Program};
 use processes::lines::LineBuffer;
 use processes::{Failure, Folder, describe_obstacles};
 use servers::Transcript;
@@ -15,7 +15,7 @@ use tracer::{Exit, Stream};
 
 use super::node::{Node, Owner};
 use super::process;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The most standard output that a command may print, in bytes.
 const MAX_OUTPUT_BYTES: usize = 256 << 20;
@@ -61,11 +61,16 @@ impl Exec {
     }
 
     pub fn folder(&self) -> &Folder {
-        self.node.folder(self.run.state.programs()).expect("a node that has started has its folder")
+        self.node.folder(self.run.programs()).expect("a node that has started has its folder")
     }
 
     /// Runs a command without placeholders to its end, and returns its standard output. `title` names it in errors.
-    pub async fn execute(&self, title: String, command: Vec<String>, env: &[(&str, &str)]) -> Result<String, String> {
+    pub async fn execute(
+        &self,
+        title: String,
+        command: Vec<String>,
+        env: &[(&str, &str)],
+    ) -> Result<String, InputError> {
         let own = &self.node.program;
         let mut program = Program::new(own.service.clone(), command);
         (program.dir, program.env) = (own.dir.clone(), own.env.clone());
@@ -79,19 +84,19 @@ impl Exec {
         let node = Node::owned(Name::new(&name), &program, self.output.clone());
         let node = node.with_container(self.node.container.as_ref().map(Container::for_exec));
         self.output.streams.take();
-        let exit = match process::execute(&self.host, &self.run, &node, self.folder()).await {
+        let exit = match process::execute(&self.host, &self.run, &node, self.folder(), None).await {
             Ok((exit, _)) => exit,
-            Err((_, Failure::Start(error))) => return Err(error.without_subject()),
-            Err((_, Failure::Run { message, .. })) => return Err(message),
+            Err((_, Failure::Start(error))) => return Err(error),
+            Err((_, Failure::Run { message, .. })) => return Err(message.into()),
         };
         let title = title.rsplit('/').next().unwrap_or(&title);
         if exit != Exit::Status(0) {
-            let obstacles = describe_obstacles(&self.run.state.programs().log.borrow(), &own.service);
-            return Err(format!("{title} ended with {exit}{obstacles}{}", self.quote_output()));
+            let obstacles = describe_obstacles(&self.run.programs().log.borrow(), &own.service);
+            return Err(format!("{title} ended with {exit}{obstacles}{}", self.quote_output()).into());
         }
         let stdout = &self.output.streams.borrow()[Stream::Stdout as usize];
         match stdout.len() > MAX_OUTPUT_BYTES {
-            true => Err(format!("{title} printed more than {} MiB", MAX_OUTPUT_BYTES >> 20)),
+            true => Err(format!("{title} printed more than {} MiB", MAX_OUTPUT_BYTES >> 20).into()),
             false => Ok(String::from_utf8_lossy(stdout).into_owned()),
         }
     }

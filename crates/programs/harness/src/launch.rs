@@ -1,16 +1,16 @@
 //! Starts a program with its command and environment.
 
-use crate::HasPrograms;
 use std::ffi::OsString;
 use std::time::Duration;
 
+use harness::context::RunContext;
 use host::Host;
 use indexmap::IndexMap;
 use processes::environment::{CONTAINER_DEFAULTS, DEFAULTS, INHERITED, SPIN_LIMIT, SPIN_VARIABLE};
 use processes::{Failure, Folder};
 
 use super::node::Node;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// Starts the node's program in its working folder.
 pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
@@ -30,11 +30,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     if plan.uses_tls() && node.original().is_none() {
         // A server's client finds the server's files.
         if node.name == host.name() {
-            run.state
-                .programs()
-                .tls
-                .write_authority(run, folder)
-                .map_err(|error| Failure::of_folder(program, &error))?;
+            super::tls::write_authority(run, folder).map_err(|error| Failure::of_folder(program, &error))?;
         }
         let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
         env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
@@ -45,7 +41,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
         dir: folder.source.clone(),
         host_name: node.name.to_string(),
-        hosts: run.state.programs().directory(run).hosts.clone(),
+        hosts: run.directory().hosts.clone(),
         seed: host.entropy("program").below(u64::MAX),
         spin_limit: spin_limit()?,
     };
@@ -60,7 +56,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     // The files in the working folder are listed when the program opens them.
     for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {
         if folder.source.join(word).is_file() && plan.server(&program.service).is_none_or(|it| it.preset.is_none()) {
-            run.state.programs().log.borrow_mut().add_input(&program.service, word.clone(), None);
+            run.programs().log.borrow_mut().add_input(&program.service, word.clone(), None);
         }
     }
     let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };

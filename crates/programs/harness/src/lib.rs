@@ -50,7 +50,7 @@ pub use self::launch::inherited as inherited_variables;
 use self::node::Node;
 pub use self::prepared::Prepared;
 pub use self::refusals::Refusal;
-use self::routes::{Directory, Route, connect, is_listening};
+use self::routes::{Directory, Route};
 
 /// The number of warnings that a node gets for one kind of problem.
 const MAX_WARNINGS: usize = 20;
@@ -72,7 +72,7 @@ pub(crate) struct Programs {
     /// The tapes and checkpoints of earlier runs.
     cache: OnceCell<Cache>,
     directory: OnceCell<Directory>,
-    tls: tls::Server,
+    tls: OnceCell<::tls::SimulatedServer>,
     pub disks: disk::Disks,
     secrets: OnceCell<plan::secrets::Secrets>,
     pub log: RefCell<ProgramLog>,
@@ -82,14 +82,20 @@ pub(crate) struct Programs {
     refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
 }
 
-/// Gives the state of a run the state of its programs.
+/// Gives a run the state of its programs.
 trait HasPrograms {
     fn programs(&self) -> &Programs;
+
+    fn directory(&self) -> &Directory;
 }
 
-impl HasPrograms for RunState {
+impl HasPrograms for RunContext {
     fn programs(&self) -> &Programs {
-        self.shared()
+        self.state.shared()
+    }
+
+    fn directory(&self) -> &Directory {
+        self.programs().directory.get_or_init(|| Directory::new(&self.plan))
     }
 }
 
@@ -111,10 +117,6 @@ impl Programs {
             Some(root) => Ok(root),
             None => Root::create(&std::env::temp_dir()).map(|root| self.root.get_or_init(|| root)),
         }
-    }
-
-    fn directory(&self, run: &RunContext) -> &Directory {
-        self.directory.get_or_init(|| Directory::new(&run.plan))
     }
 
     /// Notes that a node's program connects along this route.
@@ -193,7 +195,7 @@ pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
 
 /// Warns of a frame that an observer cannot read. `frame` describes it.
 pub fn on_unreadable(run: &RunContext, host: &Host, frame: &str, cause: EventId) {
-    run.state.programs().warn(host, cause, "bad-protocol", &format!("{frame}, so oracles may miss its messages"));
+    run.programs().warn(host, cause, "bad-protocol", &format!("{frame}, so oracles may miss its messages"));
 }
 
 /// Ends the run because of a node's failure, which `event` shows. An earlier reason stays.
@@ -219,12 +221,12 @@ pub struct ProgramResults {
 
 impl ProgramResults {
     /// Removes the results from a finished run.
-    pub fn take(RunContext { plan, state, .. }: &RunContext, recording: &Recording) -> ProgramResults {
-        let (mut log, mut inventory) = (state.programs().log.take(), state.inventory.take());
+    pub fn take(run @ RunContext { plan, state, .. }: &RunContext, recording: &Recording) -> ProgramResults {
+        let (mut log, mut inventory) = (run.programs().log.take(), state.inventory.take());
         log.lacks_confirms = recording.unconfirmed_publishers().any(|service| plan.program(service).is_some());
         log.steps.clone_from(&recording.steps);
         inventory.problems.extend(recording.abort.iter().map(|abort| (String::new(), abort.message())));
-        let conflicting_queue = state.programs().conflicting_queue.take();
+        let conflicting_queue = run.programs().conflicting_queue.take();
         ProgramResults { log, inventory: plan.learning.map(|_| inventory), conflicting_queue }
     }
 }

@@ -1,10 +1,10 @@
 //! Listens on the simulated network wherever a process's program does, and fails a service that never listens.
 
-use crate::HasPrograms;
 use std::pin::pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
+use harness::context::RunContext;
 use host::{Connection, Framing, Host, Label};
 use processes::Failure;
 use sorted::Map;
@@ -13,7 +13,7 @@ use tracer::ListeningPort;
 
 use super::node::Node;
 use super::readiness;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The time that a program with a `port` has to begin listening, in nanoseconds, unless warm-up is longer.
 const START_NS: u64 = 60_000_000_000;
@@ -22,7 +22,7 @@ const POLL_NS: u64 = 1_000_000_000;
 
 /// The framing of a byte stream of any protocol. A frame is the bytes of one write.
 pub fn tcp_framing() -> Framing {
-    Framing { protocol: Protocol::Tcp, describe: |_, _| Label { api: None, correlation: 0 }, ..super::stub::framing() }
+    Framing { protocol: Protocol::Tcp, describe: |_, _| Label { api: None, correlation: 0 }, ..http1::framing() }
 }
 
 /// The ports of one process that other nodes can reach.
@@ -73,7 +73,7 @@ impl Listeners {
 pub async fn watch_start(run: RunContext, service: String) {
     let RunContext { world, plan, state, .. } = &run;
     let is_waiting = |node: &Rc<Node>| node.program.service == service && !readiness::may_start(&run, node);
-    while state.programs().all_nodes().iter().any(is_waiting) && !state.services_stopped.get() {
+    while run.programs().all_nodes().iter().any(is_waiting) && !state.services_stopped.get() {
         world.sleep_until(world.now_ns() + POLL_NS).await;
     }
     let started = plan.start_of_programs().nanos().max(world.now_ns());
@@ -89,7 +89,7 @@ pub async fn watch_start(run: RunContext, service: String) {
 /// Fails the run if no instance of a program has been ready, or has listened on its `port`. Its instances replace each other.
 pub fn check_start(run: &RunContext, service: &str, cause: EventId) {
     readiness::check(run, service, cause);
-    let programs = run.state.programs();
+    let programs = run.programs();
     let nodes = programs.all_nodes();
     let mut nodes = nodes.iter().filter(|node| node.program.service == service);
     if nodes.clone().any(|node| node.has_listened.get()) {
@@ -97,11 +97,11 @@ pub fn check_start(run: &RunContext, service: &str, cause: EventId) {
     }
     if let Some((node, port)) = nodes.find(|node| node.has_run()).and_then(|node| Some((node, node.program.port?))) {
         let name = node.name;
-        let (ports, seconds) = (programs.directory(run).ports_of(name), run.world.now_ns() / 1_000_000_000);
+        let (ports, seconds) = (run.directory().ports_of(name), run.world.now_ns() / 1_000_000_000);
         // A compose file often publishes a port for a worker that has none.
         if ports.is_empty()
             && node.has_used_network.get()
-            && !programs.directory(run).addressed.borrow().contains(service)
+            && !run.directory().addressed.borrow().contains(service)
             && run.world.is_up(name)
         {
             return node.warn(run, cause, "unused-port", &port.to_string());

@@ -1,9 +1,9 @@
 //! Keeps the state of a program's node that outlives its processes, and stops and restarts them as an init system would.
 
-use crate::HasPrograms;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
+use harness::context::{RunContext, RunState};
 use host::{Host, Notify};
 use images::Container;
 use plan::{Core, Plan, Program};
@@ -14,7 +14,7 @@ use tracer::{Exit, Input, ListeningPort, Stream};
 
 use super::Programs;
 use super::original::OriginalNode;
-use harness::context::{RunContext, RunState};
+use crate::HasPrograms;
 
 /// The part of the harness for which a node runs its program: a server, one of its clients, or an original broker. Such a program has no
 /// placeholders left, and runs as an ordinary user unless it has a container.
@@ -146,14 +146,16 @@ impl Node {
         self.owner.as_ref()?.as_original()
     }
 
-    pub fn on_started(&self, host: &Host) {
+    /// Notes a new process, which listens on no port yet.
+    pub fn on_started(&self, run: &RunContext, host: &Host) {
         self.host.replace(Some(host.clone()));
+        run.directory().set_ports(self.name, Vec::new());
     }
 
     /// Records a warning of the node, whose process must be alive.
     pub fn warn(&self, run: &RunContext, cause: EventId, problem: &str, subject: &str) {
         if let Some(host) = self.host.borrow().as_ref() {
-            run.state.programs().warn(host, cause, problem, subject);
+            run.programs().warn(host, cause, problem, subject);
         }
     }
 
@@ -228,11 +230,11 @@ impl Node {
         let (node, task_run) = (self.clone(), run.clone());
         // The timer belongs to the world, because the process may be paused.
         run.world.spawn(async move {
-            let RunContext { world, state, .. } = &task_run;
+            let world = &task_run.world;
             world.sleep(node.program.grace.nanos()).await;
             if world.is_up(node.name) && node.is_meant_by(sigterm) {
                 let warn = |host: Host| {
-                    state.programs().warn(&host, cause, "killed-after-grace", &node.program.grace.to_string())
+                    task_run.programs().warn(&host, cause, "killed-after-grace", &node.program.grace.to_string())
                 };
                 let host = node.host.borrow().clone().filter(|_| !world.is_paused(node.name));
                 world.kill(node.name, host.map_or(cause, warn));
@@ -275,7 +277,7 @@ impl Node {
     pub fn on_line(&self, run: &RunContext, host: &Host, line: &str, cause: EventId) {
         let Some(error) = self.repeats.borrow_mut().add(line, run.world.now_ns()) else { return };
         match run.state.has_had_faults.get() || self.is_stopping() {
-            true => _ = run.state.programs().warn(host, cause, "repeated-error", error),
+            true => _ = run.programs().warn(host, cause, "repeated-error", error),
             false => self.fail(run, cause, Failure::error_loop(self.name.as_str(), error)),
         }
     }
@@ -298,7 +300,7 @@ impl Node {
     fn report_crash_loop(&self, run: &RunContext, circumstance: &str) {
         let Crash { exit, event, launched_at } = self.last_crash.get().expect("a crash loop has a crash");
         let exits = format!("{} times {circumstance}, last with {exit}", self.exits.borrow().count());
-        let failure = Failure::crash_loop(self.name.as_str(), &exits, launched_at, &run.state.programs().log.borrow());
+        let failure = Failure::crash_loop(self.name.as_str(), &exits, launched_at, &run.programs().log.borrow());
         self.fail(run, event, failure);
     }
 
@@ -320,11 +322,8 @@ impl Node {
         if run.state.abort.initialized() {
             return;
         }
-        run.state.programs().secrets().hide_all(failure.texts_mut());
-        if run.plan.learning.is_some()
-            && self.owner.is_none()
-            && run.state.programs().conflicting_queue.borrow().is_none()
-        {
+        run.programs().secrets().hide_all(failure.texts_mut());
+        if run.plan.learning.is_some() && self.owner.is_none() && run.programs().conflicting_queue.borrow().is_none() {
             return self.give_up(run, cause, failure.message());
         }
         let event = match &failure {

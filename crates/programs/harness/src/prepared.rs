@@ -1,14 +1,14 @@
 //! Finds the images and the servers of a plan, before its run.
 
-use crate::HasPrograms;
 use std::path::Path;
 
+use harness::context::RunContext;
 use images::{Cache, Container};
 use plan::{Plan, Program};
 use sorted::Map;
 
 use super::server;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The parts of a plan's programs and servers that exist before a run.
 #[derive(Clone, Default)]
@@ -34,7 +34,7 @@ impl Prepared {
 
     /// Passes everything to a run of the same plan, with the cache that its programs may use.
     pub fn install(self, run: &RunContext, cache: Option<super::Cache>) {
-        let programs = run.state.programs();
+        let programs = run.programs();
         _ = programs.secrets.set(run.plan.secrets());
         cache.into_iter().for_each(|cache| _ = programs.cache.set(cache));
         programs.containers.replace(self.containers);

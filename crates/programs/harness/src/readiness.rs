@@ -1,16 +1,16 @@
 //! Delays the first start of a program until those in its `depends_on` are ready, and runs their health checks.
 
-use crate::HasPrograms;
 use std::rc::Rc;
 use std::time::Duration;
 
+use harness::context::RunContext;
 use host::Host;
 use processes::Failure;
 use trace::EventId;
 
 use super::exec::Exec;
 use super::node::Node;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The time before each health check.
 const HEALTH_INTERVAL: Duration = Duration::from_millis(500);
@@ -23,7 +23,7 @@ pub fn may_start(run: &RunContext, node: &Node) -> bool {
 }
 
 fn is_ready(run: &RunContext, service: &str) -> bool {
-    run.state.programs().all_nodes().iter().any(|node| node.program.service == service && node.has_been_ready.get())
+    run.programs().all_nodes().iter().any(|node| node.program.service == service && node.has_been_ready.get())
 }
 
 /// Repeats the node's `health` beside its current process until it succeeds, and then calls `on_healthy`.
@@ -34,29 +34,25 @@ pub fn spawn_health_checks(host: &Host, run: &RunContext, node: &Rc<Node>, on_he
     host.spawn("health", async move {
         loop {
             task_host.sleep(HEALTH_INTERVAL).await;
-            node.health_error.replace(
-                match task_host.timeout(HEALTH_TIMEOUT, exec.execute(command[0].clone(), command.clone(), &[])).await {
-                    Ok(Ok(_)) => return on_healthy(&task_host),
-                    Ok(Err(error)) => error.replace("\nhelp: ", "; "),
-                    Err(_) => format!("the command did not end within {} s", HEALTH_TIMEOUT.as_secs()),
-                },
-            );
+            let check = exec.execute(command[0].clone(), command.clone(), &[]);
+            node.health_error.replace(match task_host.timeout(HEALTH_TIMEOUT, check).await {
+                Ok(Ok(_)) => return on_healthy(&task_host),
+                Ok(Err(error)) => error.in_one_line(),
+                Err(_) => format!("the command did not end within {} s", HEALTH_TIMEOUT.as_secs()),
+            });
         }
     });
 }
 
 /// Fails the run if a program has started, and has not been ready on any node.
 pub fn check(run: &RunContext, service: &str, cause: EventId) {
-    let nodes = run.state.programs().all_nodes();
+    let nodes = run.programs().all_nodes();
     if let Some(node) =
         nodes.iter().find(|node| node.program.service == service && node.has_run() && !is_ready(run, service))
     {
-        let (seconds, check) =
-            (run.world.now_ns() / 1_000_000_000, (!node.program.is_job).then(|| node.health_error.take()));
-        node.fail(
-            run,
-            cause,
-            Failure::never_ready(node.name.as_str(), seconds, check.as_deref(), &run.state.programs().log.borrow()),
-        );
+        let check = (!node.program.is_job).then(|| node.health_error.take());
+        let seconds = run.world.now_ns() / 1_000_000_000;
+        let failure = Failure::never_ready(node.name.as_str(), seconds, check.as_deref(), &run.programs().log.borrow());
+        node.fail(run, cause, failure);
     }
 }

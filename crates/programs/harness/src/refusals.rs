@@ -2,12 +2,12 @@
 //!
 //! A program may do without such a request, so a refusal fails no run. In a run that fails, it is the likely cause.
 
-use crate::HasPrograms;
+use harness::context::RunContext;
 use host::Host;
 use processes::ProgramLog;
 use trace::EventId;
 
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The reason why the brokers refuse a kind of request.
 #[derive(Clone, Copy)]
@@ -29,7 +29,7 @@ impl Refusal {
 
     /// Warns that a program has sent the request with this name. Returns the warning's event or `cause`.
     pub fn warn(self, run: &RunContext, host: &Host, request: &str, cause: EventId) -> EventId {
-        run.state.programs().warn(host, cause, self.problem(), request)
+        run.programs().warn(host, cause, self.problem(), request)
     }
 
     /// Describes the first refusal with its remedy, as a prefix for the reason why a run did not pass. Empty without one.

@@ -1,9 +1,9 @@
 //! Decides where the connections of programs and callers lead.
 
-use crate::HasPrograms;
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
+use harness::context::{Listener, RunContext};
 use host::{Address, ConnectFailure, Connection, Framing, Host};
 use plan::program::Endpoint;
 use plan::{Alias, Plan};
@@ -12,8 +12,7 @@ use trace::{EventId, Name};
 use tracer::ListeningPort;
 
 use super::listeners::tcp_framing;
-use harness::context::Listener;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The time after which a load balancer tries the next node.
 const BALANCER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -76,7 +75,7 @@ impl Route {
     /// places. `turn` counts on, and selects the broker that the load balancer tries first.
     pub fn find(run: &RunContext, from: Name, (host, port): (&str, u16), turn: &Cell<usize>) -> Option<Route> {
         let host = &*host.to_ascii_lowercase();
-        if run.state.programs().originals.contains(from)
+        if run.programs().originals.contains(from)
             && let Some(route) = Route::to_original(run, (if host == LOCALHOST { from.as_str() } else { host }, port))
         {
             return Some(route);
@@ -93,7 +92,7 @@ impl Route {
             Some(Route::to_listener(balance(run, listener, turn), index, listener))
         };
         let to_node = || {
-            let endpoints = &run.state.programs().directory(run).endpoints;
+            let endpoints = &run.directory().endpoints;
             let nodes = endpoints.iter().flat_map(|(it, _)| it.nodes.iter().map(move |node| (it, node)));
             let (endpoint, node) = nodes.into_iter().find(|(_, node)| node.eq_ignore_ascii_case(host))?;
             Route::to_nodes(run, endpoint, vec![Name::new(node)], port)
@@ -111,7 +110,7 @@ impl Route {
 
     /// The route to any port of an original broker's node, on which no frame is observed.
     fn to_original(run: &RunContext, (host, port): (&str, u16)) -> Option<Route> {
-        let node = run.state.programs().originals.find(host)?;
+        let node = run.programs().originals.find(host)?;
         let framing = super::original::framing(run, node, port);
         Some(Route { addresses: vec![Address::new(node, port)], framing, listener: None, problem: None })
     }
@@ -133,7 +132,7 @@ impl Route {
 
     /// The route to an endpoint, by its name, an alias or `localhost`.
     fn to_endpoint(run: &RunContext, from: Name, (host, port): (&str, u16)) -> Option<Route> {
-        let matching = run.state.programs().directory(run).endpoints.iter().filter_map(|(endpoint, turn)| {
+        let matching = run.directory().endpoints.iter().filter_map(|(endpoint, turn)| {
             let by_name = endpoint.name.eq_ignore_ascii_case(host).then_some(port);
             Some((endpoint, turn, follow(&endpoint.aliases, endpoint.port, (host, port)).or(by_name)?))
         });
@@ -149,7 +148,7 @@ impl Route {
         }
         let [(endpoint, turn, port)] = matching[..] else { return None };
         let mut nodes: Vec<Name> = endpoint.nodes.iter().map(|node| Name::new(node)).collect();
-        let directory = run.state.programs().directory(run);
+        let directory = run.directory();
         let listens = |node: &Name| run.world.is_up(*node) && directory.is_reachable(*node, port) == Some(true);
         // The health check of a load balancer would have removed the others.
         match nodes.iter().filter(|node| listens(node)).count() {
@@ -168,8 +167,8 @@ impl Route {
         if run.plan.stub(&endpoint.name).is_some() {
             return Route::to_component(run, (first.as_str(), port));
         }
-        run.state.programs().directory(run).addressed.borrow_mut().insert(endpoint.name.clone());
-        let problem = match run.state.programs().directory(run).is_reachable(first, port) {
+        run.directory().addressed.borrow_mut().insert(endpoint.name.clone());
+        let problem = match run.directory().is_reachable(first, port) {
             Some(false) => Some("loopback-only"),
             None if endpoint.port.is_some_and(|declared| declared != port) => Some("address-refused"),
             _ => None,
@@ -219,15 +218,15 @@ pub async fn connect(
         None => Some(super::unserved::refusal(&run.plan, name, port)),
     };
     if let Some((problem, subject)) = warning {
-        run.state.programs().warn(host, cause, problem, &subject);
+        run.programs().warn(host, cause, problem, &subject);
     }
     Route { framing, ..route.ok_or(ConnectFailure::Refused)? }.connect(host.clone(), cause).await
 }
 
 /// Whether other nodes can connect to this port of the endpoint, as far as its programs decide that.
 pub fn is_listening(run: &RunContext, endpoint: &Endpoint, port: u16) -> bool {
-    run.state.programs().directory(run).addressed.borrow_mut().insert(endpoint.name.clone());
-    let listens = |node: &String| run.state.programs().directory(run).is_reachable(Name::new(node), port) == Some(true);
+    run.directory().addressed.borrow_mut().insert(endpoint.name.clone());
+    let listens = |node: &String| run.directory().is_reachable(Name::new(node), port) == Some(true);
     run.plan.stub(&endpoint.name).is_some() || endpoint.nodes.iter().any(listens)
 }
 

@@ -1,6 +1,9 @@
 //! Finds and records the steps of one process.
 
 use bytes::Bytes;
+use harness::conclude::is_allowed;
+use harness::context::RunContext;
+use harness::topology::service_of;
 use host::Host;
 use plan::{AtStep, Program};
 use processes::frames::FrameBuffer;
@@ -11,9 +14,6 @@ use trace::{Name, Protocol};
 use tracer::ConnectionId;
 
 use crate::node::Node;
-use harness::conclude::is_allowed;
-use harness::context::RunContext;
-use harness::topology::service_of;
 
 /// The steps that one write, arrival, output or sync completes. No fault can come between them.
 #[derive(Default)]
@@ -121,11 +121,8 @@ impl<'a> ProcessSteps<'a> {
         } else if let Some((count, seconds)) = self.errors.add(step, now_ns)
             && !is_allowed(plan, &format!("{}/{}", Program::REQUEST_LOOP, self.node.program.service))
         {
-            self.node.fail(
-                self.run,
-                world.last_event(),
-                Failure::request_loop(self.node.name.as_str(), step, count, seconds),
-            );
+            let failure = Failure::request_loop(self.node.name.as_str(), step, count, seconds);
+            self.node.fail(self.run, world.last_event(), failure);
         }
     }
 

@@ -1,40 +1,33 @@
 //! Decides where programs must use TLS, and makes them trust the certificate authority of the simulation.
 
-use crate::HasPrograms;
-use std::cell::OnceCell;
 use std::io;
 
 use ::tls::SimulatedServer;
+use harness::context::{Listener, RunContext};
 use plan::Plan;
 use plan::security::{CA_PATH, TRUSTSTORE_PATH};
 use processes::Folder;
 
-use harness::context::Listener;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The variables with which OpenSSL, Go, Python's requests, curl and Node.js find further authorities.
 const CA_VARIABLES: [&str; 4] = ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
 const JAVA_VARIABLE: &str = "JAVA_TOOL_OPTIONS";
 
 /// The run's server, whose certificate has all host names of the run.
-#[derive(Default)]
-pub struct Server(OnceCell<SimulatedServer>);
+pub fn server(run: &RunContext) -> &SimulatedServer {
+    run.programs().tls.get_or_init(|| {
+        let own = ["localhost", "127.0.0.1", "::1"].map(String::from);
+        let names = [&own[..], &run.directory().hosts].concat();
+        SimulatedServer::new(&names).expect("the host names of a validated plan are ASCII")
+    })
+}
 
-impl Server {
-    pub fn get(&self, run: &RunContext) -> &SimulatedServer {
-        self.0.get_or_init(|| {
-            let own = ["localhost", "127.0.0.1", "::1"].map(String::from);
-            let names = [&own[..], &run.state.programs().directory(run).hosts].concat();
-            SimulatedServer::new(&names).expect("the host names of a validated plan are ASCII")
-        })
-    }
-
-    /// Writes the files that `{ca}` and `{truststore}` name.
-    pub fn write_authority(&self, run: &RunContext, folder: &Folder) -> io::Result<()> {
-        let identity = self.get(run).identity();
-        folder.write_shown(CA_PATH, identity.authority_pem().as_bytes())?;
-        folder.write_shown(TRUSTSTORE_PATH, &identity.truststore())
-    }
+/// Writes the files that `{ca}` and `{truststore}` name.
+pub fn write_authority(run: &RunContext, folder: &Folder) -> io::Result<()> {
+    let identity = server(run).identity();
+    folder.write_shown(CA_PATH, identity.authority_pem().as_bytes())?;
+    folder.write_shown(TRUSTSTORE_PATH, &identity.truststore())
 }
 
 /// The variables that make a program trust the authority, given its own `env`, which has precedence.

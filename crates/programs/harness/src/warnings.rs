@@ -1,15 +1,16 @@
 //! Finds the warnings that follow from the state of stubs and original brokers.
 
-use crate::HasPrograms;
 use harness::context::RunContext;
 use outcome::Warning;
 use plan::{Flow, FlowEnd};
 
+use crate::HasPrograms;
+
 /// Warns of requests that a flow does not count as outputs, because a stub refused them.
-pub fn of_refused_requests(RunContext { plan, state, .. }: &RunContext) -> Vec<Warning> {
+pub fn of_refused_requests(run: &RunContext) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    for ((stub, fact, status), count) in state.programs().refused_requests.borrow().iter() {
-        if plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == FlowEnd::Facts(fact.to_string())) {
+    for ((stub, fact, status), count) in run.programs().refused_requests.borrow().iter() {
+        if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == FlowEnd::Facts(fact.to_string())) {
             let message = format!(
                 "{stub} responded with status {status} to {count} of the requests of fact({fact}), so they are no outputs. \
                  If they should count, give their route accepted = true."
@@ -29,5 +30,5 @@ pub fn of_unobserved_ports(run: &RunContext) -> Vec<Warning> {
         );
         Warning::new("unobserved-port", service, message)
     };
-    run.state.programs().originals.unobserved_ports.borrow().iter().map(warning).collect()
+    run.programs().originals.unobserved_ports.borrow().iter().map(warning).collect()
 }

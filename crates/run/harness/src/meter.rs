@@ -8,7 +8,7 @@ use plan::{Plan, Renderer};
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 
-use crate::topology::Topology;
+use crate::topology::{Topology, nodes_of};
 
 /// A message's producer node, and its number there.
 type MessageId = (Name, u64);
@@ -56,14 +56,13 @@ impl Meter {
     /// Creates the fold for a run of `plan`.
     pub fn new(plan: &Plan) -> Meter {
         let mut meter = Meter { chaos_starts: plan.phases.chaos_starts().nanos(), ..Meter::default() };
-        let nodes = |service: &str| plan.group(service).unwrap_or_default().into_iter().map(|node| Name::new(&node));
         for producer in &plan.producers {
             let renderers = (0..).map(|index| producer.renderer(plan.warmup_seed(), index));
-            meter.renderers.extend(nodes(&producer.name).zip(renderers));
+            meter.renderers.extend(nodes_of(plan, &producer.name).into_iter().zip(renderers));
         }
         for consumer in &plan.consumers {
             let Some(group) = &consumer.group else { continue };
-            meter.groups.extend(nodes(&consumer.name).map(|node| (node, Name::new(group))));
+            meter.groups.extend(nodes_of(plan, &consumer.name).into_iter().map(|node| (node, Name::new(group))));
         }
         meter
     }

@@ -60,6 +60,11 @@ pub trait Topology {
     fn is_consumed(&self, plan: &Plan, row: &FateRow) -> bool;
 }
 
+/// The nodes of a group such as `brokers`, or of a service. Empty if the plan has no such group.
+pub fn nodes_of(plan: &Plan, group: &str) -> Vec<Name> {
+    plan.group(group).iter().flatten().map(Name::from).collect()
+}
+
 /// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.
 pub fn is_reading_member(plan: &Plan, service: &Consumer, row: &FateRow) -> bool {
     let reads = || plan.program(&service.name).is_some() || failing::sources(plan, service).contains(&row.topic);

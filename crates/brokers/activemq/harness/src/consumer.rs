@@ -11,8 +11,7 @@ use harness::context::RunState;
 use host::{BoxFuture, Host, Time};
 use plan::{Ack, ClientKind, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
-use queue_harness::join::join_all;
-use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
+use queue_harness::services::join_all;
 use trace::{EventId, EventKind, Name};
 
 use super::consumer_audit::ConsumerAudit;
@@ -69,7 +68,7 @@ impl Service<'_> {
     /// Returns after a request to shut down.
     async fn stay_connected(&self, mut link: Link) {
         let process = self.process;
-        let Some(mut cause) = process.unless_stopped(wait_for_setup(process.host, process.state)).await else { return };
+        let Some(mut cause) = process.unless_stopped(process.state.wait_for_setup(process.host)).await else { return };
         while let Some(connection) = process.unless_stopped(link.connect(cause)).await {
             let subscriptions =
                 self.inputs.iter().map(|input| Box::pin(self.stay_subscribed(&connection, input)) as BoxFuture<'_, ()>);
@@ -90,8 +89,7 @@ impl Service<'_> {
                 },
                 Err(error) => error.cause,
             };
-            let closed = process.unless_stopped(process.host.timeout(REOPEN_DELAY, connection.closed())).await;
-            if closed.is_none_or(|closed| closed.is_ok()) {
+            if !process.may_resubscribe(connection.closed()).await {
                 return;
             }
         }

@@ -132,7 +132,7 @@ impl Delivery for JmsDelivery {
         self.failures = self.failures.saturating_add(1);
         match self.policy.max_redeliveries {
             Some(limit) if self.failures > limit => Rollback::Settle(Settlement::Reject),
-            _ => Rollback::RedeliverAfter(Duration::from_nanos(self.policy.delay.nanos())),
+            _ => Rollback::RedeliverAfter(Duration::from(self.policy.delay)),
         }
     }
 }

@@ -18,23 +18,19 @@ mod setup;
 
 use std::rc::Rc;
 
+pub use activemq_broker::{OPENWIRE_PORT, STOMP_PORT, amqp_framing};
+pub use activemq_openwire::CONNECTOR_OPTIONS as OPENWIRE_OPTIONS;
 use harness::component::Component;
-use harness::context::Listener;
-use harness::context::RunContext;
-use harness::judge::Fold;
-use harness::judge::Judge;
-use harness::topology::Wording;
+use harness::context::{Listener, RunContext};
+use harness::judge::{Fold, Judge};
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use plan::{ClientKind, Plan, Publisher, System};
 use queue_harness::fold::QueueFold;
 use queue_harness::title::title;
-use queue_harness::{Broker, PRODUCER_WAITS, Profile};
+use queue_harness::{Broker, Profile, wording};
 use state::ClusterState;
 use trace::{EventId, Name};
-
-pub use activemq_broker::{OPENWIRE_PORT, STOMP_PORT, amqp_framing};
-pub use activemq_openwire::CONNECTOR_OPTIONS as OPENWIRE_OPTIONS;
 
 pub use self::link::{JMS_PRODUCER_PORT, uses_jms_producer_port};
 pub use self::marks::ActiveMqMarks;
@@ -50,17 +46,7 @@ const SOCKET_BUFFER: usize = 160 << 10;
 
 const PROFILE: Profile = Profile {
     system: System::ActiveMq,
-    wording: Wording {
-        subscription: "queue",
-        unacknowledged: "asynchronous sends",
-        producer_waits: PRODUCER_WAITS,
-        failed_writes: "messages that were not accepted",
-        refused_writes: "rejected sends that were repeated",
-        // `redelivered` is a flag, which a repeated or dead-lettered message does not have.
-        received_again: "received again",
-        // A publisher may reach many queues.
-        lists_producer_latencies: false,
-    },
+    wording: wording("asynchronous sends", "messages that were not accepted", "rejected sends that were repeated"),
     sends: "sends",
     not_accepted: "were rejected or got no response",
     node_groups: &["store", "brokers"],

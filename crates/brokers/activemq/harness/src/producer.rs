@@ -7,7 +7,7 @@ use host::{Host, Time};
 use plan::{ClientKind, Plan};
 use queue_harness::outbox::{Attempt, Completion};
 use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
-use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup};
+use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues};
 use trace::{EventId, PublishFailure};
 
 use super::link::{Link, process_id};
@@ -15,7 +15,7 @@ use super::message::{self, OpenWireId, queue_address, topic_address};
 
 /// Runs node `instance` of a producer until it is killed.
 pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
-    let mut cause = wait_for_setup(&host, state).await;
+    let mut cause = state.wait_for_setup(&host).await;
     wait_for_owned_queues(&host, plan, state).await;
     let (producer, kind) = (Producer::new(&host, plan, (spec, instance), state), plan.queueing.client_kind(&spec.name));
     let mut link = Link::new(&host, plan, (&spec.name, instance), producer.source.publisher.heartbeat);

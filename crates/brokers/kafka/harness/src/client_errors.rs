@@ -1,5 +1,6 @@
 //! Tracks the errors at which clients gave up, and explains each by the Kafka setting behind it.
 
+use harness::topology::nodes_of;
 use plan::{Config, Plan};
 use sorted::Map;
 use state::ClusterState;
@@ -86,7 +87,7 @@ impl ClientError {
                 self.node, self.error
             );
         }
-        let is_own = |service: &str| plan.group(service).unwrap_or_default().iter().any(|it| it == self.node.as_str());
+        let is_own = |service: &str| nodes_of(plan, service).contains(&self.node);
         let producer = plan.producers.iter().find(|it| is_own(&it.name)).map(|it| &it.config);
         let output = plan.consumers.iter().find(|it| is_own(&it.name)).and_then(|it| it.output.as_ref());
         let producer = producer.or(output.map(|it| &it.config));

@@ -4,18 +4,15 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use harness::component::{Cluster, Component, StartOrder};
-use harness::context::Listener;
-use harness::context::RunContext;
+use harness::context::{Listener, RunContext};
 use harness::coverage::AbstractStates;
-use harness::judge::Fold;
-use harness::judge::Judge;
-use harness::topology::is_reading_member;
-use harness::topology::{Topology, Wording};
+use harness::judge::{Fold, Judge};
+use harness::topology::{Topology, Wording, is_reading_member};
 use host::BoxFuture;
 use oracle::{Context, FateRow, ScannedReplica};
 use plan::{Consumer, Plan, Producer};
 use state::ClusterState;
-use trace::{EventId, Name, QuorumRole, ZabRole, broker_id, broker_name};
+use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};
 
 use crate::coverage::KafkaStates;
 use crate::fold::KafkaFold;
@@ -38,13 +35,10 @@ impl Component for Kafka {
     fn listeners(&self, plan: &Plan) -> Vec<Listener> {
         let origins = self.origins.clone();
         vec![Listener {
-            nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
-            port: services::KAFKA_PORT,
-            framing: broker::kafka_framing(),
-            is_balanced: true,
             observer: Some(Rc::new(move |run, host| observer::observer(run, host, origins.clone()))),
             steps: Some(crate::steps::readers()),
             required_address: Some("{bootstrap}"),
+            ..Listener::of_brokers(plan, services::KAFKA_PORT, broker::kafka_framing())
         }]
     }
 
@@ -112,10 +106,7 @@ impl Cluster for Kafka {
     }
 
     fn data_file(&self, run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
-        match run.has_external_brokers {
-            true => files::longest_real_segment(run, node, topic, partition),
-            false => files::longest_segment(&run.world, &run.plan, node, topic, partition),
-        }
+        files::longest_segment(run, node, topic, partition)
     }
 
     fn scan_disks(&self, run: &RunContext) -> Vec<ScannedReplica> {
@@ -154,7 +145,7 @@ impl Topology for Kafka {
     }
 
     fn reads_committed(&self, consumer: &Consumer) -> bool {
-        consumer.config.text("isolation.level").as_deref() == Some("read_committed")
+        context::reads_committed(consumer)
     }
 
     fn subscription(&self, row: &FateRow) -> Name {

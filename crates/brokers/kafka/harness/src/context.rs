@@ -1,5 +1,6 @@
 //! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
 
+use harness::topology::nodes_of;
 use oracle::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
 use plan::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
@@ -28,26 +29,21 @@ pub(super) fn context(plan: &Plan) -> Context {
     };
     let mut clients = Map::new();
     for producer in &plan.producers {
+        // One failed record fails the rest of its transaction.
+        let records = producer.transactions.as_ref().map_or(1, |it| it.records.into());
+        let interval_ns = producer.rate.interval().nanos().saturating_mul(records);
         let spec = ClientSpec {
-            // One failed record fails the rest of its transaction.
-            interval_ns: match &producer.direct {
-                None => producer
-                    .rate
-                    .interval()
-                    .nanos()
-                    .saturating_mul(producer.transactions.as_ref().map_or(1, |it| it.records.into())),
-                Some(_) => 0,
-            },
+            interval_ns: if producer.direct.is_none() { interval_ns } else { 0 },
             transactional: producer.transactions.is_some(),
             ..producer_spec(&producer.config)
         };
-        for node in plan.group(&producer.name).unwrap_or_default() {
-            let tombstones = services::tombstones(plan, &producer.name, Name::new(&node));
-            clients.insert(Name::new(&node), ClientSpec { tombstones, ..spec.clone() });
+        for node in nodes_of(plan, &producer.name) {
+            let tombstones = services::tombstones(plan, &producer.name, node);
+            clients.insert(node, ClientSpec { tombstones, ..spec.clone() });
         }
     }
     for consumer in &plan.consumers {
-        for node in plan.group(&consumer.name).unwrap_or_default() {
+        for node in nodes_of(plan, &consumer.name) {
             let topics = harness::services::failing::sources(plan, consumer);
             let group = consumer.group.as_deref().map(Name::new);
             let commits = match consumer.commit {
@@ -63,7 +59,7 @@ pub(super) fn context(plan: &Plan) -> Context {
             let writer = output.map(|output| &output.config).or(copier.as_ref());
             let spec = ClientSpec {
                 kind: ClientKind::Consumer,
-                read_committed: consumer.config.text("isolation.level").as_deref() == Some("read_committed"),
+                read_committed: reads_committed(consumer),
                 transactional: output.is_some_and(|output| output.exactly_once),
                 output: output.map(|output| Name::new(&output.to)),
                 group,
@@ -77,7 +73,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                     && plan.share_group(&consumer.name).is_none(),
                 ..writer.map_or_else(ClientSpec::default, producer_spec)
             };
-            clients.insert(Name::new(&node), spec);
+            clients.insert(node, spec);
         }
     }
     // A service is judged as a consumer that declares neither a group nor topics.
@@ -91,31 +87,23 @@ pub(super) fn context(plan: &Plan) -> Context {
     for (_, spec) in clients.iter_mut().filter(|(node, _)| programs.contains(node)) {
         *spec = program_spec(spec);
     }
-    let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
+    let brokers: Vec<Config> = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id)).collect();
+    let is_unclean = |config: &Config| config.boolean("unclean.leader.election.enable");
+    let mut versions = plan.topics.iter().flat_map(|topic| plan.versions(topic));
+    let expirations = brokers.iter().map(|config| config.duration("producer.id.expiration.ms").nanos());
     let mut context = Context {
         topics: plan.topics.iter().map(topic_entry).collect(),
         clients,
-        unclean: brokers.clone().any(|config| config.boolean("unclean.leader.election.enable"))
-            || plan
-                .topics
-                .iter()
-                .flat_map(|topic| plan.versions(topic))
-                .any(|topic| topic.effective_config(&plan.cluster).boolean("unclean.leader.election.enable")),
-        verifies_transactions: brokers
-            .clone()
-            .all(|config| config.boolean("transaction.partition.verification.enable")),
-        flush_every_message: brokers.into_iter().all(|config| config.integer("log.flush.interval.messages") == 1),
+        unclean: brokers.iter().any(is_unclean) || versions.any(|it| is_unclean(&it.effective_config(&plan.cluster))),
+        verifies_transactions: brokers.iter().all(|it| it.boolean("transaction.partition.verification.enable")),
+        flush_every_message: brokers.iter().all(|config| config.integer("log.flush.interval.messages") == 1),
         kraft: plan.cluster.controllers > 0,
         combined: (1..=plan.cluster.controllers)
             .filter(|_| plan.cluster.combined)
             .map(|id| trace::broker_name(id as i32))
             .collect(),
-        lone_commits: (1..=plan.cluster.brokers)
-            .any(|id| plan.cluster.broker_config(id).integer("offsets.commit.required.acks") != -1),
-        producer_id_expiration_ns: (1..=plan.cluster.brokers)
-            .map(|id| plan.cluster.broker_config(id).duration("producer.id.expiration.ms").nanos())
-            .min()
-            .unwrap_or(0),
+        lone_commits: brokers.iter().any(|config| config.integer("offsets.commit.required.acks") != -1),
+        producer_id_expiration_ns: expirations.min().unwrap_or(0),
         allow: plan.expect.allow.iter().cloned().collect::<Set<_>>(),
         expected: plan.expect.violation.iter().cloned().collect::<Set<_>>(),
         named: plan.expect.named_oracles().map(str::to_owned).collect(),
@@ -126,16 +114,15 @@ pub(super) fn context(plan: &Plan) -> Context {
         context.services_delete_topics = true;
         context.topics.values_mut().for_each(|topic| topic.retention_ns = 0);
     }
+    let transactions = internal_topic(plan, "transaction.state.log", "transaction.state.log.min.isr");
     let internal = [
-        (OFFSETS_TOPIC, has_groups, offsets_topic(plan)),
-        (TRANSACTIONS_TOPIC, has_transactions, transactions_topic(plan)),
+        (OFFSETS_TOPIC, has_groups, internal_topic(plan, "offsets.topic", "min.insync.replicas")),
+        (TRANSACTIONS_TOPIC, has_transactions, transactions),
     ];
     for (name, is_needed, spec) in internal.into_iter().filter(|(_, is_needed, _)| *is_needed || !programs.is_empty()) {
         // A program may never use the topic, so none of its partitions has to exist.
-        context
-            .topics
-            .entry(Name::new(name))
-            .or_insert(TopicSpec { partitions: if is_needed { spec.partitions } else { 0 }, ..spec });
+        let partitions = if is_needed { spec.partitions } else { 0 };
+        context.topics.entry(Name::new(name)).or_insert(TopicSpec { partitions, ..spec });
     }
     shares::add_to_context(plan, &mut context);
     context.programs = programs;
@@ -191,28 +178,19 @@ fn revocation_commit_ns(consumer: &Consumer) -> u64 {
     }
 }
 
-/// The `__transaction_state` topic as brokers create it.
-fn transactions_topic(plan: &Plan) -> TopicSpec {
-    let config = plan.cluster.broker_config(1);
-    TopicSpec {
-        partitions: config.integer("transaction.state.log.num.partitions") as i32,
-        replication: config.integer("transaction.state.log.replication.factor") as i32,
-        min_insync: config.integer("transaction.state.log.min.isr") as i32,
-        compacted: true,
-        expires: false,
-        ..TopicSpec::default()
-    }
+/// Whether the consumer waits for the ends of transactions.
+pub(super) fn reads_committed(consumer: &Consumer) -> bool {
+    consumer.config.text("isolation.level").as_deref() == Some("read_committed")
 }
 
-/// The `__consumer_offsets` topic as brokers create it.
-fn offsets_topic(plan: &Plan) -> TopicSpec {
+/// An internal topic as brokers create it. Its settings begin with `prefix`, except `min_insync`.
+pub(super) fn internal_topic(plan: &Plan, prefix: &str, min_insync: &str) -> TopicSpec {
     let config = plan.cluster.broker_config(1);
     TopicSpec {
-        partitions: config.integer("offsets.topic.num.partitions") as i32,
-        replication: config.integer("offsets.topic.replication.factor") as i32,
-        min_insync: config.integer("min.insync.replicas") as i32,
+        partitions: config.integer(&format!("{prefix}.num.partitions")) as i32,
+        replication: config.integer(&format!("{prefix}.replication.factor")) as i32,
+        min_insync: config.integer(min_insync) as i32,
         compacted: true,
-        expires: false,
         ..TopicSpec::default()
     }
 }

@@ -1,7 +1,6 @@
 //! Finds the files of a broker that disk faults act on.
 
 use harness::context::RunContext;
-use host::World;
 use plan::Plan;
 use program_harness::original::files_in;
 use trace::Name;
@@ -17,30 +16,18 @@ pub(super) fn log_dir_prefixes(plan: &Plan, log_dir: u32) -> Vec<String> {
 }
 
 /// The path and length of the longest segment of a replica.
-pub(super) fn longest_segment(
-    world: &World,
-    plan: &Plan,
-    node: Name,
-    topic: &str,
-    partition: u32,
-) -> Option<(String, u64)> {
-    let disk = world.disk(node);
-    let directories = log_dirs(&plan.cluster).into_iter();
-    let mut candidate_paths = directories.map(|directory| format!("{directory}/{topic}-{partition}"));
-    let (directory, entries) = candidate_paths.find_map(|path| disk.list(&path).ok().map(|entries| (path, entries)))?;
-    let files = entries.into_iter().filter(|entry| entry.name.ends_with(".log"));
-    let segments = files.filter_map(|entry| {
-        let path = format!("{directory}/{}", entry.name);
-        let length = disk.read(&path).ok()?.len() as u64;
-        Some((path, length))
-    });
-    segments.filter(|(_, length)| *length > 0).max_by_key(|(_, length)| *length)
-}
-
-/// The same on a node of the original.
-pub(super) fn longest_real_segment(run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
+pub(super) fn longest_segment(run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
+    let list = if run.has_external_brokers { files_in } else { simulated_segments };
     let mut paths = log_dirs(&run.plan.cluster).into_iter().map(|directory| format!("{directory}/{topic}-{partition}"));
-    let (files, directory) = paths.find_map(|path| Some((files_in(run, node, &path)?, path)))?;
+    let (files, directory) = paths.find_map(|path| Some((list(run, node, &path)?, path)))?;
     let segments = files.into_iter().filter(|(name, length)| name.ends_with(".log") && *length > 0);
     segments.max_by_key(|(_, length)| *length).map(|(name, length)| (format!("{directory}/{name}"), length))
+}
+
+/// The names and lengths of the segments in a directory of a simulated disk.
+fn simulated_segments(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
+    let disk = run.world.disk(node);
+    let names = disk.list(directory).ok()?.into_iter().map(|entry| entry.name).filter(|name| name.ends_with(".log"));
+    let length = |name: &str| Some(disk.read(&format!("{directory}/{name}")).ok()?.len() as u64);
+    Some(names.filter_map(|name| length(&name).map(|length| (name, length))).collect())
 }

@@ -1,9 +1,8 @@
 //! Keeps the history of a Kafka cluster that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
-use harness::judge::Marks;
-use harness::judge::View;
 use harness::judge::flows::{End, Side, Sources};
-use harness::judge::{Fold, FoldResults};
+use harness::judge::{Fold, FoldResults, Marks, View};
+use harness::topology::nodes_of;
 use oracle::Finding;
 use plan::{Comparison, Flow, Function, Plan, Target};
 use sorted::Map;
@@ -39,9 +38,8 @@ pub(crate) struct KafkaFold {
 
 impl KafkaFold {
     pub fn new(plan: &Plan) -> KafkaFold {
-        let metadata_nodes = plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default();
         KafkaFold {
-            metadata_nodes: metadata_nodes.iter().map(|node| Name::new(node)).collect(),
+            metadata_nodes: nodes_of(plan, plan.cluster.metadata_nodes().group),
             flows: plan.keeps_contents().then(|| TopicHistory::new(plan)),
             ..KafkaFold::default()
         }

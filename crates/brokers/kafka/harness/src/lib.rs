@@ -28,7 +28,6 @@ mod steps;
 mod takeovers;
 #[cfg(test)]
 mod tests;
-mod title;
 
 use std::rc::Rc;
 

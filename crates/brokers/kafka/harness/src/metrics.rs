@@ -2,11 +2,13 @@
 
 use std::cell::LazyCell;
 
+use harness::topology::nodes_of;
 use plan::{Consumer, Function, Plan, Target};
 use sorted::Set;
 use state::{ClientState, ClusterState, ConsumerGroup, PartitionState, ReplicaRole, ReplicaState};
 use trace::{Name, Partition};
 
+use crate::context;
 use crate::fold::KafkaFold;
 
 /// The input for evaluating a function.
@@ -38,8 +40,7 @@ impl KafkaView<'_> {
 
     /// The clients of the producer or consumer `name`.
     fn clients_of(&self, name: &str) -> impl Iterator<Item = &ClientState> {
-        let nodes = self.plan.group(name).unwrap_or_default();
-        nodes.into_iter().filter_map(|node| self.state.clients.get(&Name::new(&node)))
+        nodes_of(self.plan, name).into_iter().filter_map(|node| self.state.clients.get(&node))
     }
 
     /// Sums a counter over all clients, for a topic or one of its partitions.
@@ -106,8 +107,7 @@ impl KafkaView<'_> {
         // Lazy, because looking a setting up by name is slow and rarely needed.
         let reads_committed = LazyCell::new(|| {
             // A program's level is unknown, so aborted records are not held against it.
-            self.plan.program(&reader.name).is_some()
-                || reader.config.text("isolation.level").as_deref() == Some("read_committed")
+            self.plan.program(&reader.name).is_some() || context::reads_committed(reader)
         });
         // Kafka's tools count every offset, so the marker behind a transaction's last record remains as a lag of 1.
         let counts_all = self.plan.options_of(&reader.name).commit_offset == plan::CommitOffset::LastRecord;

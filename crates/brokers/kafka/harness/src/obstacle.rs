@@ -1,6 +1,7 @@
 //! Finds the reason why a partition, a group or a service of a Kafka cluster makes no progress.
 
 use harness::judge::View;
+use harness::topology::nodes_of;
 use oracle::Finding;
 use plan::{Comparison, Metrics, Target, Unit};
 use sorted::Map;
@@ -135,8 +136,7 @@ fn topic_obstacle(topic: &str, comparison: &Comparison, view: &View<'_>) -> Opti
 /// Finds the obstacle that keeps a group, a consumer or a producer from making progress.
 fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let plan = view.plan;
-    let nodes = plan.group(name).unwrap_or_default();
-    let down = nodes.iter().find_map(|node| view.state.obstacle_of_node(Name::new(node)));
+    let down = nodes_of(plan, name).into_iter().find_map(|node| view.state.obstacle_of_node(node));
     let consumers = plan.consumers.iter().filter(|it| it.name == name || it.group.as_deref() == Some(name));
     let consumers: Vec<_> = consumers.collect();
     let group = consumers.iter().find_map(|consumer| consumer.group.as_deref());
@@ -153,8 +153,6 @@ fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
 
 /// The group of a consumer's node, or the consumer if it has no group.
 fn reader_of<'a>(node: Name, view: &View<'a>) -> Option<&'a str> {
-    let is_named = |name: &String| name == node.as_str();
-    let plan = view.plan;
-    let consumer = plan.consumers.iter().find(|it| plan.group(&it.name).unwrap_or_default().iter().any(is_named))?;
+    let consumer = view.plan.consumers.iter().find(|it| nodes_of(view.plan, &it.name).contains(&node))?;
     Some(consumer.group.as_deref().unwrap_or(&consumer.name))
 }

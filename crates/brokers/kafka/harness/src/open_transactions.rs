@@ -9,6 +9,8 @@ use plan::Plan;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Partition, TransactionState};
 
+use crate::context::reads_committed;
+
 /// A shorter wait is no outage, as for producers. In nanoseconds.
 const MIN_OUTAGE_NS: u64 = 1_000_000_000;
 
@@ -61,7 +63,7 @@ impl OpenTransactions {
         let mut outages: BTreeMap<String, f64> = BTreeMap::new();
         for (topic, wait) in open.chain(ended).filter(|(_, wait)| *wait > MIN_OUTAGE_NS) {
             let mut readers = plan.consumers.iter().filter(|it| it.topics.iter().any(|it| it == topic.as_str()));
-            if readers.any(|it| it.config.text("isolation.level").as_deref() == Some("read_committed")) {
+            if readers.any(reads_committed) {
                 let longest = outages.entry(topic.to_string()).or_default();
                 *longest = longest.max((wait / 1_000_000) as f64 / 1e3);
             }

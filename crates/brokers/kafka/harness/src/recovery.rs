@@ -1,9 +1,12 @@
 //! Derives from a plan's settings how long each step of a recovery may take.
 
+use harness::topology::nodes_of;
 use oracle::{Context, RecoverySpec};
 use plan::{Config, Consumer, FaultKind, Plan};
 use sorted::Map;
 use trace::Name;
+
+use crate::context::reads_committed;
 
 const SECOND: u64 = 1_000_000_000;
 /// The part of every margin that covers fixed backoffs and buggify's delays, in nanoseconds.
@@ -60,7 +63,7 @@ pub(super) fn spec(plan: &Plan, context: &Context) -> Option<RecoverySpec> {
     if !is_bounded || tolerance / MIN_ROUND_TRIPS <= round_trip {
         return None;
     }
-    let names = |group: &str| plan.group(group).unwrap_or_default().iter().map(|node| Name::new(node)).collect();
+    let names = |group: &str| nodes_of(plan, group).into_iter().collect();
     let lag = settings.longest("replica.lag.time.max.ms");
     let cleanup_interval = settings.longest("transaction.abort.timed.out.transaction.cleanup.interval.ms");
     // Only with ZooKeeper does the controller send requests to brokers.
@@ -165,7 +168,7 @@ fn readers(plan: &Plan, context: &Context) -> Map<Name, u64> {
         consumer.group.is_none()
             && consumer.output.is_none()
             && consumer.process.nanos() == 0
-            && consumer.config.text("isolation.level").as_deref() != Some("read_committed")
+            && !reads_committed(consumer)
             && !consumer.config.gives("client.rack")
             && !plan.failure_policies.contains_key(&consumer.name)
     };
@@ -174,7 +177,7 @@ fn readers(plan: &Plan, context: &Context) -> Map<Name, u64> {
         let waits = ["request.timeout.ms", "socket.connection.setup.timeout.ms", "fetch.max.wait.ms"];
         let backoffs = ["retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "reconnect.backoff.max.ms"];
         let timeout: u64 = waits.into_iter().chain(backoffs).map(|name| nanos(&consumer.config, name)).sum();
-        let nodes = plan.group(&consumer.name).unwrap_or_default().into_iter().map(|node| Name::new(&node));
+        let nodes = nodes_of(plan, &consumer.name).into_iter();
         readers.extend(nodes.filter(|node| !context.programs.contains(node)).map(|node| (node, timeout)));
     }
     readers

@@ -1,20 +1,19 @@
 //! Describes the result of a run on Kafka: the verdict's sentence, the digest's closing lines and the tables.
 
-use harness::conclude::Recording;
-use harness::conclude::Reporter;
-use harness::conclude::bucket;
 use harness::conclude::tables::{self, has_program};
 use harness::conclude::verdict::{aborted, describe_outcomes};
+use harness::conclude::{Recording, Reporter, abbreviate, bucket};
 use harness::topology::Wording;
 use oracle::Summary;
 use outcome::{RunRecord, Warning};
 use plan::{Plan, System, Terms};
 use sorted::Map;
 use state::MAX_LISTED;
+use strings::counted;
 use trace::Partition;
 
+use crate::client_errors;
 use crate::cluster::Kafka;
-use crate::{client_errors, title};
 
 pub(crate) const WORDING: Wording = Wording {
     subscription: "group",
@@ -28,7 +27,26 @@ pub(crate) const WORDING: Wording = Wording {
 
 impl Reporter for Kafka {
     fn title(&self, plan: &Plan) -> String {
-        title::title(plan)
+        let topics = plan.topics.iter().filter(|topic| !topic.is_internal()).map(|topic| {
+            let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+            let (partitions, replicas) =
+                (counted(topic.partitions, "partition"), counted(topic.replication, "replica"));
+            format!("{}: {partitions}, {replicas}, min ISR {min}", topic.name)
+        });
+        let topics: String =
+            abbreviate(topics.collect(), "more topics").iter().flat_map(|topic| ["; ", topic]).collect();
+        let (brokers, metadata) = (plan.cluster.brokers, plan.cluster.metadata_nodes());
+        let flaws = match plan.cluster.flaws.as_slice() {
+            [] => String::new(),
+            flaws => format!("; with flaw {}", flaws.join(", ")),
+        };
+        let metadata_nodes = match plan.cluster.combined {
+            true => format!("{} of them controllers", metadata.count),
+            false if plan.cluster.zookeepers > 0 => counted(metadata.count, "ZooKeeper node"),
+            false => counted(metadata.count, "controller"),
+        };
+        let nodes = format!("{}, {metadata_nodes}", counted(brokers, "broker"));
+        format!("{nodes}{topics}{flaws}")
     }
 
     fn explain_setup_error(&self, plan: &Plan, error: &str) -> String {
@@ -61,49 +79,44 @@ impl Reporter for Kafka {
     }
 
     fn closing_lines(&self, plan: &Plan, summary: &Summary) -> Vec<String> {
-        topic_lines(plan, summary)
+        let mut lines = Vec::new();
+        for row in &summary.topics {
+            let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
+            let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
+            let counts = &row.records;
+            if plan.is_called(row.topic.as_str()) {
+                let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
+                let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
+                lines.push(format!(
+                    "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
+                    row.topic
+                ));
+                continue;
+            }
+            // The number of records behind a stuck offset depends on the schedule.
+            let is_stuck = counts.lost > 0 && counts.unreadable > 0;
+            let lost = if is_stuck { "some (unreadable)".to_owned() } else { counts.lost.to_string() };
+            lines.push(format!(
+                "{:<8} lost {lost}, duplicated {}, out of order {}        blocked  {blocked}",
+                row.topic.as_str(),
+                counts.duplicated,
+                counts.out_of_order
+            ));
+        }
+        for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
+            let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
+            let unowned = bucket(row.unowned_longest_ns);
+            lines.push(format!(
+                "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
+                row.group.as_str()
+            ));
+        }
+        lines
     }
 
     fn tables(&self, record: &RunRecord, summary: &Summary) -> String {
         tables::of_cluster(record, summary, Terms::of(System::Kafka), &WORDING, "")
     }
-}
-
-/// The closing lines about topics and consumer groups.
-fn topic_lines(plan: &Plan, summary: &Summary) -> Vec<String> {
-    let mut lines = Vec::new();
-    for row in &summary.topics {
-        let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
-        let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
-        let counts = &row.records;
-        if plan.is_called(row.topic.as_str()) {
-            let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
-            let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
-            lines.push(format!(
-                "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
-                row.topic
-            ));
-            continue;
-        }
-        // The number of records behind a stuck offset depends on the schedule.
-        let is_stuck = counts.lost > 0 && counts.unreadable > 0;
-        let lost = if is_stuck { "some (unreadable)".to_owned() } else { counts.lost.to_string() };
-        lines.push(format!(
-            "{:<8} lost {lost}, duplicated {}, out of order {}        blocked  {blocked}",
-            row.topic.as_str(),
-            counts.duplicated,
-            counts.out_of_order
-        ));
-    }
-    for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
-        let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
-        let unowned = bucket(row.unowned_longest_ns);
-        lines.push(format!(
-            "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
-            row.group.as_str()
-        ));
-    }
-    lines
 }
 
 /// Lists the longest outage of each partition, or counts partitions per bucket if there are too many.

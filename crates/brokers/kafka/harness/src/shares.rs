@@ -1,10 +1,12 @@
 //! Derives the oracles' view of share groups from a plan, and evaluates their conditions.
 
+use harness::topology::nodes_of;
 use oracle::{Context, ShareGroupSpec, TopicSpec};
 use plan::{Plan, SHARE_STATE_TOPIC};
 use state::SharePartition;
 use trace::Name;
 
+use crate::context::internal_topic;
 use crate::metrics::KafkaView;
 
 /// Moves the share consumers of `context` from its consumer groups to its share groups.
@@ -19,7 +21,7 @@ pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
             max_record_locks: config.integer("share.partition.max.record.locks"),
             offset_reset: Name::new(&config.text("share.auto.offset.reset").unwrap_or_default()),
         });
-        for node in plan.group(&consumer.name).unwrap_or_default().iter().map(|node| Name::new(node)) {
+        for node in nodes_of(plan, &consumer.name) {
             let Some(client) = context.clients.get_mut(&node) else { continue };
             (client.group, client.read_committed) = (None, reads_committed(plan, group));
             spec.topics.append(&mut client.topics);
@@ -29,25 +31,15 @@ pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
         spec.topics.dedup();
     }
     if plan.has_share_groups() {
-        context.topics.entry(Name::new(SHARE_STATE_TOPIC)).or_insert_with(|| state_topic(plan));
+        let spec = internal_topic(plan, "share.coordinator.state.topic", "share.coordinator.state.topic.min.isr");
+        // The coordinator deletes the records that later snapshots have replaced.
+        let spec = TopicSpec { compacted: false, expires: true, ..spec };
+        context.topics.entry(Name::new(SHARE_STATE_TOPIC)).or_insert(spec);
     }
 }
 
 fn reads_committed(plan: &Plan, group: &str) -> bool {
     plan.group_config(group).text("share.isolation.level").as_deref() == Some("read_committed")
-}
-
-/// The `__share_group_state` topic as brokers create it.
-fn state_topic(plan: &Plan) -> TopicSpec {
-    let config = plan.cluster.broker_config(1);
-    TopicSpec {
-        partitions: config.integer("share.coordinator.state.topic.num.partitions") as i32,
-        replication: config.integer("share.coordinator.state.topic.replication.factor") as i32,
-        min_insync: config.integer("share.coordinator.state.topic.min.isr") as i32,
-        // The coordinator deletes the records that later snapshots have replaced.
-        expires: true,
-        ..TopicSpec::default()
-    }
 }
 
 impl KafkaView<'_> {

@@ -11,7 +11,7 @@ use host::{BoxFuture, Host, Time};
 use plan::{Core, Plan};
 use trace::{DrainOutcome, EventId, EventKind, Name, broker_name};
 
-use super::join::join_all;
+use super::services::join_all;
 
 /// The name of the node that performs the final read.
 pub(crate) const AUDITOR: &str = "auditor";

@@ -1,9 +1,7 @@
 //! The interface between this crate and one kind of queue broker.
 
-use harness::context::Listener;
-use harness::context::RunContext;
-use harness::judge::Fold;
-use harness::judge::Judge;
+use harness::context::{Listener, RunContext};
+use harness::judge::{Fold, Judge};
 use harness::topology::Wording;
 use host::sim::WorldOptions;
 use host::{BoxFuture, Framing};
@@ -14,8 +12,20 @@ use trace::{EventId, Name};
 use crate::nodes::Program;
 use crate::observer::NewDecoder;
 
-/// The value of [`Wording::producer_waits`] for the producers of this crate.
-pub const PRODUCER_WAITS: &str = "for the broker's response and for its flow control";
+/// The phrases of a queue broker, given the three that differ between brokers.
+pub const fn wording(unacknowledged: &'static str, failed: &'static str, refused: &'static str) -> Wording {
+    Wording {
+        subscription: "queue",
+        unacknowledged,
+        producer_waits: "for the broker's response and for its flow control",
+        failed_writes: failed,
+        refused_writes: refused,
+        // `redelivered` is a flag, which a repeated or dead-lettered message does not have.
+        received_again: "received again",
+        // A publisher may reach many queues.
+        lists_producer_latencies: false,
+    }
+}
 
 /// The constant parts of a queue broker.
 pub struct Profile {

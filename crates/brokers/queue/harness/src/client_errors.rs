@@ -41,8 +41,8 @@ impl QueueClientErrors {
     }
 
     /// Describes the errors after which one of these nodes made no progress.
-    pub fn unresolved(&self, nodes: &[String], state: &ClusterState, cluster: &Cluster) -> Vec<String> {
-        let errors = self.0.iter().filter(|(node, _)| nodes.iter().any(|it| it == node.as_str()));
+    pub fn unresolved(&self, nodes: &[Name], state: &ClusterState, cluster: &Cluster) -> Vec<String> {
+        let errors = self.0.iter().filter(|(node, _)| nodes.contains(node));
         let unresolved = errors.filter(|(node, (_, before))| progress(state, **node) == *before);
         unresolved
             .map(|(node, (error, _))| format!("the broker refused {node}: {}", with_remedy(error, cluster)))

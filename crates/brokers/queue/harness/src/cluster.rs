@@ -3,18 +3,16 @@
 use std::rc::Rc;
 
 use harness::component::{Cluster, Component, StartOrder};
-use harness::context::Listener;
-use harness::context::RunContext;
+use harness::context::{Listener, RunContext};
 use harness::coverage::AbstractStates;
-use harness::judge::Fold;
-use harness::judge::Judge;
+use harness::judge::{Fold, Judge};
 use harness::topology::{Topology, Wording};
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use oracle::{Context, FateRow, Visibility};
 use plan::{Consumer, Plan, Producer, Queue, QueueType};
 use state::ClusterState;
-use trace::{EventId, Name, broker_name};
+use trace::{EventId, Name};
 
 use crate::coverage::QueueStates;
 use crate::{Broker, Profile, observer};
@@ -30,16 +28,12 @@ impl Component for QueueCluster {
     fn listeners(&self, plan: &Plan) -> Vec<Listener> {
         let Profile { port, framing, new_decoder, .. } = *self.0.profile();
         let amqp = Listener {
-            nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
-            port,
-            framing: framing(),
-            is_balanced: true,
             observer: Some(Rc::new(move |run, host| observer::observer(run, host, Box::new(new_decoder)))),
             steps: Some(Rc::new(|_| Box::<crate::steps::AmqpSteps>::default())),
             required_address: Some("{url}"),
+            ..Listener::of_brokers(plan, port, framing())
         };
-        let others = self.0.other_listeners(plan);
-        [amqp].into_iter().chain(others).collect()
+        [amqp].into_iter().chain(self.0.other_listeners(plan)).collect()
     }
 
     fn extend_context(&self, run: &RunContext, context: &mut Context) {

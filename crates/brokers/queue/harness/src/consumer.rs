@@ -8,6 +8,7 @@ use plan::{Plan, Subscriber};
 use tokio::sync::SetOnce;
 use trace::{EventId, EventKind, Name};
 
+use super::services::REOPEN_DELAY;
 use super::worker::{Exit, Worker};
 
 /// The time that a stopping consumer waits for each response of its broker.
@@ -30,9 +31,8 @@ pub struct Consumer<'a> {
 impl<'a> Consumer<'a> {
     /// Creates the state of one process of `consumer`.
     pub fn new(host: &'a Host, plan: &'a Plan, consumer: &plan::Consumer, state: &'a RunState) -> Consumer<'a> {
-        let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
-        let worker = Worker::new(host, plan, state, subscriber, Duration::from_nanos(consumer.process.nanos()));
-        Consumer { host, state, subscriber, worker, stopped: SetOnce::new() }
+        let worker = Worker::new(host, plan, consumer, state);
+        Consumer { host, state, subscriber: worker.subscriber, worker, stopped: SetOnce::new() }
     }
 
     /// Processes the deliveries that `receive` adds, and ends the process. `receive` returns after a request to shut down, and
@@ -68,6 +68,11 @@ impl<'a> Consumer<'a> {
             _ = self.stopped.wait() => None,
             output = future => Some(output),
         }
+    }
+
+    /// Waits before a subscription is repeated. Returns false if the connection is `closed` or a shutdown is requested first.
+    pub async fn may_resubscribe(&self, closed: impl Future) -> bool {
+        self.unless_stopped(self.host.timeout(REOPEN_DELAY, closed)).await.is_some_and(|closed| closed.is_err())
     }
 
     /// Records that a subscription has ended, and returns that event.

@@ -1,9 +1,8 @@
 //! Keeps the history of a queue broker that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
-use harness::judge::Marks;
-use harness::judge::View;
 use harness::judge::flows::{End, Side, Sources};
-use harness::judge::{Fold, FoldResults};
+use harness::judge::{Fold, FoldResults, Marks, View};
+use harness::topology::nodes_of;
 use plan::{Comparison, Flow, Function, Plan, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, EventKind, Name};
@@ -88,7 +87,7 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
     }
 
     fn finish(&self, View { plan, state, .. }: &View<'_>, results: &mut FoldResults) {
-        let clients = plan.group("clients").unwrap_or_default();
+        let clients = nodes_of(plan, "clients");
         results.client_error = self.client_errors.unresolved(&clients, state, &plan.cluster).into_iter().next();
         results.reached_limits = self.reached_limits.describe();
         results.warnings.extend(self.subscription_names.warnings());

@@ -13,7 +13,6 @@ mod event_kinds;
 mod flows;
 pub mod fold;
 mod handling;
-pub mod join;
 pub mod marks;
 pub mod message;
 mod metrics;
@@ -37,7 +36,7 @@ use harness::component::{Component, built_in_services};
 use harness::conclude::Reporter;
 use plan::Plan;
 
-pub use self::broker::{Broker, PRODUCER_WAITS, Profile};
+pub use self::broker::{Broker, Profile, wording};
 use self::cluster::QueueCluster;
 use self::nodes::Tools;
 pub use self::steps::label as step_label;

@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 
 use harness::component::input::{InputRecords, Record};
 use harness::context::RunState;
+use harness::services::excerpt;
 use host::Host;
 use plan::{Plan, Producer, Publisher, Renderer};
 use trace::{Name, RecordText, Text};
-
-/// The maximum length of a body in a trace, in bytes.
-pub(crate) const MAX_TEXT_BYTES: usize = 256;
 
 /// Generates the messages of one node. Message `number` is the same in every attempt.
 pub struct MessageSource<'a> {
@@ -90,9 +88,7 @@ impl<'a> MessageSource<'a> {
     /// The message's `message-id` and the beginning of its body, for a full trace.
     #[inline]
     pub fn text(&mut self, number: u64, timestamp: i64) -> Text {
-        let key = self.id_property(number);
-        let body = self.content(number).value;
-        let value = String::from_utf8_lossy(&body[..body.len().min(MAX_TEXT_BYTES)]).into_owned();
+        let (key, value) = (self.id_property(number), excerpt(&self.content(number).value));
         Text(Some(Box::new(RecordText { key, value, timestamp })))
     }
 }

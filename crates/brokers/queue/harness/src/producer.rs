@@ -42,7 +42,7 @@ impl<'a> Producer<'a> {
         state: &'a RunState,
     ) -> Producer<'a> {
         let source = MessageSource::new(host, plan, producer, instance, state);
-        let interval = Duration::from_nanos(producer.rate.interval().nanos());
+        let interval = Duration::from(producer.rate.interval());
         Producer {
             host,
             exchange: Name::new(&source.publisher.exchange),

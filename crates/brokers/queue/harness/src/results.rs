@@ -1,11 +1,7 @@
 //! Describes the result of a run on a queue broker: the verdict's sentence, the digest's closing lines and the table of queues.
 
-use harness::conclude::Recording;
-use harness::conclude::Reporter;
-use harness::conclude::bucket;
-use harness::conclude::{tables, verdict};
-use harness::topology::Topology;
-use harness::topology::service_of;
+use harness::conclude::{Recording, Reporter, bucket, tables, verdict};
+use harness::topology::{Topology, service_of};
 use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
 use outcome::RunRecord;
 use plan::{Plan, Terms};

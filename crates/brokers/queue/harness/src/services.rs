@@ -1,13 +1,16 @@
 //! Starts and stops the services of a run on a queue broker.
 
+use std::future::poll_fn;
+use std::task::Poll;
 use std::time::Duration;
 
-use harness::context::{RunContext, RunState};
+use harness::context::{RunContext, RunState, SETUP_POLL_INTERVAL};
 use harness::judge::Judge;
-use host::Host;
+use harness::topology::nodes_of;
+use host::{BoxFuture, Host};
 use plan::{Plan, Producer};
 use program_harness::was_declared;
-use trace::{EventId, Name};
+use trace::EventId;
 
 /// The delay between a broken connection and the attempt on the next broker.
 pub const RECONNECT_DELAY: Duration = Duration::from_millis(300);
@@ -15,21 +18,10 @@ pub const RECONNECT_DELAY: Duration = Duration::from_millis(300);
 pub const REOPEN_DELAY: Duration = Duration::from_secs(1);
 /// The time for the TCP and AMQP handshakes together, unless a service imitates a client with other timeouts.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that a producer waits for consumers to declare their queues.
 const OWNER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time that consumers have to finish their work before the final read, in nanoseconds.
 const STOP_TIMEOUT_NS: u64 = 30_000_000_000;
-
-/// Waits until the setup node has declared everything, and returns its last response.
-pub async fn wait_for_setup(host: &Host, state: &RunState) -> EventId {
-    loop {
-        if let Some(ready) = state.topics_ready.get() {
-            return ready;
-        }
-        host.sleep(POLL_INTERVAL).await;
-    }
-}
 
 /// Waits until each queue with an owner has been declared once, so that a run does not begin with unroutable messages.
 pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
@@ -37,7 +29,7 @@ pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
     let is_added_later = |queue: &str| plan.queueing.subscriptions.get(queue).is_some_and(|it| it.is_added);
     let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some() && !is_added_later(&queue.name));
     while host.now() < deadline && owned.clone().any(|queue| !state.created_topics.borrow().contains(&queue.name)) {
-        host.sleep(POLL_INTERVAL).await;
+        host.sleep(SETUP_POLL_INTERVAL).await;
     }
 }
 
@@ -48,7 +40,7 @@ pub async fn wait_for_undeclared_queue(host: &Host, plan: &Plan, state: &RunStat
         && plan.undeclared.contains(&producer.topic)
         && !state.created_topics.borrow().contains(&producer.topic)
     {
-        host.sleep(POLL_INTERVAL).await;
+        host.sleep(SETUP_POLL_INTERVAL).await;
     }
 }
 
@@ -56,7 +48,7 @@ pub async fn wait_for_undeclared_queue(host: &Host, plan: &Plan, state: &RunStat
 pub(crate) async fn watch_undeclared_queues(run: RunContext, judge: Judge) {
     let mut waiting = run.plan.undeclared.clone();
     while !waiting.is_empty() {
-        run.world.sleep(POLL_INTERVAL.as_nanos() as u64).await;
+        run.world.sleep(SETUP_POLL_INTERVAL.as_nanos() as u64).await;
         let declared = waiting.extract_if(.., |name| judge.view(|view| was_declared(view.state, name)));
         run.state.created_topics.borrow_mut().extend(declared);
     }
@@ -66,7 +58,7 @@ pub(crate) async fn watch_undeclared_queues(run: RunContext, judge: Judge) {
 pub(crate) async fn stop_services(run: &RunContext, cause: EventId) {
     let RunContext { world, plan, state, shutdowns, .. } = run;
     state.services_stopped.set(true);
-    let nodes: Vec<Name> = plan.group("clients").unwrap_or_default().iter().map(|node| Name::new(node)).collect();
+    let nodes = nodes_of(plan, "clients");
     for node in &nodes {
         if !shutdowns.request(*node, cause) {
             world.kill(*node, cause);
@@ -76,4 +68,13 @@ pub(crate) async fn stop_services(run: &RunContext, cause: EventId) {
     for node in nodes {
         world.kill(node, cause);
     }
+}
+
+/// Polls the futures in their order until all have completed.
+pub async fn join_all(mut futures: Vec<BoxFuture<'_, ()>>) {
+    poll_fn(|cx| {
+        futures.retain_mut(|future| future.as_mut().poll(cx).is_pending());
+        if futures.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
 }

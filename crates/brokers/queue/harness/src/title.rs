@@ -1,7 +1,7 @@
 //! Describes a queue broker's cluster in one line.
 
+use harness::conclude::abbreviate;
 use plan::{Plan, Queue, QueueType};
-use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The first line of the digest. `product` is the broker's name, such as `RabbitMQ`.
 ///
@@ -11,11 +11,7 @@ pub fn title(plan: &Plan, product: &str, others: Vec<String>, more: &str) -> Str
         QueueType::Shared => format!("queue {}", queue.name),
         other => format!("{} queue {}", other.name(), queue.name),
     };
-    let mut queues: Vec<String> = plan.queueing.declared_queues().map(label).chain(others).collect();
-    if queues.len() > MAX_LISTED {
-        let rest = queues.split_off(LISTED_WHEN_TRUNCATED).len();
-        queues.push(format!("{rest} {more}"));
-    }
+    let queues = abbreviate(plan.queueing.declared_queues().map(label).chain(others).collect(), more);
     let (brokers, version) = (plan.cluster.brokers, &plan.queueing.version);
     let mut parts = vec![format!("{product} {version}, {}", strings::counted(brokers, "broker"))];
     parts.extend((!queues.is_empty()).then(|| queues.join(", ")));

@@ -78,7 +78,7 @@ pub struct Worker<'a> {
     host: &'a Host,
     plan: &'a Plan,
     state: &'a RunState,
-    subscriber: &'a Subscriber,
+    pub(crate) subscriber: &'a Subscriber,
     /// Applies the consumer's failure policy.
     pub failures: FailureHandler<'a>,
     processing_time: Duration,
@@ -92,27 +92,20 @@ pub struct Worker<'a> {
 
 impl<'a> Worker<'a> {
     /// Creates an idle worker.
-    pub fn new(
-        host: &'a Host,
-        plan: &'a Plan,
-        state: &'a RunState,
-        subscriber: &'a Subscriber,
-        processing_time: Duration,
-    ) -> Worker<'a> {
-        let (jobs, is_finishing, is_busy, changed, job_ended) = Default::default();
-        let failures = FailureHandler::new(host, plan, &subscriber.name, &state.failing_records);
+    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &plan::Consumer, state: &'a RunState) -> Worker<'a> {
+        let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
         Worker {
             host,
             plan,
             state,
             subscriber,
-            failures,
-            processing_time,
-            jobs,
-            is_finishing,
-            is_busy,
-            changed,
-            job_ended,
+            failures: FailureHandler::new(host, plan, &subscriber.name, &state.failing_records),
+            processing_time: consumer.process.into(),
+            jobs: RefCell::default(),
+            is_finishing: Cell::new(false),
+            is_busy: Cell::new(false),
+            changed: Notify::new(),
+            job_ended: Notify::new(),
         }
     }
 

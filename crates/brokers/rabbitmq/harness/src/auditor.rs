@@ -102,13 +102,8 @@ impl Auditor<'_> {
     }
 
     async fn open(&self, broker: u32, queue: Name) -> Result<(Channel, EventId), Failure> {
-        let connection = Connection::open(
-            self.host,
-            address(broker),
-            login_for(self.plan, queue.as_str()),
-            CONNECT_TIMEOUT,
-            self.host.started(),
-        );
+        let config = login_for(self.plan, queue.as_str());
+        let connection = Connection::open(self.host, address(broker), config, CONNECT_TIMEOUT, self.host.started());
         let connection = connection.await.map_err(|_| Failure::Unreachable)?;
         Ok((self.in_time(connection.open_channel(connection.opened())).await?, connection.opened()))
     }

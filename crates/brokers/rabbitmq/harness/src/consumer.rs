@@ -7,8 +7,7 @@ use harness::services::failing;
 use host::{BoxFuture, Host};
 use plan::{Ack, Plan};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
-use queue_harness::join::join_all;
-use queue_harness::services::{REOPEN_DELAY, wait_for_setup};
+use queue_harness::services::join_all;
 use queue_harness::worker;
 use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
 use trace::{EventId, EventKind, Name, Settlement};
@@ -43,7 +42,7 @@ struct Service<'a> {
 impl Service<'_> {
     /// Returns after a request to shut down.
     async fn stay_connected(&self, mut link: Link) {
-        let Some(mut cause) = self.process.unless_stopped(wait_for_setup(self.host, self.process.state)).await else {
+        let Some(mut cause) = self.process.unless_stopped(self.process.state.wait_for_setup(self.host)).await else {
             return;
         };
         while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
@@ -70,12 +69,7 @@ impl Service<'_> {
                 },
                 Err(error) => error.cause,
             };
-            if self
-                .process
-                .unless_stopped(self.host.timeout(REOPEN_DELAY, connection.closed()))
-                .await
-                .is_none_or(|closed| closed.is_ok())
-            {
+            if !self.process.may_resubscribe(connection.closed()).await {
                 return;
             }
         }
@@ -106,17 +100,8 @@ impl Service<'_> {
             arguments.insert("x-priority".into(), AMQPValue::LongInt(priority));
         }
         cause = channel.call(cause, request::prefetch(self.process.subscriber.prefetch)).await?.1;
-        cause = channel
-            .call(
-                cause,
-                request::consume(
-                    local_name(self.plan, queue.as_str()),
-                    self.process.subscriber.ack == Ack::Auto,
-                    arguments,
-                ),
-            )
-            .await?
-            .1;
+        let (name, no_ack) = (local_name(self.plan, queue.as_str()), self.process.subscriber.ack == Ack::Auto);
+        cause = channel.call(cause, request::consume(name, no_ack, arguments)).await?.1;
         self.host.emit(cause, EventKind::SubscriptionStarted { queue, broker: connection.peer() });
         Ok(channel)
     }
@@ -138,11 +123,9 @@ impl Service<'_> {
     /// Ends a subscription at a shutdown, and takes the deliveries that were on their way.
     async fn cancel(&self, mut channel: Channel, queue: Name) {
         let cause = *self.process.stopped.wait().await;
+        let cancel = channel.call(cause, request::cancel(local_name(self.plan, queue.as_str())));
         // Closing the connection ends the subscription too, so a failure changes nothing.
-        let _ = self
-            .host
-            .timeout(CLOSE_TIMEOUT, channel.call(cause, request::cancel(local_name(self.plan, queue.as_str()))))
-            .await;
+        let _ = self.host.timeout(CLOSE_TIMEOUT, cancel).await;
         while let Some(Ok((event, cause))) = channel.try_next() {
             if let Event::Delivery(delivery) = event {
                 self.on_delivery(queue, &delivery, channel.sender(), cause);

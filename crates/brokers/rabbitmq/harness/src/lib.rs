@@ -17,18 +17,17 @@ use std::rc::Rc;
 
 use harness::component::Component;
 use harness::conclude::Reporter;
-use harness::context::Listener;
-use harness::context::RunContext;
-use harness::judge::Fold;
-use harness::judge::Judge;
-use harness::topology::Wording;
+use harness::context::{Listener, RunContext};
+use harness::judge::{Fold, Judge};
+use harness::topology::nodes_of;
 use host::BoxFuture;
 use host::sim::WorldOptions;
 use plan::{Plan, System};
 use queue_harness::fold::QueueFold;
 use queue_harness::marks::QueueMarks;
+use queue_harness::nodes::supervise;
 use queue_harness::title::title;
-use queue_harness::{Broker, PRODUCER_WAITS, Profile};
+use queue_harness::{Broker, Profile, wording};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, broker_name};
 
@@ -44,17 +43,7 @@ pub fn reporter() -> Box<dyn Reporter> {
 
 const PROFILE: Profile = Profile {
     system: System::RabbitMq,
-    wording: Wording {
-        subscription: "queue",
-        unacknowledged: "no confirms",
-        producer_waits: PRODUCER_WAITS,
-        failed_writes: "messages without a confirm",
-        refused_writes: "refused publishes that were repeated",
-        // `redelivered` is a flag, which a repeated or dead-lettered message does not have.
-        received_again: "received again",
-        // A publisher may reach many queues.
-        lists_producer_latencies: false,
-    },
+    wording: wording("no confirms", "messages without a confirm", "refused publishes that were repeated"),
     sends: "publishes",
     not_accepted: "got no confirm",
     node_groups: &["brokers"],
@@ -100,15 +89,7 @@ impl Broker for RabbitMq {
 
     /// An original has its own management plugin, whose port needs a listener only to end TLS.
     fn other_listeners(&self, plan: &Plan) -> Vec<Listener> {
-        let management = Listener {
-            nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
-            port: rabbitmq_broker::MANAGEMENT_PORT,
-            framing: http1::framing(),
-            is_balanced: true,
-            observer: None,
-            steps: None,
-            required_address: None,
-        };
+        let management = Listener::of_brokers(plan, rabbitmq_broker::MANAGEMENT_PORT, http1::framing());
         (!plan.original.is_selected() || plan.security.tls).then_some(management).into_iter().collect()
     }
 
@@ -117,11 +98,13 @@ impl Broker for RabbitMq {
     }
 
     fn start<'a>(&self, run: &'a RunContext, cause: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(async move { nodes::start_brokers(run, cause) })
+        Box::pin(
+            async move { nodes_of(&run.plan, "brokers").into_iter().for_each(|it| _ = run.world.start(it, cause)) },
+        )
     }
 
     fn after_start<'a>(&self, run: &'a RunContext, judge: &'a Judge, _: EventId) -> BoxFuture<'a, ()> {
-        Box::pin(async move { nodes::supervise_brokers(run, judge) })
+        Box::pin(async move { nodes_of(&run.plan, "brokers").into_iter().for_each(|it| supervise(run, judge, it)) })
     }
 
     /// A broker recovers until it leads or follows in each of its Raft groups and has caught up, and serves its classic queues.

@@ -3,15 +3,14 @@
 use std::rc::Rc;
 
 use harness::context::{RunContext, SharedState};
-use harness::judge::Judge;
 use host::{Address, Host, LocalBoxFuture};
 use plan::{Plan, QueueType};
-use queue_harness::nodes::{Role, supervise};
+use queue_harness::nodes::Role;
 use rabbitmq_broker::{
     Config, ConfigError, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, Ports, StartOptions, User, Version,
     check_definitions,
 };
-use trace::{EventId, broker_name};
+use trace::broker_name;
 
 use super::auditor::audit;
 use super::consumer::consume;
@@ -82,14 +81,4 @@ pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> L
             Role::Auditor => audit(host, &plan).await,
         }
     })
-}
-
-pub fn start_brokers(run: &RunContext, cause: EventId) {
-    for id in 1..=run.plan.cluster.brokers as i32 {
-        run.world.start(broker_name(id), cause);
-    }
-}
-
-pub fn supervise_brokers(run: &RunContext, judge: &Judge) {
-    (1..=run.plan.cluster.brokers as i32).for_each(|id| supervise(run, judge, broker_name(id)));
 }

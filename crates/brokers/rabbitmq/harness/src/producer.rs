@@ -5,7 +5,7 @@ use host::{Host, Time};
 use plan::{Plan, Publisher};
 use queue_harness::message::MessageInfo;
 use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
-use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_setup, wait_for_undeclared_queue};
+use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues, wait_for_undeclared_queue};
 use rabbitmq_client::{Channel, Connection, Error, Event, request};
 use trace::{EventId, EventKind, PublishFailure};
 
@@ -14,16 +14,12 @@ use super::message;
 
 /// Runs node `instance` of a producer until it is killed.
 pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
-    let mut cause = wait_for_setup(&host, state).await;
+    let mut cause = state.wait_for_setup(&host).await;
     wait_for_owned_queues(&host, plan, state).await;
     wait_for_undeclared_queue(&host, plan, state, spec).await;
     let mut producer = Producer::new(&host, plan, (spec, instance), state);
-    let mut link = Link::new(
-        &host,
-        login_for(plan, &spec.topic),
-        plan.broker_order(&spec.name, instance),
-        producer.source.publisher.heartbeat,
-    );
+    let (config, brokers) = (login_for(plan, &spec.topic), plan.broker_order(&spec.name, instance));
+    let mut link = Link::new(&host, config, brokers, producer.source.publisher.heartbeat);
     loop {
         let connection = producer.create_messages_during(link.connect(cause)).await;
         cause = use_connection(&mut producer, plan, &connection).await;

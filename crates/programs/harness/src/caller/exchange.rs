@@ -1,12 +1,13 @@
 //! Sends one HTTP request on a connection of its own, and reads the response.
 
 use callers::{Attempt, Request};
+use harness::context::RunContext;
 use host::{CloseReason, ConnectFailure, Connection, Host};
 use http1::{ResponseError, ResponseParser};
 use plan::HttpUrl;
 use trace::EventId;
 
-use harness::context::RunContext;
+use crate::routes;
 
 pub async fn connect(
     run: &RunContext,
@@ -15,7 +16,7 @@ pub async fn connect(
     cause: EventId,
 ) -> Result<Connection, ResponseError> {
     let address = (if url.is_local() { "localhost" } else { &url.host }, url.port);
-    crate::connect(run, host, address, http1::framing(), cause).await.map_err(|failure| match failure {
+    routes::connect(run, host, address, http1::framing(), cause).await.map_err(|failure| match failure {
         ConnectFailure::TimedOut => "timed out",
         ConnectFailure::Refused | ConnectFailure::Unknown => "connection refused",
     })

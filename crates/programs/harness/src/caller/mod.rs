@@ -18,26 +18,22 @@ use plan::{Caller, HttpUrl, Plan};
 use sorted::Map;
 use trace::{EventId, EventKind, Name};
 
-use crate::is_listening;
+use crate::routes::is_listening;
 
 /// The components of the plan's callers.
 pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
     plan.callers.iter().map(|caller| {
-        let url = caller.parse_url(plan).expect("the reader has checked the URL");
         let target = caller.target(plan).expect("the reader has checked the host");
-        let history =
-            CallerHistory { name: caller.name.clone(), target: target.clone(), calls: Calls::default() }.into();
-        let (ready_at, hosts, session) = Default::default();
-        let needs_setup = Cell::new(!caller.setup.is_empty());
+        let history = CallerHistory { name: caller.name.clone(), target: target.clone(), calls: Calls::default() };
         Rc::new(CallerComponent(Rc::new(CallerClient {
             caller: caller.clone(),
-            url,
+            url: caller.parse_url(plan).expect("the reader has checked the URL"),
             target,
-            history,
-            ready_at,
-            hosts,
-            session,
-            needs_setup,
+            history: history.into(),
+            session: RefCell::default(),
+            needs_setup: Cell::new(!caller.setup.is_empty()),
+            ready_at: Cell::new(None),
+            hosts: RefCell::default(),
         }))) as _
     })
 }

@@ -1,16 +1,16 @@
 //! Runs one node of a caller: it begins requests at their rate, and gives each a task and connections of its own.
 
-use crate::HasPrograms;
 use std::rc::Rc;
 use std::time::Duration;
 
 use callers::{Attempt, Request};
+use harness::context::RunContext;
 use host::Host;
 use plan::input::Placeholders;
 use trace::{EventId, EventKind, Name};
 
 use super::{CallerClient, MAX_OPEN_CALLS, exchange, setup};
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The interval at which a node looks whether its target listens.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -33,7 +33,7 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance
     {
         host.sleep(POLL_INTERVAL).await;
     }
-    let interval = Duration::from_nanos(client.caller.rate.interval().nanos());
+    let interval = Duration::from(client.caller.rate.interval());
     let mut due = host.now() + interval / client.caller.count * instance;
     let process = Rc::new(Process { host: host.clone(), run, client });
     if !process.run.plan.bursts_of(&process.client.caller.name).is_empty() {
@@ -101,7 +101,7 @@ impl Process {
         let last = loop {
             let (method, url) = (Name::new(&caller.method), request.url.as_str().into());
             cause = host.emit(cause, EventKind::CallSent { call, attempt, method, url });
-            let timeout = Duration::from_nanos(caller.timeout.nanos());
+            let timeout = Duration::from(caller.timeout);
             let result = host.timeout(timeout, self.attempt(call, &request, &mut cause)).await;
             let result = result.unwrap_or(Err("timed out"));
             if !client.history.borrow().calls.is_open(call) {
@@ -117,16 +117,14 @@ impl Process {
             {
                 break result;
             }
-            host.sleep(Duration::from_nanos(caller.backoff.nanos())).await;
+            host.sleep(Duration::from(caller.backoff)).await;
             client.history.borrow_mut().calls.on_retried();
             attempt += 1;
         };
         let is_accepted = last.as_ref().is_ok_and(|response| caller.accepts(response.status));
         // Flows assign a fact to the request whose attempt ended last, so no await may precede it.
-        let (what, uncertain) = (
-            Name::new(&caller.fact),
-            client.history.borrow_mut().calls.finish(call, &last, is_accepted, run.world.now_ns()),
-        );
+        let uncertain = client.history.borrow_mut().calls.finish(call, &last, is_accepted, run.world.now_ns());
+        let what = Name::new(&caller.fact);
         if let Some(id) = uncertain {
             host.emit(cause, EventKind::MayHaveDone { what, id: id.into() });
         } else if let Some(response) = last.ok().filter(|_| is_accepted) {
@@ -147,7 +145,7 @@ impl Process {
         client.history.borrow_mut().calls.on_status(call, response.status);
         // Verdicts quote the body of a refusal.
         if !client.caller.accepts(response.status) {
-            response.body = run.state.programs().secrets().hide(String::from_utf8_lossy(&response.body).into()).into();
+            response.body = run.programs().secrets().hide(String::from_utf8_lossy(&response.body).into()).into();
         }
         Ok(response)
     }

@@ -1,16 +1,16 @@
 //! Makes a caller's set-up requests before its first request, and again when its login has ended.
 
-use crate::HasPrograms;
 use std::rc::Rc;
 use std::time::Duration;
 
 use callers::{Request, describe_attempt};
+use harness::context::RunContext;
 use host::Host;
 use plan::Caller;
 use plan::input::Placeholders;
 
 use super::{CallerClient, exchange};
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The time before each set-up request.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -31,7 +31,7 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>) {
         };
         index = (index + usize::from(result.is_ok())) % (client.caller.setup.len() + 1);
         client.history.borrow_mut().calls.setup_failure =
-            result.err().map(|reason| run.state.programs().secrets().hide(reason));
+            result.err().map(|reason| run.programs().secrets().hide(reason));
     }
 }
 
@@ -61,20 +61,15 @@ async fn send(
         let connection = exchange::connect(run, host, &url, host.started()).await?;
         exchange::send(connection, &template.method, &request, &mut host.started()).await
     };
-    let attempt =
-        host.timeout(Duration::from_nanos(client.caller.timeout.nanos()), attempt).await.unwrap_or(Err("timed out"));
+    let attempt = host.timeout(Duration::from(client.caller.timeout), attempt).await.unwrap_or(Err("timed out"));
     let mut session = client.session.borrow_mut();
     match &attempt {
         Ok(response) if response.status < 400 => session.store(index, response),
         // A repeated registration is refused, and its first response still holds.
         Ok(_) if session.has_response(index) => {}
         _ => {
-            return Err(format!(
-                "the set-up request {} {} got {}",
-                template.method,
-                request.url,
-                describe_attempt(&attempt)
-            ));
+            let result = describe_attempt(&attempt);
+            return Err(format!("the set-up request {} {} got {result}", template.method, request.url));
         }
     }
     Ok(())

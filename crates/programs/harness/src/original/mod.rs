@@ -11,11 +11,12 @@ mod node;
 mod probe;
 mod shared;
 
-use crate::HasPrograms;
 use std::cell::{OnceCell, RefCell};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use harness::component::ExternalNodes;
+use harness::context::{Observer, RunContext};
 use host::{Framing, Host, LocalBoxFuture};
 use oracle::ScannedReplica;
 use servers::inputs::Inputs;
@@ -29,9 +30,7 @@ pub(super) use self::node::OriginalNode;
 pub use self::probe::Probe;
 pub use self::shared::SharedFolder;
 use super::listeners::tcp_framing;
-use harness::component::ExternalNodes;
-use harness::context::Observer;
-use harness::context::RunContext;
+use crate::HasPrograms;
 
 /// The original of one kind of broker, for one run.
 pub trait Original {
@@ -130,7 +129,7 @@ pub struct OriginalNodes(pub Rc<dyn Original>);
 impl ExternalNodes for OriginalNodes {
     fn add_node(&self, run: &RunContext, name: Name) {
         let node = OriginalNode::add(run, self.0.clone(), name);
-        let originals = &run.state.programs().originals;
+        let originals = &run.programs().originals;
         originals.nodes.borrow_mut().insert(name, node);
         originals.original.get_or_init(|| self.0.clone());
     }
@@ -145,7 +144,7 @@ impl ExternalNodes for OriginalNodes {
 
     /// Quotes the log of the first node that has printed an error.
     fn quote_errors(&self, run: &RunContext) -> String {
-        run.state.programs().originals.nodes.borrow().values().find_map(|node| node.quote_errors()).unwrap_or_default()
+        run.programs().originals.nodes.borrow().values().find_map(|node| node.quote_errors()).unwrap_or_default()
     }
 }
 
@@ -155,13 +154,13 @@ pub(super) fn framing(run: &RunContext, node: Name, port: u16) -> Framing {
     let listener = of_clients.find(|it| run.state.address_at(node, it.port).port == port);
     listener
         .map(|it| it.framing)
-        .or_else(|| run.state.programs().originals.original.get()?.framing(port))
+        .or_else(|| run.programs().originals.original.get()?.framing(port))
         .unwrap_or_else(tcp_framing)
 }
 
 /// The real path of a node's working folder, once the node has started.
 pub fn folder_of(run: &RunContext, node: Name) -> Option<PathBuf> {
-    run.state.programs().node(node)?.created_folder()?.overlay.working_directory().ok()
+    run.programs().node(node)?.created_folder()?.overlay.working_directory().ok()
 }
 
 /// The names and lengths of the entries of a directory in a node's working folder, sorted by name. `None` if the node

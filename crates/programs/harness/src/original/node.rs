@@ -1,11 +1,11 @@
 //! Runs the processes of one node of an original, and restarts them as an init system would.
 
-use crate::HasPrograms;
 use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
 use std::{fs, io};
 
+use harness::context::RunContext;
 use host::Host;
 use plan::Program;
 use processes::{Failure, Severity, describe_obstacles};
@@ -17,8 +17,7 @@ use super::local::LocalSockets;
 use super::probe::{Observed, Probe};
 use super::{Launch, Original};
 use crate::node::{Node, Owner};
-use crate::process;
-use harness::context::RunContext;
+use crate::{HasPrograms, process};
 
 /// The time between SIGTERM and SIGKILL, as in Kubernetes.
 const GRACE: plan::Duration = plan::Duration::from_secs(30);
@@ -57,7 +56,7 @@ impl Owner for OriginalNode {
 impl OriginalNode {
     /// Registers the node without starting it.
     pub(super) fn add(run: &RunContext, original: Rc<dyn Original>, name: Name) -> Rc<OriginalNode> {
-        let programs = run.state.programs();
+        let programs = run.programs();
         let mut program = Program::new(name.to_string(), Vec::new());
         // Without a root folder, the node's first start reports the error.
         program.dir = programs.root().and_then(|root| root.empty_folder()).unwrap_or_default().display().to_string();
@@ -116,9 +115,8 @@ impl OriginalNode {
         let probe = Probe { host: host.clone(), run: run.clone(), release: self.release.borrow().clone(), observed };
         host.spawn("observer", self.original.clone().observe(probe));
         let Some(launch) = self.launch(run) else { return std::future::pending().await };
-        node.on_started(host);
-        run.state.programs().directory(run).set_ports(self.name, Vec::new());
-        let folder = node.folder(run.state.programs())?;
+        node.on_started(run, host);
+        let folder = node.folder(run.programs())?;
         let written = folder.overlay.working_directory().and_then(|folder| write_files(&folder, &launch));
         written.map_err(|error| Failure::of_folder(&node.program, &error))?;
         if let Some((shared, server)) = self.observed.borrow().mount.take() {
@@ -127,10 +125,10 @@ impl OriginalNode {
         host.emit(host.started(), EventKind::ReleaseStarted { release: Name::new(&launch.title) });
         self.program.borrow_mut().command = launch.command;
         self.program.borrow_mut().env = launch.env.into_iter().collect();
-        let (exit, exited) = process::execute(host, run, node, folder).await.map_err(|(_, failure)| failure)?;
+        let (exit, exited) = process::execute(host, run, node, folder, None).await.map_err(|(_, failure)| failure)?;
         if !node.is_stopping() {
             if !run.state.has_had_faults.get() {
-                let obstacles = describe_obstacles(&run.state.programs().log.borrow(), self.name.as_str());
+                let obstacles = describe_obstacles(&run.programs().log.borrow(), self.name.as_str());
                 let (title, name, log) = (launch.title, self.name, self.transcript.borrow().quote());
                 let message = format!("{title} on {name} exited with {exit} before any fault{obstacles}{log}");
                 return Err(Failure::Run { problem: "not-ready", severity: Severity::Error, message });
@@ -148,7 +146,7 @@ impl OriginalNode {
         run.world.spawn(async move {
             // The process must have ended before the restart.
             task_run.world.sleep(delay.nanos().max(1_000_000)).await;
-            let node = task_run.state.programs().originals.get(name).expect("the node is registered");
+            let node = task_run.programs().originals.get(name).expect("the node is registered");
             if Rc::ptr_eq(&node.observed.borrow(), &observed) && !task_run.world.is_up(name) {
                 task_run.world.start(name, exited);
             }

@@ -4,13 +4,13 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
+use harness::context::RunContext;
 use host::{Host, Notify};
 use trace::{EventId, EventKind, Name};
 use tracer::FileServer;
 
 use super::SharedFolder;
 use super::local::{LocalConnection, LocalSockets};
-use harness::context::RunContext;
 
 /// A shared folder, and the way to its server.
 type Mount = (Rc<SharedFolder>, Rc<dyn FileServer>);

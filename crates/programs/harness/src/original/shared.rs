@@ -1,6 +1,5 @@
 //! Keeps a folder that one node of an original serves, and that the processes of other nodes mount.
 
-use crate::HasPrograms;
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
@@ -12,6 +11,7 @@ use trace::{EventKind, Name};
 use tracer::{Clock, FileServer, Keep, Losses, Overlay};
 
 use super::Probe;
+use crate::HasPrograms;
 
 /// The folder of a node without a process. The faults of that node's disk act on it.
 pub struct SharedFolder {
@@ -50,7 +50,7 @@ impl Probe {
     /// Makes this node serve the run's shared folder. Each of its incarnations must call this first. After a power loss
     /// the folder loses its unsynced data, unless it `is_resent` by a client, as one of NFS would.
     pub fn export(&self, name: &'static str, is_resent: bool) {
-        let (programs, node) = (self.run.state.programs(), self.host.name());
+        let (programs, node) = (self.run.programs(), self.host.name());
         let mut program = Program::new(node.to_string(), Vec::new());
         let result = match programs.originals.shared_folder() {
             Some(folder) => self.restart_export(&folder, is_resent),
@@ -79,7 +79,7 @@ impl Probe {
 
     /// The run's shared folder, once a node has exported it.
     pub fn shared_folder(&self) -> Option<Rc<SharedFolder>> {
-        self.run.state.programs().originals.shared_folder()
+        self.run.programs().originals.shared_folder()
     }
 
     /// Gives the process the shared folder. Must be called before [`super::Original::observe`] returns.

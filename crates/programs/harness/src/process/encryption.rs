@@ -21,7 +21,7 @@ pub(super) struct Session {
 impl Process<'_> {
     pub(super) fn start_tls(&mut self, id: ConnectionId, address: String) {
         let entropy = self.host.entropy(&format!("tls/{id:?}"));
-        let tls = self.programs().tls.get(self.run).accept(entropy);
+        let tls = crate::tls::server(self.run).accept(entropy);
         self.sessions.insert(id, Session { tls, address, written: 0, has_failed: false });
     }
 

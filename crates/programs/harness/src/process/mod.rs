@@ -5,11 +5,10 @@ mod boot;
 mod encryption;
 mod waiting;
 
-use crate::HasPrograms;
 use std::path::Path;
 use std::rc::Rc;
-use std::time::Duration;
 
+use harness::context::{RunContext, SETUP_POLL_INTERVAL};
 use host::{Framing, Host, Time};
 use processes::lines::{self, LineBuffer};
 use processes::{CloseKind, Connections, Failure, Folder, OutputLine};
@@ -25,21 +24,18 @@ use super::original::{self, LocalSockets, OriginalNode};
 use super::routes::Route;
 use super::steps::ProcessSteps;
 use super::{Programs, launch, readiness, tls};
-use harness::context::RunContext;
+use crate::HasPrograms;
 
-/// The interval at which a node checks whether the topics or queues exist.
-const SETUP_INTERVAL: Duration = Duration::from_millis(50);
 /// The simulated time for which a program counts as starting, in nanoseconds.
 const START_NS: u64 = 2_000_000_000;
 
 /// The main function of a program's node.
 pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
-    node.on_started(&host);
-    run.state.programs().directory(&run).set_ports(node.name, Vec::new());
+    node.on_started(&run, &host);
     let is_due =
         || run.state.topics_ready.get().is_some() && run.world.now_ns() >= run.plan.start_of_programs().nanos();
     while !(node.is_stopping() || (is_due() && readiness::may_start(&run, &node))) {
-        host.sleep(SETUP_INTERVAL).await;
+        host.sleep(SETUP_POLL_INTERVAL).await;
     }
     let is_started_by_fault = !node.has_exited_by_itself.take() && run.state.has_had_faults.get();
     let grid = run.plan.restart_grid.filter(|_| is_started_by_fault);
@@ -57,8 +53,8 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
         let checked = node.clone();
         readiness::spawn_health_checks(&host, &run, &node, move |_| checked.has_been_ready.set(true));
     }
-    let result = match node.folder(run.state.programs()) {
-        Ok(folder) => execute_with(&host, &run, &node, folder, boot).await,
+    let result = match node.folder(run.programs()) {
+        Ok(folder) => execute(&host, &run, &node, folder, boot).await,
         Err(failure) => Err((host.started(), failure)),
     };
     match result {
@@ -76,20 +72,11 @@ pub async fn execute(
     run: &RunContext,
     node: &Node,
     folder: &Folder,
-) -> Result<(Exit, EventId), (EventId, Failure)> {
-    execute_with(host, run, node, folder, None).await
-}
-
-async fn execute_with(
-    host: &Host,
-    run: &RunContext,
-    node: &Node,
-    folder: &Folder,
     boot: Option<Boot>,
 ) -> Result<(Exit, EventId), (EventId, Failure)> {
     folder.overlay.set_recording(boot.is_some() || is_shared_by_runs(run));
     let program = launch::start(host, run, node, folder).map_err(|failure| (host.started(), failure))?;
-    folder.overlay.set_device(run.state.programs().disks.device(run, node.name));
+    folder.overlay.set_device(run.programs().disks.device(run, node.name));
     host.use_linux_connect_timeout();
     let local = node.original().map(OriginalNode::local_sockets);
     let connections = match node.original() {
@@ -101,8 +88,6 @@ async fn execute_with(
             Connections::new(observers.collect(), host.started())
         }
     };
-    let ((listeners, ports, lines, interruptions, has_sigterm), steps) =
-        (Default::default(), ProcessSteps::new(host, run, node));
     let mut process = Process {
         host,
         run,
@@ -112,12 +97,12 @@ async fn execute_with(
         sessions: Map::new(),
         has_used_tls: false,
         local,
-        listeners,
-        ports,
-        lines,
-        steps,
-        interruptions,
-        has_sigterm,
+        listeners: Listeners::default(),
+        ports: Vec::new(),
+        lines: Default::default(),
+        steps: ProcessSteps::new(host, run, node),
+        interruptions: Vec::new(),
+        has_sigterm: false,
         boot,
     };
     node.launched_at.set(run.world.now_ns());
@@ -128,8 +113,8 @@ async fn execute_with(
         open.into_iter().for_each(|id| process.end_tls(id));
     }
     let cause = process.connections.cause();
-    let exit = result
-        .map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.state.programs().log.borrow())))?;
+    let exit =
+        result.map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.programs().log.borrow())))?;
     let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
     // A client of a server has a name of its own on the server's node, which goes on without it.
     let is_main = node.name == host.name();
@@ -184,11 +169,7 @@ struct Process<'a> {
     boot: Option<Boot>,
 }
 
-impl<'a> Process<'a> {
-    fn programs(&self) -> &'a Programs {
-        self.run.state.programs()
-    }
-
+impl Process<'_> {
     /// Runs the program until it exits.
     ///
     /// The outputs of a step take effect at its start, which is at most 1 ms early. The program's files have changed by then, so a
@@ -211,7 +192,7 @@ impl<'a> Process<'a> {
                 Some(_) => program.run(clock),
                 None => program.run_watched(clock, &mut |action| self.on_action(action)),
             };
-            record_inputs(self.programs(), self.node, self.folder);
+            record_inputs(self.run.programs(), self.node, self.folder);
             let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
             self.interrupt().await;
             self.apply_all(step.outputs);
@@ -267,7 +248,7 @@ impl<'a> Process<'a> {
         let address = |it: &ListeningPort| (it.port, it.is_reachable);
         if !ports.iter().map(address).eq(self.ports.iter().map(address)) {
             self.node.on_listening(self.run, &ports);
-            self.programs().directory(self.run).set_ports(self.node.name, ports.clone());
+            self.run.directory().set_ports(self.node.name, ports.clone());
             self.node.owner.iter().for_each(|owner| owner.on_listening(self.host, self.connections.cause(), &ports));
             self.ports = ports;
         }
@@ -322,7 +303,7 @@ impl<'a> Process<'a> {
                     self.warn(problem, address.clone());
                 }
                 self.node.has_used_network.set(true);
-                self.programs().note_route(self.run, self.node, &route);
+                self.run.programs().note_route(self.run, self.node, &route);
                 let listener = route.listener.filter(|_| self.local.is_none()).map(|index| &self.run.listeners[index]);
                 if listener.is_some_and(|listener| tls::is_required(&self.run.plan, listener)) {
                     self.start_tls(id, address.clone());
@@ -342,7 +323,7 @@ impl<'a> Process<'a> {
     fn on_changed(&self, path: &Path) {
         if !self.folder.overlay.is_private(path) {
             if let Some((name, _)) = self.folder.project.borrow().find(path) {
-                self.programs().log.borrow_mut().add_output(name.display().to_string());
+                self.run.programs().log.borrow_mut().add_output(name.display().to_string());
             }
             if self.node.program.shared_folders.is_some() {
                 return;
@@ -354,7 +335,7 @@ impl<'a> Process<'a> {
     }
 
     fn warn(&self, problem: &str, subject: String) -> EventId {
-        self.programs().warn(self.host, self.connections.cause(), problem, &self.folder.hide_path(subject))
+        self.run.programs().warn(self.host, self.connections.cause(), problem, &self.folder.hide_path(subject))
     }
 
     fn finish_lines(&mut self) {
@@ -371,10 +352,11 @@ impl<'a> Process<'a> {
             return;
         }
         // Facts come from the line itself, since an id that is changed would not match its message.
-        let shown = self.programs().secrets().hide(line.clone());
+        let shown = self.run.programs().secrets().hide(line.clone());
         let text = lines::recorded(&shown);
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
-        let is_kept = self.programs().log.borrow_mut().add_line(OutputLine::new(at_ns, node, is_stderr, text.clone()));
+        let is_kept =
+            self.run.programs().log.borrow_mut().add_line(OutputLine::new(at_ns, node, is_stderr, text.clone()));
         let printed = match is_kept {
             true => {
                 self.host.emit(self.connections.cause(), EventKind::ProgramPrinted { is_stderr, line: text.into() })

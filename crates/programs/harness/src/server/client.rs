@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 use std::{fs, io};
 
+use harness::context::RunContext;
 use host::{Address, BoxFuture, Connection, Host};
 use processes::{Folder, TEMPORARY};
 use servers::presets::Step;
@@ -12,7 +13,6 @@ use trace::EventId;
 use super::node::ServerNode;
 use crate::exec::Exec;
 use crate::listeners;
-use harness::context::RunContext;
 
 /// The access of a preset, of `init` and of the queries to their server.
 pub struct Client {
@@ -25,6 +25,11 @@ pub struct Client {
 impl Client {
     pub fn new(host: Host, run: RunContext, server: Rc<ServerNode>) -> Client {
         Client { exec: Exec::new(host.clone(), run.clone(), server.node.clone()), host, run, server }
+    }
+
+    /// The errors of presets are texts.
+    fn run_for_preset<'a>(&'a self, title: String, command: Vec<String>, env: &'a [(&str, &str)]) -> Step<'a, String> {
+        Box::pin(async move { self.exec.execute(title, command, env).await.map_err(|error| error.without_subject()) })
     }
 
     fn change(&self, path: &str, change: impl FnOnce(std::path::PathBuf) -> io::Result<()>) -> Result<(), String> {
@@ -43,12 +48,12 @@ impl servers::Client for Client {
     }
 
     fn run<'a>(&'a self, command: Vec<String>, env: &'a [(&str, &str)]) -> Step<'a, String> {
-        Box::pin(self.exec.execute(command[0].clone(), command, env))
+        self.run_for_preset(command[0].clone(), command, env)
     }
 
     fn run_with_input<'a>(&'a self, command: Vec<String>, env: &'a [(&str, &str)], path: &str) -> Step<'a, String> {
         let (title, shell) = (command[0].clone(), ["/bin/sh", "-c", r#"exec "$@" < "$0""#, path].map(str::to_owned));
-        Box::pin(self.exec.execute(title, [shell.into(), command].concat(), env))
+        self.run_for_preset(title, [shell.into(), command].concat(), env)
     }
 
     fn connect(&self) -> Step<'_, Connection> {

@@ -1,30 +1,29 @@
 //! Creates a server's initial data: runs the server and its `init` in a simulation of their own, with a fixed seed.
 
-use crate::HasPrograms;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use harness::conclude::Abort;
+use harness::context::RunContext;
 use host::sim::WorldOptions;
 use images::{Container, Image};
 use indexmap::IndexMap;
-use plan::{Plan, Server, ServerInit};
-use processes::{Input, Severity};
+use plan::{InputError, Plan, Server, ServerInit};
+use processes::Input;
 use servers::inputs::{self, Inputs};
 use servers::{Cache, Client as _, InitialData, Installation};
 use trace::{EventId, Mode};
 
 use super::client::Client;
 use super::{Prepared, initial_rows, install, nodes};
-use crate::launch;
-use harness::conclude::Abort;
-use harness::context::RunContext;
+use crate::{HasPrograms, launch};
 
 /// The simulated time for which the start, `init` and the shutdown may each take.
 const TIMEOUT: Duration = Duration::from_secs(600);
 /// The time by which this simulation's clock is behind a run's, in milliseconds, so that the data is from the past.
 const AGE_MS: i64 = 3_600_000;
-const HELP: &str = "help: correct the server's `settings` or its `init`";
+const HELP: &str = "correct the server's `settings` or its `init`";
 
 /// Returns the server's initial data, from the cache if it is there.
 pub fn initial_data(
@@ -34,7 +33,8 @@ pub fn initial_data(
     container: Option<Container>,
 ) -> Result<InitialData, String> {
     let dir = Path::new(&server.program.dir).canonicalize().map_err(|error| {
-        format!("cannot read {}: {error}\nhelp: set `dir` to a folder, relative to the scenario", server.program.dir)
+        let help = "set `dir` to a folder, relative to the scenario";
+        InputError::new(format!("cannot read {}: {error}", server.program.dir), help).without_subject()
     })?;
     let mut server = only_inputs(plan, server);
     // Another build of Odradek may simulate differently. The server's own executable is among the files that are read.
@@ -90,7 +90,7 @@ fn alone(plan: &Plan, server: Server) -> Plan {
 
 /// Writes the initial data to `data`, and returns the paths that were used.
 async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
-    let programs = run.state.programs();
+    let programs = run.programs();
     programs.servers.inputs.replace(Some(Default::default()));
     tokio::select! {
         biased;
@@ -100,8 +100,7 @@ async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
     let result = match run.state.abort.get() {
         None => Ok(programs.servers.inputs.take().unwrap_or_default()),
         Some(Abort::BadInput(error)) => Err(error.describe("server")),
-        Some(abort) if abort.message().contains("\nhelp: ") => Err(abort.message()),
-        Some(abort) => Err(format!("{}\n{HELP}", abort.message())),
+        Some(abort) => Err(InputError::new(abort.message(), HELP).without_subject()),
     };
     run.world.clone().finish();
     result
@@ -109,34 +108,34 @@ async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
 
 async fn run_server(run: &RunContext, data: &Path) {
     let node = nodes(run).remove(0);
-    let fail = |predicate: String| node.end_run(run, node.failure("init", Severity::Error, predicate));
+    let fail = |error: InputError| node.end_run(run, node.setup_failure("init", error));
     node.add_to(run);
     node.require_readiness(run, EventId::ROOT);
     node.wait_until_ready(run, TIMEOUT).await;
     if let Err(error) = node.with_client(run, TIMEOUT, |client| Box::pin(initialise(client))).await {
-        fail(format!("failed in `init`: {error}")).await;
+        fail(error.map_message(|message| format!("failed in `init`: {message}"))).await;
     }
     // A container whose process 1 ignores its stop signal is killed, as in Docker.
     if !node.stop(run, EventId::ROOT).await && node.node.container.is_none() {
-        fail(format!("did not shut down after `init`{}", node.quote_output())).await;
+        fail(format!("did not shut down after `init`{}", node.quote_output()).into()).await;
     }
-    let (folder, name) = (node.node.folder(run.state.programs()).expect("the server has run"), node.data_folder());
+    let (folder, name) = (node.node.folder(run.programs()).expect("the server has run"), node.data_folder());
     if node.node.container.is_some() {
         if let Err(error) = Image::commit(&folder.overlay, data) {
-            fail(format!("could not store its files: {error}\nhelp: set XDG_CACHE_HOME to a folder with free space"))
-                .await;
+            let help = "set XDG_CACHE_HOME to a folder with free space";
+            fail(InputError::new(format!("could not store its files: {error}"), help)).await;
         }
-        crate::process::record_inputs(run.state.programs(), &node.node, folder);
+        crate::process::record_inputs(run.programs(), &node.node, folder);
     } else if let Err(error) = folder.overlay.export_image(name, data) {
-        let help = format!("help: let the server keep its data in the folder `{name}` of its working folder");
-        fail(format!("left no data after `init`: {error}\n{help}")).await;
+        let help = format!("let the server keep its data in the folder `{name}` of its working folder");
+        fail(InputError::new(format!("left no data after `init`: {error}"), &help)).await;
     }
     if let Err(error) = initial_rows::store(run, &node, data).await {
-        fail(format!("could not store the rows of `init`: {error}")).await;
+        fail(format!("could not store the rows of `init`: {error}").into()).await;
     }
 }
 
-async fn initialise(client: &Client) -> Result<(), String> {
+async fn initialise(client: &Client) -> Result<(), InputError> {
     let preset = client.server.preset.as_deref();
     if let Some(preset) = preset {
         preset.configure(client).await?;
@@ -144,37 +143,36 @@ async fn initialise(client: &Client) -> Result<(), String> {
     match &client.server.server.init {
         Some(ServerInit::Command { command, env }) => {
             let env: Vec<(&str, &str)> = env.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-            client.run(command.clone(), &env).await?;
+            client.exec.execute(command[0].clone(), command.clone(), &env).await?;
         }
         Some(ServerInit::Files(files)) => {
             for file in files {
-                run_file(client, file).await.map_err(|error| format!("{file}: {error}"))?;
+                run_file(client, file).await.map_err(|error| error.map_message(|it| format!("{file}: {it}")))?;
             }
         }
         None => {}
     }
     match preset {
-        Some(preset) => preset.save(client).await,
+        Some(preset) => Ok(preset.save(client).await?),
         None => Ok(()),
     }
 }
 
-async fn run_file(client: &Client, file: &str) -> Result<(), String> {
+async fn run_file(client: &Client, file: &str) -> Result<(), InputError> {
     let preset = client.server.preset.as_deref().expect("only a preset can have files in `init`");
-    let path = Path::new(&client.server.server.program.dir).join(file);
-    let bytes = fs::read(&path).map_err(|error| {
-        format!("{error}\nhelp: write the path of each file, relative to {}", client.server.server.program.dir)
-    })?;
-    if let Some(inputs) = &mut *client.run.state.programs().servers.inputs.borrow_mut() {
+    let dir = &client.server.server.program.dir;
+    let (path, help) = (Path::new(dir).join(file), format!("write the path of each file, relative to {dir}"));
+    let bytes = fs::read(&path).map_err(|error| InputError::new(error.to_string(), &help))?;
+    if let Some(inputs) = &mut *client.run.programs().servers.inputs.borrow_mut() {
         inputs.push(Input { name: file.to_owned(), state: None, is_own: true });
     }
-    let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark")?;
+    let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark".to_owned())?;
     // The original keeps its place, so that it can include the files beside it.
     let shown = match text.as_bytes() == bytes && client.server.node.container.is_none() {
         true => file.to_owned(),
         false => client.write_temporary(&path.file_name().unwrap_or_default().to_string_lossy(), &text)?,
     };
-    preset.run_file(client, &shown, &text).await
+    Ok(preset.run_file(client, &shown, &text).await?)
 }
 
 /// The text of a file, without a byte order mark and with LF as its line ending.

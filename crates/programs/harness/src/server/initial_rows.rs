@@ -5,13 +5,13 @@ use std::path::Path;
 use std::rc::Rc;
 use std::{fs, io};
 
+use harness::context::RunContext;
 use indexmap::IndexMap;
 use plan::{Flow, FlowEnd, Plan, Query, Server};
 use trace::EventId;
 
 use super::node::ServerNode;
 use super::{TIMEOUT, queries};
-use harness::context::RunContext;
 
 const FILE: &str = "odradek-rows.json";
 
@@ -38,10 +38,8 @@ pub async fn store(run: &RunContext, node: &Rc<ServerNode>, data: &Path) -> io::
     for (name, query) in node.server.queries.clone() {
         node.require_readiness(run, EventId::ROOT);
         node.wait_until_ready(run, TIMEOUT).await;
-        let found =
-            node.with_client(run, TIMEOUT, |client| Box::pin(async move { queries::rows(client, &query).await }));
         // A service may create the table later. The final read reports a query that still fails.
-        rows.insert(name, found.await.unwrap_or_default());
+        rows.insert(name, queries::read(run, node, query).await.unwrap_or_default());
     }
     fs::write(data.with_file_name(FILE), serde_json::to_vec(&rows)?)
 }

@@ -13,11 +13,14 @@ mod inventory;
 mod node;
 mod queries;
 
-use crate::HasPrograms;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use harness::component::{Component, StartOrder};
+use harness::conclude::ComponentRecords;
+use harness::context::RunContext;
+use harness::judge::Judge;
 use host::BoxFuture;
 use images::Container;
 use oracle::{Finding, FreshRead};
@@ -27,10 +30,7 @@ use servers::{InitialData, Installation, presets};
 use trace::EventId;
 
 use self::node::ServerNode;
-use harness::component::{Component, StartOrder};
-use harness::conclude::ComponentRecords;
-use harness::context::RunContext;
-use harness::judge::Judge;
+use crate::HasPrograms;
 
 /// The simulated time for which a server may start or recover, and for which a query may run.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -104,11 +104,11 @@ pub fn install(run: &RunContext, prepared: Vec<Prepared>) {
         run.state.contents.initial_rows.borrow_mut().entry(query.clone()).or_default().extend_from_slice(rows);
     }
     let node = |(server, prepared)| Rc::new(ServerNode::new(&run.plan, server, prepared));
-    run.state.programs().servers.nodes.replace(run.plan.servers.iter().zip(prepared).map(node).collect());
+    run.programs().servers.nodes.replace(run.plan.servers.iter().zip(prepared).map(node).collect());
 }
 
 fn nodes(run: &RunContext) -> Vec<Rc<ServerNode>> {
-    run.state.programs().servers.nodes.borrow().clone()
+    run.programs().servers.nodes.borrow().clone()
 }
 
 /// Starts the servers that are down, and fails the run unless all become ready.
@@ -152,6 +152,6 @@ impl Component for AllServers {
     }
 
     fn record(&self, run: &RunContext, records: &mut ComponentRecords) {
-        records.queries = run.state.programs().servers.checks.take();
+        records.queries = run.programs().servers.checks.take();
     }
 }

@@ -1,12 +1,12 @@
 //! Runs the processes of one server, and knows whether the latest is ready.
 
-use crate::HasPrograms;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::{Rc, Weak};
 use std::time::Duration;
 
+use harness::context::RunContext;
 use host::{BoxFuture, Host, Time};
-use plan::{Plan, Server, ServerReady};
+use plan::{InputError, Plan, Server, ServerReady};
 use processes::{Failure, Folder, Severity, describe_obstacles};
 use regex_lite::Regex;
 use servers::presets::{self, Preset};
@@ -17,8 +17,7 @@ use tracer::{Input, ListeningPort};
 use super::Prepared;
 use super::client::Client;
 use crate::node::{Node, Owner};
-use crate::{process, readiness};
-use harness::context::RunContext;
+use crate::{HasPrograms, process, readiness};
 
 /// The folder in which a server without a preset keeps the data of its `init`.
 const PLAIN_DATA: &str = "data";
@@ -143,7 +142,7 @@ impl ServerNode {
     }
 
     pub fn add_to(self: &Rc<Self>, run: &RunContext) {
-        let programs = run.state.programs();
+        let programs = run.programs();
         programs.nodes.borrow_mut().insert(self.node.name, self.node.clone());
         for (name, state) in self.initial.iter().flat_map(|initial| &initial.inputs) {
             programs.log.borrow_mut().add_input(&self.server.name, name.clone(), state.clone());
@@ -161,17 +160,15 @@ impl ServerNode {
     }
 
     async fn run_process(self: &Rc<Self>, host: &Host, run: &RunContext) -> Result<(), Failure> {
-        self.node.on_started(host);
-        run.state.programs().directory(run).set_ports(self.node.name, Vec::new());
+        self.node.on_started(run, host);
         while !readiness::may_start(run, &self.node) {
             host.sleep(Duration::from_nanos(POLL_NS)).await;
         }
         let is_first = !self.node.has_run();
-        let folder = self.node.folder(run.state.programs())?;
+        let folder = self.node.folder(run.programs())?;
         if is_first && self.node.container.is_none() {
             let created = self.create_data(host, run, folder).await;
-            created
-                .map_err(|error| self.failure("not-ready", Severity::Error, format!("got no data folder: {error}")))?;
+            created.map_err(|error| self.setup_failure("not-ready", format!("got no data folder: {error}").into()))?;
         }
         if matches!(self.status.sign, Sign::Health) {
             let status = self.status.clone();
@@ -179,7 +176,8 @@ impl ServerNode {
                 status.become_ready(host, host.started())
             });
         }
-        let (exit, exited) = process::execute(host, run, &self.node, folder).await.map_err(|(_, failure)| failure)?;
+        let (exit, exited) =
+            process::execute(host, run, &self.node, folder, None).await.map_err(|(_, failure)| failure)?;
         if self.must_become_ready.get() && !self.status.is_ready() {
             return Err(self.not_ready(run, &format!("it exited with {exit}")));
         }
@@ -231,7 +229,7 @@ impl ServerNode {
     }
 
     fn not_ready(&self, run: &RunContext, reason: &str) -> Failure {
-        let details = describe_obstacles(&run.state.programs().log.borrow(), &self.server.name) + &self.quote_output();
+        let details = describe_obstacles(&run.programs().log.borrow(), &self.server.name) + &self.quote_output();
         match self.node.has_been_ready.get() {
             true => self.failure("not-recovered", Severity::Violation, format!("did not recover: {reason}{details}")),
             false => self.failure("not-ready", Severity::Error, format!("did not start: {reason}{details}")),
@@ -248,6 +246,14 @@ impl ServerNode {
         Failure::Run { problem, severity, message: format!("server `{}` {predicate}", self.server.name) }
     }
 
+    /// A failure to create the server's data. The message of `error` follows the server's name.
+    pub fn setup_failure(&self, problem: &'static str, error: InputError) -> Failure {
+        match error.problem.help {
+            Some(_) => Failure::Start(error.map_message(|message| format!("server `{}` {message}", self.server.name))),
+            None => self.failure(problem, Severity::Error, error.problem.message),
+        }
+    }
+
     /// Fails the run, and never completes, so that nothing follows the failure.
     pub async fn end_run(&self, run: &RunContext, failure: Failure) {
         self.node.fail(run, run.world.last_event(), failure);
@@ -262,21 +268,21 @@ impl ServerNode {
         self: &Rc<Self>,
         run: &RunContext,
         timeout: Duration,
-        work: impl FnOnce(&Client) -> BoxFuture<'_, Result<T, String>> + 'static,
-    ) -> Result<T, String> {
+        work: impl FnOnce(&Client) -> BoxFuture<'_, Result<T, InputError>> + 'static,
+    ) -> Result<T, InputError> {
         let host = self.status.process.borrow().host.clone().expect("the server has been started");
         let (client, result) = (Client::new(host.clone(), run.clone(), self.clone()), Rc::new(Cell::new(None)));
         let (task_host, task_result) = (host.clone(), result.clone());
         host.spawn("client", async move {
             let timed_out =
-                |_| Err(format!("it did not end within {} s{}", timeout.as_secs(), client.exec.quote_output()));
+                |_| Err(format!("it did not end within {} s{}", timeout.as_secs(), client.exec.quote_output()).into());
             task_result.set(Some(task_host.timeout(timeout, work(&client)).await.unwrap_or_else(timed_out)));
         });
         loop {
             match result.take() {
                 Some(result) => return result,
                 None if run.world.is_up(self.node.name) => run.world.sleep(POLL_NS).await,
-                None => return Err(format!("the server exited{}", self.quote_output())),
+                None => return Err(format!("the server exited{}", self.quote_output()).into()),
             }
         }
     }

@@ -3,8 +3,9 @@
 use std::rc::Rc;
 
 use harness::context::RunContext;
+use harness::judge::finding;
 use oracle::Finding;
-use plan::{Query, Server};
+use plan::{InputError, Query, Server};
 use processes::Severity;
 use processes::lines::truncate;
 use servers::Client as _;
@@ -29,8 +30,8 @@ pub async fn run_all(run: &RunContext, node: &Rc<ServerNode>) {
         });
         if let Err(error) = work.await {
             let noun = if is_check { "check" } else { "query" };
-            let predicate = format!("failed in the {noun} `{name}`: {error}{advice}");
-            node.end_run(run, node.failure("query", Severity::Error, predicate.replace("\nhelp: ", "; "))).await;
+            let predicate = format!("failed in the {noun} `{name}`: {}{advice}", error.in_one_line());
+            node.end_run(run, node.failure("query", Severity::Error, predicate)).await;
         }
     }
 }
@@ -42,14 +43,20 @@ fn database_advice(server: &Server, query: &Query) -> String {
     format!(". It ran in the database `{}`; for another, write {form}", server.database)
 }
 
-pub async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, String> {
+/// Runs a query beside the server's process.
+pub async fn read(run: &RunContext, node: &Rc<ServerNode>, query: Query) -> Result<Vec<String>, InputError> {
+    node.with_client(run, TIMEOUT, |client| Box::pin(async move { rows(client, &query).await })).await
+}
+
+async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, InputError> {
     let preset = || client.server.preset.as_ref().expect("only a preset has a query language");
     match query {
-        Query::Text(text) => preset().query(client, &client.server.server.database, text).await,
-        Query::InDatabase { database, text } => preset().query(client, database, text).await,
+        Query::Text(text) => Ok(preset().query(client, &client.server.server.database, text).await?),
+        Query::InDatabase { database, text } => Ok(preset().query(client, database, text).await?),
         Query::Command(command) => {
-            let command = command.iter().map(|word| client.run.plan.expand(word, &client.server.server.name));
-            let output = client.run(command.collect(), &[]).await?;
+            let command =
+                Vec::from_iter(command.iter().map(|it| client.run.plan.expand(it, &client.server.server.name)));
+            let output = client.exec.execute(command[0].clone(), command, &[]).await?;
             Ok(output.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect())
         }
     }
@@ -59,23 +66,18 @@ fn record(client: &Client, name: Name, rows: &[String], is_check: bool) {
     let Client { host, run, .. } = client;
     let event = host.emit(client.cause(), EventKind::QueryRan { query: name, rows: rows.len() as u64 });
     if is_check {
-        let check = violation(run, host.name(), name, rows, (event, run.world.now_ns()));
-        return run.state.programs().servers.checks.borrow_mut().push(check);
+        let check = violation(client, name, rows, event);
+        return run.programs().servers.checks.borrow_mut().push(check);
     }
     rows.iter().for_each(|row| _ = host.emit(event, EventKind::Did { what: name, id: row.as_str().into() }));
 }
 
 /// The violation of a check that returned rows.
-fn violation(
-    run: &RunContext,
-    server: Name,
-    name: Name,
-    rows: &[String],
-    (event, at): (EventId, u64),
-) -> Option<Finding> {
+fn violation(Client { host, run, .. }: &Client, name: Name, rows: &[String], event: EventId) -> Option<Finding> {
+    let server = host.name();
     let count = if rows.len() == 1 { "1 row".to_owned() } else { format!("{} rows, first", rows.len()) };
     let summary =
         format!("the check `{name}` of {server} returned {count}: {}", truncate(rows.first()?, MAX_ROW_BYTES));
-    let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.state.programs().secrets().hide(summary));
-    Some(Finding { oracle: Query::SLUG, signature, summary, event, at, evidence: Vec::new(), partition: None })
+    let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.programs().secrets().hide(summary));
+    Some(finding(Query::SLUG, signature, summary, event, run.world.now_ns()))
 }

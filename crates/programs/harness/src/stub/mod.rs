@@ -1,36 +1,77 @@
-//! Runs an HTTP stub: a node that responds to requests as its routes say, and records each as a fact.
+//! Runs a stub: a node that responds to HTTP requests as its routes or its preset say, and records each as a fact.
 
 mod registry;
-pub mod smtp;
+mod smtp;
 
-use crate::HasPrograms;
 use std::borrow::Cow;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use flows::{Envelope, Headers};
-use host::{CloseReason, Connection, Host};
-pub use http1::framing;
+use harness::component::{Component, StartOrder};
+use harness::context::{Listener, RunContext};
+use harness::judge::Judge;
+use host::{BoxFuture, CloseReason, Connection, Framing, Host};
 use http1::{self as http, Parsed, Parser, Request};
-use plan::{Stub, StubPreset};
+use plan::{Plan, Stub, StubPreset};
 use processes::lines::{recorded, truncate};
 use stubs::routes;
 use trace::{EventId, EventKind, Name};
 
-use harness::context::SharedState;
+use crate::HasPrograms;
+use crate::listeners::tcp_framing;
 
 /// The statuses that the fault `error-response` can have, the default first.
 const ERRORS: [u16; 6] = [503, 408, 429, 500, 502, 504];
 
+/// The component of one stub.
+pub struct StubComponent(pub Rc<Stub>);
+
+impl Component for StubComponent {
+    fn listeners(&self, _: &Plan) -> Vec<Listener> {
+        vec![Listener {
+            nodes: vec![Name::new(&self.0.name)],
+            port: self.0.port,
+            framing: framing(&self.0),
+            is_balanced: false,
+            observer: None,
+            steps: None,
+            required_address: None,
+        }]
+    }
+
+    fn add_nodes(&self, run: &RunContext) {
+        let (task_run, stub) = (run.clone(), self.0.clone());
+        run.world.add_node(&self.0.name, move |host| Box::pin(serve(host, stub.clone(), task_run.clone())));
+    }
+
+    fn start_order(&self) -> StartOrder {
+        StartOrder::Stub
+    }
+
+    fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
+        Box::pin(async move { _ = run.world.start(&self.0.name, cause) })
+    }
+}
+
+fn framing(stub: &Stub) -> Framing {
+    if matches!(stub.preset, Some(StubPreset::Smtp { .. })) { tcp_framing() } else { http::framing() }
+}
+
 /// The main function of a stub's node.
-pub async fn serve(host: Host, stub: Rc<Stub>, state: SharedState) {
-    let listener = host.listen(stub.port, framing()).await.expect("a new process has no listener");
+async fn serve(host: Host, stub: Rc<Stub>, run: RunContext) {
+    let listener = host.listen(stub.port, framing(&stub)).await.expect("a new process has no listener");
     loop {
         let connection = listener.accept().await;
-        let mut server = Server { host: host.clone(), stub: stub.clone(), state: state.clone(), connection };
-        // A connection that has ended needs no response.
-        host.spawn("connection", async move { _ = server.serve().await });
+        let mut server = Server { host: host.clone(), stub: stub.clone(), run: run.clone(), connection };
+        host.spawn("connection", async move {
+            // A connection that has ended needs no response.
+            _ = match server.stub.preset.clone() {
+                Some(StubPreset::Smtp { fact, latency }) => server.serve_smtp(Name::new(&fact), latency.into()).await,
+                _ => server.serve_http().await,
+            };
+        });
     }
 }
 
@@ -38,12 +79,12 @@ pub async fn serve(host: Host, stub: Rc<Stub>, state: SharedState) {
 struct Server {
     host: Host,
     stub: Rc<Stub>,
-    state: SharedState,
+    run: RunContext,
     connection: Connection,
 }
 
 impl Server {
-    async fn serve(&mut self) -> Result<(), CloseReason> {
+    async fn serve_http(&mut self) -> Result<(), CloseReason> {
         let (mut parser, mut cause) = (Parser::default(), self.host.started());
         loop {
             match parser.next_request() {
@@ -58,7 +99,7 @@ impl Server {
                 Parsed::Request(mut request) => {
                     match stubs::decode_body(&parser.headers, &request.body) {
                         Ok(body) => request.body = body,
-                        Err(coding) => _ = self.state.programs().warn(&self.host, cause, "unreadable-body", &coding),
+                        Err(coding) => _ = self.warn(cause, "unreadable-body", &coding),
                     }
                     self.respond(&request, std::mem::take(&mut parser.headers), cause).await?;
                     if !request.keeps_alive {
@@ -66,16 +107,26 @@ impl Server {
                     }
                 }
                 Parsed::Invalid => {
-                    let warned =
-                        self.state.programs().warn(&self.host, cause, "bad-request", self.connection.peer.as_str());
+                    let warned = self.warn(cause, "bad-request", self.connection.peer.as_str());
                     return self.connection.sender.send(warned, http::response(None, 400, "")).await.map(drop);
                 }
             }
         }
     }
 
+    /// Returns the request's event, and its method as the event has it.
+    fn record_request(&self, request: &Request, status: u16, cause: EventId) -> (EventId, Name) {
+        let (client, method) = (self.connection.peer, Name::new(&truncate(&request.method, 20)));
+        let kind = EventKind::HttpRequested { client, method, path: recorded(&request.target).into(), status };
+        (self.host.emit(cause, kind), method)
+    }
+
+    fn warn(&self, cause: EventId, problem: &str, subject: &str) -> EventId {
+        self.run.programs().warn(&self.host, cause, problem, subject)
+    }
+
     async fn respond(&self, request: &Request, headers: Headers, cause: EventId) -> Result<EventId, CloseReason> {
-        let error = self.state.request_faults.refuse((self.connection.peer, self.host.name()), "HTTP", &ERRORS);
+        let error = self.run.state.request_faults.refuse((self.connection.peer, self.host.name()), "HTTP", &ERRORS);
         if self.stub.preset == Some(StubPreset::SchemaRegistry) {
             return match error {
                 Some(status) => self.connection.sender.send(cause, error_response(request, status)).await,
@@ -85,11 +136,9 @@ impl Server {
         let path = request.target.split('?').next().unwrap_or_default();
         let route = routes::find(&self.stub.routes, &request.method, path);
         let status = route.map_or(404, |route| error.unwrap_or(route.status));
-        let (client, method) = (self.connection.peer, Name::new(&truncate(&request.method, 20)));
-        let kind = EventKind::HttpRequested { client, method, path: recorded(&request.target).into(), status };
-        let requested = self.host.emit(cause, kind);
+        let (requested, method) = self.record_request(request, status, cause);
         let Some(route) = route else {
-            self.state.programs().warn(&self.host, requested, "unknown-route", &format!("{method} {path}"));
+            self.warn(requested, "unknown-route", &format!("{method} {path}"));
             let body = format!("the stub `{}` has no route for {method} {path}\n", self.stub.name);
             return self.connection.sender.send(requested, http::response(Some(request), status, &body)).await;
         };
@@ -100,15 +149,20 @@ impl Server {
         };
         // The request has its effect at once, so that a client that is killed during the latency never learns of it.
         let did = self.host.emit(requested, EventKind::Did { what: Name::new(&route.fact), id: id.into() });
-        self.state.contents.requests.borrow_mut().insert(did, Envelope { headers, url: Some(request.target.clone()) });
+        self.run
+            .state
+            .contents
+            .requests
+            .borrow_mut()
+            .insert(did, Envelope { headers, url: Some(request.target.clone()) });
         if error.is_some() || !route.accepts() {
-            self.state.contents.refused.borrow_mut().insert(did, status);
+            self.run.state.contents.refused.borrow_mut().insert(did, status);
         }
         if error.is_none() && !route.accepts() {
             let key = (self.host.name(), Name::new(&route.fact), status);
-            *self.state.programs().refused_requests.borrow_mut().entry(key).or_default() += 1;
+            *self.run.programs().refused_requests.borrow_mut().entry(key).or_default() += 1;
         }
-        self.host.sleep(Duration::from_nanos(route.latency.nanos())).await;
+        self.host.sleep(Duration::from(route.latency)).await;
         let response = match error {
             Some(status) => error_response(request, status),
             None => http::response(Some(request), status, &route.body),

@@ -20,7 +20,6 @@ use trace::EventId;
 pub use self::cluster::Cluster;
 pub use self::external::{ExternalNodeFn, ExternalNodes};
 pub use self::node_control::NodeControl;
-use self::node_control::SimulatedNodes;
 pub use self::service::{ServiceIndex, built_in_services, start_service};
 use crate::conclude::{ComponentRecords, Subject, WithoutCluster};
 use crate::context::{Listener, RunContext};
@@ -36,7 +35,7 @@ pub trait Component {
         None
     }
 
-    /// The way in which faults reach the nodes, if the component has nodes whose processes or disks are not simulated.
+    /// The way in which faults reach the nodes of all components. Exactly one component has it.
     fn as_node_control(&self) -> Option<&dyn NodeControl> {
         None
     }
@@ -171,7 +170,7 @@ impl Components {
     }
 
     pub(crate) fn node_control(&self) -> &dyn NodeControl {
-        self.iter().find_map(Component::as_node_control).unwrap_or(&SimulatedNodes)
+        self.iter().find_map(Component::as_node_control).expect("one component controls the nodes")
     }
 
     /// The groups of nodes that form the cluster, in start order.

@@ -9,6 +9,7 @@ use trace::{EventId, Name};
 use super::{Component, StartOrder};
 use crate::context::RunContext;
 use crate::judge::Judge;
+use crate::topology::nodes_of;
 
 /// Identifies a service in its plan. Producers are ordered before consumers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -51,8 +52,8 @@ pub fn built_in_services(plan: &Plan, add_node: Rc<AddNode>) -> Vec<Rc<dyn Compo
 
 impl Component for BuiltInService {
     fn add_nodes(&self, run: &RunContext) {
-        for (node, instance) in run.plan.group(self.index.name(&run.plan)).unwrap_or_default().iter().zip(0..) {
-            (self.add_node)(run, self.index, Name::new(node), instance);
+        for (node, instance) in nodes_of(&run.plan, self.index.name(&run.plan)).into_iter().zip(0..) {
+            (self.add_node)(run, self.index, node, instance);
         }
     }
 

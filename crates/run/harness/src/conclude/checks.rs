@@ -4,7 +4,7 @@ use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
 use plan::{Flow, Plan, Query};
 
 use super::Recording;
-use super::queries::names;
+use super::queries::{is_allowed, names};
 use super::vacuous_checks::Vacuity;
 
 /// Lists the checks of a run. Those that explain the verdict best come first. `error` says why the run was not carried out.
@@ -24,8 +24,6 @@ pub(crate) fn list(
     checks.extend(vacuities.iter().map(|vacuity| vacuity.check.clone()));
     checks.extend(recording.left_out.iter().cloned());
     let is_found = |entry: &str| violations.iter().any(|it| names(entry, &it.oracle, &it.signature));
-    let is_allowed =
-        |query: &str| plan.expect.allow.iter().any(|it| names(it, Query::SLUG, &format!("{}/{query}", Query::SLUG)));
     let is_reached = |mark: &str| recording.results.marks.iter().any(|(reached, _)| *reached == mark);
     checks.extend(declared_checks(plan).into_iter().map(|check| match check.kind {
         _ if is_aborted => check.not_checked("the run ended before its final checks"),
@@ -33,7 +31,9 @@ pub(crate) fn list(
             let reason = format!("the scenario expects a violation of {}, and none was found", check.subject);
             check.failed(reason)
         }
-        CheckKind::Query if is_allowed(&check.subject) => check.not_checked("`allow` permits its rows").optional(),
+        CheckKind::Query if is_allowed(plan, &check.subject) => {
+            check.not_checked("`allow` permits its rows").optional()
+        }
         CheckKind::Sometimes if !is_reached(&check.subject) => check.not_checked("only a sweep of seeds must reach it"),
         _ => check,
     }));

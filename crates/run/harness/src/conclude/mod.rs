@@ -41,7 +41,7 @@ pub(crate) use self::recording::{Effect, ServiceRecords, is_drawn};
 pub use self::recovery::{CallerHistory, is_allowed};
 pub use self::reporter::Reporter;
 pub(crate) use self::reporter::WithoutCluster;
-pub use self::title::{new_digest, title};
+pub use self::title::{abbreviate, new_digest, title};
 use crate::judge::JudgeResults;
 use crate::options::RunOptions;
 use crate::topology::Topology;

@@ -6,8 +6,7 @@ use sorted::Set;
 use state::ClusterState;
 use trace::Name;
 
-use crate::topology::Topology;
-use crate::topology::service_of;
+use crate::topology::{Topology, service_of};
 
 /// The declared and the real activity of one program, over all its nodes.
 struct Usage<'a> {
@@ -38,18 +37,15 @@ fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary: &'a Summa
         // A program names its subscriptions to ActiveMQ's topics itself.
         let inputs =
             consumer.into_iter().flat_map(|it| &it.topics).filter(|it| !plan.queueing.subscriptions.contains_key(*it));
-        let outputs: Set<&str> = match producer {
+        let output = match producer {
             Some(producer) => cluster.named_destination(plan, producer),
             None => consumer.and_then(|it| Some(it.output.as_ref()?.to.as_str())),
-        }
-        .into_iter()
-        .filter(|name| !name.is_empty())
-        .collect();
+        };
         Usage {
             service,
             declared_group: consumer.and_then(|it| it.group.as_deref()),
             declared_inputs: inputs.map(String::as_str).collect(),
-            declared_outputs: outputs,
+            declared_outputs: output.into_iter().filter(|name| !name.is_empty()).collect(),
             is_producer: producer.is_some_and(|it| !it.topic.is_empty()),
             groups: union(|row| &row.groups),
             subscribed: union(|row| &row.subscribed),
@@ -125,18 +121,8 @@ pub(crate) fn describe_differences(plan: &Plan, cluster: Option<&dyn Topology>, 
     usages(plan, cluster, summary).iter().map(describe).collect()
 }
 
-/// Describes the limits of the checks of programs, as a suffix for a passing verdict.
-pub(crate) fn describe_unchecked(
-    plan: &Plan,
-    cluster: Option<&dyn Topology>,
-    summary: &Summary,
-    state: &ClusterState,
-) -> String {
-    describe_equal_messages(summary, state) + &describe_unchecked_work(plan, cluster, summary)
-}
-
 /// Names the programs that mostly send messages with the same id or body. The loss of one of several copies goes unnoticed.
-fn describe_equal_messages(summary: &Summary, state: &ClusterState) -> String {
+pub(crate) fn describe_equal_messages(summary: &Summary, state: &ClusterState) -> String {
     let is_repetitive = |node: &Name| {
         let distinct: u64 = summary.clients.iter().filter(|row| row.client == *node).map(|row| row.records.acked).sum();
         distinct > 0 && state.clients.get(node).is_some_and(|client| client.acked > 2 * distinct)
@@ -149,12 +135,11 @@ fn describe_equal_messages(summary: &Summary, state: &ClusterState) -> String {
     }
 }
 
-/// Names the reading programs whose work nothing checks.
-fn describe_unchecked_work(plan: &Plan, cluster: Option<&dyn Topology>, summary: &Summary) -> String {
+/// Names the reading programs whose work nothing checks, as a suffix for a passing verdict.
+pub(crate) fn describe_unchecked_work(plan: &Plan, cluster: Option<&dyn Topology>, summary: &Summary) -> String {
     let usages = usages(plan, cluster, summary);
-    match list(
-        usages.iter().filter(|usage| !usage.read.is_empty() && plan.flows.is_empty()).map(|usage| &usage.service),
-    ) {
+    let unchecked = usages.iter().filter(|usage| !usage.read.is_empty() && plan.flows.is_empty());
+    match list(unchecked.map(|usage| &usage.service)) {
         readers if readers.is_empty() => readers,
         readers => format!("; the work of {readers} is not checked: add `flows` to [expect]"),
     }

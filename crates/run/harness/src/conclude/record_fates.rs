@@ -1,12 +1,9 @@
 //! Formats the fates of acknowledged records for a run's record, digest, tables and verdict.
 
-use std::fmt::Write as _;
-
 use oracle::{Fate, FateRow};
+use outcome::{FateRecord, RunRecord};
 use plan::Terms;
 use sorted::Map;
-
-use outcome::{FateRecord, RunRecord};
 
 /// Converts the rows for [`RunRecord::fates`].
 pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
@@ -61,10 +58,9 @@ pub(crate) fn table(record: &RunRecord, terms: Terms) -> String {
         let reader_label = format!("{group}{}", row.reader);
         let counts: Vec<String> = row.fates.iter().map(|(fate, count)| format!("{count} {}", fate.label())).collect();
         let name = format!("{} for {reader_label}", row.topic);
-        writeln!(text, "   {name:<34} {:>7}: {}", row.acked, counts.join(", "))
-            .expect("writing to a String cannot fail");
+        text += &format!("   {name:<34} {:>7}: {}\n", row.acked, counts.join(", "));
         for cause in &row.causes {
-            writeln!(text, "      {cause}").expect("writing to a String cannot fail");
+            text += &format!("      {cause}\n");
         }
     }
     text

@@ -11,7 +11,7 @@ use trace::{Event, EventId, Name};
 
 use super::extension::{Extension, SettleRecord};
 use super::recovery::CallerHistory;
-use crate::judge::JudgeResults;
+use crate::judge::{JudgeResults, finding};
 
 /// The data collected from a run, before its verdict is decided.
 pub struct Recording {
@@ -143,15 +143,7 @@ impl Abort {
     pub(crate) fn finding(&self, at: u64) -> Option<Finding> {
         let Abort::Violation { node, event, problem, message } = self.clone() else { return None };
         let signature = format!("{}/{problem}/{}", plan::Program::SLUG, crate::topology::service_of(node));
-        Some(Finding {
-            oracle: plan::Program::SLUG,
-            signature,
-            summary: message,
-            event,
-            at,
-            evidence: Vec::new(),
-            partition: None,
-        })
+        Some(finding(plan::Program::SLUG, signature, message, event, at))
     }
 }
 

@@ -48,23 +48,12 @@ fn producer(plan: &Plan, service: &str, topic: Name, tally: &Tally, summary: &Su
     let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
     let sum = |count: fn(&oracle::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
-    if plan.program(service).is_some() {
-        let activity = Activity::ProgramProduces { acked, failed, lost };
-        return ServiceRow {
-            service: service.to_owned(),
-            topic: topic.to_string(),
-            activity,
-            duplicates: 0,
-            longest_wait_ns: 0,
-        };
-    }
-    ServiceRow {
-        service: service.to_owned(),
-        topic: topic.to_string(),
-        activity: Activity::Produces { acked, failed, lost },
-        duplicates: sum(|it| it.duplicated),
-        longest_wait_ns: instances().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic))).max().unwrap_or(0),
-    }
+    let waits = instances().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic)));
+    let (activity, duplicates, longest_wait_ns) = match plan.program(service) {
+        Some(_) => (Activity::ProgramProduces { acked, failed, lost }, 0, 0),
+        None => (Activity::Produces { acked, failed, lost }, sum(|it| it.duplicated), waits.max().unwrap_or(0)),
+    };
+    ServiceRow { service: service.to_owned(), topic: topic.to_string(), activity, duplicates, longest_wait_ns }
 }
 
 fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Topology, tally: &Tally) -> ServiceRow {

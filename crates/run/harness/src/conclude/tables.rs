@@ -1,17 +1,15 @@
 //! Renders the detailed tables that `odradek run --verbose` prints.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use oracle::{Latency, RecordCounts, Summary};
+use outcome::{ErrorRecord, RunRecord, ViolationRecord};
 use plan::Terms;
 use state::Columns;
 use trace::Name;
 
-use super::Reporter;
-use super::record_fates;
+use super::{Reporter, record_fates};
 use crate::topology::Wording;
-use outcome::{ErrorRecord, RunRecord, ViolationRecord};
 
 /// Renders the reporter's tables, and those of the oracles, the exemptions and the violations.
 pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) -> String {
@@ -21,7 +19,7 @@ pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) ->
         text += &oracles(record);
     }
     for exemption in &record.excused {
-        writeln!(text, "\nexcused: {exemption}").expect("writing to a String cannot fail");
+        text += &format!("\nexcused: {exemption}\n");
     }
     text + &violation_lines(&record.violations)
 }
@@ -142,14 +140,14 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
         let shown = if kind[0].is_internal() { 1 } else { 3 };
         for violation in kind.iter().take(shown) {
             let expected = if violation.expected { "expected" } else { "UNEXPECTED" };
-            writeln!(text, "\n{expected} violation of {} at {}: {}", violation.oracle, violation.at, violation.summary)
-                .expect("writing to a String cannot fail");
+            text +=
+                &format!("\n{expected} violation of {} at {}: {}\n", violation.oracle, violation.at, violation.summary);
         }
         let more = match kind.len().saturating_sub(shown) {
             0 => String::new(),
             more => format!(" ({more} more like it)"),
         };
-        writeln!(text, "   signature {}{more}", kind[0].signature).expect("writing to a String cannot fail");
+        text += &format!("   signature {}{more}\n", kind[0].signature);
     }
     text
 }
@@ -164,12 +162,11 @@ fn error_lines(errors: &BTreeMap<String, ErrorRecord>, wording: &Wording) -> Str
     for (topic, ErrorRecord { failed, refused, aborted }) in errors {
         for (label, errors) in labels.into_iter().zip([failed, refused]) {
             if !errors.is_empty() {
-                writeln!(text, "{topic}: {label}: {}", format_counts(errors)).expect("writing to a String cannot fail");
+                text += &format!("{topic}: {label}: {}\n", format_counts(errors));
             }
         }
         for (reason, count) in aborted {
-            writeln!(text, "{topic}: {count} acknowledged records aborted: {reason}")
-                .expect("writing to a String cannot fail");
+            text += &format!("{topic}: {count} acknowledged records aborted: {reason}\n");
         }
     }
     if text.is_empty() { text } else { format!("\n{text}") }

@@ -41,13 +41,19 @@ fn application(plan: &Plan) -> String {
 }
 
 /// `labels` are the singular and the plural.
-fn list(labels: [&str; 2], mut items: Vec<String>) -> String {
-    if items.len() > MAX_LISTED {
-        let rest = items.split_off(LISTED_WHEN_TRUNCATED).len();
-        items.push(format!("{rest} more"));
-    }
+fn list(labels: [&str; 2], items: Vec<String>) -> String {
+    let items = abbreviate(items, "more");
     match items.len() {
         0 => String::new(),
         count => format!("; {}{}", labels[usize::from(count > 1)], items.join(", ")),
     }
+}
+
+/// Replaces the end of a long list by the number of its items, which `more` follows.
+pub fn abbreviate(mut items: Vec<String>, more: &str) -> Vec<String> {
+    if items.len() > MAX_LISTED {
+        let rest = items.split_off(LISTED_WHEN_TRUNCATED).len();
+        items.push(format!("{rest} {more}"));
+    }
+    items
 }

@@ -3,9 +3,10 @@
 use std::rc::Rc;
 
 use host::{Framing, Host};
+use plan::Plan;
 use steps::NewStepReader;
 pub use steps::Observer;
-use trace::Name;
+use trace::{Name, broker_name};
 
 use super::RunContext;
 
@@ -30,3 +31,11 @@ pub struct Listener {
 
 /// Creates the observer for a process of a program.
 pub type NewObserver = Rc<dyn Fn(&RunContext, &Host) -> Box<dyn Observer>>;
+
+impl Listener {
+    /// A port of all brokers behind a load balancer, whose frames are not observed.
+    pub fn of_brokers(plan: &Plan, port: u16, framing: Framing) -> Listener {
+        let nodes = (1..=plan.cluster.brokers as i32).map(broker_name).collect();
+        Listener { nodes, port, framing, is_balanced: true, observer: None, steps: None, required_address: None }
+    }
+}

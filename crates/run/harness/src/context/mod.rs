@@ -8,7 +8,6 @@ mod state;
 pub mod user_process;
 
 use std::rc::Rc;
-use std::time::Duration;
 
 use host::{Address, World};
 use plan::Plan;
@@ -16,7 +15,7 @@ use trace::Name;
 
 pub use self::listener::{Listener, NewObserver, Observer};
 use self::shutdown::ShutdownRequests;
-pub use self::state::{AdminTask, RunState, SharedState, Steps};
+pub use self::state::{AdminTask, RunState, SETUP_POLL_INTERVAL, SharedState, Steps};
 use crate::progress::Progress;
 use crate::services::user::UserServices;
 
@@ -67,7 +66,7 @@ impl RunContext {
     /// exist, as built-in services do. `bootstrap` returns the addresses that its clients connect to.
     #[cfg_attr(not(madsim), expect(unused_variables))]
     pub fn add_user_service(&self, service: &str, node: Name, bootstrap: fn(&Plan) -> Vec<Address>) -> bool {
-        let Some(entry) = self.user_services.entry_point(service) else { return false };
+        let Some(entry) = self.user_services.services.get(service).cloned() else { return false };
         #[cfg(madsim)]
         user_process::enter(self, bootstrap(&self.plan));
         let (state, shutdowns) = (self.state.clone(), self.shutdowns.clone());
@@ -76,9 +75,7 @@ impl RunContext {
             shutdowns.unregister(host.name());
             let (state, entry) = (state.clone(), entry.clone());
             Box::pin(async move {
-                while state.topics_ready.get().is_none() {
-                    host.sleep(Duration::from_millis(50)).await;
-                }
+                state.wait_for_setup(&host).await;
                 entry(host).await;
             })
         });

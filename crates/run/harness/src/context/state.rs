@@ -22,6 +22,8 @@ use crate::services::send_schedule::BurstProgress;
 
 /// The distance between a broker's ports before and after `new-address`. It avoids the port of Kafka's controllers.
 const PORT_STEP: u16 = 100;
+/// The interval at which a service checks whether its topics or queues exist.
+pub const SETUP_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A handle to the [`RunState`].
 pub type SharedState = Rc<RunState>;
@@ -71,7 +73,7 @@ pub struct RunState {
     pub has_active_fault: Cell<bool>,
     /// The first reason to end the run early.
     pub abort: SetOnce<Abort>,
-    of_components: ComponentStates,
+    of_components: OnceCell<Box<dyn Any>>,
 }
 
 /// The steps of all services of a run.
@@ -87,10 +89,6 @@ pub struct Steps {
     pub last_work: Cell<u64>,
 }
 
-/// A list with one value of each type. It only grows, so a reference to a value stays valid.
-#[derive(Default)]
-struct ComponentStates(OnceCell<(Box<dyn Any>, Box<ComponentStates>)>);
-
 impl RunState {
     pub(super) fn new(world: &World, plan: &Plan) -> RunState {
         let state = RunState { bursts: BurstProgress::new(world, plan), ..RunState::default() };
@@ -98,16 +96,10 @@ impl RunState {
         state
     }
 
-    /// The state of type `T`, which several components share and the harness does not know. The first call creates it.
+    /// The state that several components share and the harness does not know. The first call creates it.
     pub fn shared<T: Default + 'static>(&self) -> &T {
-        let mut list = &self.of_components;
-        loop {
-            let (value, rest) = list.0.get_or_init(|| (Box::<T>::default(), Box::default()));
-            match value.downcast_ref() {
-                Some(value) => return value,
-                None => list = rest,
-            }
-        }
+        let state = self.of_components.get_or_init(|| Box::<T>::default());
+        state.downcast_ref().expect("the components share one type of state")
     }
 
     /// The current address of a broker whose first port was `port`.
@@ -121,10 +113,22 @@ impl RunState {
         (port..=self.address_at(address.host, port).port).step_by(PORT_STEP.into()).any(|port| port == address.port)
     }
 
-    /// Whether the topic has been created, by the setup node or by a fault.
-    pub fn has_topic(&self, plan: &Plan, topic: &str) -> bool {
-        self.topics_ready.get().is_some()
-            && (!plan.is_created_by_a_fault(topic) || self.created_topics.borrow().contains(topic))
+    /// Waits until the topics or queues exist, and returns the setup's last response.
+    pub async fn wait_for_setup(&self, host: &Host) -> EventId {
+        loop {
+            if let Some(ready) = self.topics_ready.get() {
+                return ready;
+            }
+            host.sleep(SETUP_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits until the topic has been created, by the setup node or by a fault.
+    pub async fn wait_for_topic(&self, host: &Host, plan: &Plan, topic: &str) {
+        self.wait_for_setup(host).await;
+        while plan.is_created_by_a_fault(topic) && !self.created_topics.borrow().contains(topic) {
+            host.sleep(SETUP_POLL_INTERVAL).await;
+        }
     }
 
     /// Reports that a process exits on a fatal error. The supervisor may restart it.
@@ -174,7 +178,7 @@ impl RunState {
 #[derive(Default)]
 pub struct AdminTask {
     /// The fault's `FaultBegan` event.
-    pub cause: Cell<EventId>,
+    pub cause: EventId,
     /// Whether the cluster has carried out the operation.
     pub succeeded: Cell<bool>,
     /// Set when the fault ends. Failed requests are then no longer retried, except for topic creation.
@@ -183,11 +187,4 @@ pub struct AdminTask {
     pub last_error: RefCell<Option<String>>,
     /// Notified when the operator has nothing left to do.
     pub done: Notify,
-}
-
-impl AdminTask {
-    /// Waits until the operator has finished.
-    pub async fn wait_until_done(&self) {
-        self.done.notified().await;
-    }
 }

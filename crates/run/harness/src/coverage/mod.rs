@@ -3,20 +3,17 @@
 //! As in Mallory (Meng et al., CCS 2023), a state has no node ids, offsets or times, so that two runs with the same
 //! behaviour have the same states. Events of single frames, batches and records are not read.
 
-mod faults;
 mod nodes;
 mod reached;
 mod step;
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
-use trace::{Event, EventKind, Phase};
+use trace::{Event, EventKind, FaultTarget, Name, Phase};
 
-use self::faults::ActiveFaults;
 pub use self::nodes::{Members, Process, Processes};
 use self::reached::hash_text;
 pub use self::reached::{Reached, Subject, bucket, hash};
-use self::step::Step;
 
 /// The abstract states and transitions of one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -48,7 +45,8 @@ pub struct Collector {
     /// The last step of each subject.
     last_steps: Map<Subject, u64>,
     processes: Processes,
-    faults: ActiveFaults,
+    /// The id, the kind and the target of each active fault.
+    faults: Vec<(Name, Name, FaultTarget)>,
     components: Vec<Box<dyn AbstractStates>>,
     /// Whether the final read has begun, which is the harness's work.
     has_ended: bool,
@@ -61,7 +59,7 @@ impl Collector {
             reached: Reached::default(),
             last_steps: Map::new(),
             processes: Processes::default(),
-            faults: ActiveFaults::default(),
+            faults: Vec::new(),
             components,
             has_ended: false,
         }
@@ -85,8 +83,10 @@ impl Collector {
         match &event.kind {
             EventKind::PhaseBegan { phase: Phase::Chaos } => self.reached.begin_chaos(),
             EventKind::PhaseBegan { phase } => self.has_ended = *phase == Phase::Verify,
-            EventKind::FaultBegan { fault, kind, target } => self.faults.begin(*fault, *kind, *target),
-            EventKind::FaultEnded { fault } => self.faults.end(*fault),
+            EventKind::FaultBegan { fault, kind, target } => {
+                self.faults.push((*fault, *kind, FaultTarget::parse(*kind, *target)))
+            }
+            EventKind::FaultEnded { fault } => self.faults.retain(|(id, ..)| id != fault),
             _ => {
                 self.observe_step(event);
                 let is_process_event = self.processes.observe(event);
@@ -99,14 +99,15 @@ impl Collector {
 
     /// Records the event after its subject's previous one, its error, and its kind under each fault on its node.
     fn observe_step(&mut self, event: &Event) {
-        let Step { subject, kind, detail, is_error } = Step::of(event);
-        let step = reached::hash(&[kind, detail]);
+        let (subject, kind) = (step::subject_of(event), hash_text(event.kind.name()));
+        let error = step::error_of(&event.kind);
+        let step = hash(&[kind, error.unwrap_or_else(|| step::detail_of(&event.kind))]);
         let previous = self.last_steps.insert(subject, step).unwrap_or_default();
         self.reached.add(subject.area(), &[hash_text("sequence"), previous, step]);
-        if is_error {
+        if error.is_some() {
             self.reached.add("errors", &[step]);
         }
-        for fault in self.faults.kinds_on(event.node) {
+        for (_, fault, _) in self.faults.iter().filter(|(.., target)| target.contains(event.node)) {
             self.reached.add("faults", &[kind, fault.digest()]);
         }
     }

@@ -4,28 +4,6 @@ use trace::{Event, EventKind, Impact, Name, NodeName};
 
 use super::reached::{Subject, bucket, hash, hash_text};
 
-/// An event without its ids, offsets and times.
-pub struct Step {
-    pub subject: Subject,
-    /// The hash of the kind's name.
-    pub kind: u64,
-    /// The hash of the event's role, reason, API or error.
-    pub detail: u64,
-    pub is_error: bool,
-}
-
-impl Step {
-    pub fn of(event: &Event) -> Step {
-        let error = error_of(&event.kind);
-        Step {
-            subject: subject_of(event),
-            kind: hash_text(event.kind.name()),
-            detail: error.unwrap_or_else(|| detail_of(&event.kind)),
-            is_error: error.is_some(),
-        }
-    }
-}
-
 /// Whether coverage reads this kind: not traffic, a service's own output or a finding.
 #[inline]
 pub fn is_rare(kind: &EventKind) -> bool {
@@ -54,7 +32,7 @@ pub fn is_rare(kind: &EventKind) -> bool {
     }
 }
 
-fn subject_of(event: &Event) -> Subject {
+pub fn subject_of(event: &Event) -> Subject {
     use EventKind as K;
     match &event.kind {
         kind if kind.is_client_event() => Subject::Client(event.node),
@@ -107,7 +85,7 @@ fn subject_of_node(node: Name) -> Subject {
 }
 
 /// The hash of the event's error. The event's kind names the API, unless the event has a field for it.
-fn error_of(kind: &EventKind) -> Option<u64> {
+pub fn error_of(kind: &EventKind) -> Option<u64> {
     use EventKind as K;
     Some(match kind {
         K::ControlRefused { api, error, .. } => hash(&[api.digest(), hash_text(error.as_str())]),
@@ -129,7 +107,8 @@ fn error_of(kind: &EventKind) -> Option<u64> {
     })
 }
 
-fn detail_of(kind: &EventKind) -> u64 {
+/// The hash of the event's role, reason or API.
+pub fn detail_of(kind: &EventKind) -> u64 {
     use EventKind as K;
     match kind {
         K::NodeStopped { reason } => *reason as u64,

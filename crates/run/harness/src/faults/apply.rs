@@ -10,8 +10,15 @@ use super::{ActiveFault, Effect, HealAction, Injector};
 use crate::context::{AdminTask, latency};
 
 impl Injector {
-    pub(super) fn apply(&self, fault_index: usize, fault: &Fault, begun: EventId, first: &[Name], second: &[Name]) {
-        let world = &self.0.run.world;
+    pub(super) fn apply(
+        self: &Rc<Self>,
+        fault_index: usize,
+        fault: &Fault,
+        begun: EventId,
+        first: &[Name],
+        second: &[Name],
+    ) {
+        let world = &self.run.world;
         let heal_action = match &fault.kind {
             FaultKind::Crash { .. }
             | FaultKind::KillClient { .. }
@@ -20,7 +27,7 @@ impl Injector {
             | FaultKind::ReplaceDisk { .. }
             | FaultKind::NewAddress { .. }
             | FaultKind::Pause { .. } => {
-                self.nodes().upgrade(&self.0.run, fault, first);
+                self.nodes().upgrade(&self.run, fault, first);
                 self.stop(&fault.kind, begun, first)
             }
             FaultKind::Partition { direction, .. }
@@ -35,8 +42,13 @@ impl Injector {
             FaultKind::Swizzle { gap, .. } => self.swizzle(fault_index, begun, first, *gap),
             FaultKind::RollingRestart { .. } => self.start_rolling_restart(fault_index, begun, first),
             FaultKind::AddMember { .. } | FaultKind::RemoveMember { .. } => {
-                self.change_members(&fault.kind, begun, first);
-                self.record_end(fault_index, fault, begun, Effect::Hit);
+                for node in first {
+                    match fault.kind {
+                        FaultKind::AddMember { .. } => _ = world.start(*node, begun),
+                        _ => self.shut_down(*node, begun),
+                    }
+                }
+                self.record_end(fault_index, begun, Effect::Hit);
                 return;
             }
             FaultKind::SlowConsumer { .. } => HealAction::Consumers(first.to_vec()),
@@ -45,24 +57,19 @@ impl Injector {
                     false => Effect::Nothing("there was no connection between them".into()),
                     true => Effect::Hit,
                 };
-                self.record_end(fault_index, fault, begun, effect);
+                self.record_end(fault_index, begun, effect);
                 return;
             }
             FaultKind::StallConnection { lasts, .. } if self.stall_connection(*lasts, first, second) => {
                 HealAction::Stall
             }
             FaultKind::StallConnection { .. } => {
-                self.record_end(
-                    fault_index,
-                    fault,
-                    begun,
-                    Effect::Nothing("its step used no connection between them".into()),
-                );
+                self.record_end(fault_index, begun, Effect::Nothing("its step used no connection between them".into()));
                 return;
             }
             FaultKind::ErrorResponse { .. } | FaultKind::RepeatInput { .. } => {
-                let is_at_step = self.0.run.plan.fault_steps.contains_key(&fault.id);
-                HealAction::Requests(self.0.run.state.request_faults.begin(&fault.kind, first, second, is_at_step))
+                let is_at_step = self.run.plan.fault_steps.contains_key(&fault.id);
+                HealAction::Requests(self.run.state.request_faults.begin(&fault.kind, first, second, is_at_step))
             }
             FaultKind::Hold { api, nth, response, .. } => {
                 // `from` sends requests to `to`, so a held response travels the other way.
@@ -97,7 +104,7 @@ impl Injector {
             | FaultKind::ElectPreferred { .. }
             | FaultKind::Reassign { .. } => self.start_admin_task(fault_index, begun),
         };
-        self.0.active.borrow_mut().insert(fault_index, ActiveFault { begun, heal_action });
+        self.active.borrow_mut().insert(fault_index, ActiveFault { begun, heal_action });
         match &fault.kind {
             FaultKind::Clock { .. } => self.set_drift(first),
             FaultKind::SlowConsumer { .. } => self.update_processing_time(first),
@@ -108,7 +115,7 @@ impl Injector {
     /// Applies a fault that stops or pauses processes. Skips nodes that are already down, which belong to another
     /// fault.
     fn stop(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> HealAction {
-        let world = &self.0.run.world;
+        let world = &self.run.world;
         let affected: Vec<Name> = match kind {
             // A disk can also be replaced while its node is down.
             FaultKind::ReplaceDisk { .. } => nodes.to_vec(),
@@ -129,20 +136,18 @@ impl Injector {
                         plan::Keep::None => host::sim::Keep::None,
                         plan::Keep::All => host::sim::Keep::All,
                     };
-                    self.nodes().lose_power(&self.0.run, *node, begun, keep);
+                    self.nodes().lose_power(&self.run, *node, begun, keep);
                 }
                 FaultKind::ReplaceDisk { .. } => {
                     world.power_loss(*node, begun, host::sim::Keep::None);
-                    self.nodes().replace_disk(&self.0.run, *node, begun);
+                    self.nodes().replace_disk(&self.run, *node, begun);
                 }
-                FaultKind::Shutdown { .. } if self.request_shutdown(*node, begun) => {}
+                FaultKind::Shutdown { .. } => self.shut_down(*node, begun),
                 FaultKind::NewAddress { .. } => {
-                    *self.0.run.state.address_changes.borrow_mut().entry(*node).or_default() += 1;
+                    *self.run.state.address_changes.borrow_mut().entry(*node).or_default() += 1;
                     world.kill(*node, begun);
                 }
-                _ => {
-                    world.kill(*node, begun);
-                }
+                _ => _ = world.kill(*node, begun),
             }
         }
         HealAction::Start(affected)
@@ -150,15 +155,14 @@ impl Injector {
 
     /// Creates the fault's admin task and starts its operator node.
     fn start_admin_task(&self, fault_index: usize, begun: EventId) -> HealAction {
-        let task = Rc::new(AdminTask::default());
-        task.cause.set(begun);
-        self.0.run.state.admin_tasks.borrow_mut().insert(fault_index, task.clone());
-        self.cluster().start_operator(&self.0.run, fault_index, begun);
+        let task = Rc::new(AdminTask { cause: begun, ..AdminTask::default() });
+        self.run.state.admin_tasks.borrow_mut().insert(fault_index, task.clone());
+        self.cluster().start_operator(&self.run, fault_index, begun);
         HealAction::Operator(task)
     }
 
     pub(super) fn apply_to_links(&self, kind: &FaultKind, begun: EventId, links: Vec<(Name, Name)>) -> HealAction {
-        let world = &self.0.run.world;
+        let world = &self.run.world;
         match kind {
             FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, crate::context::latency(latency)),
             FaultKind::LossyLink { loss, .. } => world.lossy(begun, &links, loss.0),
@@ -177,21 +181,22 @@ impl Injector {
                 FaultKind::FullDisk { .. } => DiskFault::Full,
                 FaultKind::DiskError { .. } => DiskFault::Error { prefix: String::new() },
                 FaultKind::BitRot { topic, partition, count, .. } => {
-                    let Some(path) = self.cluster().data_file(&self.0.run, *node, topic, *partition) else { continue };
-                    DiskFault::BitRot { path: path.0, position: 0, length: path.1, flips: *count }
+                    let file = self.cluster().data_file(&self.run, *node, topic, *partition);
+                    let Some((path, length)) = file else { continue };
+                    DiskFault::BitRot { path, position: 0, length, flips: *count }
                 }
                 _ => unreachable!("{} is not a disk fault", kind.name()),
             };
-            self.nodes().add_disk_fault(&self.0.run, begun, *node, disk_fault);
+            self.nodes().add_disk_fault(&self.run, begun, *node, disk_fault);
         }
         HealAction::Disks(nodes.to_vec())
     }
 
     /// Fails the disk of one log directory on these brokers.
     fn apply_to_log_dirs(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> HealAction {
-        for prefix in self.cluster().log_dir_prefixes(&self.0.run.plan, log_dir) {
+        for prefix in self.cluster().log_dir_prefixes(&self.run.plan, log_dir) {
             for node in nodes {
-                self.nodes().add_disk_fault(&self.0.run, begun, *node, DiskFault::Error { prefix: prefix.clone() });
+                self.nodes().add_disk_fault(&self.run, begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }
         }
         HealAction::Directories(nodes.to_vec())
@@ -199,10 +204,10 @@ impl Injector {
 
     /// Sets each node's clock drift to the sum over its active clock faults.
     fn set_drift(&self, nodes: &[Name]) {
-        let active = self.0.active.borrow();
+        let active = self.active.borrow();
         for node in nodes {
             let drifts = active.iter().filter_map(|(fault_index, active)| {
-                match (&active.heal_action, &self.0.run.plan.faults[*fault_index].kind) {
+                match (&active.heal_action, &self.fault(*fault_index).kind) {
                     (HealAction::Clocks(affected), FaultKind::Clock { drift, back, .. }) if affected.contains(node) => {
                         let ppm = drift.0.min(500_000) as i32;
                         Some(if *back { -ppm } else { ppm })
@@ -211,7 +216,7 @@ impl Injector {
                 }
             });
             let drift_ppm = drifts.sum::<i32>().clamp(-900_000, 900_000);
-            self.0.run.world.set_clock(*node, ClockSetting { offset_ns: 0, drift_ppm });
+            self.run.world.set_clock(*node, ClockSetting { offset_ns: 0, drift_ppm });
         }
     }
 
@@ -220,7 +225,7 @@ impl Injector {
         let FaultKind::Clock { jump, back, .. } = &fault.kind else { return };
         let jump_ns = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
         for node in nodes {
-            self.0.run.world.jump_clock(*node, if *back { jump_ns } else { -jump_ns });
+            self.run.world.jump_clock(*node, if *back { jump_ns } else { -jump_ns });
         }
         self.set_drift(nodes);
     }

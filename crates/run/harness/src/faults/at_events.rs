@@ -12,47 +12,41 @@ use super::Injector;
 use crate::judge::triggers::Firing;
 
 impl Injector {
-    pub(super) fn arm_at_event(&self, fault_index: usize, condition: &Condition, after: Duration) {
-        let holds = self.0.judge.view(|view| condition.holds(view)) == Some(true);
+    pub(super) fn arm_at_event(self: &Rc<Self>, fault_index: usize, condition: &Condition, after: Duration) {
         // The injector owns the judge, and the judge this action.
-        let injector = Rc::downgrade(&self.0);
+        let injector = Rc::downgrade(self);
         let action = move |firing| {
             if let Some(injector) = injector.upgrade() {
-                Injector(injector).on_event_trigger(fault_index, firing, after);
+                injector.on_event_trigger(fault_index, firing, after);
             }
         };
-        self.0.judge.triggers().arm_action(condition.clone(), holds, Box::new(action));
+        self.judge.triggers().arm_action(condition.clone(), self.holds(condition), Box::new(action));
     }
 
     /// Makes the judge process the events of each task before the next one runs, while a fault waits for an event or a step.
-    pub(super) fn watch_tasks(&self) {
+    pub(super) fn watch_tasks(self: &Rc<Self>) {
         if self.is_waiting() {
             // The injector owns the world, and the world this callback.
-            let injector = Rc::downgrade(&self.0);
-            self.0.run.world.after_each_task(move || injector.upgrade().is_some_and(|it| Injector(it).after_task()));
+            let injector = Rc::downgrade(self);
+            self.run.world.after_each_task(move || injector.upgrade().is_some_and(|it| it.after_task()));
         }
     }
 
     fn is_waiting(&self) -> bool {
-        self.0.judge.triggers().has_actions() || self.0.run.state.steps.triggers.is_waiting()
+        self.judge.triggers().has_actions() || self.run.state.steps.triggers.is_waiting()
     }
 
     /// Injects the faults that a task has made due. Returns whether others still wait.
-    fn after_task(&self) -> bool {
-        self.0.judge.catch_up();
-        self.0.judge.triggers().run_due_actions();
-        while let Some(reached) = self.0.run.state.steps.triggers.pop_reached() {
-            let (fault_index, firing) =
-                (reached.fault_index, Firing { cause: reached.event, emitter: Some(reached.node) });
-            let plan = &self.0.run.plan;
-            self.0
-                .peers
-                .borrow_mut()
-                .extend(reached.peer.map(|it| (plan.faults[fault_index].id.clone(), it.to_string())));
-            self.0.step.replace(Some(reached));
-            let stall = plan.fault_steps[&plan.faults[fault_index].id].stall;
-            self.on_event_trigger(fault_index, firing, stall.unwrap_or(Duration::ZERO));
-            self.0.step.take();
+    fn after_task(self: &Rc<Self>) -> bool {
+        self.judge.catch_up();
+        self.judge.triggers().run_due_actions();
+        while let Some(reached) = self.run.state.steps.triggers.pop_reached() {
+            let (fault_index, id) = (reached.fault_index, &self.fault(reached.fault_index).id);
+            let firing = Firing { cause: reached.event, emitter: Some(reached.node) };
+            self.peers.borrow_mut().extend(reached.peer.map(|it| (id.clone(), it.to_string())));
+            self.step.replace(Some(reached));
+            self.on_event_trigger(fault_index, firing, self.run.plan.fault_steps[id].stall.unwrap_or(Duration::ZERO));
+            self.step.take();
         }
         self.is_waiting()
     }
@@ -60,8 +54,8 @@ impl Injector {
     /// Resets the connections between two sets of nodes, and returns whether there was one. A fault at a step resets only the
     /// step's connection.
     pub(super) fn reset_connections(&self, begun: EventId, first: &[Name], second: &[Name]) -> bool {
-        let Some(step) = self.0.step.borrow().clone() else {
-            return self.0.run.world.reset_connections(begun, first, second) > 0;
+        let Some(step) = self.step.borrow().clone() else {
+            return self.run.world.reset_connections(begun, first, second) > 0;
         };
         step.is_reset.set(step.is_between(first, second));
         step.is_reset.get()
@@ -69,35 +63,29 @@ impl Injector {
 
     /// Stalls the connection of the fault's step, up to settle. Returns whether it is between the two sets of nodes.
     pub(super) fn stall_connection(&self, lasts: Option<Duration>, first: &[Name], second: &[Name]) -> bool {
-        let rest = self.0.run.plan.phases.settle_starts().nanos().saturating_sub(self.0.run.world.now_ns());
-        let step = self.0.step.borrow().clone().filter(|step| step.is_between(first, second));
+        let rest = self.run.plan.phases.settle_starts().nanos().saturating_sub(self.run.world.now_ns());
+        let step = self.step.borrow().clone().filter(|step| step.is_between(first, second));
         step.inspect(|step| step.stall_ns.set(Some(lasts.map_or(rest, |lasts| rest.min(lasts.nanos()))))).is_some()
     }
 
-    fn on_event_trigger(&self, fault_index: usize, firing: Firing, after: Duration) {
+    fn on_event_trigger(self: &Rc<Self>, fault_index: usize, firing: Firing, after: Duration) {
         self.remember_emitter(fault_index, firing);
-        let injector = self.clone();
-        let inject = move || {
-            if !injector.chaos_is_over() {
-                injector.inject(fault_index, firing.cause);
-            }
-        };
         if after == Duration::ZERO {
-            return inject();
+            return self.inject_during_chaos(fault_index, firing.cause);
         }
-        let world = self.0.run.world.clone();
-        self.0.run.world.spawn(async move {
-            world.sleep(after.nanos()).await;
-            inject();
+        let injector = self.clone();
+        self.run.world.spawn(async move {
+            injector.run.world.sleep(after.nanos()).await;
+            injector.inject_during_chaos(fault_index, firing.cause);
         });
     }
 
     /// Keeps the node that the selector `emitter` names for this fault.
     pub(super) fn remember_emitter(&self, fault_index: usize, firing: Firing) {
-        let plan = &self.0.run.plan;
+        let plan = &self.run.plan;
         // The world and the nodes of operators emit events too.
         if let Some(node) = firing.emitter.map(|node| node.to_string()).filter(|node| plan.nodes().contains(node)) {
-            self.0.emitters.borrow_mut().insert(plan.faults[fault_index].id.clone(), node);
+            self.emitters.borrow_mut().insert(plan.faults[fault_index].id.clone(), node);
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Enforces `max_down`: postpones a fault while too many nodes are down, and skips it after a timeout.
 
+use std::rc::Rc;
+
 use plan::{Fault, FaultKind, Server};
 use sorted::Set;
 use trace::{EventId, Name};
@@ -16,12 +18,12 @@ impl Injector {
     pub(super) fn exceeds_limit(&self, fault: &Fault) -> Option<String> {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
-        let plan = &self.0.run.plan;
+        let plan = &self.run.plan;
         let is_service = |node: &String| plan.service(crate::topology::service_of(Name::new(node))).is_some();
         let limits_clients = matches!(fault.kind, FaultKind::KillClient { .. }) || targets.iter().any(is_service);
         let others = limits_clients.then_some("clients").into_iter().chain([Server::GROUP]);
-        for group in self.0.components.node_groups(plan).into_iter().rev().chain(others) {
-            let members = self.0.run.plan.group(group).unwrap_or_default();
+        for group in self.components.node_groups(plan).into_iter().rev().chain(others) {
+            let members = self.run.plan.group(group).unwrap_or_default();
             let affected: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
             if affected.is_empty() {
                 continue;
@@ -38,7 +40,7 @@ impl Injector {
 
     /// Only a fault makes a client count as down: a member that has left its group, or has not joined yet, does not.
     fn is_stopped_by_a_fault(&self, node: &str) -> bool {
-        self.0.active.borrow().values().any(|active| match &active.heal_action {
+        self.active.borrow().values().any(|active| match &active.heal_action {
             HealAction::Start(nodes) | HealAction::Resume(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
         })
@@ -46,35 +48,31 @@ impl Injector {
 
     /// Whether a server or a node of the cluster is stopped, paused, under a disk fault or still recovering.
     fn is_down(&self, node: &str) -> bool {
-        let world = &self.0.run.world;
-        let has_disk_fault = self.0.active.borrow().values().any(|active| match &active.heal_action {
+        let world = &self.run.world;
+        let has_disk_fault = self.active.borrow().values().any(|active| match &active.heal_action {
             HealAction::Disks(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
         });
         if has_disk_fault || !world.is_up(node) || world.is_paused(node) {
             return true;
         }
-        let is_of_cluster = self.0.run.plan.server(node).is_none();
-        is_of_cluster && self.0.judge.view(|view| self.cluster().is_recovering(view.state, Name::new(node)))
+        let is_of_cluster = self.run.plan.server(node).is_none();
+        is_of_cluster && self.judge.view(|view| self.cluster().is_recovering(view.state, Name::new(node)))
     }
 
     /// Injects the fault once `max_down` allows it. Skips it after the timeout or at the end of chaos.
-    pub(super) async fn postpone(&self, fault_index: usize, cause: EventId) {
-        let deadline = self.0.run.world.now_ns() + POSTPONE_TIMEOUT_NS;
-        let fault = &self.0.run.plan.faults[fault_index];
+    pub(super) async fn postpone(self: &Rc<Self>, fault_index: usize, cause: EventId) {
+        let deadline = self.run.world.now_ns() + POSTPONE_TIMEOUT_NS;
+        let fault = self.fault(fault_index);
         loop {
-            self.0.run.world.sleep(RETRY_INTERVAL_NS).await;
+            self.run.world.sleep(RETRY_INTERVAL_NS).await;
             if self.chaos_is_over() {
                 return;
             }
-            self.0.judge.catch_up();
-            let Some(reason) = self.exceeds_limit(fault) else {
-                self.inject(fault_index, cause);
-                return;
-            };
-            if self.0.run.world.now_ns() >= deadline {
-                self.record_no_effect(fault_index, fault, cause, reason);
-                return;
+            self.judge.catch_up();
+            let Some(reason) = self.exceeds_limit(fault) else { return self.inject(fault_index, cause) };
+            if self.run.world.now_ns() >= deadline {
+                return self.record_no_effect(fault_index, cause, reason);
             }
         }
     }

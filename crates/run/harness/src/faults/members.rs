@@ -1,47 +1,30 @@
 //! Faults that change a consumer group's membership or its members' processing time.
 
 use plan::FaultKind;
-use trace::{EventId, Name};
+use trace::Name;
 
 use super::{HealAction, Injector};
 
 impl Injector {
     /// The first of a consumer's nodes that can be started.
     pub(super) fn next_member(&self, nodes: Vec<String>) -> Option<String> {
-        let is_free = |node: &Name| !self.0.run.world.is_up(*node) && !self.is_held_down(*node);
+        let is_free = |node: &Name| !self.run.world.is_up(*node) && !self.is_held_down(*node);
         nodes.into_iter().find(|node| is_free(&Name::new(node)))
     }
 
     /// The last running node of a consumer. A randomly drawn fault leaves one running, since an empty group never
     /// catches up.
     pub(super) fn last_member(&self, nodes: Vec<String>, is_drawn: bool) -> Option<String> {
-        let running = nodes.into_iter().filter(|node| self.0.run.world.is_up(Name::new(node)));
+        let running = nodes.into_iter().filter(|node| self.run.world.is_up(Name::new(node)));
         running.skip(usize::from(is_drawn)).last()
-    }
-
-    /// Starts these consumer nodes, or requests their shutdown.
-    pub(super) fn change_members(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) {
-        let world = &self.0.run.world;
-        for node in nodes {
-            match kind {
-                FaultKind::AddMember { .. } => {
-                    world.start(*node, begun);
-                }
-                _ if self.request_shutdown(*node, begun) => {}
-                // The node has not registered for shutdown requests yet.
-                _ => {
-                    world.kill(*node, begun);
-                }
-            }
-        }
     }
 
     /// Sets each consumer's processing time to the longest among its active faults, or back to the configured one.
     pub(super) fn update_processing_time(&self, nodes: &[Name]) {
-        let active = self.0.active.borrow();
+        let active = self.active.borrow();
         for node in nodes {
             let overrides = active.iter().filter_map(|(fault_index, active)| {
-                match (&active.heal_action, &self.0.run.plan.faults[*fault_index].kind) {
+                match (&active.heal_action, &self.fault(*fault_index).kind) {
                     (HealAction::Consumers(affected), FaultKind::SlowConsumer { process, .. })
                         if affected.contains(node) =>
                     {
@@ -51,7 +34,7 @@ impl Injector {
                 }
             });
             let slowest = overrides.max();
-            let mut times = self.0.run.state.processing_times.borrow_mut();
+            let mut times = self.run.state.processing_times.borrow_mut();
             match slowest {
                 Some(slowest) => times.insert(*node, slowest),
                 None => times.remove(node),

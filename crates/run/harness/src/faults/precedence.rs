@@ -1,5 +1,7 @@
 //! Gives a written fault precedence over drawn ones, so that it does not find its server or program down or idle.
 
+use std::rc::Rc;
+
 use plan::{Fault, FaultType, Trigger};
 use trace::{EventId, Name};
 
@@ -31,7 +33,7 @@ impl Injector {
         let (first, second) = self.targets(fault);
         let second = second.filter(|_| fault.kind.fault_type() != FaultType::Isolate);
         let nodes = first.into_iter().chain(second.into_iter().flatten());
-        nodes.filter(|node| self.nodes().is_application(&self.0.run, Name::new(node))).collect()
+        nodes.filter(|node| self.nodes().is_application(&self.run, Name::new(node))).collect()
     }
 
     /// Whether `drawn` can leave nothing for `written` to hit. A fault that ends a process needs only that process. Any
@@ -46,10 +48,10 @@ impl Injector {
 
     /// The start of the next written fault that this drawn one could preempt, in nanoseconds.
     fn next_written_start(&self, drawn: &Fault) -> Option<u64> {
-        let (faults, now) = (&self.0.run.plan.faults, self.0.run.world.now_ns());
+        let (faults, now) = (&self.run.plan.faults, self.run.world.now_ns());
         let starts = faults.iter().filter(|written| !written.optional).filter_map(|written| {
             let Trigger::At(after) = written.trigger else { return None };
-            let start = self.0.chaos_began_ns.get() + after.nanos();
+            let start = self.chaos_began_ns.get() + after.nanos();
             (now < start + MARGIN_NS && self.can_preempt(drawn, written)).then_some(start)
         });
         starts.min()
@@ -57,17 +59,15 @@ impl Injector {
 
     /// Makes a drawn fault that is about to begin end before the next written fault that it could preempt. If that is
     /// too near, postpones the drawn fault instead, and returns true.
-    pub(super) fn yield_to_written(&self, fault_index: usize, cause: EventId) -> bool {
-        let (world, fault) = (&self.0.run.world, &self.0.run.plan.faults[fault_index]);
+    pub(super) fn yield_to_written(self: &Rc<Self>, fault_index: usize, cause: EventId) -> bool {
+        let (world, fault) = (&self.run.world, self.fault(fault_index));
         let Some(start) = is_drawn(fault).then(|| self.next_written_start(fault)).flatten() else { return false };
         let (injector, is_too_near) = (self.clone(), start <= world.now_ns() + MARGIN_NS);
         world.spawn(async move {
-            let world = &injector.0.run.world;
+            let world = &injector.run.world;
             if is_too_near {
                 world.sleep_until(start + MARGIN_NS).await;
-                if !injector.chaos_is_over() {
-                    injector.inject(fault_index, cause);
-                }
+                injector.inject_during_chaos(fault_index, cause);
             } else {
                 world.sleep_until(start - MARGIN_NS).await;
                 injector.heal(fault_index);

@@ -25,58 +25,37 @@ impl Cuts {
         self.steps.borrow().iter().map(|(event, _, _)| *event).collect()
     }
 
-    /// Restores all links that are currently cut.
-    pub fn heal_all(&self, world: &World) {
-        for (event, step_fault, cut) in self.steps.borrow_mut().iter_mut() {
-            if std::mem::take(cut) {
-                heal_step(world, *event, *step_fault);
+    /// Restores the links of the step at `index`, if they are cut.
+    pub fn heal(&self, world: &World, index: usize) {
+        if let Some((event, step_fault, is_cut @ true)) = self.steps.borrow_mut().get_mut(index) {
+            *is_cut = false;
+            world.heal(*event);
+            if let Some(fault) = *step_fault {
+                world.emit(*event, EventKind::FaultEnded { fault });
             }
         }
-    }
-
-    /// Restores the links of the step at `index`.
-    fn heal(&self, world: &World, index: usize) {
-        let mut steps = self.steps.borrow_mut();
-        let Some((event, step_fault, cut)) = steps.get_mut(index) else { return };
-        if std::mem::take(cut) {
-            heal_step(world, *event, *step_fault);
-        }
-    }
-}
-
-fn heal_step(world: &World, event: EventId, step_fault: Option<Name>) {
-    world.heal(event);
-    if let Some(step) = step_fault {
-        world.emit(event, EventKind::FaultEnded { fault: step });
     }
 }
 
 impl Injector {
-    fn is_cutting(&self, fault_index: usize, cuts: &Rc<Cuts>) -> bool {
-        let active = self.0.active.borrow();
-        active.get(&fault_index).is_some_and(
-            |active| matches!(&active.heal_action, HealAction::Steps(own_cuts) if Rc::ptr_eq(own_cuts, cuts)),
-        )
-    }
-
     /// Cuts the links for `down` and restores them for `up`, repeatedly, until the fault ends.
     pub(super) fn flap(
-        &self,
+        self: &Rc<Self>,
         fault_index: usize,
         begun: EventId,
         links: Vec<(Name, Name)>,
         (down, up): (Duration, Duration),
     ) -> HealAction {
         let cuts = Rc::new(Cuts { steps: RefCell::new(vec![(begun, None, true)]) });
-        self.0.run.world.cut(begun, &links);
+        self.run.world.cut(begun, &links);
         let (injector, own_cuts) = (self.clone(), cuts.clone());
-        self.0.run.world.spawn(async move {
-            let world = &injector.0.run.world;
+        self.run.world.spawn(async move {
+            let world = &injector.run.world;
             loop {
                 world.sleep(down.nanos().max(MIN_STEP_NS)).await;
                 own_cuts.heal(world, 0);
                 world.sleep(up.nanos().max(MIN_STEP_NS)).await;
-                if !injector.is_cutting(fault_index, &own_cuts) {
+                if !injector.is_active(fault_index) {
                     return;
                 }
                 world.cut(begun, &links);
@@ -87,20 +66,26 @@ impl Injector {
     }
 
     /// Isolates nodes one after another in random order.
-    pub(super) fn swizzle(&self, fault_index: usize, begun: EventId, nodes: &[Name], gap: Duration) -> HealAction {
+    pub(super) fn swizzle(
+        self: &Rc<Self>,
+        fault_index: usize,
+        begun: EventId,
+        nodes: &[Name],
+        gap: Duration,
+    ) -> HealAction {
         let cuts = Rc::new(Cuts::default());
         let order = self.shuffled(fault_index, "stop", nodes.to_vec());
         let (injector, own_cuts) = (self.clone(), cuts.clone());
-        self.0.run.world.spawn(async move {
-            let world = &injector.0.run.world;
+        self.run.world.spawn(async move {
+            let world = &injector.run.world;
             for node in order {
                 // The fault may end before the last node is isolated.
-                if !injector.is_cutting(fault_index, &own_cuts) {
+                if !injector.is_active(fault_index) {
                     return;
                 }
                 let others = injector.nodes_except(|name| name == node.as_str());
                 let others: Vec<Name> = others.iter().map(|name| Name::new(name)).collect();
-                let step = Name::new(&format!("{}.{node}", injector.0.run.plan.faults[fault_index].id));
+                let step = Name::new(&format!("{}.{node}", injector.fault(fault_index).id));
                 let kind =
                     EventKind::FaultBegan { fault: step, kind: Name::new(FaultType::Isolate.name()), target: node };
                 let event = world.emit(begun, kind);
@@ -114,21 +99,20 @@ impl Injector {
 
     /// Ends a swizzle by reconnecting its nodes one after another, in a new random order.
     pub(super) async fn unswizzle(&self, fault_index: usize) {
-        let FaultKind::Swizzle { gap, .. } = &self.0.run.plan.faults[fault_index].kind else { return };
-        let cuts = match self.0.active.borrow().get(&fault_index) {
+        let FaultKind::Swizzle { gap, .. } = &self.fault(fault_index).kind else { return };
+        let cuts = match self.active.borrow().get(&fault_index) {
             Some(super::ActiveFault { heal_action: HealAction::Steps(cuts), .. }) => cuts.clone(),
             _ => return,
         };
         let count = cuts.all().len();
         for step in self.shuffled(fault_index, "release", (0..count).collect()) {
-            cuts.heal(&self.0.run.world, step);
-            self.0.run.world.sleep(gap.nanos().max(MIN_STEP_NS)).await;
+            cuts.heal(&self.run.world, step);
+            self.run.world.sleep(gap.nanos().max(MIN_STEP_NS)).await;
         }
     }
 
     fn shuffled<T>(&self, fault_index: usize, purpose: &str, mut items: Vec<T>) -> Vec<T> {
-        let mut entropy =
-            self.0.run.world.entropy(&format!("fault/{}/{purpose}", self.0.run.plan.faults[fault_index].id));
+        let mut entropy = self.run.world.entropy(&format!("fault/{}/{purpose}", self.fault(fault_index).id));
         let mut shuffled = Vec::new();
         while !items.is_empty() {
             shuffled.push(items.remove(entropy.below(items.len() as u64) as usize));

@@ -38,7 +38,7 @@ impl Injector {
 
     /// All nodes of the world that do not match `is_excluded`.
     pub(super) fn nodes_except(&self, is_excluded: impl Fn(&String) -> bool) -> Vec<String> {
-        let all = self.0.run.world.nodes().into_iter().map(|name| name.to_string());
+        let all = self.run.world.nodes().into_iter().map(|name| name.to_string());
         all.filter(|name| !is_excluded(name)).collect()
     }
 }

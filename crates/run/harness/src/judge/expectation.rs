@@ -9,12 +9,6 @@ use super::obstacles;
 use super::traffic::depends_on_traffic;
 use super::view::View;
 
-/// Builds the finding for a violated `never` or `eventually` condition.
-fn condition_finding(oracle: &'static str, condition: &Condition, summary: String, event: EventId, at: u64) -> Finding {
-    let signature = format!("{oracle}/{condition}");
-    Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
-}
-
 /// Tracks the scenario's expectations and notes during a run.
 pub struct Expectations {
     never: Vec<NeverCondition>,
@@ -56,7 +50,6 @@ struct NoteTrigger {
 
 impl Expectations {
     pub fn new(plan: &Plan) -> Expectations {
-        let notes = plan.notes.iter();
         let never_condition = |condition: &Condition| NeverCondition {
             written: condition.clone(),
             condition: condition.for_any_partition(),
@@ -75,7 +68,7 @@ impl Expectations {
         Expectations {
             never: plan.expect.never.iter().map(never_condition).collect(),
             eventually: plan.expect.eventually.iter().map(EventuallyCondition::new).collect(),
-            notes: notes.map(|it| Some(note(&it.trigger))).collect(),
+            notes: plan.notes.iter().map(|it| Some(note(&it.trigger))).collect(),
             settle: None,
             chaos: None,
         }
@@ -123,7 +116,7 @@ impl Expectations {
                 // If time or traffic made the condition true, the preceding event is unrelated to it.
                 let obstacle = obstacle.map(|obstacle| obstacle.event);
                 let event = if obstacles::is_explained_by_event(condition) { cause } else { obstacle.unwrap_or(cause) };
-                let mut finding = condition_finding("never", written, summary, event, view.now);
+                let mut finding = super::finding("never", format!("never/{written}"), summary, event, view.now);
                 finding.evidence.extend(obstacle.filter(|obstacle| ![event, EventId::ROOT].contains(obstacle)));
                 findings.push(finding);
             }
@@ -172,10 +165,9 @@ impl Expectations {
 
 impl EventuallyCondition {
     fn new(spec: &Eventually) -> EventuallyCondition {
-        let depends_on_traffic = depends_on_traffic(&spec.that);
         EventuallyCondition {
             spec: spec.clone(),
-            depends_on_traffic,
+            depends_on_traffic: depends_on_traffic(&spec.that),
             reached: false,
             operand_values: Set::new(),
             missed: None,
@@ -211,6 +203,6 @@ impl EventuallyCondition {
     fn finding(&self, state: &str, event: EventId) -> Finding {
         let Eventually { that, within } = &self.spec;
         let summary = format!("{that} did not become true within {within} of healing{state}");
-        condition_finding("eventually", that, summary, event, 0)
+        super::finding("eventually", format!("eventually/{that}"), summary, event, 0)
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use flows::{End, Side};
 use oracle::Finding;
+use outcome::Warning;
 use plan::{Comparison, Flow, Function, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, Name};
@@ -11,7 +12,6 @@ use trace::{Event, Name};
 use super::flows::Sources;
 use super::marks::Marks;
 use super::view::View;
-use outcome::Warning;
 
 /// Keeps the history that a component needs beyond [`ClusterState`], and answers the judge's questions from it.
 ///

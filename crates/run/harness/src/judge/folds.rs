@@ -8,8 +8,7 @@ use plan::{Condition, Plan};
 use state::{ClusterState, DigestBuilder, Router};
 
 use super::expectation::Expectations;
-use super::history::ConditionHistory;
-use super::load::LoadHistory;
+use super::history::{ConditionHistory, LoadHistory};
 use super::served_readers::ServedReaders;
 use super::{Fold, FoldResults, View};
 use crate::coverage::{Collector, Coverage};

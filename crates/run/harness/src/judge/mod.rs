@@ -8,7 +8,6 @@ pub mod flows;
 mod fold;
 mod folds;
 mod history;
-mod load;
 mod marks;
 pub(crate) mod obstacles;
 pub(crate) mod served_readers;
@@ -16,7 +15,7 @@ mod traffic;
 pub(crate) mod triggers;
 mod view;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, RefCell, RefMut};
 use std::rc::Rc;
 
 use ::flows::fact_of;
@@ -81,6 +80,11 @@ impl Judge {
         &self.0.triggers
     }
 
+    /// All that has been folded so far, which may lack the latest events.
+    pub(crate) fn folds(&self) -> RefMut<'_, Folds> {
+        self.0.folds.borrow_mut()
+    }
+
     /// Calls `query` with the current state.
     pub fn view<T>(&self, query: impl FnOnce(&View<'_>) -> T) -> T {
         if self.last_processed() < self.0.due.get() {
@@ -89,14 +93,8 @@ impl Judge {
             self.process(&events);
             self.0.buffer.replace(events);
         }
-        let folds = self.0.folds.borrow();
-        query(&View {
-            plan: &self.0.plan,
-            state: &folds.state,
-            history: &folds.history,
-            oracles: &folds.oracles,
-            now: self.0.world.now_ns(),
-        })
+        let Folds { state, history, oracles, .. } = &*self.0.folds.borrow();
+        query(&View { plan: &self.0.plan, state, history, oracles, now: self.0.world.now_ns() })
     }
 
     /// Whether an `eventually` condition is still undecided.
@@ -106,7 +104,7 @@ impl Judge {
 
     /// Notes that the producers have sent for this many nanoseconds of settle, and not for half of it.
     pub(crate) fn set_input_time(&self, ns: u64) {
-        self.0.folds.borrow_mut().oracles.set_input_time(ns);
+        self.folds().oracles.set_input_time(ns);
     }
 
     /// Starts judging: on new events, and periodically if a condition needs it.
@@ -187,20 +185,20 @@ impl Judge {
     fn process(&self, events: &EventRanges) {
         let Some(at) = events.last_at() else { return };
         self.0.progress.advance_to(at);
-        if let Some(meter) = &mut self.0.folds.borrow_mut().meter {
+        if let Some(meter) = &mut self.folds().meter {
             events.iter().flat_map(|range| range.events()).for_each(|event| meter.observe(&event));
         }
-        if let Some(collector) = &mut self.0.folds.borrow_mut().coverage {
+        if let Some(collector) = &mut self.folds().coverage {
             // A range of several events is traffic, which the collector skips.
             events.iter().for_each(|range| collector.observe(range.first()));
         }
         if self.0.mode == JudgeMode::Immediate {
             for range in events.iter() {
-                range.events().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), &event));
+                range.events().for_each(|event| self.observe(&mut self.folds(), &event));
             }
             return self.emit_violations();
         }
-        let folds = &mut *self.0.folds.borrow_mut();
+        let folds = &mut *self.folds();
         // A pending condition must be evaluated after each record.
         let has_pending_condition = |folds: &Folds| {
             !self.0.triggers.is_empty()
@@ -234,42 +232,22 @@ impl Judge {
     }
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
-        let Folds {
-            state,
-            oracles,
-            digest,
-            expectations,
-            history,
-            findings,
-            facts,
-            flow_history,
-            served_readers,
-            user_services,
-            ..
-        } = folds;
-        let impact = if history.count(event) { Impact::Anything } else { event.kind.impact() };
-        facts.extend(fact_of(event));
-        user_services.observe(event);
+        let Folds { state, oracles, expectations, history, findings, .. } = folds;
+        let (plan, now) = (&*self.0.plan, event.at);
+        let is_counted = history.event_counts.observe(event, &history.folds);
+        let impact = if is_counted { Impact::Anything } else { event.kind.impact() };
+        folds.facts.extend(fact_of(event));
+        folds.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
-            findings.push(Finding {
-                oracle: "panic",
-                signature: format!(
-                    "panic/{}/{}",
-                    event.node.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'),
-                    file_of(message.as_str())
-                ),
-                summary: format!("{} panicked: {message}", event.node),
-                event: event.id,
-                at: event.at,
-                evidence: Vec::new(),
-                partition: None,
-            });
+            let group = event.node.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
+            let signature = format!("panic/{group}/{}", file_of(message.as_str()));
+            findings.push(finding("panic", signature, format!("{} panicked: {message}", event.node), event.id, now));
         }
         expectations.observe(event);
         history.observe(event, state);
-        if let Some(flow_history) = flow_history {
+        if let Some(flow_history) = &mut folds.flow_history {
             flow_history.observe(event);
-            served_readers.sample(&View { plan: &self.0.plan, state, history, oracles, now: event.at });
+            folds.served_readers.sample(&View { plan, state, history, oracles, now });
         }
         state.apply(event);
         let first_new = findings.len();
@@ -277,15 +255,11 @@ impl Judge {
             oracles.observe(event, findings);
         }
         if findings.len() > first_new {
-            obstacles::explain(
-                findings,
-                first_new,
-                &View { plan: &self.0.plan, state, history, oracles, now: event.at },
-            );
+            obstacles::explain(findings, first_new, &View { plan, state, history, oracles, now });
         }
-        digest.observe(event, state);
+        folds.digest.observe(event, state);
         if impact != Impact::Nothing {
-            let view = View { plan: &self.0.plan, state, history, oracles, now: event.at };
+            let view = View { plan, state, history, oracles, now };
             self.0.triggers.evaluate(&view, Firing { cause: event.id, emitter: Some(event.node) }, impact);
             for note in expectations.evaluate(&view, event.id, impact, findings) {
                 self.0.world.emit(event.id, EventKind::NoteShown { note });
@@ -295,7 +269,7 @@ impl Judge {
 
     /// Re-evaluates the conditions because time has passed.
     fn tick(&self) {
-        let mut folds = self.0.folds.borrow_mut();
+        let mut folds = self.folds();
         let Folds { state, expectations, history, findings, oracles, .. } = &mut *folds;
         let view = View { plan: &self.0.plan, state, history, oracles, now: self.0.world.now_ns() };
         self.0.triggers.evaluate(&view, Firing { cause: state.last, emitter: None }, Impact::Anything);
@@ -306,9 +280,8 @@ impl Judge {
 
     /// Emits the violations that are not in the trace yet.
     fn emit_violations(&self) {
-        let mut folds = self.0.folds.borrow_mut();
-        let from = std::mem::replace(&mut folds.emitted, usize::MAX);
-        for finding in &folds.findings[from..] {
+        let mut folds = self.folds();
+        for finding in &folds.findings[folds.emitted..] {
             let kind = EventKind::Violation {
                 oracle: Name::new(finding.oracle),
                 signature: Name::new(&finding.signature),
@@ -326,30 +299,25 @@ impl Judge {
 
     /// Records a violation that ends the run, in place of [`Judge::finish`]. It explains all others, so it comes first.
     pub(crate) fn finish_early(&self, finding: Finding) {
-        self.0.folds.borrow_mut().findings.push(finding);
+        self.folds().findings.push(finding);
         self.emit_violations();
-        self.0.folds.borrow_mut().findings.rotate_right(1);
+        self.folds().findings.rotate_right(1);
         self.catch_up();
     }
 
     /// Passes the folds to the final checks, and records their findings as events.
     pub(crate) fn finish<T>(&self, check: impl FnOnce(&mut Folds) -> T) -> T {
         self.catch_up();
-        let result = check(&mut self.0.folds.borrow_mut());
+        let result = check(&mut self.folds());
         self.emit_violations();
         self.catch_up();
         result
     }
+}
 
-    /// Removes the meter, which has seen the events up to the last [`Judge::catch_up`].
-    pub(crate) fn take_meter(&self) -> Option<crate::meter::Meter> {
-        self.0.folds.borrow_mut().meter.take()
-    }
-
-    /// Returns the results. Call after [`Judge::finish`].
-    pub(crate) fn take_results(&self) -> JudgeResults {
-        self.0.folds.borrow_mut().take_results(&self.0.plan)
-    }
+/// A finding without evidence and without a partition. `at` is in nanoseconds.
+pub fn finding(oracle: &'static str, signature: String, summary: String, event: EventId, at: u64) -> Finding {
+    Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
 }
 
 /// Whether time alone may change a condition's truth.

@@ -11,7 +11,7 @@ use state::FaultState;
 use trace::{EventId, Name};
 
 use super::View;
-use crate::topology::service_of;
+use crate::topology::{nodes_of, service_of};
 
 const SAMPLE_INTERVAL_NS: u64 = 1_000_000_000;
 
@@ -61,7 +61,7 @@ fn find_sole_outage(View { plan, state, .. }: &View<'_>) -> Option<(EventId, u64
     };
     let outage = state.faults.values().filter(is_outage).map(|fault| fault.event).max()?;
     let ends = state.faults.values().filter(|fault| !is_outage(fault)).map(|fault| fault.ended);
-    let nodes = plan.all_programs().flat_map(|program| plan.group(&program.service).unwrap_or_default());
-    let starts = nodes.filter_map(|node| state.nodes.get(&Name::new(&node))).map(|it| it.up.then_some(it.started_at));
+    let nodes = plan.all_programs().flat_map(|program| nodes_of(plan, &program.service));
+    let starts = nodes.filter_map(|node| state.nodes.get(&node)).map(|it| it.up.then_some(it.started_at));
     Some((outage, ends.chain(starts).try_fold(0, |latest: u64, at| Some(latest.max(at?)))?))
 }

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::rc::Rc;
 
 use plan::Condition;
 use tokio::sync::oneshot;
@@ -38,11 +37,11 @@ struct ArmedTrigger {
     waiter: Option<Waiter>,
 }
 
-/// The pending conditions. Clones share them.
-#[derive(Clone, Default)]
+/// The pending conditions.
+#[derive(Default)]
 pub struct Triggers {
-    armed: Rc<RefCell<Vec<ArmedTrigger>>>,
-    due: Rc<RefCell<VecDeque<(Action, Firing)>>>,
+    armed: RefCell<Vec<ArmedTrigger>>,
+    due: RefCell<VecDeque<(Action, Firing)>>,
 }
 
 impl Triggers {

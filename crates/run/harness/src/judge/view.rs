@@ -31,7 +31,7 @@ impl View<'_> {
 
     /// The `FatalError` with which the node's latest process ended, if it did.
     pub fn fatal_error(&self, node: Name) -> Option<EventId> {
-        self.history.fatal_error(node)
+        self.history.fatal_errors.get(&node).copied()
     }
 }
 

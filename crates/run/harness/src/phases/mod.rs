@@ -6,9 +6,10 @@ mod settle;
 mod supervisor;
 
 use std::cell::Cell;
+use std::rc::Rc;
 
 use oracle::{Context, FreshRead};
-use trace::{EventId, EventKind, Name, Phase};
+use trace::{EventId, EventKind, Phase};
 
 use crate::component::{Cluster, Components, ExternalNodes, StartOrder};
 use crate::conclude::{Extension, Recording, SettleRecord, new_digest};
@@ -18,6 +19,7 @@ use crate::faults::Injector;
 use crate::judge::{Folds, Judge, JudgeMode};
 use crate::meter::Meter;
 use crate::options::Extras;
+use crate::topology::nodes_of;
 
 /// The choices for one run of a plan that the plan does not make.
 pub struct Setup {
@@ -39,7 +41,7 @@ struct Driver {
     components: Components,
     external: Option<Box<dyn ExternalNodes>>,
     judge: Judge,
-    injector: Injector,
+    injector: Rc<Injector>,
     settle: Cell<SettleRecord>,
 }
 
@@ -175,10 +177,9 @@ impl Driver {
 }
 
 fn add_external_nodes(run: &RunContext, cluster: &dyn Cluster, external: &dyn ExternalNodes) {
-    let groups = cluster.node_groups(&run.plan).into_iter().filter_map(|group| run.plan.group(group));
+    let names = cluster.node_groups(&run.plan).into_iter().flat_map(|group| nodes_of(&run.plan, group));
     // A node with two roles is in two groups.
-    let names = groups.flatten().map(|name| Name::new(&name)).filter(|name| !run.world.nodes().contains(name));
-    names.for_each(|name| external.add_node(run, name));
+    names.filter(|name| !run.world.nodes().contains(name)).for_each(|name| external.add_node(run, name));
 }
 
 fn stop_inputs(run: &RunContext, components: &Components) {

@@ -16,7 +16,7 @@ impl Driver {
         external.iter().for_each(|external| external.on_end(run));
         let last_event = world.emit(EventId::ROOT, EventKind::RunEnded);
         judge.catch_up();
-        let mut meter = judge.take_meter();
+        let mut meter = judge.folds().meter.take();
         meter.iter_mut().for_each(|meter| meter.observe_reads(&reads));
         let disks = external.as_ref().and_then(|external| external.scan_disks(run));
         let disks = disks.or_else(|| Some(cluster?.scan_disks(run))).unwrap_or_default();
@@ -39,8 +39,8 @@ impl Driver {
             settle.needed = judge.finish(|folds| final_checks::check(plan, topology, folds, evidence));
         }
 
-        let (effects, results, steps) =
-            (self.injector.effects(), judge.take_results(), state.steps.counts.borrow_mut().take());
+        let results = judge.folds().take_results(plan);
+        let (effects, steps) = (self.injector.effects(), state.steps.counts.borrow_mut().take());
         let finished = world.clone().finish();
         let logged_errors = || external.as_ref().map(|external| external.quote_errors(run)).unwrap_or_default();
         Recording {

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 pub use host::DROP_RECORDS;
-use trace::Name;
 
 use crate::context::RunContext;
+use crate::topology::nodes_of;
 
 /// Built-in consumers never finish the first record that they begin near the end of chaos.
 pub const HANG_CONSUMERS: &str = "sabotage/hang-consumers";
@@ -26,6 +26,6 @@ pub(crate) async fn start_when_due(RunContext { world, plan, state, .. }: &RunCo
     }
     world.sleep_until(plan.phases.settle_starts().nanos().saturating_sub(LEAD_NS)).await;
     state.stop_producing.set(is_silent);
-    let nodes = plan.consumers.iter().filter(|_| hangs).flat_map(|it| plan.group(&it.name).unwrap_or_default());
-    state.processing_times.borrow_mut().extend(nodes.map(|node| (Name::new(&node), HANG_TIME)));
+    let nodes = plan.consumers.iter().filter(|_| hangs).flat_map(|it| nodes_of(plan, &it.name));
+    state.processing_times.borrow_mut().extend(nodes.map(|node| (node, HANG_TIME)));
 }

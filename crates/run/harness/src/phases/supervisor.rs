@@ -5,6 +5,7 @@ use trace::{EventId, Name};
 
 use crate::component::Components;
 use crate::context::RunContext;
+use crate::topology::nodes_of;
 
 /// Ensures that the old process has exited before the restart.
 const MIN_RESTART_DELAY_NS: u64 = 1_000_000;
@@ -47,7 +48,7 @@ async fn restart(run: RunContext, components: Components, node: Name, after_ns: 
 }
 
 fn belongs_to(plan: &Plan, node: Name, service: &str) -> bool {
-    plan.group(service).unwrap_or_default().iter().any(|name| name == node.as_str())
+    nodes_of(plan, service).contains(&node)
 }
 
 /// The delay before a node is restarted, or `None` if it stays down.

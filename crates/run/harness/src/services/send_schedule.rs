@@ -58,7 +58,7 @@ impl SendSchedule {
             Some((now + Duration::from_nanos(wait).max(delay), *total))
         });
         SendSchedule {
-            interval: Duration::from_nanos(producer.rate.interval().nanos()),
+            interval: Duration::from(producer.rate.interval()),
             due: now + delay,
             bursts: bursts.collect(),
             sent_in_bursts: progress.sent.borrow_mut().entry(host.name()).or_default().clone(),

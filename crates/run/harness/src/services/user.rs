@@ -59,11 +59,6 @@ impl fmt::Debug for UserServices {
 }
 
 impl UserServices {
-    /// The user code that replaces this producer or consumer, if any.
-    pub(crate) fn entry_point(&self, service: &str) -> Option<ServiceFn> {
-        self.services.get(service).cloned()
-    }
-
     /// Passes an event to the observer, if it is of a kind that the observer receives.
     #[inline]
     pub(crate) fn observe(&self, event: &Event) {

@@ -12,7 +12,7 @@ use queue_harness::observer::{Decoder, Observation, Transaction, Unconfirmed};
 use queue_harness::step_label;
 use steps::labels::Mode;
 use steps::{Item, Role, Step, StepReader, Stream};
-use trace::{EventKind, Name, PublishFailure, Settlement};
+use trace::{Name, PublishFailure, Settlement};
 
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source};
 use super::{ids, queue, queue_name, route, topic_name};
@@ -236,8 +236,10 @@ impl Connection {
         if taken.is_empty() {
             return None;
         }
-        let events =
-            taken.iter().filter(|(_, it)| !it.is_final).map(|(tag, it)| settled(it.queue, it.message, *tag, outcome));
+        let events = taken
+            .iter()
+            .filter(|(_, it)| !it.is_final)
+            .map(|(tag, it)| Observation::settled(it.queue, it.message, *tag, outcome));
         let names = self.reader.names();
         let mut step = match outcome {
             Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_mode(Mode::NoRequeue),
@@ -303,7 +305,9 @@ impl Connection {
             }
             (Pending::Settle(deliveries), true) => {
                 let reported = deliveries.iter().filter(|(_, it)| !it.is_final);
-                out.extend(reported.map(|(tag, it)| settled(it.queue, it.message, *tag, Settlement::Requeue)));
+                out.extend(
+                    reported.map(|(tag, it)| Observation::settled(it.queue, it.message, *tag, Settlement::Requeue)),
+                );
                 self.deliveries.extend(deliveries);
             }
             (Pending::Settle(_), false) | (Pending::Other, _) => {}
@@ -329,7 +333,7 @@ impl Connection {
         let (tag, deaths) = (item.index as u64, (queue.as_str() == DEAD_LETTER_QUEUE).into());
         let info = MessageInfo { id: message, number: None, delivery_count, deaths };
         out.push(Observation::received(queue, info, tag, delivery_count > 0));
-        out.extend(is_final.then(|| settled(queue, message, tag, Settlement::Ack)));
+        out.extend(is_final.then(|| Observation::settled(queue, message, tag, Settlement::Ack)));
         if is_automatic {
             return Some(step.with_item(item).with_mode(Mode::AutomaticallyAcknowledged));
         }
@@ -355,10 +359,6 @@ fn take(deliveries: &mut Deliveries, range: &Range, consumers: &BTreeMap<Rc<str>
         None => is_cumulative.then_some(0),
     };
     deliveries.extract_if(first.unwrap_or(last)..=last, |_, it| it.consumer == consumer).collect()
-}
-
-fn settled(queue: Name, message: u64, delivery_tag: u64, outcome: Settlement) -> Observation {
-    Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag, outcome })
 }
 
 fn is_queue(address: &str) -> bool {

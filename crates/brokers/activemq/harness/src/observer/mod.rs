@@ -21,7 +21,7 @@ use plan::Plan;
 use queue_harness::message::MessageInfo;
 use queue_harness::observer::v10::{self, Dialect};
 use queue_harness::observer::{Decoder, Decoders, Peers, observer};
-use trace::{Name, broker_name};
+use trace::Name;
 
 use self::command::Reader;
 use self::connection::{Client, Connection};
@@ -38,13 +38,9 @@ pub(crate) fn new_decoder(peers: Peers, _header: &[u8]) -> Box<dyn Decoder> {
 /// The listeners of OpenWire and STOMP.
 pub(crate) fn listeners(plan: &Plan) -> Vec<Listener> {
     let listener = |port, framing: Framing, new_reader: fn() -> Box<dyn Reader>, decoders: fn() -> Decoders| Listener {
-        nodes: (1..=plan.cluster.brokers as i32).map(broker_name).collect(),
-        port,
-        framing,
-        is_balanced: true,
         observer: Some(Rc::new(move |run, host| observer(run, host, decoders()))),
         steps: Some(Rc::new(move |_| Box::new(Connection::new(new_reader(), Name::new(""), Rc::default())))),
-        required_address: None,
+        ..Listener::of_brokers(plan, port, framing)
     };
     vec![
         listener(OPENWIRE_PORT, openwire_framing(), || Box::<OpenWire>::default(), openwire_decoders),

@@ -1,7 +1,6 @@
 //! Abstracts the states of brokers, and of the controller quorum or the ZooKeeper ensemble.
 
-use harness::coverage::{Members, Process, Processes};
-use harness::coverage::{Reached, Subject, bucket, hash};
+use harness::coverage::{Members, Process, Processes, Reached, Subject, bucket, hash};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, QuorumRole, ZabRole, broker_id, broker_name};
 

@@ -1,7 +1,6 @@
 //! Abstracts the states of groups, transactions and share partitions.
 
-use harness::coverage::{Process, Processes};
-use harness::coverage::{Reached, Subject, bucket};
+use harness::coverage::{Process, Processes, Reached, Subject, bucket};
 use sorted::Map;
 use trace::{Event, EventKind, GroupType, Name, Partition};
 

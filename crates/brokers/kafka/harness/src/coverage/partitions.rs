@@ -1,7 +1,6 @@
 //! Abstracts the state of each partition: its leader, its ISR, a move, and the epochs of its replicas.
 
-use harness::coverage::{Process, Processes};
-use harness::coverage::{Reached, Subject};
+use harness::coverage::{Process, Processes, Reached, Subject};
 use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, broker_name};
 

@@ -137,7 +137,7 @@ impl PendingErrors {
 
     /// Returns the error that replaces this response.
     pub fn on_response(&mut self, connection: u32, frame: &Bytes) -> Option<Bytes> {
-        self.0.remove(&(connection, i32::from_be_bytes(*frame.get(wire::PREFIX..)?.first_chunk()?)))
+        self.0.remove(&(connection, super::correlation_of(frame)?))
     }
 }
 

@@ -13,11 +13,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use harness::context::Observer;
-use harness::context::RunContext;
+use harness::context::{Observer, RunContext};
 use host::Host;
 use plan::Plan;
 use trace::{EventId, EventKind, Name};
+use wire::kafka::Api;
 
 use self::errors::PendingErrors;
 pub(crate) use self::errors::possible_errors;
@@ -88,4 +88,14 @@ impl Observer for KafkaObserver {
         let events = self.writes.on_closed(connection, &mut self.origins.borrow_mut());
         self.emit(events, cause)
     }
+}
+
+/// The API of a request frame.
+pub(crate) fn api_of(request: &[u8]) -> Option<Api> {
+    Api::from_key(i16::from_be_bytes(*request.get(wire::PREFIX..)?.first_chunk()?))
+}
+
+/// The correlation id of a response frame.
+pub(crate) fn correlation_of(response: &[u8]) -> Option<i32> {
+    Some(i32::from_be_bytes(*response.get(wire::PREFIX..)?.first_chunk()?))
 }

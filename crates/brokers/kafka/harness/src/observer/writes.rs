@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
+use harness::services::excerpt;
 use sorted::Set;
 use trace::{EventKind, Name, Partition, RecordText, Text};
 use wire::batch::{Batch, BatchHeader, RecordView, batches, increment_sequence, record_iterator};
@@ -12,9 +13,7 @@ use wire::kafka::messages::{ProduceRequest, ProduceResponse};
 use wire::kafka::{Api, ErrorCode, Request, Response, decode_request, decode_response};
 
 use super::origins::{ContentHash, Origins, RecordIndex, content_hash};
-
-/// The maximum length of a key or value in a trace, in bytes.
-const MAX_TEXT_BYTES: usize = 256;
+use super::{api_of, correlation_of};
 
 /// The records of a request for one partition, in order.
 type Attempt = (Partition, Vec<RecordIndex>);
@@ -47,11 +46,7 @@ impl Writes {
 
     pub fn on_request(&mut self, connection: u32, frame: &Bytes, origins: &mut Origins) -> Vec<EventKind> {
         let mut events = Vec::new();
-        let api = frame
-            .get(wire::PREFIX..)
-            .and_then(<[u8]>::first_chunk)
-            .and_then(|key| Api::from_key(i16::from_be_bytes(*key)));
-        if !matches!(api, Some(Api::Produce | Api::EndTxn | Api::InitProducerId)) {
+        if !matches!(api_of(frame), Some(Api::Produce | Api::EndTxn | Api::InitProducerId)) {
             return events;
         }
         let Ok((header, request)) = decode_request(frame.clone()) else { return events };
@@ -152,8 +147,8 @@ impl Writes {
 
     pub fn on_response(&mut self, connection: u32, frame: &Bytes, origins: &mut Origins) -> Vec<EventKind> {
         let mut events = Vec::new();
-        let correlation = frame.get(wire::PREFIX..).and_then(<[u8]>::first_chunk).map(|id| i32::from_be_bytes(*id));
-        let Some((version, request)) = correlation.and_then(|id| self.in_flight.remove(&(connection, id))) else {
+        let Some((version, request)) = correlation_of(frame).and_then(|id| self.in_flight.remove(&(connection, id)))
+        else {
             return events;
         };
         let decode = |api: Api| decode_response(api.key(), version, frame.clone()).map(|(_, response)| response);
@@ -253,7 +248,7 @@ fn may_have_appended(error: ErrorCode) -> bool {
 }
 
 fn text_of(record: &RecordView<'_>) -> RecordText {
-    let text = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(MAX_TEXT_BYTES)]).into_owned();
-    let (key, value) = (text(record.borrowed_key().unwrap_or_default()), text(&record.value().unwrap_or_default()));
+    let (key, value) =
+        (excerpt(record.borrowed_key().unwrap_or_default()), excerpt(&record.value().unwrap_or_default()));
     RecordText { key, value, timestamp: record.timestamp }
 }

@@ -29,8 +29,6 @@ pub(super) struct Progress {
     pub done: BTreeMap<Partition, CommitOffset>,
     /// The pause before the next poll.
     pub backoff: Duration,
-    /// The failure at which the process must exit, without a commit.
-    pub crash: Option<EventId>,
 }
 
 pub(super) struct Attempts<'a> {
@@ -47,7 +45,7 @@ pub(super) struct Attempts<'a> {
 impl<'a> Attempts<'a> {
     pub fn new(host: &'a Host, plan: &Plan, consumer: &plan::Consumer, state: &'a RunState) -> Attempts<'a> {
         let handler = FailureHandler::new(host, plan, &consumer.name, &state.failing_records);
-        let (processing_time, (failed, paused)) = (Duration::from_nanos(consumer.process.nanos()), Default::default());
+        let (processing_time, (failed, paused)) = (Duration::from(consumer.process), Default::default());
         Attempts { host, state, handler, processing_time, failed, paused }
     }
 
@@ -65,7 +63,8 @@ impl<'a> Attempts<'a> {
     }
 
     /// Makes one attempt on each record in turn, until one must be tried again. `process` does the work of an attempt that
-    /// succeeds, and `producer` sends the copies. Returns `None` if `process` returns false.
+    /// succeeds, and `producer` sends the copies. Returns `None` if `process` returns false, and not at all
+    /// if the process crashes.
     pub async fn work(
         &self,
         (kafka, producer): (&Consumer, Option<&Producer>),
@@ -84,13 +83,9 @@ impl<'a> Attempts<'a> {
             }
             if !id.is_some_and(|id| self.handler.fails(id)) {
                 process(record).await.then_some(())?;
-            } else if let Err((reaction, failure)) = self.fail(producer, record).await {
-                let rest = records[index..].iter().filter(|it| !waiting.contains(&it.partition));
-                match reaction {
-                    Some(backoff) => progress.backoff = backoff,
-                    None => return Some(Progress { crash: Some(failure), ..progress }),
-                }
-                rewind(kafka, rest);
+            } else if let Some(backoff) = self.fail(producer, record).await {
+                progress.backoff = backoff;
+                rewind(kafka, records[index..].iter().filter(|it| !waiting.contains(&it.partition)));
                 break;
             }
             progress.done.extend([record.next()]);
@@ -109,13 +104,8 @@ impl<'a> Attempts<'a> {
         !delay.is_zero()
     }
 
-    /// Makes an attempt that fails. Unless the record is then given up, the error has the back-off, or `None` for a crash, and
-    /// the failure.
-    async fn fail(
-        &self,
-        producer: Option<&Producer>,
-        record: &PolledRecord,
-    ) -> Result<(), (Option<Duration>, EventId)> {
+    /// Makes an attempt that fails. Returns the back-off before the next one, unless the record is given up.
+    async fn fail(&self, producer: Option<&Producer>, record: &PolledRecord) -> Option<Duration> {
         self.state.simulate_processing(self.host, self.processing_time).await;
         let PolledRecord { partition, offset, sequence, producer: origin, .. } = *record;
         let earlier = self.failed.borrow_mut().remove(&partition).filter(|(failed, _)| *failed == offset);
@@ -125,18 +115,21 @@ impl<'a> Attempts<'a> {
         let reaction = self.handler.reaction(attempt, self.handler.stage(partition.topic));
         if let Reaction::RetryAfter(backoff) = reaction {
             self.failed.borrow_mut().insert(partition, (offset, attempt));
-            return Err((Some(backoff), cause));
+            return Some(backoff);
         }
-        let (action, to) = reaction.abandonment().ok_or((None, cause))?;
+        let Some((action, to)) = reaction.abandonment() else { return self.crash(cause).await };
         if let Some(topic) = to {
             let producer = producer.expect("a service that makes copies has a producer");
-            // As in Spring, the attempts start again if the copy fails.
-            let acknowledged = self.copy(producer, record, topic, cause).await;
-            cause = acknowledged.ok_or_else(|| (producer.fatal_error().is_none().then_some(COPY_BACKOFF), cause))?;
+            cause = match self.copy(producer, record, topic, cause).await {
+                Some(acknowledged) => acknowledged,
+                // As in Spring, the attempts start again if the copy fails.
+                None if producer.fatal_error().is_none() => return Some(COPY_BACKOFF),
+                None => return self.crash(cause).await,
+            };
         }
         let to = to.unwrap_or(Name::new(""));
         self.host.emit(cause, EventKind::RecordAbandoned { partition, offset, sequence, producer: origin, action, to });
-        Ok(())
+        None
     }
 
     /// Sends a copy with the record's key, value and headers. Returns its acknowledgement, if it gets one.
@@ -156,7 +149,7 @@ impl<'a> Attempts<'a> {
     }
 
     /// Ends the process at a failure. It neither commits nor leaves its group.
-    pub async fn crash<T>(&self, failure: EventId) -> T {
+    async fn crash<T>(&self, failure: EventId) -> T {
         self.state.report_failure(self.host);
         self.host.exit(failure);
         std::future::pending().await

@@ -39,16 +39,7 @@ pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: E
     let RunContext { world, plan, .. } = run;
     let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
     let mut to_read = partitions_to_audit(plan, count);
-    judge.view(|view| add_written(&mut to_read, view.state));
-    judge.view(|view| {
-        let named = view
-            .state
-            .partitions
-            .iter()
-            .filter(|(it, state)| !state.deleted && plan.undeclared.iter().any(|name| name == it.topic.as_str()));
-        let unwritten: Vec<Partition> = named.map(|(it, _)| *it).filter(|it| !to_read.contains(it)).collect();
-        to_read.extend(unwritten);
-    });
+    judge.view(|view| add_unplanned(&mut to_read, plan, view.state));
     let flow_ends = flows::ends(plan);
     for partition in to_read.iter().filter(|it| flow_ends.contains(&it.topic)) {
         run.state.contents.set_partition(*partition, unreadable(*partition, OUT_OF_TIME));
@@ -72,14 +63,18 @@ fn partitions_to_audit(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partit
     topics.flat_map(partitions).collect()
 }
 
-/// Adds the existing partitions with acknowledged records that the plan does not name: user services may write to any topic.
-fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
+/// Adds the existing partitions that the plan does not declare: those with acknowledged records, since user services may write to
+/// any topic, and then those of the topics that it leaves to programs.
+fn add_unplanned(partitions: &mut Vec<Partition>, plan: &Plan, state: &ClusterState) {
     let known: Set<Partition> = partitions.iter().copied().collect();
     let written =
         state.clients.values().flat_map(|client| client.partitions.iter()).filter(|(_, counters)| counters.acked > 0);
     let exists = |partition: &Partition| state.partitions.get(partition).is_some_and(|it| !it.deleted);
     let unplanned: Set<Partition> = written.map(|(it, _)| *it).filter(|it| !known.contains(it) && exists(it)).collect();
     partitions.extend(unplanned);
+    let named = state.partitions.keys().filter(|it| plan.undeclared.iter().any(|name| name == it.topic.as_str()));
+    let unwritten: Vec<Partition> = named.copied().filter(|it| exists(it) && !partitions.contains(it)).collect();
+    partitions.extend(unwritten);
 }
 
 /// An upper bound of the audit's duration, even if nothing can be read.
@@ -167,12 +162,8 @@ fn unreadable(partition: Partition, error: &str) -> PartitionContents {
 /// Adds a failed read for each partition that was not reached, so that a missing read cannot count as a pass.
 fn audit_report(mut reads: Vec<FreshRead>, to_read: &[Partition]) -> Vec<FreshRead> {
     let missed = to_read.iter().copied().skip(reads.len());
-    reads.extend(missed.map(|partition| failed_read(partition, OUT_OF_TIME.to_owned())));
+    reads.extend(missed.map(|partition| FreshRead { partition, records: Vec::new(), error: Some(OUT_OF_TIME.into()) }));
     reads
-}
-
-fn failed_read(partition: Partition, error: String) -> FreshRead {
-    FreshRead { partition, records: Vec::new(), error: Some(error) }
 }
 
 #[cfg(test)]

@@ -30,13 +30,8 @@ pub async fn consume(
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {
-    while state.topics_ready.get().is_none() {
-        host.sleep(Duration::from_millis(50)).await;
-    }
-    if direct::is_called(plan, consumer) {
-        let processing_time = Duration::from_nanos(consumer.process.nanos());
-        host.spawn("calls", direct::serve(host.clone(), consumer.name.clone(), processing_time, state.clone()));
-    }
+    state.wait_for_setup(&host).await;
+    direct::serve_if_called(&host, plan, consumer, &state);
     let attempts = Attempts::new(&host, plan, consumer, &state);
     let kafka = Consumer::new(host.clone(), bootstrap(plan), config(&host, plan, consumer));
     let (kafka, producer) = match attempts.handler.makes_copies() {
@@ -179,14 +174,11 @@ impl Service<'_> {
             true
         };
         let progress = self.attempts.work((&self.kafka, self.producer.as_ref()), records, process).await;
-        match progress.expect("processing is never refused") {
-            Progress { crash: Some(failure), .. } => self.attempts.crash(failure).await,
-            progress => progress,
-        }
+        progress.expect("processing is never refused")
     }
 
     async fn process_receipts(&self, records: impl IntoIterator<Item = Receipt>) {
-        let configured = Duration::from_nanos(self.consumer.process.nanos());
+        let configured = Duration::from(self.consumer.process);
         for record in records {
             if !self.state.time_per_record(self.host, configured).is_zero() {
                 self.state.simulate_processing(self.host, configured).await;
@@ -198,7 +190,7 @@ impl Service<'_> {
     /// Commits these offsets, or else the positions, and returns whether that certainly succeeded. Otherwise the records may
     /// be redelivered to any member.
     async fn commit(&self, offsets: Option<BTreeMap<Partition, client::CommitOffset>>) -> bool {
-        let timeout = Duration::from_nanos(self.consumer.config.duration("default.api.timeout.ms").nanos());
+        let timeout = Duration::from(self.consumer.config.duration("default.api.timeout.ms"));
         offsets.as_ref().is_some_and(BTreeMap::is_empty) || self.kafka.commit_sync(offsets, timeout).await.is_ok()
     }
 }

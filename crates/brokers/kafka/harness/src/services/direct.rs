@@ -77,11 +77,6 @@ fn callee<'a>(plan: &'a Plan, producer: &'a Producer) -> Option<(&'a str, u32)> 
     Some((name, consumer.count))
 }
 
-/// Whether some producer calls this consumer.
-pub fn is_called(plan: &Plan, consumer: &plan::Consumer) -> bool {
-    plan.producers.iter().any(|producer| producer.direct.as_ref() == Some(&consumer.name))
-}
-
 /// Idle connections kept for reuse, as in an HTTP client.
 #[derive(Default)]
 pub struct ConnectionPool(RefCell<Map<Address, Vec<Connection>>>);
@@ -124,7 +119,7 @@ pub async fn call(host: Host, plan: &Plan, producer: &Producer, (index, n): (u32
         Box::new(RecordText { key, value, timestamp })
     });
     let sent = host.emit(EventId::ROOT, EventKind::RecordSent { partition, sequence: n, key, text: Text(text) });
-    let timeout = Duration::from_nanos(producer.config.duration("request.timeout.ms").nanos());
+    let timeout = Duration::from(producer.config.duration("request.timeout.ms"));
     let call = Call { correlation: n as i32 & i32::MAX, sequence: n, key, caller: host.name() };
     let mut request_event = None;
     let result = host.timeout(timeout, exchange(&host, partition, call, sent, &mut request_event, pool)).await;
@@ -160,8 +155,15 @@ async fn exchange(
     Ok(response)
 }
 
+/// Starts the consumer's server, if some producer calls it.
+pub fn serve_if_called(host: &Host, plan: &Plan, consumer: &plan::Consumer, state: &SharedState) {
+    if plan.producers.iter().any(|producer| producer.direct.as_ref() == Some(&consumer.name)) {
+        host.spawn("calls", serve(host.clone(), consumer.name.clone(), consumer.process.into(), state.clone()));
+    }
+}
+
 /// Accepts calls from any number of callers, and spends `process` on each.
-pub async fn serve(host: Host, consumer: String, process: Duration, state: SharedState) {
+async fn serve(host: Host, consumer: String, process: Duration, state: SharedState) {
     let Ok(listener) = host.listen(PORT, framing()).await else { return };
     loop {
         let connection = listener.accept().await;

@@ -14,13 +14,14 @@ mod transactional;
 
 use std::collections::BTreeMap;
 
-pub use auditor::AUDITOR;
 use broker::Flaws;
-pub use consumer::{CLOSE_TIMEOUT, copier_config};
 use harness::context::{RunState, SharedState};
 use host::Address;
-pub use operator::operator_name;
 use plan::{ClientLibrary, Config, Plan};
+
+pub use auditor::AUDITOR;
+pub use consumer::{CLOSE_TIMEOUT, copier_config};
+pub use operator::operator_name;
 pub use producer::tombstones;
 pub use register::{Tools, add_node};
 

@@ -25,39 +25,39 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
     let topic = plan.topics.iter().find(|it| Some(it.name.as_str()) == kind.operated_topic());
     match (kind, topic) {
         (FaultKind::CreateTopic { .. }, Some(topic)) => {
-            create_until_described(&host, &admin, task.cause.get(), new_topic(plan, topic), &task).await;
+            create_until_described(&host, &admin, task.cause, new_topic(plan, topic), &task).await;
             task.succeeded.set(true);
             state.created_topics.borrow_mut().insert(topic.name.clone());
         }
         (FaultKind::AddPartitions { topic, partitions }, _) => {
             let name = Name::new(topic);
-            let request = || admin.create_partitions(task.cause.get(), name, *partitions, REQUEST_TIMEOUT);
+            let request = || admin.create_partitions(task.cause, name, *partitions, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::InvalidPartitions, request).await;
         }
         (FaultKind::SetConfig { topic, config }, _) => {
             let (name, given) = (Name::new(topic), settings(config));
-            let request = || admin.configure_topic(task.cause.get(), name, &given, REQUEST_TIMEOUT);
+            let request = || admin.configure_topic(task.cause, name, &given, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
         }
         (FaultKind::ElectPreferred { topic }, _) => {
             let name = Name::new(topic);
-            let request = || admin.elect_preferred_leaders(task.cause.get(), name, REQUEST_TIMEOUT);
+            let request = || admin.elect_preferred_leaders(task.cause, name, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
         }
         (FaultKind::Reassign { topic, partition, replicas, throttle }, _) => {
             let partition = Partition::new(topic, *partition as i32);
             let replicas: Vec<i32> = replicas.iter().map(|id| *id as i32).collect();
             let set_throttle = async |rate: Option<u64>| {
-                let request = || admin.throttle(task.cause.get(), partition, rate, REQUEST_TIMEOUT);
+                let request = || admin.throttle(task.cause, partition, rate, REQUEST_TIMEOUT);
                 retry_until_done(&host, &task, ErrorCode::None, request).await;
             };
             let rate = throttle.map(|throttle| throttle.0 / 8);
             if rate.is_some() {
                 set_throttle(rate).await;
             }
-            let request = || admin.reassign(task.cause.get(), partition, &replicas, REQUEST_TIMEOUT);
+            let request = || admin.reassign(task.cause, partition, &replicas, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
-            let request = || admin.wait_for_reassignment(task.cause.get(), partition, REQUEST_TIMEOUT);
+            let request = || admin.wait_for_reassignment(task.cause, partition, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
             if rate.is_some() {
                 set_throttle(None).await;
@@ -65,7 +65,7 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
         }
         (FaultKind::DeleteTopic { topic: name, recreate }, topic) => {
             let names = [Name::new(name)];
-            let request = || admin.delete_topics(task.cause.get(), &names, REQUEST_TIMEOUT);
+            let request = || admin.delete_topics(task.cause, &names, REQUEST_TIMEOUT);
             let cause = retry_until_done(&host, &task, ErrorCode::UnknownTopicOrPartition, request).await;
             // An unanswered attempt may still delete the topic, so recreate it in any case.
             if let (Some(after), Some(topic)) = (recreate, topic) {
@@ -111,12 +111,12 @@ async fn retry_until_done<'a>(
         let is_done = matches!(error, ClientError::Topic { error, .. } if error == already_done);
         if is_done && failed {
             task.succeeded.set(true);
-            return task.cause.get();
+            return task.cause;
         }
         failed |= !is_done;
         *task.last_error.borrow_mut() = Some(error.to_string());
         if task.expired.get() {
-            return task.cause.get();
+            return task.cause;
         }
         host.sleep(RETRY_BACKOFF).await;
     }

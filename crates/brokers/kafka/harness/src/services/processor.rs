@@ -10,7 +10,7 @@ use host::Host;
 use plan::{Output, Plan};
 use trace::{EventId, Name};
 
-use super::attempts::{Attempts, Progress};
+use super::attempts::Attempts;
 use super::consumer::{self, CLOSE_TIMEOUT, ExitReason, rewind};
 use super::producer::new_producer;
 use super::transactional::TRANSACTION_CALL_TIMEOUT;
@@ -46,9 +46,7 @@ pub async fn process(
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {
-    while !state.has_topic(plan, &output.to) {
-        host.sleep(Duration::from_millis(50)).await;
-    }
+    state.wait_for_topic(&host, plan, &output.to).await;
     let consumer = Consumer::new(host.clone(), bootstrap(plan), consumer::config(&host, plan, service));
     let id = output.exactly_once.then(|| host.name());
     let producer = new_producer(&host, plan, &service.name, &output.config, id);
@@ -101,7 +99,7 @@ impl Processor<'_> {
 
     /// Processes a record and returns the output record.
     async fn transform(&self, record: &PolledRecord) -> Record {
-        self.state.simulate_processing(self.host, Duration::from_nanos(self.service.process.nanos())).await;
+        self.state.simulate_processing(self.host, Duration::from(self.service.process)).await;
         let processed_event = self.consumer.processed(record);
         let output_record =
             Record::new(Name::new(&self.output.to), self.state.take_number(self.host)).cause(processed_event);
@@ -115,14 +113,15 @@ impl Processor<'_> {
             let output_record = self.transform(record).await;
             self.producer.send_reported(output_record).await.map(|report| reports.push(report)).is_ok()
         };
-        let Some(progress) = self.attempt(records, send).await else { return PollResult::Retry };
+        let progress = self.attempts.work((&self.consumer, Some(&self.producer)), records, send).await;
+        let Some(progress) = progress else { return PollResult::Retry };
         self.producer.flush().await;
         for report in reports {
             if !report.await.is_ok_and(|delivery| matches!(delivery.outcome, Outcome::Acked { .. })) {
                 return PollResult::Retry;
             }
         }
-        let timeout = Duration::from_nanos(self.service.config.duration("default.api.timeout.ms").nanos());
+        let timeout = Duration::from(self.service.config.duration("default.api.timeout.ms"));
         if !progress.done.is_empty() {
             // If the commit fails, some member processes the records again after a restart.
             let _ = self.consumer.commit_sync(Some(progress.done), timeout).await;
@@ -150,23 +149,12 @@ impl Processor<'_> {
     /// Returns the pause before the next poll.
     async fn fill_transaction(&self, records: &[PolledRecord]) -> Result<Duration, TransactionError> {
         let send = async |record: &PolledRecord| self.producer.send(self.transform(record).await).await.is_ok();
-        let progress = self.attempt(records, send).await.ok_or(TransactionError::Failed(Name::new("SEND_FAILED")))?;
+        let progress = self.attempts.work((&self.consumer, Some(&self.producer)), records, send).await;
+        let progress = progress.ok_or(TransactionError::Failed(Name::new("SEND_FAILED")))?;
         if !progress.done.is_empty() {
             let group = self.consumer.group_metadata().expect("the consumer has a group.id");
             self.producer.send_offsets(&progress.done, &group, TRANSACTION_CALL_TIMEOUT).await?;
         }
         Ok(progress.backoff)
-    }
-
-    /// Passes the records that do not fail to `send`. Returns `None` if that fails, and not at all if the process crashes.
-    async fn attempt(
-        &self,
-        records: &[PolledRecord],
-        send: impl AsyncFnMut(&PolledRecord) -> bool,
-    ) -> Option<Progress> {
-        match self.attempts.work((&self.consumer, Some(&self.producer)), records, send).await? {
-            Progress { crash: Some(failure), .. } => self.attempts.crash(failure).await,
-            progress => Some(progress),
-        }
     }
 }

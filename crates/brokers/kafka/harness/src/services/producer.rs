@@ -13,15 +13,13 @@ use plan::{ClientLibrary, Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::{EventId, EventKind, Name};
 
-use super::transactional::{FatalError, TransactionBatcher};
+use super::transactional::TransactionBatcher;
 use super::{NODE_PLACEHOLDER, SharedState, bootstrap, client_settings, direct};
 
 /// Produces until `stop_producing` is set. Record n depends only on (seed, client, n).
 pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: u32, state: SharedState) {
     let producer = &plan.producers[producer_index];
-    while !state.has_topic(plan, &producer.topic) {
-        host.sleep(Duration::from_millis(50)).await;
-    }
+    state.wait_for_topic(&host, plan, &producer.topic).await;
     let destination = match &producer.direct {
         None => {
             let id = producer.transactions.map(|_| host.name());
@@ -79,8 +77,13 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
                     return give_up(&host, kafka, error);
                 }
                 resend_failed(kafka, outcomes.as_mut(), &mut source).await;
-                if publish_one(kafka, &mut source, n, batcher.as_mut()).await.is_err() {
-                    return state.report_failure(&host);
+                match &mut batcher {
+                    None => source.send(kafka, n).await,
+                    Some(batcher) => {
+                        if batcher.add(kafka, source.send(kafka, n)).await.is_err() {
+                            return state.report_failure(&host);
+                        }
+                    }
                 }
             }
             Destination::Direct(pool) => {
@@ -144,21 +147,6 @@ async fn resend_failed(
         source.send(kafka, delivery.sequence).await;
     }
     has_resent
-}
-
-async fn publish_one(
-    kafka: &Producer,
-    source: &mut RecordSource,
-    n: u64,
-    batcher: Option<&mut TransactionBatcher>,
-) -> Result<(), FatalError> {
-    let Some(batcher) = batcher else {
-        source.send(kafka, n).await;
-        return Ok(());
-    };
-    batcher.before_send(kafka)?;
-    source.send(kafka, n).await;
-    batcher.after_send(kafka).await
 }
 
 /// Creates a producer for the service `name`. `id` is the default `transactional.id` of a transactional producer.

@@ -22,13 +22,8 @@ pub async fn consume_shared(
     state: SharedState,
     stop: impl Future<Output = EventId>,
 ) {
-    while state.topics_ready.get().is_none() {
-        host.sleep(Duration::from_millis(50)).await;
-    }
-    if direct::is_called(plan, consumer) {
-        let processing_time = Duration::from_nanos(consumer.process.nanos());
-        host.spawn("calls", direct::serve(host.clone(), consumer.name.clone(), processing_time, state.clone()));
-    }
+    state.wait_for_setup(&host).await;
+    direct::serve_if_called(&host, plan, consumer, &state);
     let mut settings = client_settings(&consumer.config);
     settings.insert("group.id".into(), group.to_owned());
     let config = ShareConfig::from_settings(&settings).unwrap_or_else(|error| {
@@ -106,7 +101,7 @@ impl Service<'_> {
                 return Ok(());
             }
             let fails = self.failures.fails(RecordId::of(producer, sequence));
-            let time = self.state.time_per_record(&self.host, Duration::from_nanos(self.plan.process.nanos()));
+            let time = self.state.time_per_record(&self.host, Duration::from(self.plan.process));
             if !self.work(record, time).await {
                 return Ok(());
             }

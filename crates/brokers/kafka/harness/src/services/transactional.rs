@@ -30,23 +30,16 @@ impl TransactionBatcher {
         Ok(TransactionBatcher { plan, records: 0, entropy: host.entropy("aborts") })
     }
 
-    /// Begins a transaction unless one is open, and counts the record.
+    /// Runs `send` in the open transaction, or in a new one. Ends the transaction if it is then full.
     ///
     /// # Errors
-    /// If the producer can no longer begin transactions.
-    pub fn before_send(&mut self, kafka: &Producer) -> Result<(), FatalError> {
+    /// If the transaction cannot be begun or ended.
+    pub async fn add(&mut self, kafka: &Producer, send: impl Future<Output = ()>) -> Result<(), FatalError> {
         if self.records == 0 {
             kafka.begin_transaction().map_err(|_| FatalError)?;
         }
         self.records += 1;
-        Ok(())
-    }
-
-    /// Ends the transaction if it is full.
-    ///
-    /// # Errors
-    /// If the transaction cannot be ended.
-    pub async fn after_send(&mut self, kafka: &Producer) -> Result<(), FatalError> {
+        send.await;
         if self.records < self.plan.records { Ok(()) } else { self.end(kafka).await }
     }
 

@@ -16,6 +16,8 @@ use wire::kafka::messages::{FetchResponse, ProduceRequest, ShareFetchResponse};
 use wire::kafka::share::AcknowledgeType;
 use wire::kafka::{Api, ErrorCode, Request, Response, decode_request, decode_response};
 
+use crate::observer::{api_of, correlation_of, possible_errors};
+
 /// The stream of the requests and the produced records outside transactions.
 const REQUESTS: Stream = Stream::Connection(0);
 
@@ -307,11 +309,10 @@ impl StepReader for KafkaSteps {
     }
 
     fn on_sent(&mut self, frame: &Bytes) -> Vec<Step> {
-        let key = frame.get(wire::PREFIX..).and_then(<[u8]>::first_chunk).map(|key| i16::from_be_bytes(*key));
-        let Some(api) = key.and_then(Api::from_key).filter(|api| APIS.contains(api)) else { return Vec::new() };
+        let Some(api) = api_of(frame).filter(|api| APIS.contains(api)) else { return Vec::new() };
         let Ok((header, request)) = decode_request(frame.clone()) else { return Vec::new() };
         let mut steps = self.request_steps(&request);
-        steps.iter_mut().for_each(|step| step.is_refusable = !crate::observer::possible_errors(&request).is_empty());
+        steps.iter_mut().for_each(|step| step.is_refusable = !possible_errors(&request).is_empty());
         self.shared.borrow_mut().note_timeout(&request);
         let (topics, offsets) = match &request {
             Request::Produce(request) if request.acks == 0 => return steps,
@@ -329,8 +330,7 @@ impl StepReader for KafkaSteps {
     }
 
     fn on_received(&mut self, frame: &Bytes) -> Vec<Step> {
-        let correlation = frame.get(wire::PREFIX..).and_then(<[u8]>::first_chunk).map(|id| i32::from_be_bytes(*id));
-        let Some(request) = correlation.and_then(|id| self.in_flight.remove(&id)) else { return Vec::new() };
+        let Some(request) = correlation_of(frame).and_then(|id| self.in_flight.remove(&id)) else { return Vec::new() };
         let Ok((_, response)) = decode_response(request.api.key(), request.version, frame.clone()) else {
             return Vec::new();
         };

@@ -6,18 +6,19 @@ pub mod v10;
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
-use harness::context::Observer;
-use harness::context::RunContext;
+use amqp::v091;
+use bytes::{Bytes, BytesMut};
+use harness::context::{Observer, RunContext};
 use harness::judge::flows::Publish;
+use harness::services::excerpt;
 use host::Host;
 use oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
-use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Text};
+use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Settlement, Text};
 
 use self::nacks::Nacks;
 pub use self::transaction::{Transaction, Unconfirmed};
-use super::message::{MAX_TEXT_BYTES, MessageInfo};
+use super::message::MessageInfo;
 
 /// The ends of a connection.
 #[derive(Clone, Copy)]
@@ -80,6 +81,11 @@ impl Observation {
         })
     }
 
+    /// The program's settlement of a delivery.
+    pub fn settled(queue: Name, message: u64, delivery_tag: u64, outcome: Settlement) -> Observation {
+        Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag, outcome })
+    }
+
     /// The end of an attempt to publish. The wire does not show whether the program will try again.
     pub fn outcome(message: u64, failure: Option<PublishFailure>) -> Observation {
         Observation::Event(match failure {
@@ -109,6 +115,11 @@ pub type NewDecoder = fn(Peers, &[u8]) -> Box<dyn Decoder>;
 
 /// A [`NewDecoder`] that may keep state for all connections of one process.
 pub type Decoders = Box<dyn Fn(Peers, &[u8]) -> Box<dyn Decoder>>;
+
+/// Decodes a frame of AMQP 0-9-1.
+pub fn decode_v091(frame: &Bytes) -> Option<v091::Frame> {
+    v091::Frame::take(&mut BytesMut::from(&frame[..]), v091::MAX_FRAME_LENGTH as u32).ok()?
+}
 
 /// Creates the observer for a process of a program.
 pub fn observer(run: &RunContext, host: &Host, new_decoder: Decoders) -> Box<dyn Observer> {
@@ -196,13 +207,11 @@ impl QueueObserver {
     }
 
     fn published(&self, message: u64, content: Publish) -> EventKind {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(MAX_TEXT_BYTES)]).into_owned();
-        let text = Text(self.host.wants_text().then(|| {
-            let key = text(content.message_id.as_deref().unwrap_or_default());
-            Box::new(RecordText { key, value: text(&content.body), timestamp: self.host.wall() })
-        }));
-        let (Publish { exchange, routing_key, .. }, sequence) = (&content, self.run.state.take_number(&self.host));
-        let (exchange, routing_key) = (*exchange, *routing_key);
+        let key = || excerpt(content.message_id.as_deref().unwrap_or_default());
+        let text = || Box::new(RecordText { key: key(), value: excerpt(&content.body), timestamp: self.host.wall() });
+        let text = Text(self.host.wants_text().then(text));
+        let Publish { exchange, routing_key, .. } = content;
+        let sequence = self.run.state.take_number(&self.host);
         self.run.state.contents.add_publish(&self.run.plan, message, || content);
         EventKind::MessagePublished { message, sequence, exchange, routing_key, attempt: 0, text }
     }

@@ -4,8 +4,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use amqp::v091::{Frame, MAX_FRAME_LENGTH, Method, Payload};
-use bytes::{Bytes, BytesMut};
+use amqp::v091::{Frame, Method, Payload};
+use bytes::Bytes;
+
+use super::decode_v091;
 
 /// The channels of one connection that have confirms.
 #[derive(Default)]
@@ -25,14 +27,10 @@ struct Channel {
     due: VecDeque<Bytes>,
 }
 
-fn decode(frame: &Bytes) -> Option<Frame> {
-    Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH as u32).ok()?
-}
-
 impl Nacks {
     /// Returns whether the frame is part of a refused publish. `refuses` is asked once for each publish with a confirm.
     pub fn withholds(&mut self, frame: &Bytes, refuses: impl FnOnce() -> bool) -> bool {
-        let Some(Frame { channel: id, payload }) = decode(frame) else { return false };
+        let Some(Frame { channel: id, payload }) = decode_v091(frame) else { return false };
         match payload {
             Payload::Method(Method::ChannelOpen { .. }) => _ = self.0.remove(&id),
             Payload::Method(Method::ConfirmSelect { .. }) => _ = self.0.entry(id).or_default(),
@@ -66,7 +64,7 @@ impl Nacks {
 
     /// Returns a confirm of the broker with the program's number.
     pub fn on_received(&mut self, frame: &Bytes) -> Option<Bytes> {
-        let mut frame = decode(frame)?;
+        let mut frame = decode_v091(frame)?;
         let channel = self.0.get_mut(&frame.channel)?;
         channel.incoming_bytes = match &mut frame.payload {
             Payload::Method(Method::BasicAck { delivery_tag, .. } | Method::BasicNack { delivery_tag, .. }) => {

@@ -45,12 +45,6 @@ struct Link {
     partial: Option<Partial>,
 }
 
-impl Link {
-    fn new(name: String, address: Name) -> Link {
-        Link { name, address, is_coordinator: false, partial: None }
-    }
-}
-
 #[derive(Default)]
 struct Partial {
     id: u32,
@@ -126,11 +120,8 @@ impl Connection {
             (Side::Broker, Performative::Detach(detach)) => {
                 self.on_error(detach.error, false, out);
                 if let Some((name, sender)) = self.names.remove(&(side, session, detach.handle.0)) {
-                    self.end_links(
-                        "cancelled",
-                        &|key, link| (key.0, key.1) == (sender, session) && link.name == name,
-                        out,
-                    );
+                    let is_detached = |key: &Key, link: &Link| (key.0, key.1) == (sender, session) && link.name == name;
+                    self.end_links("cancelled", &is_detached, out);
                 }
             }
             (Side::Broker, Performative::End(end)) => {
@@ -166,15 +157,14 @@ impl Connection {
         let target = target_of(attach).and_then(|target| target.address.as_deref()).map(Name::bounded);
         match (side, sender) {
             (Side::Program, Side::Program) => {
-                self.links
-                    .insert(key, Link { is_coordinator, ..Link::new(name, target.unwrap_or_else(|| Name::new(""))) });
+                let address = target.unwrap_or_else(|| Name::new(""));
+                self.links.insert(key, Link { name, address, is_coordinator, partial: None });
             }
             (Side::Broker, Side::Program) => {
-                let mut own = self
-                    .links
-                    .iter_mut()
-                    .filter(|(key, link)| (key.0, key.1) == (sender, session) && link.name == name);
-                own.next().into_iter().for_each(|(_, link)| link.address = target.unwrap_or(link.address));
+                let is_own = |key: &Key, link: &Link| (key.0, key.1) == (sender, session) && link.name == name;
+                if let Some((_, link)) = self.links.iter_mut().find(|(key, link)| is_own(key, link)) {
+                    link.address = target.unwrap_or(link.address);
+                }
             }
             (Side::Broker, Side::Broker) => {
                 let Some((source, address)) = attach.source.as_ref().and_then(|it| Some((it, it.address.as_ref()?)))
@@ -191,7 +181,7 @@ impl Connection {
                     queue,
                     has_selector: source.filter.as_ref().is_some_and(|it| !it.is_empty()),
                 });
-                self.links.insert(key, Link::new(name, queue));
+                self.links.insert(key, Link { name, address: queue, is_coordinator: false, partial: None });
             }
             (Side::Program, Side::Broker) => {}
         }
@@ -229,7 +219,9 @@ impl Connection {
         };
         match unsettled {
             _ if !is_settled => drop(self.unsettled.insert((side, session, id), (handle, unsettled))),
-            Unsettled::Delivery(queue, message) => out.push(settled(queue, message, id, Settlement::Ack)),
+            Unsettled::Delivery(queue, message) => {
+                out.push(Observation::settled(queue, message, id.into(), Settlement::Ack))
+            }
             Unsettled::Write(unconfirmed) => unconfirmed.end_without_response(out),
             Unsettled::Commit(transaction, unconfirmed) => {
                 unconfirmed.end_without_response(out);
@@ -336,12 +328,12 @@ impl Connection {
         let covered: Vec<_> = self.unsettled.extract_if(range, |key, _| key.2.wrapping_sub(first) <= span).collect();
         for (key @ (.., id), (handle, unsettled)) in covered {
             match (unsettled, &transaction) {
-                (Unsettled::Delivery(queue, message), None) => out.push(settled(queue, message, id, outcome)),
+                (Unsettled::Delivery(queue, message), None) => {
+                    out.push(Observation::settled(queue, message, id.into(), outcome))
+                }
                 (Unsettled::Delivery(queue, message), Some(transaction)) => {
-                    self.transactions
-                        .entry(transaction.clone())
-                        .or_default()
-                        .push(settled(queue, message, id, outcome));
+                    let work = self.transactions.entry(transaction.clone()).or_default();
+                    work.push(Observation::settled(queue, message, id.into(), outcome));
                     let enlisted = Unsettled::Enlisted(transaction.clone(), queue, message);
                     self.unsettled.extend((!disposition.settled).then_some((key, (handle, enlisted))));
                 }
@@ -379,10 +371,6 @@ impl Connection {
             self.end_transaction(&id, false);
         }
     }
-}
-
-fn settled(queue: Name, message: u64, delivery_id: u32, outcome: Settlement) -> Observation {
-    Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag: delivery_id.into(), outcome })
 }
 
 /// An application property that is a text, a number or a boolean, as a text.

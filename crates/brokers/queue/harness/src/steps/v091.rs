@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use amqp::v091::{Assembler, Command, Content, Frame, MAX_FRAME_LENGTH, Method, Payload};
-use bytes::{Bytes, BytesMut};
+use amqp::v091::{Assembler, Command, Content, Frame, Method, Payload};
+use bytes::Bytes;
 use steps::labels::{MAX_ENTRIES, Mode, expect};
 use steps::{Item, Role, Step, StepReader, Stream};
 
 use super::label;
+use crate::observer::decode_v091;
 
 /// The highest `max_message_size` of RabbitMQ, in bytes.
 const MAX_MESSAGE_BYTES: u64 = 512 << 20;
@@ -47,8 +48,7 @@ struct Channel {
 
 impl Connection {
     fn on_frame(&mut self, frame: &Bytes, is_sent: bool) -> Option<Vec<Step>> {
-        let Frame { channel: id, payload } =
-            Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH as u32).ok()??;
+        let Frame { channel: id, payload } = decode_v091(frame)?;
         if let Payload::Method(Method::ConnectionTuneOk { heartbeat, .. }) = payload {
             // The broker and some clients notice two missed heartbeats only at their third check.
             self.timeout_ms = 3_000 * u64::from(heartbeat);

@@ -139,7 +139,7 @@ impl Channel {
 
     fn settle(&mut self, tags: RangeInclusive<u64>, outcome: Settlement, out: &mut Vec<Observation>) {
         for (delivery_tag, (queue, message)) in self.unsettled.extract_if(tags, |_, _| true) {
-            out.push(Observation::Event(EventKind::MessageSettled { queue, message, delivery_tag, outcome }));
+            out.push(Observation::settled(queue, message, delivery_tag, outcome));
         }
     }
 

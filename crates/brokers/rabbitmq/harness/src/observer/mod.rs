@@ -8,10 +8,10 @@ mod vhost;
 use std::collections::BTreeMap;
 
 use amqp::v10::Message;
-use amqp::v091::{Frame, MAX_FRAME_LENGTH, Method, Payload};
-use bytes::{Bytes, BytesMut};
+use amqp::v091::{Frame, Method, Payload};
+use bytes::Bytes;
 use queue_harness::message::MessageInfo;
-use queue_harness::observer::{Decoder, Observation, Peers, v10};
+use queue_harness::observer::{Decoder, Observation, Peers, decode_v091, v10};
 use rabbitmq_broker::LinkAddress;
 use trace::{EventKind, Name};
 
@@ -54,10 +54,6 @@ struct Connection {
     channels: BTreeMap<u16, Channel>,
 }
 
-fn decode(frame: &Bytes) -> Option<Frame> {
-    Frame::take(&mut BytesMut::from(&frame[..]), MAX_FRAME_LENGTH as u32).ok()?
-}
-
 /// Recognises the reply to a declaration that differs from an earlier one.
 fn conflict(reply: &str) -> Option<Observation> {
     let subject = reply.strip_prefix("PRECONDITION_FAILED - inequivalent arg '")?.split_once("' for ")?.1;
@@ -86,7 +82,7 @@ impl Connection {
 
 impl Decoder for Connection {
     fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>) {
-        let Some(Frame { channel, payload }) = decode(frame) else { return };
+        let Some(Frame { channel, payload }) = decode_v091(frame) else { return };
         if let Payload::Method(Method::ChannelOpen { .. }) = payload {
             self.channels.entry(channel).or_default();
         } else if let Some(channel) = self.channels.get_mut(&channel) {
@@ -95,7 +91,7 @@ impl Decoder for Connection {
     }
 
     fn on_received(&mut self, frame: &Bytes, out: &mut Vec<Observation>) {
-        let Some(Frame { channel, payload }) = decode(frame) else { return };
+        let Some(Frame { channel, payload }) = decode_v091(frame) else { return };
         match payload {
             Payload::Method(Method::ChannelClose { reply_code, reply_text, .. }) => {
                 out.push(self.exception(reply_code, reply_text.as_str(), false));

@@ -3,7 +3,7 @@
 use amqp::{v10, v091};
 use bytes::{Bytes, BytesMut};
 use plan::Plan;
-use queue_harness::observer::{Decoder, Observation};
+use queue_harness::observer::{Decoder, Observation, decode_v091};
 use trace::{EventKind, Name};
 
 /// A decoder that renames the observations of another.
@@ -23,8 +23,7 @@ impl Qualifier {
     /// The virtual host, if the frame opens the connection.
     fn opened_vhost(&self, frame: &Bytes) -> Option<String> {
         if !self.is_v10 {
-            let v091::Payload::Method(v091::Method::ConnectionOpen { virtual_host, .. }) =
-                super::decode(frame)?.payload
+            let v091::Payload::Method(v091::Method::ConnectionOpen { virtual_host, .. }) = decode_v091(frame)?.payload
             else {
                 return None;
             };

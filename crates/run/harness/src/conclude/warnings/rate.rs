@@ -1,10 +1,9 @@
 //! Warns of a built-in producer that stayed below its `rate` although no fault had begun.
 
 use plan::{Plan, Producer, Terms};
-use trace::Name;
 
 use super::{Recording, Subject, Warning};
-use crate::topology::Topology;
+use crate::topology::{Topology, nodes_of};
 
 /// The share of its rate that a producer must reach, in percent.
 const MIN_PERCENT: u64 = 90;
@@ -46,7 +45,7 @@ fn shortfall(
     let slack = if producer.transactions.is_some() { TRANSACTIONAL_START_NS } else { START_NS };
     let is_behind = |sent: u64, time: u64| sent * 100 < due_by(time.saturating_sub(slack)) * MIN_PERCENT;
 
-    let nodes: Vec<Name> = plan.group(name)?.iter().map(|node| Name::new(node)).collect();
+    let nodes = nodes_of(plan, name);
     let sent = nodes.iter().filter_map(|node| results.state.clients.get(node)).map(|client| client.sent).sum();
     let first_fault = results.load.at_first_fault.as_ref();
     let is_explained =

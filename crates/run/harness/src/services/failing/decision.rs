@@ -80,7 +80,7 @@ pub fn fails(
 
 /// The step after failed attempt number `attempt`, from 1, on a record that has passed `stage` retry topics or queues.
 pub fn reaction(policy: &FailurePolicy, attempt: u32, stage: usize) -> Reaction {
-    let backoff = Duration::from_nanos(policy.backoff.nanos());
+    let backoff = Duration::from(policy.backoff);
     if attempt <= policy.retries {
         return Reaction::RetryAfter(backoff);
     }

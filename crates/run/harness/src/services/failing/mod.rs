@@ -103,7 +103,7 @@ impl<'a> FailureHandler<'a> {
         let stage = self.policy.retry_stages.iter().find(|stage| stage.to == source.as_str());
         let Some(stage) = stage else { return Duration::ZERO };
         let Some(&(_, copied)) = self.records.copies.borrow().get(&record.hash) else { return Duration::ZERO };
-        Duration::from_nanos(stage.delay.nanos()).saturating_sub(millis_between(copied, self.host.wall()))
+        Duration::from(stage.delay).saturating_sub(millis_between(copied, self.host.wall()))
     }
 
     /// Notes that this node's record `number` is a copy of `record`.
