@@ -19,6 +19,7 @@ mod probe;
 mod profile;
 mod queue;
 mod rabbitmq;
+mod settings;
 mod setup;
 mod trace_file;
 

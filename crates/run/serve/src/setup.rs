@@ -104,3 +104,12 @@ pub(crate) async fn wait_for_shutdown(started: EventId, shutdown: oneshot::Recei
         Err(_) => pending().await,
     }
 }
+
+/// Runs a node that hands nothing over, and so exits as soon as a shutdown is requested.
+pub(crate) async fn exit_on_shutdown(host: Host, shutdown: oneshot::Receiver<()>, node: impl Future<Output = ()>) {
+    tokio::select! {
+        biased;
+        cause = wait_for_shutdown(host.started(), shutdown) => host.exit(cause),
+        () = node => {}
+    }
+}

@@ -5,7 +5,7 @@ use host::real::Limits;
 
 use crate::ServeError;
 use crate::ports::NO_IDLE_TIMEOUT;
-use crate::queue::settings::{apply, connection_limit};
+use crate::settings::{apply, connection_limit};
 
 /// The option of the transport connector that limits its connections.
 const MAXIMUM_CONNECTIONS: &str = "maximumConnections";

@@ -8,16 +8,15 @@ use std::time::Duration;
 
 use activemq_broker::{AMQP_PORT, Config};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_private_store};
-use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread, ReservedPort};
-use host::{Address, Host};
+use host::{Address, NewTlsSession};
 use scenario::{System, User};
 use tokio::sync::oneshot;
 use trace::BrokerList;
 
 use super::{ActiveMqProtocol, directory, probe, settings};
 use crate::queue::layout::{Layout, Listeners, brokers, check_first_port};
-use crate::setup::{start_broker, wait_for_shutdown};
+use crate::setup::{exit_on_shutdown, start_broker, wait_for_shutdown};
 use crate::{ClusterSetup, DataDirectory, Node, Probe, ServeError, ports};
 
 /// The time by which the other brokers start after broker-1, so that the first primary has the first port.
@@ -229,7 +228,9 @@ impl ClusterSetup for ActiveMqSetup {
         if node == Node::Store {
             // The brokers of an earlier run ended together with its store.
             let config = StoreConfig { has_grace_period: !is_first_start, ..StoreConfig::default() };
-            return NodeThread::start(options, move |host| Box::pin(run_store_until(host, config, shutdown)));
+            return NodeThread::start(options, move |host| {
+                Box::pin(exit_on_shutdown(host.clone(), shutdown, run_private_store(host, config)))
+            });
         }
         let mut config = self.config.clone();
         if is_first_start && node != Node::Broker(1) {
@@ -249,13 +250,5 @@ impl ClusterSetup for ActiveMqSetup {
             first_primary.get_or_init(|| primary);
             Ok(Vec::new())
         }))
-    }
-}
-
-async fn run_store_until(host: Host, config: StoreConfig, shutdown: oneshot::Receiver<()>) {
-    tokio::select! {
-        biased;
-        cause = wait_for_shutdown(host.started(), shutdown) => host.exit(cause),
-        () = run_private_store(host.clone(), config) => {}
     }
 }

@@ -84,8 +84,9 @@ pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
         EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch } => {
             Some(format!("leads the ensemble, epoch {epoch}"))
         }
-        EventKind::BrokerFenced { .. } | EventKind::BrokerUnfenced { .. } => Some(describe(kind)),
-        EventKind::SessionLost { .. }
+        EventKind::BrokerFenced { .. }
+        | EventKind::BrokerUnfenced { .. }
+        | EventKind::SessionLost { .. }
         | EventKind::LogsClosed
         | EventKind::ControllerElected { .. }
         | EventKind::ControllerResigned { .. } => Some(describe(kind)),

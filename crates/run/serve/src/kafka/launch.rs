@@ -1,6 +1,5 @@
 //! Configures and starts a broker, a KRaft controller or a ZooKeeper node on its own thread.
 
-use std::future::Future;
 use std::io;
 use std::time::Duration;
 
@@ -8,12 +7,11 @@ use broker::{BrokerConfig, Flaws, Users};
 use host::real::{NodeOptions, NodeThread};
 use host::{Address, Host, NewTlsSession};
 use tokio::sync::oneshot;
-use trace::EventId;
 use zookeeper::MemberConfig;
 
 use super::directory::LOG_DIR;
 use super::layout::{CONTROLLER_PORT, KAFKA_PORT, ZOOKEEPER_PORT};
-use crate::setup::{start_broker, wait_for_shutdown};
+use crate::setup::{exit_on_shutdown, start_broker, wait_for_shutdown};
 use crate::{KafkaSetup, Node};
 
 /// The delay before a broker retries to register while its previous session's registration still exists.
@@ -27,17 +25,23 @@ pub(super) fn start(
     shutdown: oneshot::Receiver<()>,
     tls: Option<NewTlsSession>,
 ) -> io::Result<NodeThread> {
-    let users = cluster.settings.users().to_vec();
+    let users = cluster.settings.users.clone();
     let has_users = !users.is_empty();
     match node {
         Node::Member(id) => {
             let config = member_config(cluster, id);
-            NodeThread::start(options, move |host| Box::pin(run_member(close_if(has_users, host), config, shutdown)))
+            // A ZooKeeper node needs no handover: its transactions are already durable.
+            NodeThread::start(options, move |host| {
+                let host = close_if(has_users, host);
+                Box::pin(exit_on_shutdown(host.clone(), shutdown, zookeeper::run_member(host, config)))
+            })
         }
         Node::Controller(id) => {
             let config = controller_config(cluster, id);
+            // A controller needs no handover: the others elect a new leader.
             NodeThread::start(options, move |host| {
-                Box::pin(run_controller(close_if(has_users, host), config, shutdown))
+                let host = close_if(has_users, host);
+                Box::pin(exit_on_shutdown(host.clone(), shutdown, broker::run_controller_node(host, config)))
             })
         }
         Node::Store => unreachable!("a Kafka cluster has no store"),
@@ -81,29 +85,9 @@ fn broker_config(cluster: &KafkaSetup, id: i32) -> BrokerConfig {
         advertised: cluster.layout.advertised(id),
         zookeeper: members.values().map(|member| Address::new(*member, ZOOKEEPER_PORT)).collect(),
         controllers: cluster.layout.controllers(),
-        settings: cluster.settings.brokers().clone(),
+        settings: cluster.settings.brokers.clone(),
         flaws: Flaws::NONE,
         data: LOG_DIR.into(),
         restart: Some(REGISTRATION_RETRY_DELAY),
-    }
-}
-
-/// A controller exits without a handover: the others elect a new leader.
-async fn run_controller(host: Host, config: BrokerConfig, shutdown: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(wait_for_shutdown(host.started(), shutdown));
-    tokio::select! {
-        biased;
-        cause = stop => host.exit(cause),
-        () = broker::run_controller_node(host.clone(), config) => {}
-    }
-}
-
-/// A ZooKeeper node exits without a handover: its transactions are already durable.
-async fn run_member(host: Host, config: MemberConfig, shutdown: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(wait_for_shutdown(host.started(), shutdown));
-    tokio::select! {
-        biased;
-        cause = stop => host.exit(cause),
-        () = zookeeper::run_member(host.clone(), config) => {}
     }
 }

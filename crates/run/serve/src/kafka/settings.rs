@@ -10,16 +10,18 @@ use zookeeper::MemberConfig;
 
 use crate::ServeError;
 use crate::ports::NO_IDLE_TIMEOUT;
+use crate::settings::apply;
 
 /// The settings of all brokers and ZooKeeper nodes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ClusterSettings {
-    brokers: BTreeMap<String, String>,
-    limits: Limits,
+    pub(super) brokers: BTreeMap<String, String>,
+    /// The connection limits of a broker's listener.
+    pub(super) limits: Limits,
     tick_time_ms: Option<u32>,
     init_limit: Option<u32>,
     sync_limit: Option<u32>,
-    users: Vec<User>,
+    pub(super) users: Vec<User>,
 }
 
 /// The settings of ZooKeeper and of a broker's listener, which [`Settings`] does not cover.
@@ -47,39 +49,35 @@ impl ClusterSettings {
             settings.brokers.insert("share.coordinator.state.topic.min.isr".into(), brokers.to_string());
         }
         settings.brokers.insert("controlled.shutdown.retry.backoff.ms".into(), "200".into());
-        for given in given {
-            let invalid = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };
-            let malformed = || invalid("must be NAME=VALUE, such as log.flush.interval.messages=1".into());
-            let (name, value) = given.split_once('=').ok_or_else(malformed)?;
-            let (name, value) = (name.trim(), value.trim());
-            let invalid_number =
-                |minimum: i64| invalid(format!("`{value}` must be a whole number of at least {minimum}"));
-            let number = |minimum: u32| match value.parse::<u32>() {
-                Ok(number) if number >= minimum => Ok(Some(number)),
-                _ => Err(invalid_number(i64::from(minimum))),
-            };
-            match name {
-                "tickTime" => settings.tick_time_ms = number(2)?,
-                "initLimit" => settings.init_limit = number(1)?,
-                "syncLimit" => settings.sync_limit = number(1)?,
-                "max.connections" => settings.limits.connections = number(1)?.unwrap_or(u32::MAX) as usize,
-                "connections.max.idle.ms" => {
-                    let milliseconds = value.parse::<i64>().map_err(|_| invalid_number(-1))?;
-                    settings.limits.idle =
-                        u64::try_from(milliseconds).map_or(NO_IDLE_TIMEOUT, Duration::from_millis).min(NO_IDLE_TIMEOUT);
-                }
-                _ => {
-                    let single = BTreeMap::from([(name.to_owned(), value.to_owned())]);
-                    Settings::parse(&single).map_err(|error| invalid(error.to_string()))?;
-                    settings.brokers.extend(single);
-                }
-            }
-        }
+        apply(given, "log.flush.interval.messages=1", &mut |name, value| settings.set(name, value))?;
         let checked = Settings::parse(&settings.brokers).and_then(|all| GroupSettings::check_defaults(&all));
         if let Err(error @ ConfigError::Invalid { name, value, .. }) = &checked {
             return Err(ServeError::Setting { given: format!("{name}={value}"), reason: error.to_string() });
         }
         Ok(settings)
+    }
+
+    fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+        let invalid_number = |minimum: i64| format!("`{value}` must be a whole number of at least {minimum}");
+        let number =
+            |minimum: u32| value.parse().ok().filter(|it| *it >= minimum).ok_or(invalid_number(minimum.into()));
+        match name {
+            "tickTime" => self.tick_time_ms = Some(number(2)?),
+            "initLimit" => self.init_limit = Some(number(1)?),
+            "syncLimit" => self.sync_limit = Some(number(1)?),
+            "max.connections" => self.limits.connections = number(1)? as usize,
+            "connections.max.idle.ms" => {
+                let milliseconds = value.parse::<i64>().map_err(|_| invalid_number(-1))?;
+                self.limits.idle =
+                    u64::try_from(milliseconds).map_or(NO_IDLE_TIMEOUT, Duration::from_millis).min(NO_IDLE_TIMEOUT);
+            }
+            _ => {
+                let single = BTreeMap::from([(name.to_owned(), value.to_owned())]);
+                Settings::parse(&single).map_err(|error| error.to_string())?;
+                self.brokers.extend(single);
+            }
+        }
+        Ok(())
     }
 
     /// Adapts the settings to a KRaft cluster: `inter.broker.protocol.version` defaults to 4.3.
@@ -100,22 +98,9 @@ impl ClusterSettings {
         Settings::parse(&self.brokers).unwrap_or_default().sasl_enabled_mechanisms
     }
 
-    pub(crate) fn users(&self) -> &[User] {
-        &self.users
-    }
-
-    pub(crate) fn brokers(&self) -> &BTreeMap<String, String> {
-        &self.brokers
-    }
-
     /// The number of log directories of each broker.
     pub(crate) fn log_dirs(&self) -> usize {
         Settings::parse(&self.brokers).map_or(0, |settings| settings.log_dirs.len()).max(1)
-    }
-
-    /// The connection limits of a broker's listener.
-    pub(crate) fn limits(&self) -> Limits {
-        self.limits
     }
 
     pub(crate) fn apply(&self, member: &mut MemberConfig) {

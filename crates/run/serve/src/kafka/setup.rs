@@ -56,7 +56,7 @@ impl ClusterSetup for KafkaSetup {
     fn limits(&self, node: Node) -> Limits {
         match node {
             Node::Member(_) | Node::Controller(_) | Node::Store => Limits::default(),
-            Node::Broker(_) => self.settings.limits(),
+            Node::Broker(_) => self.settings.limits,
         }
     }
 

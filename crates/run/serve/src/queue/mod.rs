@@ -1,10 +1,9 @@
-//! The parts of serving that all queue brokers share: their ports, settings, data, oracles, state and readiness.
+//! The parts of serving that all queue brokers share: their ports, data, oracles, state and readiness.
 
 pub(crate) mod control;
 pub(crate) mod directory;
 pub(crate) mod elections;
 pub(crate) mod layout;
-pub(crate) mod settings;
 
 use crate::profile::PortHelp;
 

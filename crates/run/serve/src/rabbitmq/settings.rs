@@ -5,7 +5,7 @@ use rabbitmq_broker::{Settings, Version};
 
 use crate::ServeError;
 use crate::ports::NO_IDLE_TIMEOUT;
-use crate::queue::settings::{apply, connection_limit};
+use crate::settings::{apply, connection_limit};
 
 /// Returns the release that the last `version=` names, which decides the defaults of the other settings.
 pub(super) fn version(given: &[String]) -> Result<Version, ServeError> {

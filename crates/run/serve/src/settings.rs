@@ -1,4 +1,4 @@
-//! Splits the arguments of `--set` for a queue broker.
+//! Splits the arguments of `--set`.
 
 use crate::ServeError;
 
