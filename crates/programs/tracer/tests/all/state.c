@@ -170,7 +170,10 @@ static void unsaved_option(void) { puts("before"), prctl(PR_SET_CHILD_SUBREAPER,
 
 /* Computes for a while, and then appends each message of a connection to a file, and returns the length of that file. */
 static void server(void) {
-    for (volatile long count = 0; count < 400000000; count++) {}
+    /* A chain of multiplications takes about 600 million cycles on most processors, whereas the speed of an empty loop varies widely. */
+    unsigned long value = 3;
+    for (long count = 0; count < 150000000; count++) value = value * value + 1;
+    volatile unsigned long result = value;
     int peer = socket(AF_INET, SOCK_STREAM, 0), log = open("log", O_CREAT | O_WRONLY | O_APPEND, 0600), length;
     connect(peer, (struct sockaddr *)&(struct sockaddr_in){AF_INET, htons(7), {htonl(0x0a000001)}}, sizeof(struct sockaddr_in));
     while ((length = read(peer, text, sizeof text)) > 0) {
