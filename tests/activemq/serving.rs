@@ -10,14 +10,12 @@ use crate::cli::control::{assert_ok_json, run_control};
 use crate::cli::serving::ServeProcess;
 use crate::load::until;
 use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_contains, odradek};
 
 /// Starts a pair on free ports, and returns it with its ready line.
 fn start(folder: &Folder, options: &str) -> (ServeProcess, Value) {
     let line = format!("--system activemq --port 0 --control 127.0.0.1:0 --set lockAcquireSleepInterval=100 {options}");
-    let mut serving = ServeProcess::start_with(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
-    let ready = serving.ready();
-    (serving, ready)
+    ServeProcess::start_until_ready(folder, &line.split_whitespace().collect::<Vec<_>>())
 }
 
 fn address_of<'a>(ready: &'a Value, broker: &Value) -> &'a str {
@@ -50,7 +48,7 @@ fn the_standby_takes_over_on_command_and_the_state_and_the_log_show_it() {
     until("the cluster is healthy", || control(&["state"])["healthy"] == true);
     let state = String::from_utf8(odradek(&folder.0, &["state", "--control", address]).stdout).unwrap();
     let standby = standby.as_str().unwrap();
-    assert!(state.contains(&format!("{standby}     up, primary")) && state.contains(" ready 2, unacked 0"), "{state}");
+    assert_contains(&state, &[&format!("{standby}     up, primary"), " ready 2, unacked 0"]);
     assert_eq!(client.drain("mail"), ["before", "after"]);
     assert_eq!(control(&["verdict"])["verdict"], "pass");
     let log = stop(serving);

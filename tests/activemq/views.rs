@@ -1,19 +1,18 @@
 //! Tests what the commands show of a run on ActiveMQ.
 
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_contains, assert_exit};
 
 /// The words of other brokers. `partition` is also the name of a fault.
 const FOREIGN_WORDS: [&str; 8] = ["quorum", "exchange", "raft", "confirm", " nack", "leader", "publish", "alarm"];
 
 /// Runs a command that must succeed, and returns its output.
 fn output(folder: &Folder, arguments: &[&str]) -> String {
-    let output = odradek(&folder.0, arguments);
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    let output = assert_exit(&folder.0, arguments, 0);
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 fn assert_shown(output: &str, texts: &[&str]) {
-    texts.iter().for_each(|text| assert!(output.contains(text), "`{text}` is not in:\n{output}"));
+    assert_contains(output, texts);
     let has_foreign_word = |line: &&str| FOREIGN_WORDS.iter().any(|word| line.contains(word));
     // The bodies of messages are random letters.
     assert_eq!(output.lines().filter(|line| !line.contains("shop-0/")).find(has_foreign_word), None);

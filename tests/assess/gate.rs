@@ -5,8 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::{assess, items, text, with_case};
-use crate::cli::outputs::assert_status;
-use crate::support::take;
+use crate::support::{assert_status, take};
 
 fn rules(report: &Value) -> Vec<&str> {
     items(&report["findings"]).iter().map(|finding| text(&finding["rule"])).collect()
@@ -17,9 +16,9 @@ fn rules(report: &Value) -> Vec<&str> {
 fn accepting_one_queue_accepts_no_other_and_keeps_it_out_of_the_patch() {
     let folder = with_case("assess-accept", "traps/two-classic-queues.json");
     let status = |ids: &str| {
-        fs::write(folder.0.join("accepted.txt"), ids).unwrap();
+        folder.write("accepted.txt", ids);
         let report = assess(&folder, "in --accept accepted.txt --patch out.patch --new-cluster");
-        (text(&report["verdict"]).to_owned(), fs::read_to_string(folder.0.join("out.patch")).unwrap())
+        (text(&report["verdict"]).to_owned(), folder.read("out.patch"))
     };
     let (verdict, patch) = status("classic-queue/cache");
     let changes = |queue| patch.lines().any(|line| line.starts_with('-') && line.contains(queue));

@@ -10,8 +10,7 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-use crate::cli::outputs::{assert_status, printed};
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, assert_status, file, odradek, printed};
 
 const SECRET: &str = "hunter2-secret";
 /// A file name with markup, a command of a CI runner and a control character.
@@ -24,7 +23,7 @@ fn with_one_broker(name: &str) -> Folder {
         "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\nlog.dirs=/var/lib/kafka\n\
          offsets.topic.replication.factor=1\nssl.keystore.password={SECRET}\n"
     );
-    fs::write(folder.0.join(FILE), settings).unwrap();
+    folder.write(FILE, settings);
     folder
 }
 
@@ -90,7 +89,7 @@ static ACCEPTED: LazyLock<Assessed> = LazyLock::new(|| {
         .map(|id| text(id).to_owned())
         .collect();
     let list = format!("# Known\r\nfixed-long-ago\r\n{}", ids.join("  # for tests\r\n"));
-    fs::write(folder.0.join("accepted.txt"), utf_16(&list)).unwrap();
+    folder.write("accepted.txt", utf_16(&list));
     Assessed::new(&folder, "--accept accepted.txt --fail-on no-effect --sarif out.sarif --scenarios cells")
 });
 
@@ -217,7 +216,7 @@ fn run_repeats_a_cell_as_its_written_scenario_does_and_keeps_a_trace() {
     };
     let repeated = fingerprint(&["assess", FILE, "--run", name]);
     assert!(folder.0.join(format!("runs/{name}/{seed}/trace.jsonl.zst")).is_file());
-    fs::write(folder.0.join("cell.toml"), &ACCEPTED.files[&format!("cells/{name}.toml")]).unwrap();
+    folder.write("cell.toml", &ACCEPTED.files[&format!("cells/{name}.toml")]);
     assert_eq!(repeated, fingerprint(&["run", "cell.toml"]));
     assert!(ACCEPTED.stdout.contains(" run cells/"), "{}", ACCEPTED.stdout);
 }
@@ -228,7 +227,7 @@ fn bad_input_and_outputs_that_would_replace_a_file_give_status_2_before_any_run(
     let folder = with_one_broker("assess-refused");
     fs::rename(folder.0.join(FILE), folder.0.join("it.properties")).unwrap();
     for (name, content) in [("mine.toml", "name = \"mine\"\n"), ("ids", "one\n"), ("words", "\none two\n")] {
-        fs::write(folder.0.join(name), content).unwrap();
+        folder.write(name, content);
     }
     for (options, message) in [
         ("missing.yml", "cannot read missing.yml"),
@@ -268,7 +267,7 @@ fn every_sample_is_understood_alike_in_other_encodings_and_line_endings() {
         let folder = Folder::new("assess-encodings");
         let names: Vec<&str> = samples.iter().map(|path| path.file_name().unwrap().to_str().unwrap()).collect();
         for (path, name) in samples.iter().zip(&names) {
-            fs::write(folder.0.join(name), encode(&fs::read_to_string(path).unwrap())).unwrap();
+            folder.write(name, encode(&fs::read_to_string(path).unwrap()));
         }
         Vec::from_iter(names.iter().map(|name| assert_status(&folder, &format!("assess {name} --understood -v"), 0)))
     });

@@ -7,8 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::Value;
 
 use super::{SECRET, assess, items, text, utf_16, with_case};
-use crate::cli::outputs::printed;
-use crate::support::{Folder, file, odradek_with_stdin, runs_all_seeds};
+use crate::support::{Folder, file, odradek_with_stdin, printed, runs_all_seeds};
 
 /// Runs the command that an assessment gives for its patch, if that has changes.
 fn apply(folder: &Folder, report: &Value) {
@@ -112,8 +111,7 @@ fn a_patch_keeps_the_encoding_and_the_line_endings_shows_no_secret_and_changes_n
         let repository = Folder::new("assess-patch-encodings");
         assert!(Command::new("git").args(["init", "-q"]).current_dir(&repository.0).status().unwrap().success());
         let (folder, name) = (Folder(repository.0.join("deploy")), "in/\"ä b.json");
-        fs::create_dir_all(folder.0.join("in")).unwrap();
-        fs::write(folder.0.join(name), encode(&lines)).unwrap();
+        folder.write(name, encode(&lines));
         let report = assess(&folder, "in --patch out.patch --new-cluster");
         assert_eq!(fs::read(folder.0.join(name)).unwrap(), encode(&lines));
         let patch = String::from_utf8_lossy(&fs::read(folder.0.join("out.patch")).unwrap()).into_owned();

@@ -1,7 +1,6 @@
 //! Checks that the JSON of `assess` keeps what the scripts for an earlier release read.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use serde_json::Value;
 
@@ -23,8 +22,8 @@ fn fields(value: &Value, path: &str) -> BTreeSet<String> {
 #[test]
 #[ignore = "slow"]
 fn an_assessment_has_the_schema_the_fields_and_the_id_that_050e878_wrote() {
-    let folder = Folder::new("assess-stored");
-    fs::write(folder.0.join("producer.properties"), include_str!("../cases/files/producer.properties")).unwrap();
+    let folder =
+        Folder::with_file("assess-stored", "producer.properties", include_str!("../cases/files/producer.properties"));
     let stored: Value = serde_json::from_str(include_str!("../cases/files/050e878/assess.json")).unwrap();
     let current = assess(&folder, "producer.properties");
     assert_eq!(&fields(&stored, "") - &fields(&current, ""), BTreeSet::new());

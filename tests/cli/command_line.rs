@@ -1,14 +1,11 @@
 //! Tests the command line: exit statuses, files, messages, and the follow-up commands that it prints.
 
 use std::fs;
-use std::process::Output;
 
 use super::evidence::PLANTED;
-use crate::support::{Folder, file, odradek, odradek_with_stdin};
-
-fn text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
+use crate::support::{
+    Folder, assert_contains, assert_exit, assert_status, file, odradek, odradek_with_stdin, printed, read_file,
+};
 
 fn mail() -> String {
     file("scenarios/mail.toml").display().to_string()
@@ -17,23 +14,14 @@ fn mail() -> String {
 /// Asserts exit status 2 (bad input) and a message that contains all of `expected`.
 fn assert_refused(arguments: &[&str], expected: &[&str]) {
     let folder = Folder::new(&format!("refused-{}", arguments.join("-").replace(['/', '=', '.'], "_")));
-    let output = odradek(&folder.0, arguments);
-    let output_text = text(&output);
-    assert_eq!(output.status.code(), Some(2), "{arguments:?}: {output_text}");
-    assert!(
-        expected.iter().all(|word| output_text.contains(word)),
-        "{arguments:?} should say {expected:?}: {output_text}"
-    );
+    let output_text = printed(&assert_exit(&folder.0, arguments, 2));
+    assert_contains(&output_text, expected);
     assert!(!output_text.contains("panicked"), "{arguments:?}: {output_text}");
 }
 
 fn assert_scenario_refused(name: &str, scenario: &str, expected: &[&str]) {
-    let folder = Folder::new(name);
-    fs::write(folder.0.join("it.toml"), scenario).unwrap();
-    let output = odradek(&folder.0, &["run", "it.toml"]);
-    let output_text = text(&output);
-    assert_eq!(output.status.code(), Some(2), "{output_text}");
-    assert!(expected.iter().all(|word| output_text.contains(word)), "should say {expected:?}: {output_text}");
+    let folder = Folder::with_file(name, "it.toml", scenario);
+    assert_contains(&assert_status(&folder, "run it.toml", 2), expected);
 }
 
 #[test]
@@ -42,28 +30,26 @@ fn a_run_writes_its_directory_and_prints_commands_that_work() {
     let folder = Folder::new("run");
     let output = odradek(&folder.0, &["run", &mail(), "--seed", "1"]);
     let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{}", text(&output));
+    assert!(output.status.success(), "{}", printed(&output));
     for name in ["plan.toml", "verdict.json", "digest.txt", "trace.jsonl.zst"] {
         assert!(folder.0.join("runs/mail/1").join(name).is_file(), "{name} is missing");
     }
     for label in ["again:", "more:"] {
         let repeated = odradek(&folder.0, &printed_arguments(&output_text, label));
-        assert!(repeated.status.success(), "{label} {}", text(&repeated));
+        assert!(repeated.status.success(), "{label} {}", printed(&repeated));
     }
     // `view` needs a display, so only its arguments are checked.
     assert_eq!(printed_arguments(&output_text, "look:"), ["view", "runs/mail/1"]);
     assert_eq!(printed_arguments(&output_text, "sweep:"), ["sweep", &mail(), "--seeds", "50"]);
-    let replay = odradek(&folder.0, &["replay", "runs/mail/1"]);
-    assert!(replay.status.success(), "{}", text(&replay));
-    assert!(text(&replay).contains("same fingerprint"), "{}", text(&replay));
+    let replay = assert_exit(&folder.0, &["replay", "runs/mail/1"], 0);
+    assert_contains(&printed(&replay), &["same fingerprint"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_failed_run_prints_the_confirm_command() {
     let folder = Folder::new("real");
-    let output = odradek(&folder.0, &["run", &mail(), "--set", r#"expect.never=["isr(email/0) < 3"]"#]);
-    assert_eq!(output.status.code(), Some(1), "{}", text(&output));
+    let output = assert_exit(&folder.0, &["run", &mail(), "--set", r#"expect.never=["isr(email/0) < 3"]"#], 1);
     let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert_eq!(printed_arguments(&output_text, "real:"), ["confirm", "runs/mail/1", "--simulated"]);
     assert_refused(&["confirm", "mail", "--kafka", "."], &["no jar", "an unpacked release"]);
@@ -88,19 +74,18 @@ fn printed_arguments<'a>(output_text: &'a str, label: &str) -> Vec<&'a str> {
 #[test]
 #[ignore = "slow"]
 fn run_check_and_replay_use_the_schedule_seed_of_a_plan() {
-    let folder = Folder::new("plan");
-    fs::write(folder.0.join("it.toml"), PLANTED.replace("seed = 3", "seed = 3\nschedule_seed = 6")).unwrap();
-    let output_text = text(&odradek(&folder.0, &["run", "it.toml", "--out", "it", "--verbose"]));
+    let folder = Folder::with_file("plan", "it.toml", PLANTED.replace("seed = 3", "seed = 3\nschedule_seed = 6"));
+    let output_text = printed(&odradek(&folder.0, &["run", "it.toml", "--out", "it", "--verbose"]));
     let (_, fingerprint) = output_text.split_once(", fingerprint ").unwrap_or_else(|| panic!("{output_text}"));
     let fingerprint = fingerprint.split_whitespace().next().expect("a fingerprint follows");
-    let again = text(&odradek(&folder.0, &[printed_arguments(&output_text, "again:"), vec!["--verbose"]].concat()));
+    let again = printed(&odradek(&folder.0, &[printed_arguments(&output_text, "again:"), vec!["--verbose"]].concat()));
     assert!(again.contains(fingerprint), "{again}");
-    let check = text(&odradek(&folder.0, &["check", "it.toml"]));
-    assert!(check.contains(&format!("seed 3: {fingerprint}")) && check.contains("1 of 1 seeds"), "{check}");
+    let check = printed(&odradek(&folder.0, &["check", "it.toml"]));
+    assert_contains(&check, &[&format!("seed 3: {fingerprint}"), "1 of 1 seeds"]);
     let verdict = folder.0.join("it/verdict.json");
     let elsewhere = fs::read_to_string(&verdict).unwrap().replace("\"commit\":\"", "\"commit\":\"not-");
     fs::write(&verdict, elsewhere).unwrap();
-    let replay = text(&odradek(&folder.0, &["replay", "it"]));
+    let replay = printed(&odradek(&folder.0, &["replay", "it"]));
     assert!(replay.contains(&format!("same fingerprint: {fingerprint}")), "{replay}");
     assert!(replay.contains("recorded by another build: commit not-"), "{replay}");
 }
@@ -111,10 +96,9 @@ fn a_run_that_cannot_be_set_up_exits_with_status_3() {
     let folder = Folder::new("breaks");
     // Every request times out, so the topics cannot be created.
     let slow = PLANTED.replace("[phases]", "[network]\nlatency = { p50 = \"9s\", p99 = \"9s\" }\n[phases]");
-    fs::write(folder.0.join("slow.toml"), slow).unwrap();
+    folder.write("slow.toml", slow);
     for command in ["run", "replay"] {
-        let output = odradek(&folder.0, &[command, "slow.toml"]);
-        assert_eq!(output.status.code(), Some(3), "{command}: {}", text(&output));
+        assert_exit(&folder.0, &[command, "slow.toml"], 3);
     }
 }
 
@@ -160,7 +144,7 @@ fn run_with_json_prints_one_object_equal_to_verdict_json() {
     assert_eq!(record["type"], "run");
     assert_eq!(record["verdict"], "pass");
     assert_eq!(record["records"]["lost"], 0);
-    let stored = fs::read_to_string(folder.0.join("runs/mail/1/verdict.json")).unwrap();
+    let stored = folder.read("runs/mail/1/verdict.json");
     assert_eq!(stored, output_text);
 }
 
@@ -195,39 +179,31 @@ fn an_invalid_scenario_is_reported_with_file_line_column_and_suggestion() {
 
 #[test]
 fn a_file_that_is_not_a_trace_and_an_empty_file_get_different_errors() {
-    let folder = Folder::new("traces");
-    fs::write(folder.0.join("foreign.jsonl"), "hello\n").unwrap();
-    let output = odradek(&folder.0, &["show", "foreign.jsonl"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output).contains("not an Odradek trace"), "{}", text(&output));
-    fs::write(folder.0.join("empty.jsonl"), "").unwrap();
+    let folder = Folder::with_file("traces", "foreign.jsonl", "hello\n");
+    let output = assert_exit(&folder.0, &["show", "foreign.jsonl"], 2);
+    assert_contains(&printed(&output), &["not an Odradek trace"]);
+    folder.write("empty.jsonl", "");
     let output = odradek(&folder.0, &["show", "empty.jsonl"]);
-    assert!(text(&output).contains("empty"), "{}", text(&output));
+    assert_contains(&printed(&output), &["empty"]);
 }
 
 #[test]
 fn a_folder_that_is_not_a_run_directory_is_never_replaced() {
-    let folder = Folder::new("precious");
-    fs::create_dir(folder.0.join("precious")).unwrap();
-    fs::write(folder.0.join("precious/thesis.txt"), "ten years of work").unwrap();
-    let output = odradek(&folder.0, &["run", &mail(), "--out", "precious"]);
-    assert_eq!(output.status.code(), Some(2), "{}", text(&output));
-    let shrink = odradek(&folder.0, &["shrink", &mail(), "--out", "precious"]);
-    assert_eq!(shrink.status.code(), Some(2), "{}", text(&shrink));
-    assert!(text(&shrink).contains("not a run directory"), "before any work: {}", text(&shrink));
-    assert_eq!(fs::read_to_string(folder.0.join("precious/thesis.txt")).unwrap(), "ten years of work");
+    let folder = Folder::with_file("precious", "precious/thesis.txt", "ten years of work");
+    assert_exit(&folder.0, &["run", &mail(), "--out", "precious"], 2);
+    let shrink = assert_exit(&folder.0, &["shrink", &mail(), "--out", "precious"], 2);
+    assert!(printed(&shrink).contains("not a run directory"), "before any work: {}", printed(&shrink));
+    assert_eq!(folder.read("precious/thesis.txt"), "ten years of work");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_new_scenario_runs_as_it_was_written() {
     let folder = Folder::new("new");
-    let output = odradek(&folder.0, &["new", "first"]);
-    assert!(output.status.success(), "{}", text(&output));
-    let output = odradek(&folder.0, &["run", "scenarios/first.toml", "--trace", "none"]);
-    assert!(output.status.success(), "{}", text(&output));
-    let output = odradek(&folder.0, &["new", "first"]);
-    assert_eq!(output.status.code(), Some(2), "an existing scenario is never overwritten");
+    assert_exit(&folder.0, &["new", "first"], 0);
+    assert_exit(&folder.0, &["run", "scenarios/first.toml", "--trace", "none"], 0);
+    // An existing scenario is never overwritten.
+    assert_exit(&folder.0, &["new", "first"], 2);
 }
 
 #[test]
@@ -238,8 +214,8 @@ fn view_says_how_to_build_a_missing_visualizer() {
     let own = folder.0.join("odradek");
     fs::copy(env!("CARGO_BIN_EXE_odradek-under-test"), &own).unwrap();
     let output = std::process::Command::new(&own).arg("view").env("PATH", "").output().unwrap();
-    assert_eq!(output.status.code(), Some(2), "{}", text(&output));
-    assert!(text(&output).contains("help: cargo install --locked --path "), "{}", text(&output));
+    assert_eq!(output.status.code(), Some(2), "{}", printed(&output));
+    assert_contains(&printed(&output), &["help: cargo install --locked --path "]);
 }
 
 #[test]
@@ -253,12 +229,11 @@ fn plan_explain_flaws_and_scenarios_print_their_output() {
         (vec!["explain", "lost-write/acked-one/after-election"], "lost-write: an oracle"),
         (vec!["flaws"], "hw-truncation-loss"),
     ] {
-        let output = odradek(&folder.0, &arguments);
-        assert!(output.status.success(), "{arguments:?}: {}", text(&output));
-        assert!(text(&output).contains(word), "{arguments:?}: {}", text(&output));
+        let output = assert_exit(&folder.0, &arguments, 0);
+        assert!(printed(&output).contains(word), "{arguments:?}: {}", printed(&output));
     }
     let output = odradek(crate::support::root(), &["scenarios"]);
-    assert!(output.status.success() && text(&output).contains("\nmail "), "{}", text(&output));
+    assert!(output.status.success() && printed(&output).contains("\nmail "), "{}", printed(&output));
 }
 
 #[test]
@@ -266,14 +241,12 @@ fn plan_explain_flaws_and_scenarios_print_their_output() {
 fn shipped_scenarios_are_part_of_the_program() {
     let folder = Folder::new("shipped");
     let output = odradek(&folder.0, &["scenarios"]);
-    assert!(output.status.success() && text(&output).contains("hazards/min-insync-one "), "{}", text(&output));
-    let output = odradek(&folder.0, &["run", "hazards/min-insync-one", "--trace", "none"]);
-    assert!(output.status.success(), "{}", text(&output));
+    assert!(output.status.success() && printed(&output).contains("hazards/min-insync-one "), "{}", printed(&output));
+    assert_exit(&folder.0, &["run", "hazards/min-insync-one", "--trace", "none"], 0);
     // A local file takes precedence over the shipped scenario of the same name.
     let own = fs::read_to_string(mail()).unwrap().replacen("\"mail\"", "\"mine\"", 1);
-    fs::create_dir(folder.0.join("scenarios")).unwrap();
-    fs::write(folder.0.join("scenarios/mail.toml"), own).unwrap();
-    assert!(text(&odradek(&folder.0, &["plan", "mail"])).starts_with("mine, seed 1"));
+    folder.write("scenarios/mail.toml", own);
+    assert!(printed(&odradek(&folder.0, &["plan", "mail"])).starts_with("mine, seed 1"));
     assert_refused(&["run", "mial"], &["mial", "similar name", "mail"]);
 }
 
@@ -285,41 +258,36 @@ fn a_scenario_may_come_from_standard_input_in_any_unicode_encoding() {
     let wide: Vec<u8> = format!("\u{feff}{clean}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let plans = [clean.clone().into_bytes(), clean.replace('\n', "\r\n").into_bytes(), wide].map(|bytes| {
         let output = odradek_with_stdin(&folder.0, &["plan", "-", "--toml"], &bytes);
-        assert!(output.status.success(), "{}", text(&output));
-        text(&output)
+        assert!(output.status.success(), "{}", printed(&output));
+        printed(&output)
     });
     assert!(plans.iter().all(|plan| *plan == plans[0]));
     let output = odradek_with_stdin(&folder.0, &["run", "-", "--trace", "none"], clean.as_bytes());
-    let output_text = text(&output);
+    let output_text = printed(&output);
     assert_eq!(printed_arguments(&output_text, "again:")[..2], ["run", "runs/mail/1/plan.toml"], "{output_text}");
     assert!(odradek(&folder.0, &printed_arguments(&output_text, "again:")).status.success());
     let output = odradek_with_stdin(&folder.0, &["run", "-"], b"schema = 1\n# Gr\xfc\xdfe\n");
     assert_eq!(output.status.code(), Some(2));
-    assert!(
-        text(&output).contains("standard input: line 2 is not UTF-8, and looks like windows-1252"),
-        "{}",
-        text(&output)
-    );
+    assert_contains(&printed(&output), &["standard input: line 2 is not UTF-8, and looks like windows-1252"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn diff_reports_the_first_divergence_and_the_next_event_of_both_runs() {
     let folder = Folder::new("diff");
+    // A tenth of the records keeps the traces short.
+    let rates = ["--set", "producer.member-service.rate=2/s", "--set", "producer.order-service.rate=2/s"];
     for (out, set) in [("a", "fault.leader-crash.down=15s"), ("b", "fault.leader-crash.down=16s")] {
-        let output = odradek(&folder.0, &["run", &mail(), "--set", set, "--out", out]);
-        assert!(output.status.success(), "{}", text(&output));
+        assert_exit(&folder.0, &[&["run", &mail(), "--set", set, "--out", out][..], &rates].concat(), 0);
     }
-    let equal = odradek(&folder.0, &["diff", "a", "a/trace.jsonl.zst"]);
-    assert_eq!(equal.status.code(), Some(0), "{}", text(&equal));
+    assert_exit(&folder.0, &["diff", "a", "a/trace.jsonl.zst"], 0);
     let different = odradek(&folder.0, &["diff", "a", "b"]);
-    let output_text = text(&different);
+    let output_text = printed(&different);
     assert_eq!(different.status.code(), Some(1), "{output_text}");
-    for expected in
-        ["the plans differ: left `down = \"15s\"`", "events are equal", "left goes on with", "right goes on with"]
-    {
-        assert!(output_text.contains(expected), "{expected}: {output_text}");
-    }
+    assert_contains(
+        &output_text,
+        &["the plans differ: left `down = \"15s\"`", "events are equal", "left goes on with", "right goes on with"],
+    );
     let json = odradek(&folder.0, &["diff", "a", "b", "--json"]);
     let object: serde_json::Value = serde_json::from_slice(&json.stdout).unwrap();
     assert_eq!((&object["equal"], &object["same_plan"]), (&false.into(), &false.into()));
@@ -332,13 +300,13 @@ fn every_shell_gets_its_completions() {
     let folder = Folder::new("completions");
     for shell in ["bash", "zsh", "fish", "powershell", "elvish"] {
         let output = odradek(&folder.0, &["completions", shell]);
-        assert!(output.status.success() && text(&output).contains("sweep"), "{shell}: {}", text(&output));
+        assert!(output.status.success() && printed(&output).contains("sweep"), "{shell}: {}", printed(&output));
     }
 }
 
 #[test]
 fn the_shell_snippet_of_docs_ci_yields_seeds_that_sweep_accepts() {
-    let docs = fs::read_to_string(file("docs/guides/ci.md")).unwrap();
+    let docs = read_file("docs/guides/ci.md");
     let lines =
         docs.split("```sh\n").find(|block| block.starts_with("first=")).expect("docs/guides/ci.md has the snippet");
     let lines = lines.split("```").next().unwrap();

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::serving::ServeProcess;
 use crate::load::{Load, check_records, create_topic, read_topic, until};
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_exit, odradek};
 
 const OPTIONS: [&str; 8] = ["--port", "0", "--zookeeper-port", "0", "--zookeepers", "1", "--control", "127.0.0.1:0"];
 
@@ -128,8 +128,8 @@ fn invalid_control_requests_are_rejected_and_the_cluster_keeps_running() {
     stream.read_exact(&mut status).expect("the server responds while the connection stays open");
     assert_eq!(&status, b"HTTP/1.1 200");
     assert!(run_control(&folder, &control, &["state"]).status.success());
-    let public_bind = odradek(&folder.0, &["serve", "--port", "0", "--zookeeper-port", "0", "--control", "0.0.0.0:0"]);
-    assert_eq!(public_bind.status.code(), Some(2));
+    let public_bind =
+        assert_exit(&folder.0, &["serve", "--port", "0", "--zookeeper-port", "0", "--control", "0.0.0.0:0"], 2);
     assert!(String::from_utf8_lossy(&public_bind.stderr).contains("ODRADEK_CONTROL_TOKEN"));
     let unreachable_cluster = odradek(&folder.0, &["state", "--control", "127.0.0.1:1"]);
     assert!(

@@ -6,9 +6,9 @@ use std::process::Output;
 
 use scenario::{Options, Plan};
 use serde_json::Value;
-use trace::{Event, EventKind, Mode};
+use trace::{Event, EventKind};
 
-use crate::support::{Folder, file, odradek, plan};
+use crate::support::{Folder, assert_contains, assert_exit, file, odradek, parse_plan, plan, printed, run_traced};
 
 /// Two brokers. A network partition and then a crash of the leader lose records written with acks=1. The slow link is
 /// irrelevant.
@@ -61,18 +61,9 @@ down = "7s"
 always = ["lost-write"]
 "#;
 
-fn output_text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
 fn planted(reseed: &str) -> Plan {
     let text = PLANTED.replace("[expect]", &format!("{reseed}[expect]"));
-    Plan::parse("planted.toml", &text).unwrap_or_else(|error| panic!("{error}"))
-}
-
-fn events(plan: &Plan) -> Vec<Event> {
-    let options = sim::RunOptions { trace: Mode::Full, ..sim::RunOptions::default() };
-    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}")).events
+    parse_plan(&text)
 }
 
 /// The time of the reseed in nanoseconds: 3 s of warm-up plus 10 s.
@@ -81,8 +72,8 @@ const RESEED_AT_NS: u64 = 13_000_000_000;
 #[test]
 #[ignore = "slow"]
 fn a_reseeded_run_is_identical_before_the_reseed_and_differs_after_it() {
-    let reseeded = |seed: u64| events(&planted(&format!("[[reseed]]\nat = \"10s\"\nseed = {seed}\n")));
-    let (plain, first, second) = (events(&planted("")), reseeded(1), reseeded(2));
+    let reseeded = |seed: u64| run_traced(&planted(&format!("[[reseed]]\nat = \"10s\"\nseed = {seed}\n"))).events;
+    let (plain, first, second) = (run_traced(&planted("")).events, reseeded(1), reseeded(2));
     let before =
         |events: &[Event]| events.iter().take_while(|event| event.at < RESEED_AT_NS).cloned().collect::<Vec<_>>();
     assert!(before(&plain).len() > 1_000);
@@ -98,7 +89,7 @@ fn a_reseeded_run_is_identical_before_the_reseed_and_differs_after_it() {
 #[test]
 #[ignore = "slow"]
 fn no_fault_begins_after_a_reseed_without_faults() {
-    let events = events(&planted("[[reseed]]\nat = \"10s\"\nfaults = false\n"));
+    let events = run_traced(&planted("[[reseed]]\nat = \"10s\"\nfaults = false\n")).events;
     let began = |event: &&Event| matches!(event.kind, EventKind::FaultBegan { .. });
     assert_eq!(events.iter().filter(began).count(), 2, "`dead` would be the third");
     assert!(events.iter().filter(began).all(|event| event.at < RESEED_AT_NS));
@@ -109,42 +100,36 @@ fn no_fault_begins_after_a_reseed_without_faults() {
 #[test]
 fn a_run_that_passes_says_how_many_records_were_lost() {
     let text = PLANTED.replace("always = [\"lost-write\"]", "always = [\"recovery\"]");
-    let plan = Plan::parse("planted.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let plan = parse_plan(&text);
     let record = crate::support::run(&plan).record;
     let lost = record.records.lost;
     assert!(record.verdict == sim::Verdict::Pass && lost > 0, "{}: {lost}", record.reason);
-    assert!(
-        record.reason.contains(&format!("PASS: {lost} lost (`always` leaves lost-write out)")),
-        "{}",
-        record.reason
-    );
+    assert_contains(&record.reason, &[&format!("PASS: {lost} lost (`always` leaves lost-write out)")]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn show_filters_by_node_and_reports_when_no_event_matches() {
-    let folder = Folder::new("show");
-    fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
+    let folder = Folder::with_file("show", "planted.toml", PLANTED);
     odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
-    let state = output_text(&odradek(&folder.0, &["show", "it", "--at", "10s", "--node", "broker-1"]));
+    let state = printed(&odradek(&folder.0, &["show", "it", "--at", "10s", "--node", "broker-1"]));
     let replicas: Vec<&str> = state.lines().filter(|line| line.starts_with("   broker-")).collect();
     assert!(replicas.len() == 1 && replicas[0].contains("broker-1"), "{state}");
     assert!(!state.contains("because of"), "the state must not list events: {state}");
-    let nothing = output_text(&odradek(&folder.0, &["show", "it", "--kind", "NodePanicked"]));
+    let nothing = printed(&odradek(&folder.0, &["show", "it", "--kind", "NodePanicked"]));
     assert_eq!(nothing, "no such event\n");
 }
 
 #[test]
 #[ignore = "slow"]
 fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
-    let folder = Folder::new("likelihood");
-    fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
+    let folder = Folder::with_file("likelihood", "planted.toml", PLANTED);
     let likelihood = |more: &[&str]| {
         let common = ["likelihood", "planted.toml", "--points", "8", "--tails", "2"];
         odradek(&folder.0, &[&common[..], more].concat())
     };
     let output = likelihood(&["--json"]);
-    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
     let found: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(found["signature"], "lost-write/acked-one/after-election");
     let jump = &found["jumps"][0];
@@ -152,57 +137,53 @@ fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
     assert_eq!(jump["faults"], serde_json::json!(["dead"]), "{jump}");
     let (from, to) = (jump["from_ns"].as_u64().unwrap(), jump["to_ns"].as_u64().unwrap());
     assert!((from..to).contains(&15_000_000_000) && to - from < 1_000_000_000, "{jump}");
-    let text = output_text(&likelihood(&["--jobs", "1"]));
-    assert!(text.contains("-- dead: crash broker-1") && text.contains("largest jump without later faults"), "{text}");
+    let text = printed(&likelihood(&["--jobs", "1"]));
+    assert_contains(&text, &["-- dead: crash broker-1", "largest jump without later faults"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn likelihood_rejects_a_plan_that_does_not_fail() {
-    let folder = Folder::new("likelihood-of-nothing");
-    fs::write(folder.0.join("planted.toml"), PLANTED.replace("acks = \"1\"", "acks = \"all\"")).unwrap();
-    let healthy = odradek(&folder.0, &["likelihood", "planted.toml", "--points", "2", "--tails", "1"]);
-    assert_eq!(healthy.status.code(), Some(2), "{}", output_text(&healthy));
-    assert!(output_text(&healthy).contains("does not fail"), "{}", output_text(&healthy));
+    let folder =
+        Folder::with_file("likelihood-of-nothing", "planted.toml", PLANTED.replace("acks = \"1\"", "acks = \"all\""));
+    let healthy = assert_exit(&folder.0, &["likelihood", "planted.toml", "--points", "2", "--tails", "1"], 2);
+    assert_contains(&printed(&healthy), &["does not fail"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_report_is_one_file_with_the_story_the_lanes_and_the_causes() {
-    let folder = Folder::new("report");
-    fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
-    let run = odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
-    assert_eq!(run.status.code(), Some(1), "{}", output_text(&run));
+    let folder = Folder::with_file("report", "planted.toml", PLANTED);
+    assert_exit(&folder.0, &["run", "planted.toml", "--out", "it"], 1);
     let output = odradek(&folder.0, &["report", "it"]);
-    assert_eq!((output.status.code(), output_text(&output).trim()), (Some(0), "it/report.html"));
-    let page = fs::read_to_string(folder.0.join("it/report.html")).unwrap();
-    for part in [
-        "partition broker-1 &lt;-&gt; broker-2",
-        "What happened",
-        "<svg class=\"lanes\"",
-        "lost-write/acked-one",
-        "odradek run planted.toml",
-    ] {
-        assert!(page.contains(part), "{part}");
-    }
+    assert_eq!((output.status.code(), printed(&output).trim()), (Some(0), "it/report.html"));
+    let page = folder.read("it/report.html");
+    assert_contains(
+        &page,
+        &[
+            "partition broker-1 &lt;-&gt; broker-2",
+            "What happened",
+            "<svg class=\"lanes\"",
+            "lost-write/acked-one",
+            "odradek run planted.toml",
+        ],
+    );
     assert!(page.contains("&lt;alone&gt;") && !page.contains("<alone>"), "the intent is escaped");
     assert!(!page.contains("<script") && !page.contains("http"), "the report must be self-contained");
     for wrong in ["nowhere", "."] {
-        let output = odradek(&folder.0, &["report", wrong]);
-        assert_eq!(output.status.code(), Some(2), "{}", output_text(&output));
-        assert!(output_text(&output).contains("not a run directory"), "{}", output_text(&output));
+        let output = assert_exit(&folder.0, &["report", wrong], 2);
+        assert_contains(&printed(&output), &["not a run directory"]);
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
-    let folder = Folder::new("export");
-    fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
+    let folder = Folder::with_file("export", "planted.toml", PLANTED);
     odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
     let export = |more: &[&str]| odradek(&folder.0, &[&["export", "it", "--format"][..], more].concat());
     let text = |output: &Output| {
-        assert_eq!(output.status.code(), Some(0), "{}", output_text(output));
+        assert_eq!(output.status.code(), Some(0), "{}", printed(output));
         String::from_utf8(output.stdout.clone()).unwrap()
     };
     let perfetto: Value = serde_json::from_str(&text(&export(&["perfetto"]))).unwrap();
@@ -215,17 +196,17 @@ fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
     let svg = text(&export(&[&["svg"][..], &window[..]].concat()));
     assert!(svg.starts_with("<svg") && svg.contains("stops: crash"), "{svg}");
     let whole = export(&["svg"]);
-    assert_eq!(whole.status.code(), Some(2), "{}", output_text(&whole));
-    let refusal = output_text(&whole);
+    assert_eq!(whole.status.code(), Some(2), "{}", printed(&whole));
+    let refusal = printed(&whole);
     assert!(refusal.contains("too many for a picture"), "{refusal}");
     let (_, window) = refusal.split_once("--from ").unwrap_or_else(|| panic!("{refusal}"));
     let window: Vec<&str> = window.split(';').next().unwrap_or_default().split(' ').collect();
     text(&export(&[&["svg", "--from"][..], &window[..]].concat()));
     let empty = export(&["csv", "--from", "1000s"]);
     assert!(
-        empty.status.code() == Some(2) && output_text(&empty).contains("no events found in this time window"),
+        empty.status.code() == Some(2) && printed(&empty).contains("no events found in this time window"),
         "{}",
-        output_text(&empty)
+        printed(&empty)
     );
 }
 
@@ -238,8 +219,7 @@ fn write_small_set(folder: &Folder) {
     text.truncate(text.find("[[fault]]").expect("the plan has faults"));
     text +=
         "[chaos]\nkinds = \"1..1\"\ngap = \"2s\"\nweights = { power-loss = 1 }\n[expect]\nalways = [\"recovery\"]\n";
-    fs::create_dir_all(folder.0.join("set/chaos")).unwrap();
-    fs::write(folder.0.join("set/chaos/small.toml"), text).unwrap();
+    folder.write("set/chaos/small.toml", text);
 }
 
 #[test]
@@ -264,7 +244,7 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
         odradek(&folder.0, &[&common[..], more].concat())
     };
     let output = bench(&["--json", "--jobs", "2"]);
-    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
     let score: Value = serde_json::from_slice(&output.stdout).unwrap();
     let found = score["ranges"].as_array().unwrap().iter().find(|range| !range["found"].is_null());
     let found = found.unwrap_or_else(|| panic!("{score}"));
@@ -273,12 +253,12 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
         (&"recovery".into(), &true.into())
     );
     assert_eq!(score["shrunk"]["kinds"], serde_json::json!(["power-loss"]), "{score}");
-    let kept = fs::read_to_string(folder.0.join("runs/flaw-bench/runs.jsonl")).unwrap();
+    let kept = folder.read("runs/flaw-bench/runs.jsonl");
     let again = bench(&["--json", "--jobs", "1", "--markdown", "bench.md"]);
     assert_eq!(output.stdout, again.stdout, "finished runs are reused, whatever the number of jobs");
-    assert_eq!(fs::read_to_string(folder.0.join("runs/flaw-bench/runs.jsonl")).unwrap(), kept);
-    let page = fs::read_to_string(folder.0.join("bench.md")).unwrap();
-    assert!(page.contains("| 28 no-dir-fsync | - | - |") && page.contains("--seeds 0..6 --ranges 2"), "{page}");
+    assert_eq!(folder.read("runs/flaw-bench/runs.jsonl"), kept);
+    let page = folder.read("bench.md");
+    assert_contains(&page, &["| 28 no-dir-fsync | - | - |", "--seeds 0..6 --ranges 2"]);
 }
 
 #[test]
@@ -289,8 +269,8 @@ fn searches_at_equal_cpu_time_find_a_flaw_share_flawless_runs_and_resume() {
     fs::create_dir_all(folder.0.join("set/search")).unwrap();
     fs::copy(folder.0.join("set/chaos/small.toml"), folder.0.join("set/search/small.toml")).unwrap();
     let bench = |flaw: &str, cpu: &str| {
-        let output = odradek(&folder.0, &["flaws", flaw, "--bench", "--scenarios", "set", "--cpu", cpu, "--json"]);
-        assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+        let output =
+            assert_exit(&folder.0, &["flaws", flaw, "--bench", "--scenarios", "set", "--cpu", cpu, "--json"], 0);
         serde_json::from_slice::<Value>(&output.stdout).unwrap()
     };
     let read = |name: &str| fs::read_to_string(folder.0.join("runs/flaw-bench").join(name)).unwrap();
@@ -323,9 +303,8 @@ fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
         (&["canary", "--bench", "--cpu", "1s", "--scenarios", "set"], "set/search"),
         (&["no-producer-audit", "--bench"], "with --cpu"),
     ] {
-        let output = odradek(&folder.0, &[&["flaws"][..], arguments].concat());
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", output_text(&output));
-        assert!(output_text(&output).contains(word), "{arguments:?}: {}", output_text(&output));
+        let output = assert_exit(&folder.0, &[&["flaws"][..], arguments].concat(), 2);
+        assert!(printed(&output).contains(word), "{arguments:?}: {}", printed(&output));
     }
 }
 

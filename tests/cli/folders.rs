@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_status};
 
 /// Loses acknowledged orders, because the producer does not wait for the followers.
 const ORDERS: &str = r#"schema = 1
@@ -20,21 +20,8 @@ fault    = [
 
 fn project(name: &str, files: &[(&str, &str)]) -> Folder {
     let folder = Folder::new(name);
-    for (name, text) in files {
-        let path = folder.0.join("scenarios").join(name);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, text).unwrap();
-    }
+    files.iter().for_each(|(name, text)| folder.write(format!("scenarios/{name}"), text));
     folder
-}
-
-/// Runs a command line without quotes, and returns its standard output and error.
-#[track_caller]
-fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
-    let output = odradek(&folder.0, &arguments.split(' ').collect::<Vec<_>>());
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert_eq!(output.status.code(), Some(status), "{arguments}: {text}");
-    text
 }
 
 #[test]
@@ -73,10 +60,10 @@ fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_
     assert_eq!(fs::read_to_string(folder.0.join("scenarios").join(taken)).unwrap(), "# mine");
 
     let file = "scenarios/regressions/orders-lost-write-2.toml";
-    let saved = fs::read_to_string(folder.0.join(file)).unwrap();
+    let saved = folder.read(file);
     assert_eq!(saved.matches("[[fault]]").count(), 1, "{saved}");
     assert_status(&folder, &format!("test {file} --accept"), 1);
-    fs::write(folder.0.join(file), saved.replace(r#"acks = "1""#, r#"acks = "all""#)).unwrap();
+    folder.write(file, saved.replace(r#"acks = "1""#, r#"acks = "all""#));
     assert_status(&folder, &format!("test {file} --accept"), 0);
     assert!(assert_status(&folder, "sweep scenarios/regressions --seeds 1", 2).contains("a sweep skips them: 1"));
 }
@@ -98,13 +85,13 @@ fn a_merge_lacks_the_runs_of_a_broken_file_until_it_is_corrected_and_swept() {
     let tiny = super::outputs::TINY;
     let folder = project("merge-broken", &[("a.toml", tiny)]);
     assert_status(&folder, "sweep scenarios --seeds 1..2 --out resumed", 0);
-    fs::write(folder.0.join("scenarios/b.toml"), "name = \n").unwrap();
+    folder.write("scenarios/b.toml", "name = \n");
     for out in ["resumed", "fresh"] {
         assert_status(&folder, &format!("sweep scenarios --seeds 1..2 --out {out}"), 2);
         let text = assert_status(&folder, &format!("merge {out}"), 1);
         assert!(text.contains("the runs of scenarios/b.toml, which is invalid"), "{text}");
     }
-    fs::write(folder.0.join("scenarios/b.toml"), tiny.replace("tiny", "other")).unwrap();
+    folder.write("scenarios/b.toml", tiny.replace("tiny", "other"));
     assert_status(&folder, "sweep scenarios --seeds 1..2 --out fresh", 0);
     assert_status(&folder, "merge fresh", 0);
 }

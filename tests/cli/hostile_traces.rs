@@ -4,16 +4,14 @@ use std::sync::LazyLock;
 
 use proptest::prelude::*;
 use scenario::Options;
-use sim::RunOptions;
 use state::{Causes, ClusterState, describe};
-use trace::{Header, Mode, SCHEMA_VERSION, TraceReader, TraceWriter};
+use trace::{Header, SCHEMA_VERSION, TraceReader, TraceWriter};
 
-use crate::support::plan;
+use crate::support::{plan, run_traced};
 
 /// A valid trace file with the first events of a run.
 static VALID_TRACE: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan(&plan("split-brain", 1, None, &Options::default()), &options).expect("the plan runs");
+    let outcome = run_traced(&plan("split-brain", 1, None, &Options::default()));
     let header = Header {
         format: Header::FORMAT.into(),
         schema: SCHEMA_VERSION,

@@ -3,8 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use super::outputs::{assert_status, printed, with_tiny};
-use crate::support::Folder;
+use super::outputs::with_tiny;
+use crate::support::{Folder, assert_status, printed, resolve_text};
 
 /// Runs a shell command with 4 GB of address space, and asserts that it fails and names the limit. `$0` is the program.
 fn assert_refused(folder: &Folder, script: &str, limit: &str) {
@@ -49,7 +49,7 @@ fn a_huge_file_in_a_run_directory_or_a_sweep_is_refused() {
     assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
     let trace = trace::TraceReader::new(fs::File::open(folder.0.join("r/trace.jsonl.zst")).unwrap()).unwrap();
     let header = trace::TraceWriter::new(Vec::new(), trace.header(), false).unwrap().finish().unwrap();
-    fs::write(folder.0.join("trace.jsonl"), header).unwrap();
+    folder.write("trace.jsonl", header);
     ["trace.jsonl", "r/verdict.json", "s/results.jsonl"].into_iter().for_each(|name| enlarge(&folder, name));
     assert_refused(&folder, r#""$0" show trace.jsonl"#, "64 MiB");
     assert_refused(&folder, r#""$0" export trace.jsonl --format csv"#, "64 MiB");
@@ -60,7 +60,7 @@ fn a_huge_file_in_a_run_directory_or_a_sweep_is_refused() {
 #[test]
 fn a_run_that_needs_more_memory_than_the_process_may_have_is_refused() {
     let folder = with_tiny("huge-values");
-    fs::write(folder.0.join("big.toml"), include_str!("../cases/input/big-values.toml")).unwrap();
+    folder.write("big.toml", include_str!("../cases/input/big-values.toml"));
     assert_refused(&folder, r#""$0" run big.toml"#, "3.8GiB");
     assert_refused(&folder, r#""$0" check big.toml"#, "3.8GiB");
     assert!(!folder.0.join("runs/m/1").exists());
@@ -70,9 +70,9 @@ fn a_run_that_needs_more_memory_than_the_process_may_have_is_refused() {
 #[ignore = "slow"]
 fn oversized_runs_are_refused_on_every_system() {
     let folder = Folder::new("huge-runs");
-    fs::write(folder.0.join("quorum.toml"), include_str!("../cases/verdicts/rabbitmq-memory.toml")).unwrap();
-    fs::write(folder.0.join("share.toml"), include_str!("../cases/verdicts/share-group-memory.toml")).unwrap();
-    fs::write(folder.0.join("topic.toml"), SUBSCRIBERS).unwrap();
+    folder.write("quorum.toml", include_str!("../cases/verdicts/rabbitmq-memory.toml"));
+    folder.write("share.toml", include_str!("../cases/verdicts/share-group-memory.toml"));
+    folder.write("topic.toml", SUBSCRIBERS);
     for arguments in [
         "quorum.toml --set producer.p0.rate=50000/s",
         "quorum.toml --set producer.p0.rate=20/s --set producer.p0.value=400kB --set consumer.c0.process=1s",
@@ -90,8 +90,7 @@ const SUBSCRIBERS: &str = include_str!("../cases/input/many-messages.toml");
 #[test]
 fn large_runs_that_fit_are_not_refused() {
     let exceeds = |text: &str, set: &[&str], traced| {
-        let options = scenario::Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Default::default() };
-        let plan = scenario::Scenario::parse_with("s.toml", text, &options).unwrap().resolve(1, None).unwrap();
+        let plan = resolve_text(text, set, 1);
         plan.exceeds_memory(4_096_000_000, traced).or(plan.exceeds_resident_memory(2_500_000_000, traced))
     };
     let quorum = include_str!("../cases/verdicts/rabbitmq-memory.toml");

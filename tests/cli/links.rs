@@ -107,7 +107,9 @@ fn every_page_of_the_manual_that_a_file_names_exists() {
     // The test cases include the files of earlier releases and of other projects.
     for path in files(root()).iter().filter(|path| !path.starts_with(file("tests/cases"))) {
         let Ok(text) = fs::read_to_string(path) else { continue };
-        let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !"-_./#".contains(it));
+        // The tests are not optimised, and splitting every line of the repository would take many seconds.
+        let lines = text.lines().filter(|line| line.contains("docs/"));
+        let words = lines.flat_map(|line| line.split(|it: char| !it.is_ascii_alphanumeric() && !"-_./#".contains(it)));
         let names = words.map(|word| word.trim_end_matches('.')).filter(|it| it.starts_with("docs/"));
         for name in names.filter(|name| name.contains(".md")) {
             count += 1;

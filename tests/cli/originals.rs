@@ -3,8 +3,8 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use super::outputs::{TINY, printed, with_tiny};
-use crate::support::{Folder, command};
+use super::outputs::{TINY, with_tiny};
+use crate::support::{Folder, assert_contains, command, printed};
 
 /// Runs the program with its releases and its PATH inside the folder, asserts its exit status, and returns its output.
 fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
@@ -20,12 +20,6 @@ fn assert_refused(folder: &Folder, arguments: &str, expected: &str) {
     assert!(error.contains(expected) && error.contains("help: "), "{arguments}: {error}");
 }
 
-/// Creates an empty file with its folders.
-fn create(folder: &Folder, path: &str) {
-    fs::create_dir_all(folder.0.join(path).parent().unwrap()).unwrap();
-    fs::write(folder.0.join(path), "").unwrap();
-}
-
 #[test]
 #[ignore = "slow"]
 fn install_calls_maven_once_with_strict_checksums_and_lists_the_release() {
@@ -36,7 +30,7 @@ fn install_calls_maven_once_with_strict_checksums_and_lists_the_release() {
     assert!(assert_status(&folder, "install", 0).contains("no release is installed"));
 
     let maven = folder.0.join("bin/mvn");
-    create(&folder, "bin/mvn");
+    folder.write("bin/mvn", "");
     let script = "#!/bin/sh\nPATH=/bin:/usr/bin\ngrep -q '>3.9.1<' pom.xml || { echo '[ERROR] Failed: not found'; exit 1; }\n\
                   echo $* | grep -q -e '--strict-checksums -Dmaven.repo.local=' || exit 1\n\
                   mkdir jars && touch jars/kafka_2.13-3.9.1.jar\n";
@@ -71,11 +65,11 @@ fn commands_that_need_the_built_in_brokers_refuse_an_original() {
 #[test]
 fn a_release_of_another_kind_of_broker_names_the_variant_that_fits() {
     let folder = with_tiny("fitting-variant");
-    create(&folder, "all/activemq-6.3.3/activemq-broker-6.3.3.jar");
+    folder.write("all/activemq-6.3.3/activemq-broker-6.3.3.jar", "");
     let variant =
         |name: &str, keys: &str| format!("[[variant]]\nname = \"{name}\"\ncluster = {{ {keys}, brokers = 1 }}\n");
     let variants = variant("k", "zookeepers = 1") + &variant("a", "system = \"activemq\"");
-    fs::write(folder.0.join("both.toml"), format!("schema = 1\nname = \"both\"\nintent = \"i\"\n{variants}")).unwrap();
+    folder.write("both.toml", format!("schema = 1\nname = \"both\"\nintent = \"i\"\n{variants}"));
     assert_refused(&folder, "run both.toml --variant k --original 6.3.3", "help: add --variant a");
     assert_refused(&folder, "test tiny.toml --original 6.3.3", "no scenario is left");
 }
@@ -83,17 +77,13 @@ fn a_release_of_another_kind_of_broker_names_the_variant_that_fits() {
 #[test]
 fn the_option_is_relative_to_the_current_folder_and_the_key_to_the_scenario() {
     let folder = with_tiny("relative-release");
-    create(&folder, "inner/tiny.toml");
-    fs::write(folder.0.join("inner/tiny.toml"), format!("{TINY}[original]\nrelease = \"kafka\"\n")).unwrap();
-    fs::write(folder.0.join("server.properties"), "num.network.threads=2\nlisteners=SSL://:9093\n").unwrap();
+    folder.write("inner/tiny.toml", format!("{TINY}[original]\nrelease = \"kafka\"\n"));
+    folder.write("server.properties", "num.network.threads=2\nlisteners=SSL://:9093\n");
     let root = folder.0.canonicalize().unwrap().display().to_string();
     let plan = |options: &str| assert_status(&folder, &format!("plan inner/tiny.toml {options}"), 0);
     assert!(plan("--original kafka").contains(&format!("original  {root}/kafka\n")));
     let with_file = plan("--properties server.properties");
-    assert!(
-        with_file.contains(&format!("original  {root}/inner/kafka\npassed    num.network.threads\n")),
-        "{with_file}"
-    );
+    assert_contains(&with_file, &[&format!("original  {root}/inner/kafka\npassed    num.network.threads\n")]);
     assert!(
         with_file.contains("ignored: listeners") && !with_file.contains("properties: not simulated"),
         "{with_file}"

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::Output;
 
 use serde_json::Value;
 
-use crate::support::{Folder, command, file, odradek, odradek_with_stdin};
+use crate::support::{Folder, assert_contains, assert_status, command, file, odradek, odradek_with_stdin, printed};
 
 /// A scenario named `tiny` that passes.
 pub const TINY: &str = include_str!("../cases/files/tiny.toml");
@@ -19,21 +18,7 @@ pub const FAILS: &str = "[expect]\nnever = [\"acked(t) > 1\"]\n";
 
 /// Creates a folder that contains [`TINY`] as `tiny.toml`.
 pub fn with_tiny(name: &str) -> Folder {
-    let folder = Folder::new(name);
-    fs::write(folder.0.join("tiny.toml"), TINY).unwrap();
-    folder
-}
-
-/// Returns standard output followed by standard error.
-pub fn printed(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
-/// Runs the program with space-separated arguments, asserts its exit status, and returns its output.
-pub fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
-    let output = odradek(&folder.0, &arguments.split(' ').collect::<Vec<_>>());
-    assert_eq!(output.status.code(), Some(status), "{arguments}: {}", printed(&output));
-    printed(&output)
+    Folder::with_file(name, "tiny.toml", TINY)
 }
 
 /// All files below a folder, with their content.
@@ -139,7 +124,7 @@ fn no_output_replaces_an_input_under_any_name() {
     }
     let mut redirected = command(&folder.0, &["sweep", "-", "--seeds", "1", "--junit", "tiny.toml"]);
     let output = redirected.stdin(fs::File::open(path("tiny.toml")).unwrap()).output().unwrap();
-    assert!(printed(&output).contains("an input of this command"), "{}", printed(&output));
+    assert_contains(&printed(&output), &["an input of this command"]);
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
 }
 
@@ -147,9 +132,8 @@ fn no_output_replaces_an_input_under_any_name() {
 #[ignore = "slow"]
 fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
     let folder = with_tiny("lookalikes");
-    fs::create_dir(folder.0.join("mine")).unwrap();
-    fs::write(folder.0.join("mine/plan.toml"), TINY).unwrap();
-    fs::write(folder.0.join("mine/results.jsonl"), "{\"my\":\"only line\"}").unwrap();
+    folder.write("mine/plan.toml", TINY);
+    folder.write("mine/results.jsonl", "{\"my\":\"only line\"}");
     let before = contents(&folder.0);
     assert!(assert_status(&folder, "run tiny.toml --out mine", 2).contains("not a run directory"));
     assert!(assert_status(&folder, "sweep tiny.toml --seeds 1 --out mine", 2).contains("not a result"));
@@ -170,7 +154,7 @@ fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
         "export r --format svg --to 1ms --out",
     ];
     for (index, command) in commands.iter().enumerate() {
-        fs::write(folder.0.join(format!("out-{index}")), "").unwrap();
+        folder.write(format!("out-{index}"), "");
         (0..2).for_each(|_| _ = assert_status(&folder, &format!("{command} out-{index}"), 0));
     }
     assert_status(&folder, "merge s --junit out-0", 0);
@@ -188,9 +172,9 @@ fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
     let folder = with_tiny("forgotten-name");
     assert_status(&folder, "run tiny.toml --out r", 0);
     assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
-    fs::write(folder.0.join("a.toml"), TINY).unwrap();
+    folder.write("a.toml", TINY);
     fs::copy(folder.0.join("s/results.jsonl"), folder.0.join("results.jsonl")).unwrap();
-    fs::write(folder.0.join("server.properties"), "broker.id=1\nlog.dirs=/data\n").unwrap();
+    folder.write("server.properties", "broker.id=1\nlog.dirs=/data\n");
     let (before, scenarios) = (contents(&folder.0), folder.0.join("scenarios"));
     symlink(file("scenarios"), &scenarios).unwrap();
     for arguments in [
@@ -222,9 +206,9 @@ fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let mut damaged = trace::TraceWriter::new(Vec::new(), trace.header(), false).unwrap();
     trace.for_each(|event| damaged.event(&event.unwrap()).unwrap());
     damaged.lines(b"damaged\n").unwrap();
-    fs::write(folder.0.join("damaged.jsonl"), damaged.finish().unwrap()).unwrap();
+    folder.write("damaged.jsonl", damaged.finish().unwrap());
     let old = "id,at_ns,node,cause,kind,description,fields\r\n";
-    fs::write(folder.0.join("old.csv"), old).unwrap();
+    folder.write("old.csv", old);
     let before = contents(&folder.0);
     assert_status(&folder, "export damaged.jsonl --format csv --out old.csv", 2);
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
@@ -234,14 +218,14 @@ fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let appending = fs::File::options().append(true).open(folder.0.join("old.csv")).unwrap();
     let mut export = command(&folder.0, &["export", "r", "--format", "csv", "--out", "/dev/stdout"]);
     assert!(export.stdout(appending).status().unwrap().success());
-    assert_eq!(fs::read_to_string(folder.0.join("old.csv")).unwrap(), format!("{old}{csv}"));
+    assert_eq!(folder.read("old.csv"), format!("{old}{csv}"));
 }
 
 #[test]
 #[ignore = "slow"]
 fn two_scenarios_with_the_same_name_get_separate_run_directories() {
     let folder = Folder::new("one-name");
-    let write = |file: &str, intent: &str| fs::write(folder.0.join(file), with_intent(intent)).unwrap();
+    let write = |file: &str, intent: &str| folder.write(file, with_intent(intent));
     let assert_intents = |expected: [(&str, &str); 2]| {
         assert_eq!(intents(&folder.0.join("runs")), expected.map(|(name, intent)| (name.into(), intent.into())));
     };
@@ -269,12 +253,12 @@ fn two_scenarios_with_the_same_name_get_separate_run_directories() {
 fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
     let folder = Folder::new("one-name-sweep");
     for name in ["a", "b"] {
-        fs::write(folder.0.join(format!("{name}.toml")), with_intent(name) + FAILS).unwrap();
+        folder.write(format!("{name}.toml"), with_intent(name) + FAILS);
     }
     assert_status(&folder, "sweep a.toml b.toml --seeds 1 --out s --junit s.xml", 1);
     assert_eq!(intents(&folder.0.join("s")), [("tiny".into(), "a".into()), ("tiny@".into(), "b".into())]);
-    let xml = fs::read_to_string(folder.0.join("s.xml")).unwrap();
-    assert!(xml.contains("<testsuite name=\"tiny\"") && xml.contains("<testsuite name=\"tiny (b.toml)\""), "{xml}");
+    let xml = folder.read("s.xml");
+    assert_contains(&xml, &["<testsuite name=\"tiny\"", "<testsuite name=\"tiny (b.toml)\""]);
 }
 
 #[test]
@@ -292,7 +276,7 @@ fn a_run_directory_of_an_earlier_release_is_read_and_replaced_by_its_own_scenari
         }
         assert!(assert_status(&folder, "replay runs/tiny/1", 0).contains("same verdict"));
         let before = contents(&run);
-        fs::write(folder.0.join("other.toml"), with_intent("other")).unwrap();
+        folder.write("other.toml", with_intent("other"));
         assert_status(&folder, "run other.toml --trace none", 0);
         assert!(contents(&run) == before, "{release}");
         assert_status(&folder, "run tiny.toml --trace none --set topic.t.partitions=2", 0);
@@ -311,7 +295,7 @@ fn slices_on_one_track_of_a_perfetto_export_nest() {
         )
     };
     let scenario = TINY.replace("brokers = 1", "brokers = 3").replace("replication = 1", "replication = 3");
-    fs::write(folder.0.join("it.toml"), scenario + &slow("1", "100ms") + &slow("2", "600ms")).unwrap();
+    folder.write("it.toml", scenario + &slow("1", "100ms") + &slow("2", "600ms"));
     assert_status(&folder, "run it.toml --out r", 0);
     let export: Value = serde_json::from_str(&assert_status(&folder, "export r --format perfetto", 0)).unwrap();
     let nanoseconds = |micros: &Value| (micros.as_f64().unwrap() * 1e3).round() as i64;
@@ -375,6 +359,6 @@ fn a_trace_that_cannot_be_written_fails_the_run_and_keeps_the_earlier_one() {
     shell.args(["-c", script, env!("CARGO_BIN_EXE_odradek-under-test")]).current_dir(&folder.0);
     let output = shell.output().unwrap();
     assert_eq!(output.status.code(), Some(3), "{}", printed(&output));
-    assert!(printed(&output).contains("trace.jsonl.zst: File too large"), "{}", printed(&output));
+    assert_contains(&printed(&output), &["trace.jsonl.zst: File too large"]);
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
 }

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::links::pages;
-use crate::support::{Folder, root};
+use crate::support::{Folder, root, run_traced};
 
 const TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -125,7 +125,7 @@ fn the_sample_output_of_every_page_matches_the_program() {
 #[ignore = "slow"]
 fn the_sample_lines_of_the_trace_format_are_in_a_trace() {
     let plan = crate::support::plan("acks-one-loses", 1, None, &scenario::Options::default());
-    let outcome = sim::run_plan(&plan, &sim::RunOptions { trace: trace::Mode::Full, ..Default::default() }).unwrap();
+    let outcome = run_traced(&plan);
     let mut writer = trace::TraceWriter::new(Vec::new(), &outcome.trace_header(&plan, "abc"), false).unwrap();
     outcome.events.iter().for_each(|event| writer.event(event).unwrap());
     let trace = String::from_utf8(writer.finish().unwrap()).unwrap();

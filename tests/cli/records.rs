@@ -1,9 +1,6 @@
 //! Tests producers whose content fits its format only in some records.
 
-use std::fs;
-
-use super::outputs::assert_status;
-use crate::support::Folder;
+use crate::support::{Folder, assert_status};
 
 /// The schema has a symbol for each record number that the reader of scenarios tries: 0, 1 and the last.
 const PRODUCER: &str = r#"
@@ -26,7 +23,7 @@ fn a_later_record_that_does_not_fit_its_schema_is_an_error_that_names_it_and_the
         ("cluster = { system = 'activemq', brokers = 1 }\nqueue = [{ name = 'q' }]", "queue = 'q'"),
     ] {
         let text = format!("schema = 1\nname = 's'\nintent = 'A test.'\n{cluster}{PRODUCER}{target}");
-        fs::write(folder.0.join("s.toml"), text).unwrap();
+        folder.write("s.toml", text);
         let text = assert_status(&folder, "run s.toml", 2).split_whitespace().collect::<Vec<_>>().join(" ");
         let expected = "error: shop-0, record with {n} = 2: the field `state` does not fit the schema";
         assert!(text.contains(expected) && !text.contains("panic"), "{text}");

@@ -2,12 +2,11 @@
 
 use std::process::Command;
 
-use crate::support::{Folder, command, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, command, odradek, resolve_text};
 
 fn run(arguments: &[&str]) -> String {
     let folder = Folder::new(&format!("screen-{}", arguments.join("-").replace('/', "-")));
-    let output = odradek(&folder.0, &[&["run"], arguments].concat());
-    assert!(output.status.success(), "{output:?}");
+    let output = assert_exit(&folder.0, &[&["run"], arguments].concat(), 0);
     String::from_utf8(output.stdout)
         .unwrap()
         .replace(env!("CARGO_BIN_EXE_odradek-under-test"), "cargo run --release --")
@@ -42,9 +41,9 @@ fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_jso
     let (screen, json) = (run(&["acks-one-loses"]), run(&["acks-one-loses", "--json"]));
     let record: serde_json::Value = serde_json::from_str(&json).unwrap();
     let [acked, lost] = ["acked", "lost"].map(|count| record["records"][count].as_u64().unwrap());
-    assert!(
-        screen.contains(&format!("\nPASS: {lost} of {acked} acknowledged records lost, as the scenario expects")),
-        "{screen}"
+    assert_contains(
+        &screen,
+        &[&format!("\nPASS: {lost} of {acked} acknowledged records lost, as the scenario expects")],
     );
     assert_eq!(row(&screen, "order-service")[2..5], [acked, 0, lost].map(|count| count.to_string()));
     assert_eq!(row(&screen, "mail-service")[5..7], [acked - lost, lost].map(|count| count.to_string()));
@@ -132,7 +131,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
 #[test]
 fn a_group_that_reads_a_processors_input_and_output_reprocesses_nothing_and_has_a_wait_per_topic() {
     let text = include_str!("../cases/screen/input-and-output.toml");
-    let outcome = crate::support::run(&scenario::Scenario::parse("it", text).unwrap().resolve(1, None).unwrap());
+    let outcome = crate::support::run(&resolve_text(text, &[], 1));
     assert_eq!(outcome.record.groups["audit"].reprocessed, 0);
     let wait = |topic: &str| {
         outcome.services.iter().find(|it| it.service == "audit" && it.topic == topic).unwrap().longest_wait_ns
@@ -146,8 +145,7 @@ fn a_group_that_reads_a_processors_input_and_output_reprocesses_nothing_and_has_
 fn the_why_command_of_the_readmes_scenario_ends_at_the_fault_behind_the_fencing() {
     let readme = std::fs::read_to_string(crate::support::file("README.md")).unwrap();
     let scenario = readme.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
-    let folder = Folder::new("why-fenced");
-    std::fs::write(folder.0.join("orders.toml"), scenario).unwrap();
+    let folder = Folder::with_file("why-fenced", "orders.toml", scenario);
     assert_eq!(odradek(&folder.0, &["run", "orders.toml"]).status.code(), Some(1));
     let why = String::from_utf8(odradek(&folder.0, &["show", "runs/orders/1", "--why", "violation:1"]).stdout).unwrap();
     let steps: Vec<&str> = why.lines().collect();

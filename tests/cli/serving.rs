@@ -10,7 +10,7 @@ use serde_json::Value;
 use serve::{Layout, LayoutOptions};
 
 use crate::load::{DEADLINE, Load, check_records, create_topic, is_in_sync, read_topic, until};
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, odradek};
 
 /// Short sessions, so that dead nodes are detected quickly.
 const SHORT_SESSIONS: [&str; 4] = ["--set", "tickTime=1000", "--set", "zookeeper.session.timeout.ms=6000"];
@@ -28,7 +28,7 @@ impl ServeProcess {
     }
 
     /// Starts any cluster, with only these options and `--json`.
-    pub fn start_with(folder: &Path, arguments: &[&str]) -> ServeProcess {
+    fn start_with(folder: &Path, arguments: &[&str]) -> ServeProcess {
         let mut process = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
             .arg("serve")
             .args(arguments)
@@ -40,6 +40,18 @@ impl ServeProcess {
             .expect("the program starts");
         let out = BufReader::new(process.stdout.take().expect("stdout is piped"));
         ServeProcess { process, out }
+    }
+
+    /// Starts any cluster as [`Self::start_with`] does, and waits for its `ready` line.
+    pub fn start_until_ready(folder: &Folder, arguments: &[&str]) -> (ServeProcess, Value) {
+        let mut serving = ServeProcess::start_with(&folder.0, arguments);
+        let ready = serving.ready();
+        (serving, ready)
+    }
+
+    /// Starts one broker on a free port with these groups of options, and waits for its `ready` line.
+    pub fn start_one_broker(folder: &Folder, options: &[&[&str]]) -> (ServeProcess, Value) {
+        ServeProcess::start_until_ready(folder, &[&["--brokers", "1", "--port", "0"], &options.concat()[..]].concat())
     }
 
     /// Waits for the `ready` line and returns it.
@@ -103,11 +115,10 @@ fn a_cluster_reports_readiness_and_shuts_down_cleanly_on_sigterm() {
     serving.signal("-TERM");
     assert_eq!(serving.wait().code(), Some(0));
     let stderr_text = serving.stderr_text();
-    for expected_line in
-        ["zk-2       starts", "leads the ensemble", "is the controller", "creates orders: partitions 3"]
-    {
-        assert!(stderr_text.contains(expected_line), "`{expected_line}` is not in {stderr_text}");
-    }
+    assert_contains(
+        &stderr_text,
+        &["zk-2       starts", "leads the ensemble", "is the controller", "creates orders: partitions 3"],
+    );
     for node in ["broker-1", "broker-2", "broker-3", "zk-1", "zk-2", "zk-3"] {
         assert!(
             stderr_text.contains(&format!("{node:<10} stops: exit")),
@@ -143,8 +154,7 @@ fn a_trace_is_readable_while_it_grows_and_complete_after_shutdown() {
         let mut serving = ServeProcess::start(&folder.0, &options);
         serving.ready();
         let show = |arguments: &[&str]| {
-            let output = odradek(&folder.0, &[&["show", name], arguments].concat());
-            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            let output = assert_exit(&folder.0, &[&["show", name], arguments].concat(), 0);
             String::from_utf8(output.stdout).unwrap()
         };
         until("the trace has both broker registrations", || show(&["--kind", "BrokerRegistered"]).lines().count() == 2);
@@ -167,8 +177,7 @@ fn a_trace_is_readable_while_it_grows_and_complete_after_shutdown() {
 fn invalid_serve_options_exit_with_status_2() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
-    let folder = Folder::new("unserved");
-    std::fs::write(folder.0.join("file"), "no folder").unwrap();
+    let folder = Folder::with_file("unserved", "file", "no folder");
     for (arguments, expected) in [
         (vec!["--port", &port, "--zookeeper-port", "0", "--brokers", "1"], vec!["broker-1", &port, "another program"]),
         (vec!["--bind", "192.0.2.1"], vec!["--bind", "192.0.2.1"]),

@@ -16,13 +16,6 @@ const API_VERSIONS: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff";
 /// A broker responds to an unknown version with its own protocol header, and closes the connection.
 const AMQP_HEADER: &[u8] = b"AMQP\0\x09\x09\x09";
 
-fn start(folder: &Folder, options: &[&[&str]]) -> (ServeProcess, Value) {
-    let mut serving =
-        ServeProcess::start_with(&folder.0, &[&["--brokers", "1", "--port", "0"], &options.concat()[..]].concat());
-    let ready = serving.ready();
-    (serving, ready)
-}
-
 fn exchange_plain(ready: &Value, request: &[u8]) -> Vec<u8> {
     let mut stream = TcpStream::connect(ready["bootstrap"].as_str().unwrap()).unwrap();
     stream.write_all(request).unwrap();
@@ -52,7 +45,7 @@ fn each_broker_with_tls_serves_only_clients_that_use_it_and_logs_each_refusal_on
     ];
     for (options, request, expected) in systems {
         let folder = Folder::new("serving-tls");
-        let (serving, ready) = start(&folder, &[options, &["--tls"]]);
+        let (serving, ready) = ServeProcess::start_one_broker(&folder, &[options, &["--tls"]]);
         let is_served = |response: Vec<u8>| response.windows(4).any(|it| it == expected);
         assert!(!is_served(exchange_plain(&ready, request)) && !is_served(exchange_plain(&ready, request)));
         assert!(!is_served(exchange_over_tls(&ready, "", request)));
@@ -69,7 +62,7 @@ fn each_broker_with_tls_serves_only_clients_that_use_it_and_logs_each_refusal_on
 fn each_broker_names_the_protocol_of_a_client_that_it_does_not_serve() {
     for options in [&KAFKA[..], &["--system", "rabbitmq"], &["--system", "activemq"]] {
         let folder = Folder::new("serving-wrong-protocol");
-        let (serving, ready) = start(&folder, &[options]);
+        let (serving, ready) = ServeProcess::start_one_broker(&folder, &[options]);
         exchange_over_tls(&ready, "", b"");
         for request in [
             &b"GET / HTTP/1.1\r\n\r\n"[..],

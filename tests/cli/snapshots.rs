@@ -4,22 +4,16 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::outputs::{FAILS, TINY, assert_status, printed};
-use crate::support::{Folder, command, odradek, odradek_with_stdin};
+use super::outputs::{FAILS, TINY};
+use crate::support::{Folder, assert_contains, assert_status, command, odradek, odradek_with_stdin, printed};
 
 const VARIANTS: &str = "[[variant]]\nname = \"x\"\ndefault = true\n[[variant]]\nname = \"y\"\n";
 
 fn project(name: &str, files: &[(&str, &str)]) -> Folder {
     let folder = Folder::new(name);
     fs::create_dir(folder.0.join(".git")).unwrap();
-    files.iter().for_each(|(path, text)| write(&folder, path, text));
+    files.iter().for_each(|(path, text)| folder.write(path, text));
     folder
-}
-
-fn write(folder: &Folder, path: &str, text: &str) {
-    let path = folder.0.join(path);
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
-    fs::write(path, text).unwrap();
 }
 
 fn read(folder: &Folder, path: &str) -> Option<String> {
@@ -42,7 +36,7 @@ fn a_snapshot_is_new_until_it_is_accepted_and_then_matches_from_any_folder_and_w
     assert_eq!(read(&folder, "snapshots/a/b.snap.new"), None);
     let of_insta = insta::Snapshot::from_file(&folder.0.join("snapshots/a/b.snap")).unwrap();
     assert_eq!(of_insta.metadata().source(), Some("odradek test"));
-    write(&folder, "snapshots/a/b.snap", &pending.replace('\n', "\r\n"));
+    folder.write("snapshots/a/b.snap", pending.replace('\n', "\r\n"));
     for arguments in [&["test"][..], &["test", "b.toml"], &["test", "../..", "."]] {
         let output = odradek(&folder.0.join("scenarios/a"), arguments);
         assert!(printed(&output).contains("1 test: 1 passed"), "{arguments:?}: {}", printed(&output));
@@ -54,7 +48,7 @@ fn a_snapshot_is_new_until_it_is_accepted_and_then_matches_from_any_folder_and_w
 fn a_change_is_reported_with_its_diff_and_run_and_undoing_it_removes_the_pending_file() {
     let folder = project("snapshot-change", &[("scenarios/a.toml", TINY)]);
     assert_status(&folder, "test --accept --junit junit.xml", 0);
-    write(&folder, "scenarios/a.toml", &with_two_partitions());
+    folder.write("scenarios/a.toml", with_two_partitions());
     let mut test = command(&folder.0, &["test", "--json", "--junit", "junit.xml"]);
     let output = test.env("GITHUB_STEP_SUMMARY", "summary.md").output().unwrap();
     assert_eq!(output.status.code(), Some(1), "{}", printed(&output));
@@ -68,7 +62,7 @@ fn a_change_is_reported_with_its_diff_and_run_and_undoing_it_removes_the_pending
     }
     assert_status(&folder, &format!("show {} --at 1s", lines[0]["directory"].as_str().unwrap()), 0);
     assert!(read(&folder, "snapshots/a.snap.new").is_some());
-    write(&folder, "scenarios/a.toml", TINY);
+    folder.write("scenarios/a.toml", TINY);
     assert_status(&folder, "test", 0);
     assert_eq!(read(&folder, "snapshots/a.snap.new"), None);
 }
@@ -78,9 +72,9 @@ fn a_change_is_reported_with_its_diff_and_run_and_undoing_it_removes_the_pending
 fn a_failing_run_is_never_accepted_and_leaves_no_pending_file() {
     let folder = project("snapshot-fails", &[("scenarios/a.toml", TINY)]);
     assert_status(&folder, "test", 1);
-    write(&folder, "scenarios/a.toml", &format!("{TINY}{FAILS}"));
+    folder.write("scenarios/a.toml", format!("{TINY}{FAILS}"));
     let output = assert_status(&folder, "test --accept", 1);
-    assert!(output.contains("1 test: 1 failed") && output.contains(" view runs/test/"), "{output}");
+    assert_contains(&output, &["1 test: 1 failed", " view runs/test/"]);
     assert_eq!(fs::read_dir(folder.0.join("snapshots")).unwrap().count(), 0);
 }
 
@@ -107,7 +101,7 @@ fn invalid_scenarios_and_foreign_files_are_reported_and_the_other_tests_still_ru
     ];
     let folder = project("snapshot-invalid", &files);
     let output = assert_status(&folder, "test --accept", 2);
-    assert!(output.contains("broken.toml:2:") && output.contains("3 tests: 1 accepted, 2 invalid"), "{output}");
+    assert_contains(&output, &["broken.toml:2:", "3 tests: 1 accepted, 2 invalid"]);
     files.iter().for_each(|(path, text)| assert_eq!(read(&folder, path).as_deref(), Some(*text)));
 }
 
@@ -126,7 +120,7 @@ fn no_selected_test_is_bad_input() {
     for arguments in ["test", "test .", "test mail", "test -"] {
         assert!(assert_status(&folder, arguments, 2).contains("no scenario found"), "{arguments}");
     }
-    write(&folder, "scenarios/a.toml", TINY);
+    folder.write("scenarios/a.toml", TINY);
     assert!(assert_status(&folder, "test --filter other", 2).contains("no test has `other`"));
 }
 
@@ -137,7 +131,7 @@ fn unused_snapshots_are_listed_only_if_their_scenario_would_have_run() {
     let files = [("scenarios/a.toml", &*with_variants), ("scenarios/b.toml", TINY), ("snapshots/other.snap", "text")];
     let folder = project("snapshot-orphans", &files);
     assert_status(&folder, "test --accept", 0);
-    write(&folder, "snapshots/verdict-only.txt", "a/y # random\n");
+    folder.write("snapshots/verdict-only.txt", "a/y # random\n");
     fs::remove_file(folder.0.join("scenarios/b.toml")).unwrap();
     let listed = |arguments| {
         let output = assert_status(&folder, arguments, 0);

@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, json_lines, odradek, parse_plan, printed};
 
 /// A scenario with two brokers and short phases, which runs in a fraction of a second.
 const SMALL: &str = r#"schema = 1
@@ -62,22 +62,13 @@ fn planted() -> String {
     text + "[expect]\nalways = [\"lost-write\"]\n"
 }
 
-fn write_small(folder: &Folder) {
-    fs::write(folder.0.join("small.toml"), SMALL).unwrap();
-}
-
-fn output_text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
-fn json(output: &Output) -> Vec<Value> {
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    text.lines().map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"))).collect()
+fn with_small(name: &str) -> Folder {
+    Folder::with_file(name, "small.toml", SMALL)
 }
 
 /// Returns the last line of `--json` output, without the field that depends on wall time.
 fn summary(output: &Output) -> Value {
-    let mut summary = json(output).pop().unwrap_or_else(|| panic!("{}", output_text(output)));
+    let mut summary = json_lines(output).pop().unwrap_or_else(|| panic!("{}", printed(output)));
     summary["core_seconds"] = Value::Null;
     summary
 }
@@ -89,21 +80,18 @@ fn count_results(folder: &Path) -> usize {
 #[test]
 #[ignore = "slow"]
 fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
-    let folder = Folder::new("sweep");
-    write_small(&folder);
-    let half = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..4", "--json", "--out", "out"]);
-    assert_eq!(half.status.code(), Some(0), "{}", output_text(&half));
-    assert_eq!(json(&half).len(), 5, "one line per run, and the summary");
-    let kept = fs::read_to_string(folder.0.join("out/results.jsonl")).unwrap();
+    let folder = with_small("sweep");
+    let half = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..4", "--json", "--out", "out"], 0);
+    assert_eq!(json_lines(&half).len(), 5, "one line per run, and the summary");
+    let kept = folder.read("out/results.jsonl");
     // A kill may truncate the last line.
-    fs::write(folder.0.join("out/results.jsonl"), &kept[..kept.len() - 20]).unwrap();
-    let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
-    assert_eq!(whole.status.code(), Some(0), "{}", output_text(&whole));
-    assert_eq!(json(&whole).len(), 6, "three seeds were finished: five are run");
+    folder.write("out/results.jsonl", &kept[..kept.len() - 20]);
+    let whole = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"], 0);
+    assert_eq!(json_lines(&whole).len(), 6, "three seeds were finished: five are run");
     assert_eq!((summary(&whole)["runs"].as_u64(), summary(&whole)["passed"].as_u64()), (Some(8), Some(8)));
     assert_eq!(count_results(&folder.0.join("out")), 8);
     let nothing = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
-    assert_eq!(json(&nothing).len(), 1, "no seed runs again");
+    assert_eq!(json_lines(&nothing).len(), 1, "no seed runs again");
     let (mut whole, mut nothing) = (summary(&whole), summary(&nothing));
     assert_eq!([whole["reused"].take(), nothing["reused"].take()], [3, 8]);
     assert_eq!(nothing, whole);
@@ -112,8 +100,7 @@ fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
 #[test]
 #[ignore = "slow"]
 fn another_executable_of_the_same_commit_reuses_no_result_but_its_shard_can_be_merged() {
-    let folder = Folder::new("executables");
-    write_small(&folder);
+    let folder = with_small("executables");
     // Another process copies the files. In this one, a test that forks meanwhile would keep them open for writing.
     let copy = "cp \"$0\" copy && cp copy changed && echo >>changed";
     let mut shell = Command::new("sh");
@@ -128,9 +115,8 @@ fn another_executable_of_the_same_commit_reuses_no_result_but_its_shard_can_be_m
     assert_eq!(reused("copy", "0/2", "first"), 1, "the path and the time of the file do not count");
 
     assert_eq!(reused("changed", "1/2", "second"), 0);
-    let merged = odradek(&folder.0, &["merge", "first", "second"]);
-    assert_eq!(merged.status.code(), Some(0), "{}", output_text(&merged));
-    assert!(output_text(&merged).contains("2 versions of small.toml or of Odradek"), "{}", output_text(&merged));
+    let merged = assert_exit(&folder.0, &["merge", "first", "second"], 0);
+    assert_contains(&printed(&merged), &["2 versions of small.toml or of Odradek"]);
 
     assert_eq!(reused("changed", "0/2", "first"), 0);
     assert_eq!(count_results(&folder.0.join("first")), 2);
@@ -139,8 +125,7 @@ fn another_executable_of_the_same_commit_reuses_no_result_but_its_shard_can_be_m
 #[test]
 #[ignore = "slow"]
 fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
-    let folder = Folder::new("killed");
-    write_small(&folder);
+    let folder = with_small("killed");
     let arguments = ["sweep", "small.toml", "--seeds", "0..40", "--jobs", "1", "--json", "--out", "out"];
     let mut sweep = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
         .args(arguments)
@@ -155,34 +140,28 @@ fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
     }
     sweep.kill().unwrap();
     sweep.wait().unwrap();
-    let text = fs::read_to_string(folder.0.join("out/results.jsonl")).unwrap();
+    let text = folder.read("out/results.jsonl");
     let finished = text.matches('\n').count();
     assert!((3..40).contains(&finished), "{finished}");
-    let rest = odradek(&folder.0, &arguments);
-    assert_eq!(rest.status.code(), Some(0), "{}", output_text(&rest));
-    assert_eq!(json(&rest).len(), 40 - finished + 1, "only the unfinished seeds run");
+    let rest = assert_exit(&folder.0, &arguments, 0);
+    assert_eq!(json_lines(&rest).len(), 40 - finished + 1, "only the unfinished seeds run");
     assert_eq!(summary(&rest)["runs"].as_u64(), Some(40));
-    assert!(
-        fs::read_to_string(folder.0.join("out/results.jsonl")).unwrap().starts_with(&text[..text.rfind('\n').unwrap()])
-    );
+    assert!(folder.read("out/results.jsonl").starts_with(&text[..text.rfind('\n').unwrap()]));
 }
 
-/// Writes a form of `small.toml` in which every run fails.
-fn write_failing(folder: &Folder) {
-    let failing = SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]");
-    fs::write(folder.0.join("small.toml"), failing).unwrap();
+/// Creates a folder with a form of `small.toml` in which every run fails.
+fn with_failing(name: &str) -> Folder {
+    Folder::with_file(name, "small.toml", SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]"))
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_ledger_marks_new_failures_and_counts_no_run_twice() {
-    let folder = Folder::new("ledger");
-    write_failing(&folder);
-    let sweep = |seeds: &str, out: &str| {
-        output_text(&odradek(&folder.0, &["sweep", "small.toml", "--seeds", seeds, "--out", out]))
-    };
+    let folder = with_failing("ledger");
+    let sweep =
+        |seeds: &str, out: &str| printed(&odradek(&folder.0, &["sweep", "small.toml", "--seeds", seeds, "--out", out]));
     let count = || {
-        let text = fs::read_to_string(folder.0.join("runs/ledger.jsonl")).unwrap();
+        let text = folder.read("runs/ledger.jsonl");
         let entry: Value = serde_json::from_str(text.trim()).unwrap_or_else(|error| panic!("{error}: {text}"));
         entry["count"].as_u64().unwrap()
     };
@@ -195,30 +174,25 @@ fn the_ledger_marks_new_failures_and_counts_no_run_twice() {
         assert_eq!(count(), 2);
     }
     let second = sweep("2..3", "two");
-    assert!(
-        second.contains("known since") && second.contains("small seed 0") && second.contains("2 runs before"),
-        "{second}"
-    );
+    assert_contains(&second, &["known since", "small seed 0", "2 runs before"]);
     assert_eq!(count(), 3);
-    let merged = output_text(&odradek(&folder.0, &["merge", "one", "two"]));
+    let merged = printed(&odradek(&folder.0, &["merge", "one", "two"]));
     assert!(
         merged.lines().any(|line| line.trim() == "new"),
         "the ledger has only these runs, so the failure is new: {merged}"
     );
     assert_eq!(count(), 3);
     let other = odradek(&folder.0, &["merge", "one", "--ledger", "other.jsonl"]);
-    assert!(output_text(&other).lines().any(|line| line.trim() == "new") && folder.0.join("other.jsonl").is_file());
-    fs::write(folder.0.join("bad.jsonl"), "{}\n").unwrap();
-    let bad = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..1", "--ledger", "bad.jsonl"]);
-    assert_eq!(bad.status.code(), Some(2), "{}", output_text(&bad));
-    assert!(output_text(&bad).contains("bad.jsonl:1:"), "{}", output_text(&bad));
+    assert!(printed(&other).lines().any(|line| line.trim() == "new") && folder.0.join("other.jsonl").is_file());
+    folder.write("bad.jsonl", "{}\n");
+    let bad = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..1", "--ledger", "bad.jsonl"], 2);
+    assert_contains(&printed(&bad), &["bad.jsonl:1:"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_job_on_github_gets_a_summary_in_markdown() {
-    let folder = Folder::new("markdown");
-    write_failing(&folder);
+    let folder = with_failing("markdown");
     let job = |arguments: &[&str]| {
         let output = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
             .args(arguments)
@@ -229,19 +203,18 @@ fn a_job_on_github_gets_a_summary_in_markdown() {
     };
     job(&["sweep", "small.toml", "--seeds", "0..2"]);
     job(&["merge", "runs/sweep"]);
-    let summary = fs::read_to_string(folder.0.join("summary.md")).unwrap();
+    let summary = folder.read("summary.md");
     assert_eq!(summary.matches("## odradek sweep: FAIL").count(), 2, "each command appends a summary: {summary}");
     let row = summary.lines().find(|line| line.starts_with("| `never/")).unwrap_or_else(|| panic!("{summary}"));
-    assert!(row.contains("| 2 | new | 0 |") && row.contains(" run small.toml --seed "), "{row}");
+    assert_contains(row, &["| 2 | new | 0 |", " run small.toml --seed "]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_closed_stdout_changes_neither_the_runs_nor_the_exit_status() {
-    let folder = Folder::new("unread");
-    write_failing(&folder);
-    let other = fs::read_to_string(folder.0.join("small.toml")).unwrap().replace("\"small\"", "\"other\"");
-    fs::write(folder.0.join("other.toml"), other).unwrap();
+    let folder = with_failing("unread");
+    let other = folder.read("small.toml").replace("\"small\"", "\"other\"");
+    folder.write("other.toml", other);
     let sweep = ["sweep", "small.toml", "--seeds", "0..3", "--jobs", "1", "--json"];
     for arguments in [&["run", "small.toml", "other.toml"][..], &sweep, &["merge", "runs/sweep"]] {
         let mut program = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
@@ -261,32 +234,32 @@ fn a_closed_stdout_changes_neither_the_runs_nor_the_exit_status() {
 #[test]
 #[ignore = "slow"]
 fn merging_different_sweeps_adds_up_their_runs() {
-    let folder = Folder::new("different");
-    fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
-        .unwrap();
+    let folder = Folder::with_file(
+        "different",
+        "small.toml",
+        SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"),
+    );
     odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--out", "whole"]);
     odradek(&folder.0, &["sweep", "small.toml", "--seeds", "2..6", "--shard", "0/2", "--out", "half"]);
     let merged = odradek(&folder.0, &["merge", "whole", "half", "--json"]);
     assert_eq!((summary(&merged)["runs"].as_u64(), summary(&merged)["total"].as_u64()), (Some(4), Some(6)));
     assert_eq!(summary(&merged)["missing"], serde_json::json!(["shard 1/2 of the sweep of small with seeds 2..6"]));
-    assert_eq!(merged.status.code(), Some(1), "{}", output_text(&merged));
+    assert_eq!(merged.status.code(), Some(1), "{}", printed(&merged));
 }
 
 #[test]
 #[ignore = "slow"]
 fn two_merged_shards_equal_the_unsharded_sweep() {
-    let folder = Folder::new("shards");
-    write_small(&folder);
+    let folder = with_small("shards");
     for shard in ["0/2", "1/2"] {
         let out = format!("part-{}", &shard[..1]);
-        let part = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..6", "--shard", shard, "--out", &out]);
-        assert_eq!(part.status.code(), Some(0), "{}", output_text(&part));
+        assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..6", "--shard", shard, "--out", &out], 0);
         assert_eq!(count_results(&folder.0.join(&out)), 3);
     }
     let merged = odradek(&folder.0, &["merge", "part-0", "part-1", "--json", "--junit", "merged.xml"]);
     let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..6", "--json"]);
-    assert_eq!(summary(&merged), summary(&whole), "{}{}", output_text(&merged), output_text(&whole));
-    let xml = fs::read_to_string(folder.0.join("merged.xml")).unwrap();
+    assert_eq!(summary(&merged), summary(&whole), "{}{}", printed(&merged), printed(&whole));
+    let xml = folder.read("merged.xml");
     assert!(xml.contains("6 of 6 seeds pass"), "{xml}");
     let half = odradek(&folder.0, &["merge", "part-0", "--json"]);
     assert_eq!((summary(&half)["runs"].as_u64(), summary(&half)["total"].as_u64()), (Some(3), Some(6)));
@@ -295,37 +268,24 @@ fn two_merged_shards_equal_the_unsharded_sweep() {
 #[test]
 #[ignore = "slow"]
 fn a_run_that_times_out_is_reported_as_hung_with_its_seed() {
-    let folder = Folder::new("hung");
-    write_small(&folder);
+    let folder = with_small("hung");
     let output =
-        odradek(&folder.0, &["sweep", "small.toml", "--seeds", "7..8", "--timeout", "1ms", "--junit", "it.xml"]);
-    assert_eq!(output.status.code(), Some(3), "{}", output_text(&output));
-    for expected in ["broken/hung", "first seed 7", "run small.toml --seed 7", "did not end"] {
-        assert!(output_text(&output).contains(expected), "{expected}: {}", output_text(&output));
-    }
-    assert!(
-        fs::read_to_string(folder.0.join("it.xml")).unwrap().contains("<error"),
-        "JUnit must report a hung run as an error"
-    );
+        assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "7..8", "--timeout", "1ms", "--junit", "it.xml"], 3);
+    assert_contains(&printed(&output), &["broken/hung", "first seed 7", "run small.toml --seed 7", "did not end"]);
+    assert!(folder.read("it.xml").contains("<error"), "JUnit must report a hung run as an error");
     assert!(folder.0.join("runs/sweep/small/7/plan.toml").is_file());
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_run_that_times_out_is_shrunk_like_any_failure() {
-    let folder = Folder::new("hung-and-shrunk");
-    write_small(&folder);
+    let folder = with_small("hung-and-shrunk");
     let limits = ["--attempts", "2", "--jobs", "1", "--timeout", "1ms"];
-    let shrunk = odradek(&folder.0, &[&["shrink", "small.toml", "--out", "less"][..], &limits].concat());
-    assert_eq!(shrunk.status.code(), Some(0), "{}", output_text(&shrunk));
-    assert!(
-        output_text(&shrunk).contains("broken/hung") && output_text(&shrunk).contains(" replay less\n"),
-        "{}",
-        output_text(&shrunk)
-    );
-    let replay = odradek(&folder.0, &["replay", "less"]);
-    assert_eq!(replay.status.code(), Some(1), "the run finishes with a longer timeout: {}", output_text(&replay));
-    assert!(output_text(&replay).contains("no fingerprint was recorded"), "{}", output_text(&replay));
+    let shrunk = assert_exit(&folder.0, &[&["shrink", "small.toml", "--out", "less"][..], &limits].concat(), 0);
+    assert_contains(&printed(&shrunk), &["broken/hung", " replay less\n"]);
+    // The run finishes with a longer timeout.
+    let replay = assert_exit(&folder.0, &["replay", "less"], 1);
+    assert_contains(&printed(&replay), &["no fingerprint was recorded"]);
 }
 
 #[test]
@@ -333,9 +293,8 @@ fn a_run_that_times_out_is_shrunk_like_any_failure() {
 fn failures_are_grouped_by_signature_and_kept_with_a_trace() {
     let folder = Folder::new("triage");
     let failing = SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]");
-    fs::write(folder.0.join("small.toml"), failing).unwrap();
-    let output = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..5", "--json", "--junit", "it.xml"]);
-    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
+    folder.write("small.toml", failing);
+    let output = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..5", "--json", "--junit", "it.xml"], 1);
     let summary = summary(&output);
     let signatures = summary["signatures"].as_array().unwrap();
     assert_eq!(signatures.len(), 1, "{summary}");
@@ -345,41 +304,43 @@ fn failures_are_grouped_by_signature_and_kept_with_a_trace() {
             || folder.0.join("runs/sweep/small/1/trace.jsonl.zst").is_file()
     );
     assert!((0..5).all(|seed| folder.0.join(format!("runs/sweep/small/{seed}/plan.toml")).is_file()));
-    let xml = fs::read_to_string(folder.0.join("it.xml")).unwrap();
-    assert!(xml.contains("<failure") && xml.contains("again: odradek run small.toml --seed "), "{xml}");
+    let xml = folder.read("it.xml");
+    assert_contains(&xml, &["<failure", "again: odradek run small.toml --seed "]);
     let names = |xml: &str| {
         let cases = xml.split("<testcase name=\"").skip(1).map(|case| case.split('"').next().unwrap().to_owned());
         cases.collect::<Vec<String>>()
     };
     odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..3", "--junit", "fewer.xml"]);
-    let fewer = fs::read_to_string(folder.0.join("fewer.xml")).unwrap();
+    let fewer = folder.read("fewer.xml");
     assert_eq!(names(&xml), names(&fewer), "cases have the same names, however many seeds there are");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_mark_that_no_seed_reaches_fails_a_whole_sweep_but_not_a_shard() {
-    let folder = Folder::new("marks");
-    fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
-        .unwrap();
-    let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--out", "whole"]);
-    assert_eq!(whole.status.code(), Some(1), "{}", output_text(&whole));
-    assert!(output_text(&whole).contains("never reached: small: unclean-election"), "{}", output_text(&whole));
-    let part = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--shard", "0/2", "--out", "part"]);
-    assert_eq!(part.status.code(), Some(0), "{}", output_text(&part));
+    let folder = Folder::with_file(
+        "marks",
+        "small.toml",
+        SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"),
+    );
+    let whole = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--out", "whole"], 1);
+    assert_contains(&printed(&whole), &["never reached: small: unclean-election"]);
+    assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--shard", "0/2", "--out", "part"], 0);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_mark_that_is_unreached_at_the_end_of_the_budget_makes_a_sweep_incomplete() {
-    let folder = Folder::new("marks-budget");
-    fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
-        .unwrap();
+    let folder = Folder::with_file(
+        "marks-budget",
+        "small.toml",
+        SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"),
+    );
     odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..1"]);
     let arguments = ["sweep", "small.toml", "--seeds", "0..10", "--budget", "1ns", "--allow-incomplete"];
     for (arguments, status) in [(&arguments[..6], 1), (&arguments[..], 0)] {
         let sweep = odradek(&folder.0, arguments);
-        let text = output_text(&sweep);
+        let text = printed(&sweep);
         assert_eq!(sweep.status.code(), Some(status), "{text}");
         assert!(text.contains("1 of 10 runs") && text.contains("INCOMPLETE") && !text.contains("PASS"), "{text}");
     }
@@ -387,8 +348,7 @@ fn a_mark_that_is_unreached_at_the_end_of_the_budget_makes_a_sweep_incomplete() 
 
 #[test]
 fn bad_usage_of_a_sweep_has_status_2() {
-    let folder = Folder::new("sweep-usage");
-    write_small(&folder);
+    let folder = with_small("sweep-usage");
     for arguments in [
         ["sweep", "small.toml", "--seeds", "5..5"],
         ["sweep", "small.toml", "--shard", "2/2"],
@@ -399,9 +359,9 @@ fn bad_usage_of_a_sweep_has_status_2() {
     }
     let unwritable = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--junit", "small.toml/it.xml"]);
     assert!(
-        unwritable.status.code() == Some(2) && output_text(&unwritable).contains("small.toml/it.xml"),
+        unwritable.status.code() == Some(2) && printed(&unwritable).contains("small.toml/it.xml"),
         "{}",
-        output_text(&unwritable)
+        printed(&unwritable)
     );
     assert!(!folder.0.join("runs").exists(), "the path must be rejected before any run");
 }
@@ -409,21 +369,15 @@ fn bad_usage_of_a_sweep_has_status_2() {
 #[test]
 #[ignore = "slow"]
 fn shrinking_a_planted_failure_keeps_only_the_necessary_faults() {
-    let folder = Folder::new("shrink");
-    fs::write(folder.0.join("planted.toml"), planted()).unwrap();
+    let folder = Folder::with_file("shrink", "planted.toml", planted());
     let shrink = |out: &str| odradek(&folder.0, &["shrink", "planted.toml", "--out", out, "--schedules", "1"]);
     let output = shrink("small");
-    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
-    let plan = fs::read_to_string(folder.0.join("small/plan.toml")).unwrap();
-    let plan = scenario::Plan::parse("plan.toml", &plan).unwrap_or_else(|error| panic!("{error}"));
+    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
+    let plan = folder.read("small/plan.toml");
+    let plan = parse_plan(&plan);
     let ids: Vec<&str> = plan.faults.iter().map(|fault| fault.id.as_str()).collect();
     assert!(ids.len() <= 2 && ids.iter().all(|id| ["cut", "dead"].contains(id)), "{ids:?}");
-    assert!(output_text(&output).contains("before: 27 faults"), "{}", output_text(&output));
-    let replay = odradek(&folder.0, &["replay", "small"]);
-    assert_eq!(replay.status.code(), Some(0), "{}", output_text(&replay));
-    assert!(
-        output_text(&replay).contains("same verdict") && output_text(&replay).contains("same fingerprint"),
-        "{}",
-        output_text(&replay)
-    );
+    assert_contains(&printed(&output), &["before: 27 faults"]);
+    let replay = assert_exit(&folder.0, &["replay", "small"], 0);
+    assert_contains(&printed(&replay), &["same verdict", "same fingerprint"]);
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, file, json_lines, odradek};
 
 const SMALL: &str = include_str!("../cases/files/small.toml");
 
@@ -24,16 +24,13 @@ impl Printed {
 }
 
 fn with_small(name: &str) -> Folder {
-    let folder = Folder::new(name);
-    fs::write(folder.0.join("small.toml"), SMALL).unwrap();
-    folder
+    Folder::with_file(name, "small.toml", SMALL)
 }
 
 fn run(folder: &Folder, command: &str) -> Printed {
     let output = odradek(&folder.0, &command.split(' ').chain(["--json"]).collect::<Vec<_>>());
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
-    let stdout = String::from_utf8_lossy(&output.stdout);
-    let mut runs: Vec<Value> = stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let mut runs = json_lines(&output);
     Printed { status: output.status.code(), summary: runs.pop().unwrap_or_default(), runs, stderr }
 }
 
@@ -74,8 +71,8 @@ fn coverage_is_equal_for_a_whole_a_resumed_and_a_merged_sweep_and_unknown_for_ol
     assert_eq!(coverage("sweep small.toml --seeds 2..4 --out whole")["unknown_runs"], 2);
 
     let without_states = |line: &str| line.replacen("\"states\"", "\"unknown\"", 1) + "\n";
-    let results = fs::read_to_string(folder.0.join("whole/results.jsonl")).unwrap();
-    fs::write(folder.0.join("old.jsonl"), results.lines().map(without_states).collect::<String>()).unwrap();
+    let results = folder.read("whole/results.jsonl");
+    folder.write("old.jsonl", results.lines().map(without_states).collect::<String>());
     let old = odradek(&folder.0, &["merge", "old.jsonl"]);
     assert!(old.status.success() && String::from_utf8_lossy(&old.stdout).contains("coverage is unknown"));
 }
@@ -101,7 +98,7 @@ fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_pas
     let folder = with_small("guided-failure");
     // Crashes reach many states, so the search soon keeps a continued plan.
     let scenario = SMALL.replace("slow-link = 1", "crash = 3");
-    fs::write(folder.0.join("small.toml"), &scenario).unwrap();
+    folder.write("small.toml", &scenario);
     run(&folder, "sweep small.toml --guided --seeds 2 --corpus corpus");
     let earlier = run(&folder, "sweep small.toml --guided --seeds 12 --corpus corpus --out earlier");
     let lineage = keep_one_continued_entry(&folder);
@@ -109,12 +106,12 @@ fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_pas
     let original = earlier.runs.iter().find(|it| it["again"] == format!("odradek {again}")).expect("the plan ran");
     assert_eq!(run(&folder, again).summary["fingerprint"], original["fingerprint"]);
 
-    fs::write(folder.0.join("small.toml"), format!("{scenario}never = [\"acked(orders) > 1\"]\n")).unwrap();
+    folder.write("small.toml", format!("{scenario}never = [\"acked(orders) > 1\"]\n"));
     let failed = run(&folder, "sweep small.toml --guided --seeds 5..6 --corpus corpus --junit junit.xml --out out");
     assert!(failed.status == Some(1) && failed.stderr.contains("a changed scenario"), "{}", failed.stderr);
     assert_eq!(failed.summary["signatures"][0]["again"], *again);
     for report in ["junit.xml", "runs/ledger.jsonl"] {
-        assert!(fs::read_to_string(folder.0.join(report)).unwrap().contains(again), "{report}");
+        assert!(folder.read(report).contains(again), "{report}");
     }
     let [directory] = &names(&folder, "out/small")[..] else { panic!("one run failed") };
     let replayed = odradek(&folder.0, &["replay", &format!("out/small/{directory}")]);

@@ -4,8 +4,8 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::outputs::{RELEASES, assert_status, printed, with_tiny};
-use crate::support::{Folder, command, file};
+use super::outputs::{RELEASES, with_tiny};
+use crate::support::{Folder, assert_status, command, file, printed};
 
 /// Checks that the text, the JSON, the JUnit file and the job summary of a command all name what is missing.
 fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) {
@@ -17,9 +17,9 @@ fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) 
     assert_eq!(output.status.code(), Some(status), "{}", printed(&output));
     let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(summary["missing"].to_string().contains(missing), "{summary}");
-    let xml = fs::read_to_string(folder.0.join("it.xml")).unwrap();
+    let xml = folder.read("it.xml");
     assert!(xml.lines().any(|line| line.contains("<failure") && line.contains(missing)), "{xml}");
-    let markdown = fs::read_to_string(folder.0.join("it.md")).unwrap();
+    let markdown = folder.read("it.md");
     assert!(markdown.starts_with("## odradek sweep: INCOMPLETE") && markdown.contains(missing), "{markdown}");
     fs::remove_file(folder.0.join("it.md")).unwrap();
 }
@@ -62,7 +62,7 @@ fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
     let first = fs::read_to_string(&results).unwrap().split_inclusive('\n').next().unwrap().to_owned();
     fs::write(&results, &first).unwrap();
     assert_missing(&folder, "merge s0 s1", 1, "1 of the runs of shard 1/2 of the sweep of tiny");
-    fs::write(folder.0.join("old.jsonl"), first.replace("\"is_stopping\":false,", "")).unwrap();
+    folder.write("old.jsonl", first.replace("\"is_stopping\":false,", ""));
     let merged = assert_status(&folder, "merge s0 old.jsonl", 0);
     assert!(merged.contains("warning: the merge lacks 1 of the runs of shard 1/2"), "{merged}");
     assert_status(&folder, &sweep(1), 0);

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use crate::support::{Folder, file, odradek, runs_all_seeds};
+use crate::support::{Folder, assert_exit, file, odradek, read_file, runs_all_seeds};
 
 const SYSTEMS: [&str; 3] = ["kafka", "rabbitmq", "activemq"];
 
@@ -51,11 +51,9 @@ consumer = [{ name = "mailer", queues = ["mail"], ack = "before-processing" }]
 
 /// Runs a command on `text`, which must succeed, and returns its standard output.
 fn run(folder: &Folder, text: &str, command: &str, options: &[&str]) -> String {
-    std::fs::write(folder.0.join("small.toml"), text).unwrap();
-    let output = odradek(&folder.0, &[&[command, "small.toml"], options].concat());
-    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
-    stdout
+    folder.write("small.toml", text);
+    let output = assert_exit(&folder.0, &[&[command, "small.toml"], options].concat(), 0);
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 fn json(lines: &str) -> Vec<Value> {
@@ -86,8 +84,8 @@ fn the_same_failure_gives_the_same_measures_on_every_system_and_only_kafka_keeps
         assert!((1..500).contains(&measure("longest_sender_wait_ms")), "{record}");
         let row = [system, &measure("accepted").to_string(), "1", "0", "0"];
         assert!(screen.lines().any(|line| line.split_whitespace().take(5).eq(row)), "{screen}");
-        let replay = odradek(&folder.0, &["replay", &format!("runs/small/{system}/1")]);
-        assert!(replay.status.success(), "a run without measures has the same fingerprint: {replay:?}");
+        // A run without measures has the same fingerprint.
+        assert_exit(&folder.0, &["replay", &format!("runs/small/{system}/1")], 0);
     }
 }
 
@@ -117,7 +115,7 @@ fn a_default_variant_runs_as_a_file_without_variants_and_the_others_on_request()
     let text = SCENARIO.replace("name = \"rabbitmq\"\n", "name = \"rabbitmq\"\ndefault = true\n");
     let [record] = json(&run(&folder, &text, "run", &["--json", "--out", "here"])).try_into().unwrap();
     assert!(record["variant"].is_null() && record.get("measures").is_none(), "{record}");
-    assert!(std::fs::read_to_string(folder.0.join("here/plan.toml")).unwrap().contains("\"rabbitmq\""));
+    assert!(folder.read("here/plan.toml").contains("\"rabbitmq\""));
     let screen = run(&folder, &text, "run", &["--variant", "activemq", "--trace", "none"]);
     assert!(screen.contains("sweep small.toml --seeds 50 --variant activemq\n"), "{screen}");
     let runs =
@@ -130,8 +128,7 @@ fn plan_shows_every_variant_and_wants_one_for_toml() {
     let folder = Folder::new("systems-plan");
     let plans = run(&folder, SCENARIO, "plan", &[]);
     assert!(SYSTEMS.iter().all(|system| plans.contains(&format!("small/{system}, seed 1"))), "{plans}");
-    let refused = odradek(&folder.0, &["plan", "small.toml", "--toml"]);
-    assert_eq!(refused.status.code(), Some(2));
+    let refused = assert_exit(&folder.0, &["plan", "small.toml", "--toml"], 2);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("choose one of kafka, rabbitmq, activemq"));
 }
 
@@ -146,7 +143,7 @@ fn assert_table_on_pages(command: &str, pages: &[&str]) {
     assert!(SYSTEMS.iter().all(|system| table.contains(system)), "{screen}");
     let prompt = format!("$ odradek {command}\n");
     for page in pages {
-        let text = std::fs::read_to_string(file(page)).unwrap();
+        let text = read_file(page);
         let (before, rest) = text.split_once(&prompt).unwrap_or_else(|| panic!("{page} lacks {prompt}"));
         let (shown, after) = rest.split_once("```").unwrap();
         if std::env::var_os("UPDATE_DOCS").is_some() {

@@ -6,8 +6,8 @@ use std::process::Command;
 use serde_json::Value;
 use trace::{EventKind, Name, TraceReader, TraceWriter};
 
-use super::outputs::{FAILS, TINY, assert_status, printed};
-use crate::support::{Folder, command};
+use super::outputs::{FAILS, TINY};
+use crate::support::{Folder, assert_status, command, printed};
 
 const HOSTILE: &str = "x\n::error::forged\r\u{1b}[31mRED\u{9b}2J \"##[error]\\ \u{202e}\nPASS forged";
 
@@ -29,27 +29,25 @@ fn hostile_scenario() -> String {
 #[test]
 #[ignore = "slow"]
 fn notes_and_intents_are_printed_escaped_and_stored_unchanged() {
-    let folder = Folder::new("hostile-scenario");
-    fs::create_dir(folder.0.join("scenarios")).unwrap();
-    fs::write(folder.0.join("scenarios/it.toml"), hostile_scenario()).unwrap();
+    let folder = Folder::with_file("hostile-scenario", "scenarios/it.toml", hostile_scenario());
     for (arguments, status) in [("run it --out r", 1), ("plan it", 0), ("scenarios", 0), ("replay r/plan.toml", 1)] {
         let text = assert_status(&folder, arguments, status);
         assert_escaped(arguments, &text);
         assert!(!text.contains("\nPASS forged"), "{arguments}: {text}");
     }
-    assert_escaped("digest.txt", &fs::read_to_string(folder.0.join("r/digest.txt")).unwrap());
+    assert_escaped("digest.txt", &folder.read("r/digest.txt"));
     assert_escaped("the report", &assert_status(&folder, "report r --out /dev/stdout", 0));
     let plan = String::from_utf8(command(&folder.0, &["plan", "it", "--toml"]).output().unwrap().stdout).unwrap();
     assert_escaped("plan --toml", &plan);
-    for text in [plan, fs::read_to_string(folder.0.join("r/plan.toml")).unwrap()] {
+    for text in [plan, folder.read("r/plan.toml")] {
         assert_eq!(scenario::Plan::parse("plan.toml", &text).unwrap().intent, HOSTILE);
     }
 }
 
 #[test]
 fn errors_quote_arguments_and_scenarios_escaped() {
-    let folder = Folder::new("hostile-errors");
-    fs::write(folder.0.join("it.toml"), TINY.replace("\"tiny\"", &Value::from(HOSTILE).to_string())).unwrap();
+    let folder =
+        Folder::with_file("hostile-errors", "it.toml", TINY.replace("\"tiny\"", &Value::from(HOSTILE).to_string()));
     for arguments in [&["plan", "it.toml"][..], &["plan", HOSTILE], &["run", "it.toml", "--seed", HOSTILE]] {
         let output = command(&folder.0, arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(2));
@@ -60,8 +58,7 @@ fn errors_quote_arguments_and_scenarios_escaped() {
 #[test]
 #[ignore = "slow"]
 fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
-    let folder = Folder::new("hostile-trace");
-    fs::write(folder.0.join("it.toml"), TINY).unwrap();
+    let folder = Folder::with_file("hostile-trace", "it.toml", TINY);
     assert_status(&folder, "run it.toml --out r", 0);
     let trace = TraceReader::new(fs::File::open(folder.0.join("r/trace.jsonl.zst")).unwrap()).unwrap();
     let header = trace::Header { scenario: HOSTILE.into(), ..trace.header().clone() };
@@ -70,7 +67,7 @@ fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
         let (node, kind) = (Name::new(HOSTILE), EventKind::NodePanicked { message: Name::new(HOSTILE) });
         writer.event(&trace::Event { node, kind, ..event.unwrap() }).unwrap();
     }
-    fs::write(folder.0.join("it.jsonl"), writer.finish().unwrap()).unwrap();
+    folder.write("it.jsonl", writer.finish().unwrap());
     for arguments in ["show it.jsonl", "show it.jsonl --why 2", "show it.jsonl --kind NodePanicked"] {
         assert_escaped(arguments, &assert_status(&folder, arguments, 0));
     }
@@ -85,18 +82,17 @@ fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
 #[test]
 #[ignore = "slow"]
 fn text_in_results_is_escaped_in_every_report_of_a_merge() {
-    let folder = Folder::new("hostile-results");
-    fs::write(folder.0.join("it.toml"), format!("{TINY}{FAILS}")).unwrap();
+    let folder = Folder::with_file("hostile-results", "it.toml", format!("{TINY}{FAILS}"));
     assert_status(&folder, "sweep it.toml --seeds 1 --out s", 1);
     let mut line: Value = serde_json::from_slice(&fs::read(folder.0.join("s/results.jsonl")).unwrap()).unwrap();
     for field in ["/scenario", "/variant", "/reason", "/again", "/violations/0/signature"] {
         *line["record"].pointer_mut(field).unwrap() = HOSTILE.into();
     }
-    fs::write(folder.0.join("s/results.jsonl"), format!("{line}\n")).unwrap();
+    folder.write("s/results.jsonl", format!("{line}\n"));
     let output = command(&folder.0, &["merge", "s", "--junit", "it.xml"]).env("GITHUB_STEP_SUMMARY", "it.md").output();
     assert_escaped("the summary", &printed(&output.unwrap()));
     for name in ["it.xml", "it.md"] {
-        assert_escaped(name, &fs::read_to_string(folder.0.join(name)).unwrap());
+        assert_escaped(name, &folder.read(name));
     }
     let json = assert_status(&folder, "merge s --json", 1);
     assert_escaped("the JSON", &json);
@@ -109,14 +105,13 @@ fn the_again_command_in_the_job_summary_matches_the_printed_one_and_survives_she
     for (index, intent) in
         ["see `$(echo RAN)` <b> & ``it's``", "a | b \\| c", "two\nlines ##[x] \u{1b}'!"].iter().enumerate()
     {
-        let folder = Folder::new(&format!("again-{index}"));
-        fs::write(folder.0.join("it.toml"), format!("{TINY}{FAILS}")).unwrap();
+        let folder = Folder::with_file(&format!("again-{index}"), "it.toml", format!("{TINY}{FAILS}"));
         let set = format!("intent={intent}");
         let mut sweep = command(&folder.0, &["sweep", "it.toml", "--seeds", "1", "--set", &set]);
         let text = printed(&sweep.env("GITHUB_STEP_SUMMARY", "it.md").output().unwrap());
         let again =
             text.lines().find_map(|line| line.trim().strip_prefix("again: ")).unwrap_or_else(|| panic!("{text}"));
-        let markdown = fs::read_to_string(folder.0.join("it.md")).unwrap();
+        let markdown = folder.read("it.md");
         let expected = [format!("| ``` {again} ``` |\n"), format!("\n```\n{again}\n```\n"), format!("| `{again}` |\n")];
         assert!(markdown.contains(&expected[index]), "{again}\n{markdown}");
         let arguments = Command::new("bash").args(["-c", &format!("printf '%s\\0' {again}")]).output().unwrap().stdout;

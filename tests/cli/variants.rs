@@ -1,10 +1,6 @@
 //! Tests variants on the command line: run singly, side by side, and in sweeps.
 
-use std::process::Output;
-
-use serde_json::Value;
-
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, file, json_lines, odradek, printed};
 
 const NAMES: [&str; 4] = ["acks-0", "acks-1", "acks-all", "acks-all-idempotent"];
 
@@ -12,24 +8,12 @@ fn scenario() -> String {
     file("scenarios/acks-compared.toml").display().to_string()
 }
 
-fn text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
-fn json(output: &Output) -> Vec<Value> {
-    let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
-    output_text
-        .lines()
-        .map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}")))
-        .collect()
-}
-
 #[test]
 #[ignore = "slow"]
 fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
     let folder = Folder::new("side-by-side");
     let output = odradek(&folder.0, &["run", &scenario(), "--seed", "2", "--trace", "none"]);
-    let output_text = text(&output);
+    let output_text = printed(&output);
     assert_eq!(output.status.code(), Some(0), "{output_text}");
     for name in NAMES {
         assert!(output_text.lines().any(|line| line.starts_with(&format!("{name} "))), "{output_text}");
@@ -40,11 +24,11 @@ fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
         assert!(folder.0.join(format!("runs/acks-compared/{name}/2/plan.toml")).is_file(), "{name}");
     }
     let again = odradek(&folder.0, &["run", &scenario(), "--seed", "2", "--variant", "acks-1", "--json"]);
-    let record = &json(&again)[0];
+    let record = &json_lines(&again)[0];
     assert_eq!((&record["variant"], &record["verdict"]), (&"acks-1".into(), &"pass".into()));
     assert!(record["records"]["lost"].as_u64() > Some(0), "acks=1 must lose records: {record}");
     let replay = odradek(&folder.0, &["replay", "runs/acks-compared/acks-1/2"]);
-    assert!(replay.status.success() && text(&replay).contains("same fingerprint"), "{}", text(&replay));
+    assert!(replay.status.success() && printed(&replay).contains("same fingerprint"), "{}", printed(&replay));
 }
 
 #[test]
@@ -52,7 +36,7 @@ fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
 fn run_with_json_prints_one_object_per_variant() {
     let folder = Folder::new("variants-json");
     let output = odradek(&folder.0, &["run", &scenario(), "--json", "--trace", "none", "--out", "here"]);
-    let records = json(&output);
+    let records = json_lines(&output);
     let names: Vec<&str> = records.iter().filter_map(|record| record["variant"].as_str()).collect();
     assert_eq!(names, NAMES);
     assert!(NAMES.iter().all(|name| folder.0.join("here").join(name).join("verdict.json").is_file()));
@@ -62,9 +46,8 @@ fn run_with_json_prints_one_object_per_variant() {
 #[ignore = "slow"]
 fn a_sweep_runs_every_variant_with_every_seed_and_totals_each_variant() {
     let folder = Folder::new("variants-sweep");
-    let whole = odradek(&folder.0, &["sweep", &scenario(), "--seeds", "1..3", "--json", "--out", "whole"]);
-    assert_eq!(whole.status.code(), Some(0), "{}", text(&whole));
-    let lines = json(&whole);
+    let whole = assert_exit(&folder.0, &["sweep", &scenario(), "--seeds", "1..3", "--json", "--out", "whole"], 0);
+    let lines = json_lines(&whole);
     assert_eq!(lines.len(), 9, "two seeds of four variants, and the summary");
     let rows = lines[8]["variants"].as_array().expect("one row per variant");
     assert_eq!(rows.len(), NAMES.len());
@@ -85,26 +68,25 @@ fn a_sweep_runs_every_variant_with_every_seed_and_totals_each_variant() {
         odradek(&folder.0, &["sweep", &scenario(), "--seeds", "1..3", "--shard", shard, "--out", &shard[..1]]);
     }
     let merged = odradek(&folder.0, &["merge", "0", "1", "--json"]);
-    assert_eq!(json(&merged)[0]["variants"], lines[8]["variants"], "{}", text(&merged));
+    assert_eq!(json_lines(&merged)[0]["variants"], lines[8]["variants"], "{}", printed(&merged));
 }
 
 #[test]
 fn an_unknown_variant_is_refused_with_a_suggestion() {
     let folder = Folder::new("no-variant");
     for command in ["run", "plan"] {
-        let output = odradek(&folder.0, &[command, &scenario(), "--variant", "acks-2"]);
-        assert_eq!(output.status.code(), Some(2), "{}", text(&output));
-        assert!(text(&output).contains("did you mean `acks-0`?"), "{}", text(&output));
+        let output = assert_exit(&folder.0, &[command, &scenario(), "--variant", "acks-2"], 2);
+        assert_contains(&printed(&output), &["did you mean `acks-0`?"]);
     }
     let plan = odradek(&folder.0, &["plan", &scenario(), "--variant", "acks-1"]);
-    assert!(plan.status.success() && text(&plan).contains("acks-compared/acks-1, seed 1"), "{}", text(&plan));
+    assert!(plan.status.success() && printed(&plan).contains("acks-compared/acks-1, seed 1"), "{}", printed(&plan));
 }
 
 #[test]
 #[ignore = "slow"]
 fn variants_with_several_queues_show_how_many_messages_each_queue_got() {
     let folder = Folder::new("variants-of-queues");
-    let output = text(&odradek(&folder.0, &["run", "rabbitmq/fanout", "--trace", "none"]));
+    let output = printed(&odradek(&folder.0, &["run", "rabbitmq/fanout", "--trace", "none"]));
     let rows = output.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
     let mut rows = rows.skip_while(|row| *row != ["variant", "to", "mail", "to", "stock"]).skip(1);
     // The stock service is away for 100 orders.

@@ -6,11 +6,10 @@ use scenario::{Scenario, System};
 use sim::Verdict;
 use toml::Table;
 
-use crate::support::{file, run, runs_all_seeds};
+use crate::support::{read_file, run, runs_all_seeds};
 
 fn read(name: &str) -> String {
-    let path = file(&format!("tests/external/originals/allowances/{name}.toml"));
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    read_file(&format!("tests/external/originals/allowances/{name}.toml"))
 }
 
 /// The row of each allowance. The parser refuses a second row with the same name.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use scenario::{BUGGIFY, Buggify, Options, Value};
 use sim::{RunOptions, Verdict};
-use trace::{EventKind, Mode, Name, Phase};
+use trace::{EventKind, Name, Phase};
 
-use crate::support::plan;
+use crate::support::{plan, run_traced};
 
 fn has_family(mark: &Buggify) -> bool {
     mark.name.starts_with("errors/") || mark.name.starts_with("thresholds/")
@@ -20,8 +20,7 @@ fn fired(seed: u64, buggify: Vec<String>) -> (BTreeSet<Name>, Verdict, String) {
         plan.cluster.config.set("inter.broker.protocol.version", Value::Text("2.6".to_owned()));
     }
     plan.expect.eventually.clear(); // the time bounds assume that no buggify mark slows the cluster
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+    let outcome = run_traced(&plan);
     let settle = |kind: &EventKind| matches!(kind, EventKind::PhaseBegan { phase: Phase::Settle });
     let end = outcome.events.iter().position(|event| settle(&event.kind)).expect("the run has a settle phase");
     let mark = |event: &trace::Event| match event.kind {

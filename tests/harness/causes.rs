@@ -1,15 +1,14 @@
 //! Checks that every violation, and every timeout during chaos, can be traced back to a fault.
 
 use scenario::Options;
-use sim::{Outcome, RunOptions};
+use sim::Outcome;
 use state::Causes;
-use trace::{Event, EventKind, Mode, Phase};
+use trace::{Event, EventKind, Phase};
 
-use crate::support::{Folder, file, odradek, plan};
+use crate::support::{Folder, file, odradek, plan, run_traced};
 
-fn run_traced(name: &str) -> Outcome {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan(name, 1, None, &Options::default()), &options).unwrap_or_else(|error| panic!("{error}"))
+fn run_shipped(name: &str) -> Outcome {
+    run_traced(&plan(name, 1, None, &Options::default()))
 }
 
 fn leads_to_a_fault(events: &[Event], event: &Event) -> bool {
@@ -23,7 +22,7 @@ fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
     let of_kafka = ["hw-truncation-loss", "fast-failover-divergence", "isr-blind-write", "no-dir-fsync"];
     let of_rabbitmq = ["cleanup-deletes-new-queue", "recovered-journal-not-written", "raft-log-divergence"];
     for name in of_kafka.into_iter().chain(of_rabbitmq) {
-        let outcome = run_traced(&format!("flaws/{name}"));
+        let outcome = run_shipped(&format!("flaws/{name}"));
         let events = &outcome.events;
         let first = events.iter().find(|event| matches!(event.kind, EventKind::Violation { .. }));
         let first = first.unwrap_or_else(|| panic!("{name} has a violation"));
@@ -35,7 +34,7 @@ fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
 #[ignore = "slow"]
 fn every_timeout_during_chaos_leads_back_to_a_fault() {
     for name in ["mail", "split-brain"] {
-        let outcome = run_traced(name);
+        let outcome = run_shipped(name);
         let events = &outcome.events;
         let chaos = events.iter().position(|event| event.kind == EventKind::PhaseBegan { phase: Phase::Chaos });
         let chaos = chaos.expect("the run has a chaos phase");

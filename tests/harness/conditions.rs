@@ -1,8 +1,9 @@
 //! Tests the conditions of expectations and faults in complete runs.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions, Verdict};
-use trace::{EventKind, Mode};
+use sim::{Outcome, Verdict};
+use trace::EventKind;
+
+use crate::support::{parse_plan, run_traced};
 
 const BASE: &str = r#"schema = 1
 name = "asked"
@@ -31,9 +32,7 @@ settle = "30s"
 "#;
 
 fn run(rest: &str) -> Outcome {
-    let plan = Plan::parse("plan.toml", &format!("{BASE}{rest}")).unwrap_or_else(|error| panic!("{error}"));
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    run_traced(&parse_plan(&format!("{BASE}{rest}")))
 }
 
 const OUTAGE: &str = r#"
@@ -142,7 +141,7 @@ fn every_function_on_queues_becomes_true_in_a_run_that_has_its_state() {
         assert!(conditions.iter().any(|it| it.starts_with(&format!("{}(", function.name))), "{}", function.name);
     }
     let notes = conditions.map(|it| format!("[[note]]\nwhen = '{it}'\ntext.en = '{it}'\n")).concat();
-    let plan = Plan::parse("plan.toml", &format!("{QUEUES}{notes}")).unwrap_or_else(|error| panic!("{error}"));
+    let plan = parse_plan(&format!("{QUEUES}{notes}"));
     let story = crate::support::run(&plan).digest.render(true);
     let missing: Vec<&str> = conditions.into_iter().filter(|it| !story.contains(&format!("note: {it}"))).collect();
     assert!(missing.is_empty(), "{missing:?}\n{story}");

@@ -7,7 +7,7 @@ use scenario::{Condition, Options};
 use sim::{Progress, RunOptions};
 use trace::Mode;
 
-use crate::support::{Folder, file, odradek, plan, run};
+use crate::support::{Folder, assert_contains, file, odradek, plan, run};
 
 fn fingerprint(output: &std::process::Output) -> String {
     let text = String::from_utf8_lossy(&output.stdout);
@@ -93,16 +93,15 @@ fn check_finds_the_same_fingerprint_in_two_processes() {
 fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
     let scenario = file("scenarios/acks-compared.toml").display().to_string();
     let folder = Folder::new("planted");
-    fs::write(
-        folder.0.join("it.toml"),
+    folder.write(
+        "it.toml",
         fs::read_to_string(&scenario)
             .unwrap()
             .split("[[variant]]")
             .next()
             .unwrap()
             .replace("at     = \"20s\"", "at = \"19s\""),
-    )
-    .unwrap();
+    );
     let output = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
         .args(["check", "it.toml", "--seeds", "3..4"])
         .current_dir(&folder.0)
@@ -111,7 +110,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
         .expect("the program starts");
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{text}");
-    assert!(text.contains("seed 3: NOT DETERMINISTIC") && text.contains("0 of 1 seeds"), "{text}");
+    assert_contains(&text, &["seed 3: NOT DETERMINISTIC", "0 of 1 seeds"]);
     // The warm-up lasts ten seconds, so the planted fault is due at 29 seconds plus the process ID in microseconds.
     let common = text.lines().find(|line| line.contains("events are equal")).unwrap_or_else(|| panic!("{text}"));
     assert!(common.contains("up to 29.") || common.contains("up to 28.9"), "{common}");

@@ -1,8 +1,9 @@
 //! Tests faults that fire at protocol events, in complete runs.
 
-use scenario::Plan;
 use sim::{Outcome, RunOptions, Verdict};
 use trace::{Event, EventKind, Mode};
+
+use crate::support::parse_plan;
 
 const BASE: &str = r#"schema = 1
 name = "events"
@@ -15,7 +16,7 @@ phases = { warmup = "5s", chaos = "8s", settle = "25s" }
 "#;
 
 fn run(faults: &str, trace: Mode) -> Outcome {
-    let plan = Plan::parse("plan.toml", &format!("{BASE}{faults}")).unwrap_or_else(|error| panic!("{error}"));
+    let plan = parse_plan(&format!("{BASE}{faults}"));
     sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap_or_else(|error| panic!("{error}"))
 }
 

@@ -1,7 +1,8 @@
 //! Checks each reaction to a failing record on each kind of broker, and tombstones, `commit_offset` and open transactions.
 
-use scenario::Scenario;
-use sim::{Fate, Outcome, RunOptions, Verdict};
+use sim::{Fate, Outcome, Verdict};
+
+use crate::support::{resolve_text, run_traced};
 
 const KAFKA: &str = r#"
     [cluster]
@@ -14,10 +15,7 @@ const SYSTEMS: [&str; 3] = ["kafka", "rabbitmq", "activemq"];
 fn run(body: &str) -> Outcome {
     let phases = r#"phases = { warmup = "2s", chaos = "10s", settle = "20s" }"#;
     let text = format!("schema = 1\nname = \"failing\"\nintent = \"Records fail.\"\n{phases}\n{body}");
-    let scenario = Scenario::parse("failing.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    let plan = scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
-    let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    run_traced(&resolve_text(&text, &[], 1))
 }
 
 /// Runs a consumer of `mail` with these keys, written for Kafka. `retry` and `dead` exist too.

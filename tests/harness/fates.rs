@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use scenario::Scenario;
-use sim::{Fate, FateRecord, RunOptions};
+use sim::{Fate, FateRecord};
 use trace::{Event, EventKind, Name, Phase};
+
+use crate::support::run_traced;
 
 /// Generates a scenario with a random commit mode, offset reset, cleanup policy and faults.
 fn scenario() -> impl Strategy<Value = String> {
@@ -126,8 +128,7 @@ fn the_fates_of_all_records_add_up_to_what_was_acknowledged() {
     let outcome = runner.run(&scenario(), |text| {
         let plan = Scenario::parse("drawn.toml", &text).and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
         let plan = plan.unwrap_or_else(|error| panic!("{error}"));
-        let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
-        let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+        let outcome = run_traced(&plan);
         let rows = &outcome.record.fates;
         prop_assert_eq!(rows.len(), 2, "{:#?}", rows);
         for row in rows {

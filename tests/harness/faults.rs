@@ -1,8 +1,9 @@
 //! Checks that every kind of fault has its effect and heals: the run ends healthy, without violations.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions, Verdict};
-use trace::{EventKind, Mode, StopReason};
+use sim::{Outcome, Verdict};
+use trace::{EventKind, StopReason};
+
+use crate::support::{parse_plan, run_traced};
 
 const BASE: &str = r#"schema = 1
 name = "one-fault"
@@ -38,13 +39,7 @@ eventually = [{ that = "isr(orders/*) == 3", within = "25s" }, { that = "lag(mai
 "#;
 
 fn run(faults: &str) -> Outcome {
-    run_text(&format!("{BASE}{faults}"))
-}
-
-fn run_text(scenario: &str) -> Outcome {
-    let plan = Plan::parse("plan.toml", scenario).unwrap_or_else(|error| panic!("{error}"));
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    run_traced(&parse_plan(&format!("{BASE}{faults}")))
 }
 
 fn assert_fault_passes(kind: &str, parameters: &str) -> Outcome {
@@ -156,7 +151,7 @@ fn a_broker_survives_a_failed_log_directory_and_regains_it_after_a_restart() {
     let kraft = two.replace("zookeepers = 3", "controllers = 3").replace("zookeeper.session", "broker.session");
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"log-dir-error\"\nnode = \"broker-1\"\nfor = \"10s\"\n";
     for scenario in [two, kraft] {
-        let outcome = run_text(&format!("{scenario}{fault}"));
+        let outcome = run_traced(&parse_plan(&format!("{scenario}{fault}")));
         let digest = outcome.digest.render(true);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
         let ended = first_event_seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { .. }));

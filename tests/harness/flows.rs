@@ -1,23 +1,21 @@
 //! Checks `expect.flows` on the built-in services of all three systems.
 
-use scenario::{Options, Plan, Scenario};
+use scenario::Plan;
 use sim::{Outcome, RunOptions, Verdict, ViolationRecord};
 use trace::{EventKind, Mode};
 
-use crate::support::{plan, run};
+use crate::support::{assert_contains, overrides, plan, resolve_text, run};
 
 const EXACTLY_ONCE: &str =
     r#"expect.flows=[{ from = "orders", to = "invoices", by = "order", times = "exactly-once" }]"#;
 
 /// The shipped scenario with some changes.
 fn billing(set: &[&str]) -> Plan {
-    plan("flows", 1, None, &Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() })
+    plan("flows", 1, None, &overrides(set))
 }
 
 fn parse(text: &str) -> Plan {
-    let text = format!("schema = 1\nname = 'flow'\nintent = 'A flow.'\n{text}");
-    let scenario = Scenario::parse("flow.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
+    resolve_text(&format!("schema = 1\nname = 'flow'\nintent = 'A flow.'\n{text}"), &[], 1)
 }
 
 /// A short run on Kafka in which `billing` copies `orders` to `invoices`. The arguments add keys to the tables that they name.
@@ -145,9 +143,9 @@ fn a_dead_letter_is_an_output_in_its_new_queue_and_explains_an_input_without_out
         assert_verdict(&rejecting(system, &flow), Verdict::Pass, " inputs, 1 output)");
         let outcome = rejecting(system, "{ from = 'mail', to = 'fact(sent)', by = 'key' }");
         let summary = &violation(&outcome, "flow/dead-lettered/mail/fact(sent)").summary;
-        assert!(summary.contains("key `shop-0:7`") && summary.contains("a consumer rejected it"), "{summary}");
+        assert_contains(summary, &["key `shop-0:7`", "a consumer rejected it"]);
         let summary = &violation(&outcome, "flow/missing/mail/fact(sent)").summary;
-        assert!(summary.contains("mailer acknowledged it") && summary.contains("No fact `sent`"), "{summary}");
+        assert_contains(summary, &["mailer acknowledged it", "No fact `sent`"]);
     }
 }
 

@@ -1,9 +1,10 @@
 //! Tests runs in which settle heals only a live core: the core must recover, other faults stay, and an exemption needs
 //! a proof.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions, Verdict};
-use trace::{EventKind, Mode};
+use sim::{Outcome, Verdict};
+use trace::EventKind;
+
+use crate::support::{parse_plan, run_traced};
 
 /// Runs a scenario with this live core and fault. Broker 1 is the leader and, with this seed, the controller.
 fn run(core: &str, fault: &str) -> Outcome {
@@ -45,9 +46,8 @@ always = ["default"]
 eventually = [{{ that = "lag(mail) == 0", within = "40s" }}]
 "#
     );
-    let plan = Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    let plan = parse_plan(&text);
+    run_traced(&plan)
 }
 
 fn healed(outcome: &Outcome) -> bool {

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use scenario::Plan;
-use sim::{Outcome, RunOptions};
-use trace::{EventKind, Mode};
+use sim::Outcome;
+use trace::EventKind;
+
+use crate::support::{parse_plan, run_traced};
 
 /// Builds a plan with two producers and eight faults that each pick a random broker. `first` is an optional ninth
 /// fault, on ZooKeeper, that affects no client.
@@ -50,12 +52,7 @@ always = ["default"]
             2 * number
         );
     }
-    Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"))
-}
-
-fn run(plan: &Plan) -> Outcome {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    parse_plan(&text)
 }
 
 /// Returns the target of each fault, by fault ID.
@@ -83,7 +80,7 @@ fn records(outcome: &Outcome) -> BTreeMap<(String, u64), (String, String)> {
 #[ignore = "slow"]
 fn removing_a_fault_that_affects_no_client_changes_no_record_or_other_draw() {
     let first = "[[fault]]\nid = \"other\"\nat = \"1s\"\nkind = \"pause\"\nnode = \"any(zookeepers)\"\nfor = \"2s\"\n";
-    let (with, without) = (run(&plan(first)), run(&plan("")));
+    let (with, without) = (run_traced(&plan(first)), run_traced(&plan("")));
     assert_ne!(with.record.fingerprint, without.record.fingerprint, "the fault did something");
     let mut targets_with = targets(&with);
     assert!(targets_with.remove("other").is_some());

@@ -1,10 +1,9 @@
 //! Runs one scenario both simulated and on real sockets, files and time, with the same oracles. The assertions check
 //! conditions, not latencies.
 
-use scenario::{Plan, Scenario};
 use sim::{Outcome, RunOptions, Verdict};
 
-use crate::support::{Folder, run};
+use crate::support::{Folder, resolve_text, run};
 
 const SHORT: &str = r#"
 schema = 1
@@ -56,11 +55,6 @@ for  = "3s"
 always = ["default"]
 "#;
 
-fn plan() -> Plan {
-    let scenario = Scenario::parse("real-sockets.toml", SHORT).unwrap_or_else(|error| panic!("{error}"));
-    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
-}
-
 fn assert_passes_without_loss(outcome: &Outcome) {
     let record = &outcome.record;
     assert_eq!(record.verdict, Verdict::Pass, "{}\n{}\n{}", record.reason, outcome.digest.render(true), outcome.tables);
@@ -77,7 +71,7 @@ fn assert_passes_without_loss(outcome: &Outcome) {
 #[test]
 #[ignore = "slow"]
 fn one_scenario_passes_both_simulated_and_on_real_sockets() {
-    let plan = plan();
+    let plan = resolve_text(SHORT, &[], 1);
     let simulated = run(&plan);
     assert_passes_without_loss(&simulated);
     let folder = Folder::new("real-sockets");

@@ -8,7 +8,7 @@ use std::path::Path;
 use scenario::{Options, Plan};
 use sim::{Outcome, Verdict};
 
-use crate::support::{assert_signatures_are_listed, file, plan, run, take};
+use crate::support::{assert_signatures_are_listed, file, plan, read_file, run, take};
 
 /// The pinned seeds. Without `ODRADEK_ALL_SEEDS`, only the first runs, with its default schedule.
 const SEEDS: [u64; 2] = [1, 2];
@@ -42,7 +42,7 @@ const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];
 
 /// A scenario's variants, or the scenario itself if it has none.
 fn variants(name: &str) -> Vec<Option<String>> {
-    let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("the scenario can be read");
+    let text = read_file(&format!("scenarios/{name}.toml"));
     let scenario = scenario::Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"));
     let variants: Vec<_> = scenario.variants.iter().map(|variant| Some(variant.name.clone())).collect();
     if variants.is_empty() { vec![None] } else { variants }

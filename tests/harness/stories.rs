@@ -1,22 +1,20 @@
 //! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
 use scenario::{Options, Plan, Scenario};
-use sim::{Outcome, RunOptions};
+use sim::Outcome;
 use state::Causes;
-use trace::{Event, EventKind, Mode};
+use trace::{Event, EventKind};
 
-use crate::support::file;
+use crate::support::{assert_contains, read_file, run_traced};
 
 fn plan(case: &str, schedule_seed: Option<u64>) -> Plan {
-    let path = file(&format!("tests/cases/{case}.toml"));
-    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let text = read_file(&format!("tests/cases/{case}.toml"));
     let scenario = Scenario::parse_with(case, &text, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, schedule_seed).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn run(case: &str, schedule_seed: Option<u64>) -> Outcome {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan(case, schedule_seed), &options).unwrap_or_else(|error| panic!("{error}"))
+    run_traced(&plan(case, schedule_seed))
 }
 
 /// Returns the times, in whole seconds, of the story's lines that contain `text`.
@@ -104,7 +102,8 @@ fn the_story_of_a_poison_message_counts_its_failures_and_the_messages_that_it_ta
     let options = Options { variant: Some("prefetch-10".into()), ..Options::default() };
     let outcome = crate::support::run(&crate::support::plan("rabbitmq/poison-message", 1, None, &options));
     let story = outcome.digest.render(true);
-    for line in ["a consumer failed on a message (21 in all)", "dropped: over the delivery limit (10 in all)"] {
-        assert!(story.contains(line), "{story}");
-    }
+    assert_contains(
+        &story,
+        &["a consumer failed on a message (21 in all)", "dropped: over the delivery limit (10 in all)"],
+    );
 }

@@ -1,19 +1,16 @@
 //! Checks that a service that exits is restarted if its scenario sets `restart`.
 
 use scenario::{Options, Scenario};
-use sim::RunOptions;
-use trace::{EventKind, Mode, Name, StopReason};
+use trace::{EventKind, Name, StopReason};
 
-use crate::support::file;
+use crate::support::{overrides, read_file, run_traced};
 
 /// Counts the exits and the starts of the first of two processes that share a `group.instance.id`.
 fn count_exits_and_starts(set: &[&str]) -> (usize, usize) {
-    let path = file("scenarios/flaws/static-duplicate-instance.toml");
-    let text = std::fs::read_to_string(&path).unwrap();
-    let options =
-        Options { set: set.iter().map(|flag| flag.to_string()).collect(), without_flaws: true, ..Options::default() };
+    let text = read_file("scenarios/flaws/static-duplicate-instance.toml");
+    let options = Options { without_flaws: true, ..overrides(set) };
     let plan = Scenario::parse_with("it", &text, &options).unwrap().resolve(1, None).unwrap();
-    let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+    let outcome = run_traced(&plan);
     let own = || outcome.events.iter().filter(|event| event.node == Name::new("mail-service-0"));
     let exited = |kind: &EventKind| *kind == EventKind::NodeStopped { reason: StopReason::Exit };
     let started = |kind: &EventKind| matches!(kind, EventKind::NodeStarted { .. });

@@ -1,16 +1,12 @@
 //! Checks that the key `client` gives a built-in service the behaviour of that library.
 
-use scenario::{Options, Scenario};
 use sim::{Outcome, Verdict};
 
-use crate::support::{file, run};
+use crate::support::{read_file, resolve_text, run};
 
 /// Runs the scenario in this file of the repository, with `set` applied.
 fn outcome(path: &str, set: &[&str]) -> Outcome {
-    let text = std::fs::read_to_string(file(path)).expect("the scenario can be read");
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with(path, &text, &options).unwrap_or_else(|error| panic!("{error}"));
-    run(&scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}")))
+    run(&resolve_text(&read_file(path), set, 1))
 }
 
 fn violates(outcome: &Outcome, oracle: &str) -> bool {

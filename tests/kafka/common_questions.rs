@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use scenario::{Options, Plan, Scenario};
+use scenario::{Plan, Scenario};
 use sim::{Fate, Outcome, Verdict};
 
-use crate::support::{file, run};
+use crate::support::{overrides, read_file, run};
 
 fn plan(name: &str, set: &[&str]) -> Plan {
-    let path = file(&format!("tests/cases/{name}.toml"));
-    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with(name, &text, &options).unwrap_or_else(|error| panic!("{error}"));
+    let text = read_file(&format!("tests/cases/{name}.toml"));
+    let scenario = Scenario::parse_with(name, &text, &overrides(set)).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(scenario.seed.unwrap_or(1), None).unwrap_or_else(|error| panic!("{error}"))
 }
 

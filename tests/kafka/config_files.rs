@@ -3,10 +3,10 @@
 use std::fs;
 
 use scenario::{Commit, Config, Plan, TRANSACTIONS_TOPIC};
-use sim::{RunOptions, Verdict};
-use trace::{EventKind, Mode};
+use sim::Verdict;
+use trace::EventKind;
 
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, assert_contains, file, odradek, parse_plan, read_file, run_traced};
 
 /// A folder with the files of tests/cases/input.
 struct Cases(Folder);
@@ -233,11 +233,10 @@ fn serve_warns_of_other_nodes_and_of_settings_that_it_does_not_apply() {
     // The unknown setting makes the command exit before it starts a node.
     let output = odradek(&cases.0.0, &["serve", "--properties", "it", "--set", "no.such=1"]);
     let messages = String::from_utf8(output.stderr).unwrap();
-    for expected in
-        ["not simulated: node.id\n", "`broker.rack` is not applied", "`snapCount` is not applied", "--controllers 3"]
-    {
-        assert!(messages.contains(expected), "{expected}: {messages}");
-    }
+    assert_contains(
+        &messages,
+        &["not simulated: node.id\n", "`broker.rack` is not applied", "`snapCount` is not applied", "--controllers 3"],
+    );
     assert!(!messages.contains("max.connections"), "{messages}");
 }
 
@@ -247,11 +246,7 @@ fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
     let cases = Cases::new("harmless");
     let planned =
         cases.with_text("", "listeners=A://:1\nnum.replica.fetchers=1\nremote.log.storage.system.enable=false");
-    assert!(
-        planned.messages.contains("not simulated: listeners, num.replica.fetchers, remote."),
-        "{}",
-        planned.messages
-    );
+    assert_contains(&planned.messages, &["not simulated: listeners, num.replica.fetchers, remote."]);
     planned.assert_warnings(&[]);
     for line in
         ["socket.request.max.bytes=9", "remote.log.storage.system.enable=true", "log.dir=/a,/b", "vendor.replicas=2"]
@@ -329,7 +324,7 @@ fn a_replication_factor_that_was_raised_later_does_not_change_the_offsets_topic(
 #[test]
 #[ignore = "slow"]
 fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
-    let base = fs::read_to_string(file("tests/cases/input/base.toml")).unwrap();
+    let base = read_file("tests/cases/input/base.toml");
     for metadata in ["controllers = 1", "zookeepers = 1"] {
         let text = base
             .replace("[cluster]", "seed = 1\n[cluster]")
@@ -339,8 +334,8 @@ fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
             + &format!(
                 "[[topic]]\nname = '{TRANSACTIONS_TOPIC}'\npartitions = 2\nreplication = 2\nassignment = [[3, 2], [2, 3]]\n"
             );
-        let plan = Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-        let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+        let plan = parse_plan(&text);
+        let outcome = run_traced(&plan);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{metadata}: {}", outcome.record.reason);
         let mut state = state::ClusterState::default();
         let is_before_load = |event: &&trace::Event| !matches!(event.kind, EventKind::RecordSent { .. });

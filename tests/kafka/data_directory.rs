@@ -219,8 +219,7 @@ fn foreign_files_and_unknown_manifests_are_refused() {
         (MANIFEST, "{", "is damaged"),
     ] {
         let folder = Folder::new("foreign-data");
-        fs::create_dir_all(folder.0.join(path).parent().unwrap()).unwrap();
-        fs::write(folder.0.join(path), text).unwrap();
+        folder.write(path, text);
         assert_refused_untouched(&folder, &format!("--port 0 --data data {KRAFT}"), expected);
     }
 }
@@ -229,7 +228,7 @@ fn foreign_files_and_unknown_manifests_are_refused() {
 #[ignore = "slow"]
 fn a_trace_replaces_only_a_trace_that_no_process_is_writing() {
     let folder = unpack("a98499a-kraft", "trace");
-    fs::write(folder.0.join("server.properties"), "num.partitions=2\n").unwrap();
+    folder.write("server.properties", "num.partitions=2\n");
     fs::copy(file("scenarios/mail.toml"), folder.0.join("mail.toml")).unwrap();
     let cluster = format!("--port 0 {KRAFT} --brokers 2");
     for options in [

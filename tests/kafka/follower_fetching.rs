@@ -1,16 +1,14 @@
 //! Tests fetching from a follower (KIP-392).
 
 use scenario::Options;
-use sim::RunOptions;
-use trace::{EventKind, Mode, Name};
+use trace::{EventKind, Name};
 
-use crate::support::plan;
+use crate::support::{plan, run_traced};
 
 /// Counts the batches that each broker served to the mail service.
 fn batches_served(variant: &str) -> [usize; 3] {
     let options = Options { variant: Some(variant.to_owned()), ..Options::default() };
-    let run = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan(&plan("nearest-replica", 1, None, &options), &run).unwrap_or_else(|e| panic!("{e}"));
+    let outcome = run_traced(&plan("nearest-replica", 1, None, &options));
     ["broker-1", "broker-2", "broker-3"].map(|broker| {
         let (node, reader) = (Name::new(broker), Name::new("mail-service-0"));
         let is_to_reader = |kind: &EventKind| matches!(kind, EventKind::Served { client, .. } if *client == reader);

@@ -1,16 +1,15 @@
 //! Checks that consumers of many partitions use fetch sessions (KIP-227).
 
 use scenario::Options;
-use sim::RunOptions;
-use trace::{EventKind, Mode, Name};
+use trace::{EventKind, Name};
 
-use crate::support::plan;
+use crate::support::{plan, run_traced};
 
 #[test]
 #[ignore = "slow"]
 fn a_consumer_reads_everything_without_naming_its_idle_partitions() {
     let plan = plan("../tests/cases/many-idle-partitions", 1, None, &Options::default());
-    let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+    let outcome = run_traced(&plan);
     let record = outcome.record;
     assert!(record.reason.starts_with("PASS"), "{}", record.reason);
     assert!(record.records.acked > 2000 && record.records.delivered == record.records.acked);

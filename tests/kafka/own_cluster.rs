@@ -3,11 +3,10 @@
 use std::fs;
 use std::process::Output;
 
-use scenario::Plan;
-use sim::{RunOptions, Verdict};
-use trace::{EventKind, Mode};
+use sim::Verdict;
+use trace::EventKind;
 
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, file, odradek, parse_plan, run_traced};
 
 /// The settings of Kafka's sample `server.properties`, and a few common additions.
 const BROKER: &str = "# Server Basics\nbroker.id=0\nnum.network.threads=3\nnum.io.threads=8\nsocket.request.max.bytes=104857600\n\
@@ -25,7 +24,7 @@ fn text(bytes: &[u8]) -> String {
 /// Runs `odradek COMMAND mail.toml` with the three properties files and further arguments.
 fn with_files(folder: &Folder, command: &str, more: &[&str]) -> Output {
     for (name, text) in [("server", BROKER), ("producer", PRODUCER), ("consumer", CONSUMER)] {
-        fs::write(folder.0.join(format!("{name}.properties")), text).unwrap();
+        folder.write(format!("{name}.properties"), text);
     }
     let mail = file("scenarios/mail.toml").display().to_string();
     let files = [
@@ -87,29 +86,27 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
     // Pasting on Windows or from a document changes the line endings and the column separators.
     for (name, described) in [("mine", TOPICS.to_owned()), ("pasted", TOPICS.replace('\t', "  ").replace('\n', "\r\n"))]
     {
-        fs::write(folder.0.join("topics.txt"), described).unwrap();
-        fs::write(folder.0.join("server.properties"), BROKER).unwrap();
-        let output = odradek(&folder.0, &["new", name, "--topics", "topics.txt"]);
-        assert!(output.status.success(), "{}", text(&output.stderr));
+        folder.write("topics.txt", described);
+        folder.write("server.properties", BROKER);
+        assert_exit(&folder.0, &["new", name, "--topics", "topics.txt"], 0);
     }
     let written = |name| fs::read_to_string(folder.0.join("scenarios").join(name)).unwrap();
     let mine = written("mine.toml");
     assert_eq!(written("pasted.toml").replace("pasted", "mine"), mine);
-    for wanted in [
-        "brokers     = 3    # broker-1 is 101, broker-2 is 102, broker-3 is 103\n",
-        "name        = \"__consumer_offsets\"\npartitions  = 10\nreplication = 3\n",
-        "assignment  = [[1, 2, 3], [2, 3, 1]]\nconfig      = { cleanup.policy = \"compact,delete\", min.insync.replicas = 2 }\n",
-        "name        = \"audit\"\npartitions  = 1\nreplication = 1\nassignment  = [[3]]\n",
-    ] {
-        assert!(mine.contains(wanted), "{wanted} is missing in {mine}");
-    }
+    assert_contains(
+        &mine,
+        &[
+            "brokers     = 3    # broker-1 is 101, broker-2 is 102, broker-3 is 103\n",
+            "name        = \"__consumer_offsets\"\npartitions  = 10\nreplication = 3\n",
+            "assignment  = [[1, 2, 3], [2, 3, 1]]\nconfig      = { cleanup.policy = \"compact,delete\", min.insync.replicas = 2 }\n",
+            "name        = \"audit\"\npartitions  = 1\nreplication = 1\nassignment  = [[3]]\n",
+        ],
+    );
     let arguments = ["run", "scenarios/mine.toml", "--properties", "server.properties", "--trace", "none"];
-    let output = odradek(&folder.0, &arguments);
-    assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
+    assert_exit(&folder.0, &arguments, 0);
 
-    fs::write(folder.0.join("topics.txt"), "Error: no such broker\n").unwrap();
-    let output = odradek(&folder.0, &["new", "none", "--topics", "topics.txt"]);
-    assert_eq!(output.status.code(), Some(2));
+    folder.write("topics.txt", "Error: no such broker\n");
+    let output = assert_exit(&folder.0, &["new", "none", "--topics", "topics.txt"], 2);
     assert!(text(&output.stderr).contains("topics.txt: no topics found"), "{}", text(&output.stderr));
 }
 
@@ -123,8 +120,7 @@ fn a_run_with_files_can_be_repeated_as_printed() {
     let again = output_text.lines().find_map(|line| line.trim().strip_prefix("again:")).expect("a command");
     let arguments: Vec<&str> = again.split_whitespace().skip(1).collect();
     assert_eq!(arguments.iter().filter(|word| **word == "--properties").count(), 3, "{again}");
-    let repeated = odradek(&folder.0, &arguments);
-    assert!(repeated.status.success(), "{}", text(&repeated.stderr));
+    assert_exit(&folder.0, &arguments, 0);
 }
 
 #[test]
@@ -137,13 +133,12 @@ fn an_invalid_properties_line_is_reported_with_file_and_line() {
         ("compression.type=lz5", "it.properties:2: unknown value `lz5`"),
         ("log.dirs=C:\\users", "it.properties:2: `\\u` must be followed by four hexadecimal digits"),
     ] {
-        fs::write(folder.0.join("it.properties"), format!("#\n{line}\n")).unwrap();
+        folder.write("it.properties", format!("#\n{line}\n"));
         let output = odradek(&folder.0, &["plan", "mail", "--properties", "it.properties"]);
         assert_eq!(output.status.code(), Some(2), "{line}");
         assert!(text(&output.stderr).contains(wanted), "{}", text(&output.stderr));
     }
-    let missing = odradek(&folder.0, &["plan", "mail", "--properties", "none.properties"]);
-    assert_eq!(missing.status.code(), Some(2));
+    let missing = assert_exit(&folder.0, &["plan", "mail", "--properties", "none.properties"], 2);
     assert!(text(&missing.stderr).contains("cannot read none.properties"), "{}", text(&missing.stderr));
     let unnamed = odradek(&folder.0, &["plan", "mail", "--properties", "order-service=it.properties"]);
     assert!(
@@ -184,9 +179,8 @@ chaos = "1s"
 settle = "10s"
 "#
         );
-        let plan = Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-        let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-        let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+        let plan = parse_plan(&text);
+        let outcome = run_traced(&plan);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
         let orders = |topic: &str| topic == "orders";
         let decided = outcome.events.iter().find(

@@ -10,17 +10,10 @@ use wire::kafka::{Request, RequestHeader, Response, StrBytes, decode_response, e
 
 use crate::cli::serving::ServeProcess;
 use crate::support::data_directory::stop;
-use crate::support::{Folder, command};
+use crate::support::{Folder, assert_contains, command};
 
 const KRAFT: [&str; 4] = ["--controllers", "1", "--controller-port", "0"];
 const USER: [&str; 2] = ["--user", "billing:hunter2"];
-
-fn start(folder: &Folder, options: &[&[&str]]) -> (ServeProcess, Value) {
-    let options = [&["--brokers", "1", "--port", "0"], &options.concat()[..]].concat();
-    let mut serving = ServeProcess::start_with(&folder.0, &options);
-    let ready = serving.ready();
-    (serving, ready)
-}
 
 fn connect(ready: &Value, field: &str) -> TcpStream {
     let stream = TcpStream::connect(ready[field].as_str().unwrap()).unwrap();
@@ -60,7 +53,7 @@ fn with_users_only_a_client_that_has_logged_in_to_a_broker_is_served() {
     let mut challenges = Vec::new();
     for (options, metadata_nodes) in [(KRAFT, "controllers"), (zookeeper, "zookeeper")] {
         let folder = Folder::new("serving-sasl");
-        let (serving, ready) = start(&folder, &[&options, &USER, &["--topic", "orders"]]);
+        let (serving, ready) = ServeProcess::start_one_broker(&folder, &[&options, &USER, &["--topic", "orders"]]);
         assert_eq!(ready["security_protocol"], "SASL_PLAINTEXT");
         assert!(!is_served(connect(&ready, "bootstrap")) && !is_served(connect(&ready, metadata_nodes)));
         for (token, error) in [("\0billing\0hunter2", 0), ("\0billing\0hunter3", 58)] {
@@ -81,21 +74,21 @@ fn with_users_only_a_client_that_has_logged_in_to_a_broker_is_served() {
 #[ignore = "slow"]
 fn the_size_limit_before_a_login_applies_to_the_declared_length_and_ends_with_the_login() {
     let folder = Folder::new("serving-sasl-limit");
-    let (serving, ready) = start(&folder, &[&KRAFT, &USER]);
+    let (serving, ready) = ServeProcess::start_one_broker(&folder, &[&KRAFT, &USER]);
     let mut stream = connect(&ready, "bootstrap");
     stream.write_all(&600_000_u32.to_be_bytes()).unwrap();
     assert_eq!(stream.read(&mut [0]).unwrap(), 0);
     let large = SaslAuthenticateRequest::default().with_auth_bytes(vec![0; 600_000].into());
     assert!(call(&mut log_in(&ready, "PLAIN", "\0billing\0hunter2").0, large).is_some());
     let log = stop(serving);
-    assert!(log.contains("over 524292 bytes") && log.contains("re-authentication (KIP-368) is not served"), "{log}");
+    assert_contains(&log, &["over 524292 bytes", "re-authentication (KIP-368) is not served"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn without_users_a_login_and_a_request_that_is_not_served_each_get_a_line_with_the_remedy() {
     let folder = Folder::new("serving-sasl-without");
-    let (serving, ready) = start(&folder, &[&KRAFT]);
+    let (serving, ready) = ServeProcess::start_one_broker(&folder, &[&KRAFT]);
     assert_eq!(log_in(&ready, "PLAIN", "\0billing\0hunter2").1, 34);
     let mut stream = connect(&ready, "bootstrap");
     stream.write_all(b"\0\0\0\x0a\0\x1d\0\x01\0\0\0\x07\xff\xff").unwrap();

@@ -5,7 +5,7 @@ use std::fs;
 use trace::EventKind;
 
 use super::script::{Run, Script, run};
-use crate::support::command;
+use crate::support::{assert_contains, command};
 
 /// A caller of 5 requests a second, for 10 s. Further keys of the caller may follow.
 const SCENARIO: &str = r#"
@@ -58,9 +58,7 @@ fn only_requests_that_were_sent_before_a_crash_are_uncertain() {
     assert_eq!(verdict["callers"]["browser"]["unanswered"], 13);
     assert!(command(&script.path("service"), &["report", "runs/s/1"]).output().unwrap().status.success());
     let report = fs::read_to_string(script.path("service/runs/s/1/report.html")).unwrap();
-    for text in ["<h2>Callers", "requests fail", "browser (caller) → api (stub)</td><td>40"] {
-        assert!(report.contains(text), "{text}");
-    }
+    assert_contains(&report, &["<h2>Callers", "requests fail", "browser (caller) → api (stub)</td><td>40"]);
 }
 
 #[test]

@@ -10,7 +10,6 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::script::{Run, Script};
-use crate::support::command;
 
 const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "6s", settle = "10s" }
@@ -31,9 +30,7 @@ fn service(work: &str) -> String {
 
 fn sweep_command(script: &Script, arguments: &str) -> Command {
     let arguments: Vec<&str> = ["sweep", "s.toml", "--jobs", "1"].into_iter().chain(arguments.split(' ')).collect();
-    let mut command = command(&script.path("service"), &arguments);
-    command.env("TMPDIR", script.path("tmp"));
-    command
+    script.command_with(&arguments)
 }
 
 fn sweep(script: &Script, arguments: &str) -> Run {

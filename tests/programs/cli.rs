@@ -26,10 +26,6 @@ fn assert_in_order(text: &str, phrases: &[&str]) {
     }
 }
 
-fn read(script: &Script, path: &str) -> String {
-    fs::read_to_string(script.path(path)).unwrap()
-}
-
 #[test]
 #[ignore = "slow"]
 fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story() {
@@ -39,7 +35,7 @@ fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story(
         &screen,
         &["app-0 was refused a connection to db:5432", "warning: app", "[[stub]]", "PASS", "--output"],
     );
-    assert!(!screen.contains("first") && !read(&script, "runs/s/1/digest.txt").contains("first"), "{screen}");
+    assert!(!screen.contains("first") && !script.0.read("runs/s/1/digest.txt").contains("first"), "{screen}");
     assert_in_order(&assert_status(&script, "show runs/s/1 --output", 0), &["no trace", "s app-0 | first", "| second"]);
     assert_status(&script, "run service/s.toml", 0);
     assert_in_order(
@@ -48,7 +44,7 @@ fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story(
     );
     assert!(!assert_status(&script, "show runs/s/1 --output --from 3s", 0).contains("first"));
     assert_status(&script, "report runs/s/1", 0);
-    assert_in_order(&read(&script, "runs/s/1/report.html"), &["| first", "#1 pause", "| second"]);
+    assert_in_order(&script.0.read("runs/s/1/report.html"), &["| first", "#1 pause", "| second"]);
 }
 
 #[test]
@@ -58,7 +54,7 @@ fn a_users_file_with_the_name_of_the_output_is_kept() {
     assert_status(&script, "run service/s.toml", 0);
     fs::write(script.path("runs/s/1/program-output.txt"), "mine").unwrap();
     assert!(assert_status(&script, "run service/s.toml", 0).contains("the output is not written"));
-    assert_eq!(read(&script, "runs/s/1/program-output.txt"), "mine");
+    assert_eq!(script.0.read("runs/s/1/program-output.txt"), "mine");
 }
 
 #[test]
@@ -80,7 +76,7 @@ fn a_sweep_resumes_only_over_results_of_the_same_program() {
     let sweep = |status| assert_status(&script, "sweep service/s.toml --seeds 1..3 --jobs 1", status);
     assert_in_order(&sweep(0), &["2 passed", "warning: app was refused a connection to db:5432"]);
     sweep(0);
-    assert_eq!(read(&script, "runs/sweep/results.jsonl").lines().count(), 2);
+    assert_eq!(script.0.read("runs/sweep/results.jsonl").lines().count(), 2);
     fs::write(script.path("service/app.sh"), "./client ping localhost 9092").unwrap();
     assert_in_order(&sweep(1), &["has changed", "service/app.sh", "0 passed"]);
     assert!(assert_status(&script, "merge runs/sweep", 1).contains("runs: 0 passed"));
@@ -94,9 +90,9 @@ fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
     assert_in_order(&summary, &["1 of 50 runs", "crash loop", "output before the failure:", "app-0 | <b>", "again:"]);
     assert_eq!(summary.matches("app-0 |").count(), 1, "the processes print the same: {summary}");
     assert_status(&script, "report runs/sweep/s/0", 0);
-    let [junit, report] = ["j.xml", "runs/sweep/s/0/report.html"].map(|path| read(&script, path));
+    let [junit, report] = ["j.xml", "runs/sweep/s/0/report.html"].map(|path| script.0.read(path));
     assert!([&junit, &report].iter().all(|text| text.contains("app-0 | &lt;b&gt;")), "{junit}");
-    for text in [summary, junit, report, read(&script, "runs/sweep/s/0/program-output.txt")] {
+    for text in [summary, junit, report, script.0.read("runs/sweep/s/0/program-output.txt")] {
         assert!(!text.contains(['\u{1b}', '\u{7}']) && !text.contains("##["), "{text}");
     }
     assert!(assert_status(&script, "shrink runs/sweep/s/0", 2).contains("nothing to shrink"));
@@ -106,14 +102,14 @@ fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
 #[ignore = "slow"]
 fn a_missing_program_is_bad_input_and_leaves_no_results() {
     let script = Script::new("cli-missing", "", &PRODUCER.replace("\"sh\"", "\"./missing\""));
-    fs::write(script.path("service/plan.toml"), format!("seed = 1\n{}", read(&script, "service/s.toml"))).unwrap();
+    fs::write(script.path("service/plan.toml"), format!("seed = 1\n{}", script.0.read("service/s.toml"))).unwrap();
     let commands = ["sweep service/s.toml --seeds 50", "check service/s.toml", "replay service/plan.toml"];
     for command in
         commands.into_iter().chain(["shrink service/plan.toml --signature x", "likelihood service/plan.toml"])
     {
         assert_eq!(assert_status(&script, command, 2).matches("`./missing` was not found").count(), 1, "{command}");
     }
-    assert_eq!(read(&script, "runs/sweep/results.jsonl"), "");
+    assert_eq!(script.0.read("runs/sweep/results.jsonl"), "");
     for command in ["confirm service/s.toml", "serve --scenario service/s.toml"] {
         assert_in_order(&assert_status(&script, command, 2), &["`app` runs only in simulated time", "help:"]);
     }

@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use super::script::{Run, Script, run};
-use crate::support::{command, file};
+use crate::support::{assert_contains, file};
 
 const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "6s", settle = "10s" }
@@ -31,11 +31,7 @@ fn with_fault(step: &str, keys: &str) -> String {
 }
 
 fn sweep(script: &Script, arguments: &[&str]) -> Run {
-    odradek(script, &[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], arguments].concat())
-}
-
-fn odradek(script: &Script, arguments: &[&str]) -> Run {
-    script.finish(command(&script.path("service"), arguments).env("TMPDIR", script.path("tmp")).output().unwrap())
+    script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], arguments].concat())
 }
 
 const KILL: &str = "kind = 'kill-client'\nnode = 'emitter'\ndown = '1s'";
@@ -118,7 +114,7 @@ fn the_table_shows_the_gap_in_which_a_message_is_lost_and_the_trial_replays() {
     let table = fs::read_to_string(script.path("service/runs/crash-points/crash-points.jsonl")).unwrap();
     let table: Value = serde_json::from_str(&table).unwrap();
     let trial = table["rows"][0]["cells"]["kill-after"]["failed"]["directory"].as_str().unwrap();
-    odradek(&script, &["replay", trial]).assert_ends(0, &["same verdict: FAIL: flow", "same fingerprint"]);
+    script.run_with(&["replay", trial]).assert_ends(0, &["same verdict: FAIL: flow", "same fingerprint"]);
 }
 
 #[test]
@@ -127,12 +123,12 @@ fn a_correct_service_passes_in_shards_and_a_missing_shard_fails_the_merge() {
     let script = Script::new("points-shards", &service(POSTS_FIRST), SCENARIO);
     sweep(&script, &["--shard", "0/2", "--out", "a"]).assert_ends(0, &["PASS: the flows hold at this shard's 8 of 16"]);
     sweep(&script, &["--shard", "1/2", "--out", "b"]).assert_ends(0, &["PASS: the flows hold at this shard's 8 of 16"]);
-    odradek(&script, &["merge", "a"]).assert_ends(1, &["INCOMPLETE: only 8 of 16"]);
-    odradek(&script, &["merge", "a", "c"]).assert_ends(2, &["c has no results of --crash-points"]);
+    script.run_with(&["merge", "a"]).assert_ends(1, &["INCOMPLETE: only 8 of 16"]);
+    script.run_with(&["merge", "a", "c"]).assert_ends(2, &["c has no results of --crash-points"]);
     sweep(&script, &["--seeds", "2..3", "--budget", "1ns", "--out", "d"]).assert_ends(1, &["INCOMPLETE"]);
-    odradek(&script, &["merge", "a", "b", "d"]).assert_ends(1, &["the budget ended", "INCOMPLETE: 1 of 2 tables pass"]);
+    script.run_with(&["merge", "a", "b", "d"]).assert_ends(1, &["the budget ended", "INCOMPLETE: 1 of 2 tables pass"]);
     let row = "POST /orders/* to api fine fine fine twice fine fine fine fine -";
-    odradek(&script, &["merge", "a", "b"]).assert_ends(0, &[row, "PASS: the flows hold at 16 crash points"]);
+    script.run_with(&["merge", "a", "b"]).assert_ends(0, &[row, "PASS: the flows hold at 16 crash points"]);
 }
 
 #[test]
@@ -152,7 +148,7 @@ fn a_scenario_without_a_flow_or_a_program_is_refused_with_the_key_to_add() {
     let without_flow = SCENARIO.replace("expect.flows = [{", "expect.never = ['events(fact) > 99']\n#");
     let script = Script::new("points-refused", "", &without_flow);
     sweep(&script, &[]).assert_ends(2, &["has no flow", "add flows ="]);
-    odradek(&script, &["sweep", "mail", "--crash-points"]).assert_ends(2, &["no service with a `command`"]);
+    script.run_with(&["sweep", "mail", "--crash-points"]).assert_ends(2, &["no service with a `command`"]);
 }
 
 #[test]
@@ -162,22 +158,19 @@ fn a_test_keeps_the_table_as_a_snapshot_and_fails_when_a_cell_does() {
     let scenario = "producer = [{ name = 'app', command = ['sh', 'app.sh'], facts = { a = 'a (.+)', b = 'b (.+)' } }]
         expect = { crash_points = true, flows = [{ from = 'fact(a)', to = 'fact(b)', by = 'value' }] }";
     let service = Script::new("points-test", &script("echo b $n; echo a $n"), scenario);
-    odradek(&service, &["test", "s.toml", "--accept"]).assert_ends(0, &["s.toml/crash-points", "2 accepted"]);
+    service.run_with(&["test", "s.toml", "--accept"]).assert_ends(0, &["s.toml/crash-points", "2 accepted"]);
     let snapshot = fs::read_to_string(service.path("service/snapshots/s.toml@crash-points.snap")).unwrap();
-    assert!(
-        snapshot.contains("  fact a  fine    fine   fine     -      -      fine    -      -      -\n"),
-        "{snapshot}"
-    );
+    assert_contains(&snapshot, &["  fact a  fine    fine   fine     -      -      fine    -      -      -\n"]);
 
     fs::write(service.path("service/app.sh"), script("echo a $n; echo b $n")).unwrap();
-    let run = odradek(&service, &["test", "s.toml", "--filter", "crash-points"]);
+    let run = service.run_with(&["test", "s.toml", "--filter", "crash-points"]);
     run.assert_ends(1, &["fact b LOST fine", "sweep s.toml --crash-points", "1 failed"]);
 }
 
 #[test]
 fn a_stored_table_of_schema_1_is_merged_with_its_cells_and_mistakes() {
     let script = Script::new("points-stored", "", SCENARIO);
-    let run = odradek(&script, &["merge", file("tests/cases/crash-points").to_str().unwrap()]);
+    let run = script.run_with(&["merge", file("tests/cases/crash-points").to_str().unwrap()]);
     run.assert_ends(
         1,
         &["Produce to invoices LOST fine", "mistake: billing stored a key", "6 lost, at 37 crash points"],

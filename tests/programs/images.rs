@@ -10,7 +10,6 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::script::{Run, Script};
-use crate::support::command;
 
 const SERVICE: &str = r#"
 phases = { warmup = "1s", chaos = "4s", settle = "2s" }
@@ -50,8 +49,8 @@ fn with_image(name: &str, text: &str, scenario: &str) -> Script {
 
 /// Runs a command with a cache of its own. The only `docker` is that in the script's folder.
 fn odradek(script: &Script, arguments: &str) -> Run {
-    let mut command = command(&script.path("service"), &Vec::from_iter(arguments.split(' ')));
-    command.env("TMPDIR", script.path("tmp")).env("XDG_CACHE_HOME", script.path("cache")).env("JAVA_HOME", "/host");
+    let mut command = script.command_with(&Vec::from_iter(arguments.split(' ')));
+    command.env("XDG_CACHE_HOME", script.path("cache")).env("JAVA_HOME", "/host");
     script.finish(command.env("ODRADEK_IMAGE_TOOL", "docker").env("PATH", script.path("")).output().unwrap())
 }
 

@@ -8,7 +8,6 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::script::{Run, Script};
-use crate::support::command;
 
 /// Further keys of `[expect]` may follow.
 const SCENARIO: &str = r#"
@@ -26,9 +25,7 @@ fn odradek(script: &Script, line: &str) -> Run {
 }
 
 fn prepare(script: &Script, line: &str) -> Command {
-    let mut command = command(&script.path("service"), &line.split(' ').collect::<Vec<_>>());
-    command.env("TMPDIR", script.path("tmp"));
-    command
+    script.command_with(&line.split(' ').collect::<Vec<_>>())
 }
 
 fn read(script: &Script, name: &str) -> String {

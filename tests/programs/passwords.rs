@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::script::Script;
-use crate::support::odradek;
+use crate::support::{assert_exit, odradek};
 
 #[test]
 #[ignore = "slow"]
@@ -83,6 +83,5 @@ fn the_secrets_of_servers_variables_and_headers_are_in_no_result_and_the_run_can
         let has_secret = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunter");
         assert_eq!(has_secret, file.file_name() == "plan.toml", "{file:?}");
     }
-    let replay = odradek(&folder, &["replay", "."]);
-    assert!(replay.status.success(), "{replay:?}");
+    assert_exit(&folder, &["replay", "."], 0);
 }

@@ -3,6 +3,7 @@
 use scenario::{FaultType, Plan, Scenario};
 
 use super::script::{PRODUCER, run};
+use crate::support::resolve_text;
 
 const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "8s", settle = "6s" }
@@ -162,7 +163,7 @@ fn the_search_of_a_new_scenario_draws_each_failure_at_steps_and_its_plans_read_b
         let template =
             scenario::ProgramTemplate { system, name, command: list("true"), dir, reads: list("a"), writes: list("b") };
         let text = template.render_ordered();
-        let written = Scenario::parse("", &text).unwrap().resolve(1, None).unwrap();
+        let written = resolve_text(&text, &[], 1);
         let options = scenario::Options { variant: Some("search".into()), ..Default::default() };
         let search =
             Scenario::parse_with("", &(text + &scenario::search_variant_for_programs(&written, true)), &options)

@@ -3,6 +3,7 @@
 use trace::EventKind;
 
 use super::script::{PRODUCER, Run, run};
+use crate::support::{assert_contains, resolve_text};
 
 const USER: &str = "[[user]]\nname = 'A'\npassword = 'hunter2'";
 
@@ -44,9 +45,10 @@ fn a_program_is_served_only_after_a_login_and_no_event_has_a_part_of_its_passwor
 #[ignore = "slow"]
 fn a_login_at_a_cluster_without_users_is_refused_with_the_remedy() {
     let run = run_commands("sasl-no-user", "handshake | send; token hunter2 | send", "");
-    for line in ["this cluster has no user; add one with [[user]]", "if it uses SASL, add a user with [[user]]"] {
-        assert!(run.text.contains(line), "{}", run.text);
-    }
+    assert_contains(
+        &run.text,
+        &["this cluster has no user; add one with [[user]]", "if it uses SASL, add a user with [[user]]"],
+    );
 }
 
 #[test]
@@ -55,7 +57,7 @@ fn a_mechanism_that_is_not_served_or_has_no_user_gets_a_warning() {
         let cluster = format!("[cluster]\nconfig = {{ sasl.enabled.mechanisms = '{mechanisms}' }}");
         let text =
             format!("schema = 1\nname = 's'\nintent = 'A test.'{}{user}", PRODUCER.replace("[cluster]", &cluster));
-        let plan = scenario::Scenario::parse("s.toml", &text).unwrap().resolve(1, None).unwrap();
+        let plan = resolve_text(&text, &[], 1);
         plan.warnings().into_iter().map(|it| it.message).find(|it| it.contains("mechanism")).unwrap_or_default()
     };
     assert_eq!(warning("PLAIN, SCRAM-SHA-512", USER), "");

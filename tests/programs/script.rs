@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use trace::{Event, EventKind, TraceReader};
 
-use crate::support::{Folder, command, compile_c};
+use crate::support::{Folder, assert_contains, command, compile_c};
 
 /// One broker, a topic, and `app.sh` as its producer. Further keys of the producer may follow.
 pub const PRODUCER: &str = r#"
@@ -53,11 +53,20 @@ impl Script {
         self.0.0.join(relative)
     }
 
-    /// The command that runs the scenario.
-    pub fn command(&self) -> Command {
-        let mut command = command(&self.path("service"), &["run", "s.toml"]);
+    /// The command that runs the program with these arguments in `service`.
+    pub fn command_with(&self, arguments: &[&str]) -> Command {
+        let mut command = command(&self.path("service"), arguments);
         command.env("TMPDIR", self.path("tmp"));
         command
+    }
+
+    /// The command that runs the scenario.
+    pub fn command(&self) -> Command {
+        self.command_with(&["run", "s.toml"])
+    }
+
+    pub fn run_with(&self, arguments: &[&str]) -> Run {
+        self.finish(self.command_with(arguments).output().unwrap())
     }
 
     pub fn run(&self) -> Run {
@@ -92,7 +101,7 @@ impl Run {
     #[track_caller]
     pub fn assert_ends(&self, status: i32, phrases: &[&str]) {
         assert_eq!(self.status, status, "{}", self.text);
-        phrases.iter().for_each(|phrase| assert!(self.text.contains(phrase), "no `{phrase}` in: {}", self.text));
+        assert_contains(&self.text, phrases);
     }
 
     pub fn lines(&self) -> Vec<String> {

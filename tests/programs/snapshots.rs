@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::script::{PRODUCER, Script};
-use crate::support::odradek;
+use crate::support::assert_exit;
 
 const KEYS: &str = r#"
 facts = { a = "a (.)", b = "b (.)" }
@@ -62,8 +62,7 @@ fn a_snapshot_leaves_out_each_part_of_the_digest_that_depends_on_the_machine_or_
 
     fs::create_dir(script.path(".git")).unwrap();
     fs::rename(script.path("service"), script.path("scenarios")).unwrap();
-    let output = odradek(&script.path(""), &["test", "scenarios/s.toml", "--accept"]);
-    assert!(output.status.success(), "{output:?}");
+    assert_exit(&script.path(""), &["test", "scenarios/s.toml", "--accept"], 0);
     let snapshot = fs::read_to_string(script.path("snapshots/s.snap")).unwrap();
     assert!(snapshot.ends_with(&format!("{}{SNAPSHOT}", digest.lines().next().unwrap())), "{snapshot}");
 }

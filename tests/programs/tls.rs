@@ -1,7 +1,7 @@
 //! Checks programs that use TLS to reach stubs and brokers.
 
 use super::script::{PRODUCER, Run, Script, run};
-use crate::support::odradek;
+use crate::support::assert_exit;
 
 const CLIENT: &str = env!("CARGO_BIN_EXE_tls-client");
 const CHARGE: &str = r"printf 'POST /charge/o-7 HTTP/1.1\r\nConnection: close\r\n\r\n'";
@@ -26,8 +26,7 @@ fn a_stub_with_tls_serves_https_by_each_of_its_names_and_a_seed_repeats() {
     let run = script.run();
     run.assert_ends(0, &["1 input, 1 output"]);
     assert!(["https://pay:443", "HTTP/1.1 200 OK"].iter().all(|it| run.lines().contains(&it.to_string())));
-    let checked = odradek(&script.path("service"), &["check", "s.toml", "--seeds", "0..1"]);
-    assert!(checked.status.success(), "{checked:?}");
+    assert_exit(&script.path("service"), &["check", "s.toml", "--seeds", "0..1"], 0);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::serving::{connect, start};
 use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
-use crate::support::{Folder, file, odradek};
+use crate::support::{Folder, assert_contains, assert_exit, printed, read_file};
 
 const SCENARIO: &str = r#"
 schema = 1
@@ -19,7 +19,7 @@ consumer = [{ name = "billing", queues = ["billing/invoices"], fails = [1] }]
 "#;
 
 fn export() -> String {
-    std::fs::read_to_string(file("tests/external/originals/policies/definitions.json")).unwrap()
+    read_file("tests/external/originals/policies/definitions.json")
 }
 
 fn utf16_with_crlf(text: &str) -> Vec<u8> {
@@ -29,37 +29,35 @@ fn utf16_with_crlf(text: &str) -> Vec<u8> {
 #[test]
 #[ignore = "slow"]
 fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
-    let folder = Folder::new("rabbitmq-export");
-    std::fs::write(folder.0.join("s.toml"), SCENARIO).unwrap();
+    let folder = Folder::with_file("rabbitmq-export", "s.toml", SCENARIO);
     let output = |line: &str| {
-        let output = odradek(&folder.0, &line.split(' ').collect::<Vec<_>>());
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+        let output = assert_exit(&folder.0, &line.split(' ').collect::<Vec<_>>(), 0);
+        printed(&output)
     };
     let [plain, windows] = [export().into_bytes(), utf16_with_crlf(&export())].map(|bytes| {
-        std::fs::write(folder.0.join("definitions.json"), bytes).unwrap();
+        folder.write("definitions.json", bytes);
         output("plan s.toml --toml")
     });
     assert_eq!(plain, windows);
     let result = output("run s.toml --out run");
-    for fate in ["length limit (x-max-length=2)", "delivery limit (x-delivery-limit=1)", "(x-message-ttl=300)"] {
-        assert!(result.contains(fate), "{result}");
-    }
+    assert_contains(
+        &result,
+        &["length limit (x-max-length=2)", "delivery limit (x-delivery-limit=1)", "(x-message-ttl=300)"],
+    );
     std::fs::remove_file(folder.0.join("definitions.json")).unwrap();
     assert!(output("replay run").contains("same fingerprint"));
     let export: serde_json::Value = serde_json::from_str(&export()).unwrap();
     let hash = export["users"][1]["password_hash"].as_str().unwrap();
     let trace = trace::TraceReader::new(std::fs::File::open(folder.0.join("run/trace.jsonl.zst")).unwrap()).unwrap();
     output("report run");
-    assert!(!std::fs::read_to_string(folder.0.join("run/report.html")).unwrap().contains(hash));
+    assert!(!folder.read("run/report.html").contains(hash));
     assert!(plain.contains(hash) && !result.contains(hash) && !trace.header().plan.contains(hash));
 }
 
 #[test]
 #[ignore = "slow"]
 fn served_brokers_import_the_file_once_and_keep_its_policies_without_it() {
-    let folder = Folder::new("rabbitmq-definitions");
-    std::fs::write(folder.0.join("d.json"), utf16_with_crlf(&export())).unwrap();
+    let folder = Folder::with_file("rabbitmq-definitions", "d.json", utf16_with_crlf(&export()));
     let starts = ["--definitions d.json", "--set load_definitions=d.json", ""];
     for (option, bodies) in starts.into_iter().zip([["1", "2"], ["3", "4"], ["5", "6"]]) {
         let (serving, ready) = start(&folder, &format!("--data data {option}"));
@@ -97,7 +95,7 @@ fn serve_refuses_invalid_definitions_before_it_writes_anything() {
         ),
         ("]", "", "d.json: invalid JSON"),
     ] {
-        std::fs::write(folder.0.join("d.json"), export().replace(from, to)).unwrap();
+        folder.write("d.json", export().replace(from, to));
         assert_refused_untouched(&folder, "--system rabbitmq --port 0 --data data --definitions d.json", expected);
     }
     assert_refused_untouched(&folder, "--port 0 --definitions d.json", "--definitions applies only to RabbitMQ");

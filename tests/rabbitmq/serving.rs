@@ -10,14 +10,12 @@ use crate::cli::control::{assert_ok_json, run_control};
 use crate::cli::serving::ServeProcess;
 use crate::load::until;
 use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
-use crate::support::{Folder, odradek};
+use crate::support::{Folder, assert_contains, odradek};
 
 /// Starts a cluster on free ports, and returns it with its ready line.
 pub(super) fn start(folder: &Folder, options: &str) -> (ServeProcess, Value) {
     let line = format!("--system rabbitmq --port 0 --control 127.0.0.1:0 {options}");
-    let mut serving = ServeProcess::start_with(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
-    let ready = serving.ready();
-    (serving, ready)
+    ServeProcess::start_until_ready(folder, &line.split_whitespace().collect::<Vec<_>>())
 }
 
 pub(super) fn connect(ready: &Value, broker: usize) -> BlockingClient {
@@ -47,9 +45,7 @@ fn a_queue_fails_over_on_command_and_the_state_log_and_trace_show_it() {
     assert_eq!(connect(&ready, 2).drain("mail"), ["before", "after"]);
     assert_eq!(control(&["verdict"])["verdict"], "pass");
     let log = stop(serving);
-    for line in ["queue mail declared: quorum", "broker-2   leads mail", "broker-3   stops: exit"] {
-        assert!(log.contains(line), "`{line}` is not in {log}");
-    }
+    assert_contains(&log, &["queue mail declared: quorum", "broker-2   leads mail", "broker-3   stops: exit"]);
     let shown = odradek(&folder.0, &["show", "t.jsonl", "--kind", "MessageEnqueued"]);
     assert!(String::from_utf8_lossy(&shown.stdout).contains("mail enqueues message"), "{shown:?}");
 }
@@ -107,8 +103,7 @@ fn a_directory_of_the_other_system_or_of_another_size_is_refused() {
 
 #[test]
 fn options_of_the_other_system_are_refused() {
-    let folder = Folder::new("rabbitmq-options");
-    std::fs::write(folder.0.join("server.properties"), "num.partitions=2\n").unwrap();
+    let folder = Folder::with_file("rabbitmq-options", "server.properties", "num.partitions=2\n");
     for option in [
         "--zookeepers 3",
         "--zookeeper-port 0",

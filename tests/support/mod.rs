@@ -3,11 +3,13 @@
 pub mod data_directory;
 pub mod queue;
 
+use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use scenario::{Options, Plan, Scenario};
+use serde_json::Value;
 use sim::{Outcome, RunOptions};
 
 /// Returns the root of the repository.
@@ -20,10 +22,30 @@ pub fn file(path: &str) -> PathBuf {
     root().join(path)
 }
 
+/// Reads a file of the repository.
+pub fn read_file(path: &str) -> String {
+    fs::read_to_string(file(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+/// The options with these values of `--set`.
+pub fn overrides(set: &[&str]) -> Options {
+    Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() }
+}
+
+/// Parses the text of a valid scenario, and resolves it with these values of `--set`.
+pub fn resolve_text(text: &str, set: &[&str], seed: u64) -> Plan {
+    let plan = Scenario::parse_with("it.toml", text, &overrides(set)).and_then(|it| it.resolve(seed, None));
+    plan.unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Parses the text of a valid plan.
+pub fn parse_plan(text: &str) -> Plan {
+    Plan::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"))
+}
+
 /// Resolves `scenarios/NAME.toml` to a plan.
 pub fn plan(name: &str, seed: u64, schedule_seed: Option<u64>, options: &Options) -> Plan {
-    let path = file(&format!("scenarios/{name}.toml"));
-    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let text = read_file(&format!("scenarios/{name}.toml"));
     let scenario = Scenario::parse_with(name, &text, options).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(seed, schedule_seed).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -45,6 +67,12 @@ pub fn run(plan: &Plan) -> Outcome {
     outcome
 }
 
+/// Runs a plan, and keeps all its events.
+pub fn run_traced(plan: &Plan) -> Outcome {
+    let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
+    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
+}
+
 /// Asserts that `expect.allow` knows the signatures of a run's oracles.
 pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
     for signature in outcome.record.violations.iter().map(|violation| &violation.signature) {
@@ -60,6 +88,39 @@ pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
 /// Runs the program in a folder.
 pub fn odradek(folder: &Path, arguments: &[&str]) -> Output {
     command(folder, arguments).output().expect("the program starts")
+}
+
+/// Runs the program in a folder, and asserts its exit status.
+#[track_caller]
+pub fn assert_exit(folder: &Path, arguments: &[&str], status: i32) -> Output {
+    let output = odradek(folder, arguments);
+    assert_eq!(output.status.code(), Some(status), "{arguments:?}: {}", printed(&output));
+    output
+}
+
+/// Runs the program with space-separated arguments, asserts its exit status, and returns all that it printed.
+#[track_caller]
+pub fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
+    printed(&assert_exit(&folder.0, &arguments.split(' ').collect::<Vec<_>>(), status))
+}
+
+/// Returns standard output followed by standard error.
+pub fn printed(output: &Output) -> String {
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}
+
+/// Asserts that a text has each of these parts.
+#[track_caller]
+pub fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "`{part}` is not in:\n{text}");
+    }
+}
+
+/// Parses each line of standard output as JSON.
+pub fn json_lines(output: &Output) -> Vec<Value> {
+    let text = String::from_utf8_lossy(&output.stdout);
+    text.lines().map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"))).collect()
 }
 
 /// Runs the program in a folder, with these bytes as its standard input.
@@ -87,7 +148,7 @@ pub fn compile_c(source: &str) -> PathBuf {
     // Another run of the tests may be executing the old file.
     let fresh = path.with_extension(std::process::id().to_string());
     assert!(Command::new("cc").arg(file(source)).arg("-o").arg(&fresh).status().expect("cc starts").success());
-    std::fs::rename(fresh, &path).expect("the program can be renamed");
+    fs::rename(fresh, &path).expect("the program can be renamed");
     path
 }
 
@@ -97,14 +158,34 @@ pub struct Folder(pub PathBuf);
 impl Folder {
     pub fn new(name: &str) -> Folder {
         let path = std::env::temp_dir().join(format!("odradek-test-{}-{name}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&path);
-        std::fs::create_dir_all(&path).expect("a temporary folder can be created");
+        let _ = fs::remove_dir_all(&path);
+        fs::create_dir_all(&path).expect("a temporary folder can be created");
         Folder(path)
+    }
+
+    /// Creates a folder with one file.
+    pub fn with_file(name: &str, path: &str, content: impl AsRef<[u8]>) -> Folder {
+        let folder = Folder::new(name);
+        folder.write(path, content);
+        folder
+    }
+
+    /// Writes a file below the folder, and creates the folders between.
+    pub fn write(&self, path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
+        let path = self.0.join(path);
+        fs::create_dir_all(path.parent().expect("the file is below the folder")).expect("a folder can be created");
+        fs::write(&path, content).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    }
+
+    /// Reads a text file below the folder.
+    pub fn read(&self, path: impl AsRef<Path>) -> String {
+        let path = self.0.join(path);
+        fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
     }
 }
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
+        let _ = fs::remove_dir_all(&self.0);
     }
 }

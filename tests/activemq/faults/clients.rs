@@ -6,6 +6,7 @@ use trace::{EventKind, RemovalReason};
 
 use super::{events, left_in, processed, scenario, suppressed_by};
 use crate::support::queue::load::run_passing;
+use crate::support::resolve_text;
 
 /// Runs `shop` and `mailer` on the queue `mail`, with further keys for each.
 fn run_mail(cluster: &str, chaos: &str, (shop, mailer): (&str, &str), rest: &str) -> Outcome {
@@ -127,8 +128,8 @@ fn an_amqp_client_without_a_heartbeat_never_notices_a_power_loss_during_its_hand
              {{ at = '1100ms', kind = 'kill-client', node = 'shop', down = '100ms' }},\n\
              {{ at = '3s', kind = 'power-loss', node = 'broker-1', down = '1s' }}]\nexpect = {{ always = ['default'] }}"
         );
-        let scenario = scenario::Scenario::parse("it.toml", &scenario("", "20s", &tables)).unwrap();
-        sim::run_plan(&scenario.resolve(1, None).unwrap(), &sim::RunOptions::default()).unwrap().signature()
+        let plan = resolve_text(&scenario("", "20s", &tables), &[], 1);
+        sim::run_plan(&plan, &sim::RunOptions::default()).unwrap().signature()
     };
     assert_eq!(signatures(""), ["liveness/unanswered"]);
     assert_eq!(signatures(", heartbeat = '2s'"), [""; 0]);

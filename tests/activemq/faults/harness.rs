@@ -1,20 +1,15 @@
 //! Whole runs that check the final read, the faults of the store, and real sockets.
 
-use scenario::{Plan, Scenario};
 use sim::{RunOptions, Verdict};
 use trace::{DrainOutcome, EventKind, Mode};
 
 use super::{events, left_in, processed, scenario};
 use crate::support::queue::load::run_passing;
+use crate::support::resolve_text;
 
 const MAIL: &str = "queue = [{ name = 'mail' }]\n\
                     producer = [{ name = 'shop', queue = 'mail', rate = '10/s' }, { name = 'bank', queue = 'mail', rate = '10/s', client = 'jms' }]\n\
                     consumer = [{ name = 'mailer', queues = ['mail'] }, { name = 'printer', queues = ['mail'], client = 'jms' }]";
-
-fn plan(text: &str) -> Plan {
-    let scenario = Scenario::parse("it.toml", text).unwrap_or_else(|error| panic!("{error}"));
-    scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
-}
 
 #[test]
 #[ignore = "slow"]
@@ -84,11 +79,15 @@ fn each_fault_of_the_store_stops_the_producers_and_loses_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
-    let plan = plan(&scenario(
-        "",
-        "12s",
-        &format!("{MAIL}\nfault = [{{ at = '1s', kind = 'crash', node = 'leader(mail)', down = '10s' }}]"),
-    ));
+    let plan = resolve_text(
+        &scenario(
+            "",
+            "12s",
+            &format!("{MAIL}\nfault = [{{ at = '1s', kind = 'crash', node = 'leader(mail)', down = '10s' }}]"),
+        ),
+        &[],
+        1,
+    );
     let [traced, batched] = [Mode::Full, Mode::None]
         .map(|trace| sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap().record);
     assert_eq!((&traced.fingerprint, &traced.marks), (&batched.fingerprint, &batched.marks));
@@ -99,7 +98,7 @@ fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
 #[ignore = "slow"]
 fn on_real_sockets_the_standby_takes_over_and_no_message_is_lost() {
     let tables = format!("{MAIL}\nfault = [{{ at = '200ms', kind = 'crash', node = 'primary', down = '1s' }}]");
-    let plan = plan(&scenario("config = { lockAcquireSleepInterval = 200 }", "1500ms", &tables));
+    let plan = resolve_text(&scenario("config = { lockAcquireSleepInterval = 200 }", "1500ms", &tables), &[], 1);
     let data = tempfile::tempdir().unwrap();
     let record = sim::run_plan_on_sockets(&plan, &RunOptions::default(), data.path()).unwrap().record;
     assert!(record.verdict == Verdict::Pass && record.marks.contains_key("leader-changed"), "{record:?}");

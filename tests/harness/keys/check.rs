@@ -10,7 +10,7 @@ use toml::{Table, Value};
 use super::case::{Case, Cases, Mode};
 use super::catalogue::{self, Group, Key};
 use super::effect::{Effect, Run, require, require_gain};
-use crate::support::odradek_with_stdin;
+use crate::support::{odradek_with_stdin, printed};
 
 /// The schedule seed of control runs.
 const OTHER_SCHEDULE: u64 = 77;
@@ -123,7 +123,7 @@ fn run(plan: Plan) -> Run {
 fn sweep(document: &Table) -> String {
     let folder = tempfile::tempdir().expect("a temporary folder can be created");
     let output = odradek_with_stdin(folder.path(), &["sweep", "-", "--seeds", "0..1"], document.to_string().as_bytes());
-    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    printed(&output)
 }
 
 /// Checks that the plan has a "has no effect" warning for the key if and only if `expected` is true.

@@ -32,7 +32,7 @@ use scenario::{Fallback, Options, Scenario, Scope, Setting, System};
 use sim::Verdict;
 use toml::Value;
 
-use crate::support::{file, run};
+use crate::support::{read_file, run, run_traced};
 use case::{Case, Cases, Mode};
 use catalogue::{Group, Key};
 use check::Checker;
@@ -119,8 +119,7 @@ fn activemq_starts_with_the_least_and_with_the_largest_values_that_a_scenario_ac
         let set = numeric.map(|it| format!("cluster.config.{}={}", it.name, bound(it))).collect();
         let scenario = Scenario::parse_with("keys.toml", &base, &Options { set, ..Options::default() });
         let plan = scenario.expect("the values are valid").resolve(1, None).expect("1 is a seed");
-        let options = sim::RunOptions { trace: trace::Mode::Full, ..sim::RunOptions::default() };
-        let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+        let outcome = run_traced(&plan);
         assert_eq!(events::select(&outcome.events, "PrimaryChanged").total, 1, "{}", outcome.record.reason);
     }
 }
@@ -219,7 +218,7 @@ fn a_setting_of_one_broker_does_not_reach_the_controllers() {
 #[test]
 #[ignore = "slow"]
 fn more_network_loss_makes_records_slower_until_the_run_does_not_pass() {
-    let text = std::fs::read_to_string(file("tests/cases/verdict/network-loss.toml")).expect("the scenario exists");
+    let text = read_file("tests/cases/verdict/network-loss.toml");
     let [none, some, most] = ["0%", "20%", "99%"].map(|loss| {
         let set = vec![format!("network.loss=\"{loss}\""), "phases.chaos=\"10s\"".to_owned()];
         let scenario = Scenario::parse_with("network-loss.toml", &text, &Options { set, ..Options::default() });

@@ -6,7 +6,7 @@ use scenario::{Options, Plan, Scenario, System};
 use sim::Verdict;
 
 use super::harm::Harm;
-use crate::support::{file, run, runs_all_seeds};
+use crate::support::{read_file, run, runs_all_seeds};
 
 /// The rows of the default sample, each with one harm.
 const SAMPLE: [(&str, Harm); 8] = [
@@ -23,7 +23,7 @@ const SAMPLE: [(&str, Harm); 8] = [
 /// The name and plan of each row of a system.
 fn rows(system: System) -> Vec<(String, Plan)> {
     let path = format!("tests/harness/sabotage/allowances/{system}.toml");
-    let text = std::fs::read_to_string(file(&path)).unwrap_or_else(|error| panic!("{path}: {error}"));
+    let text = read_file(&path);
     let parse = |variant| {
         let options = Options { variant, ..Options::default() };
         Scenario::parse_with(&path, &text, &options).unwrap_or_else(|error| panic!("{error}"))

@@ -7,15 +7,11 @@ use std::fmt::Write as _;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use scenario::Scenario;
-use sim::{Fate, Outcome, RunOptions, Verdict};
-use trace::{Event, EventKind, Mode, Phase};
+use sim::{Fate, Outcome, Verdict};
+use trace::{Event, EventKind, Phase};
 
 use super::{assert_verdict, outcome, plan};
-
-fn run_traced(plan: &scenario::Plan) -> Outcome {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
-}
+use crate::support::run_traced;
 
 /// Counts the records that were acknowledged before the final read and missing from it, independently of the oracles.
 fn count_missing(events: &[Event]) -> u64 {

@@ -4,12 +4,11 @@ use scenario::{Options, Plan, Scenario, ScenarioError, System};
 use sim::Verdict;
 
 use super::assert_verdict;
-use crate::support::{file, run};
+use crate::support::{overrides, read_file, run, run_traced};
 
 fn resolve(path: &str, variant: Option<&str>, set: &[&str]) -> Result<Plan, ScenarioError> {
-    let text = std::fs::read_to_string(file(path)).expect("the case exists");
-    let (variant, set) = (variant.map(str::to_owned), set.iter().map(|it| (*it).to_owned()).collect());
-    Scenario::parse_with(path, &text, &Options { variant, set, ..Options::default() })?.resolve(1, None)
+    let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
+    Scenario::parse_with(path, &read_file(path), &options)?.resolve(1, None)
 }
 
 fn case(name: &str, set: &[&str]) -> Plan {
@@ -96,8 +95,7 @@ fn a_late_marker_ends_the_next_transaction_only_before_kafka_4_2_or_with_transac
 #[test]
 #[ignore = "slow"]
 fn an_expired_id_is_fatal_to_java_4_which_never_takes_its_commit_for_aborted() {
-    let options = sim::RunOptions { trace: trace::Mode::Full, ..sim::RunOptions::default() };
-    let outcome = sim::run_plan(&case("java-4-expired-id", &[]), &options).unwrap();
+    let outcome = run_traced(&case("java-4-expired-id", &[]));
     let mut events = outcome.events.iter().filter(|event| event.node.as_str() == "shop-0");
     assert!(events.any(|event| matches!(event.kind, trace::EventKind::NodeStarted { incarnation: 1 })));
     let violations = run(&row("expired-id", &["producer.shop.client=java-4", &version("3.9")])).record.violations;

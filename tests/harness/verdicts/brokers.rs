@@ -1,16 +1,16 @@
 //! Checks the verdicts that depend on a broker's limits and timeouts, and that the result names their settings.
 
-use sim::{Outcome, RunOptions, Verdict};
-use trace::{EventKind, Mode};
+use sim::{Outcome, Verdict};
+use trace::EventKind;
 
 use super::assert_verdict;
+use crate::support::{assert_contains, run_traced};
 
 const JMS_CONSUMER: &str = "consumer.mailer.client='jms'";
 const SHORT_PHASES: &str = "phases={ warmup = '1s', chaos = '4s', settle = '2s' }";
 
 fn outcome(name: &str, set: &[&str]) -> Outcome {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&super::plan(&format!("brokers/{name}"), "", set), &options).unwrap()
+    run_traced(&super::plan(&format!("brokers/{name}"), "", set))
 }
 
 fn warnings(name: &str, set: &[&str]) -> String {
@@ -25,8 +25,7 @@ fn count_enqueued(outcome: &Outcome, name: &str) -> usize {
 
 #[track_caller]
 fn assert_in_story(outcome: &Outcome, line: &str) {
-    let story = outcome.digest.render(true);
-    assert!(story.contains(line), "`{line}` is not in: {story}");
+    assert_contains(&outcome.digest.render(true), &[line]);
 }
 
 #[test]
@@ -145,7 +144,7 @@ fn a_scenario_may_select_with_regex_and_converted_strings() {
 fn a_rate_above_that_of_one_connection_is_named_before_and_after_the_run_and_the_suggested_count_passes() {
     let name = "rate-above-one-connection";
     let warning = warnings(name, &[]);
-    assert!(warning.contains("persistent messages a second") && warning.contains("`count = 3`"), "{warning}");
+    assert_contains(&warning, &["persistent messages a second", "`count = 3`"]);
     assert_verdict(&outcome(name, &[SHORT_PHASES]), Verdict::Fail, &["a second with a sync for each", "`count`"]);
     let divided = [SHORT_PHASES, "producer.shop.count=3", "producer.shop.rate='67/s'"];
     assert!(!warnings(name, &divided).contains("a second"));

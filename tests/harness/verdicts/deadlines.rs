@@ -1,10 +1,9 @@
 //! Checks that a delay is excused only as far as its proof reaches, and otherwise fails under its cause.
 
-use scenario::{Options, Scenario};
 use sim::{Outcome, Verdict};
 
 use super::{assert_verdict, outcome};
-use crate::support::{file, run};
+use crate::support::{read_file, resolve_text, run};
 
 const LATE_LEADER: &str = "leader-returns-to-core-late";
 
@@ -33,9 +32,7 @@ fn partition_that_cannot_recover_excuses_only_the_conditions_that_depend_on_it()
 }
 
 fn retry_behind_five_batches(set: &[&str]) -> Outcome {
-    let text = std::fs::read_to_string(file("tests/cases/verdicts/retry-behind-five-batches.toml")).expect("the case");
-    let options = Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() };
-    run(&Scenario::parse_with("retry.toml", &text, &options).expect("a scenario").resolve(2, None).expect("a plan"))
+    run(&resolve_text(&read_file("tests/cases/verdicts/retry-behind-five-batches.toml"), set, 2))
 }
 
 #[test]

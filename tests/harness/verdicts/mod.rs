@@ -14,16 +14,15 @@ mod warnings;
 mod work;
 mod workloads;
 
-use scenario::{Options, Plan, Scenario, ScenarioError};
+use scenario::{Plan, Scenario, ScenarioError};
 use sim::{Outcome, Verdict};
 
-use crate::support::{file, run};
+use crate::support::{assert_contains, overrides, read_file, run};
 
 /// The plan of a scenario under tests/cases/verdicts, with `more` appended to its text and `set` applied.
 fn try_plan(name: &str, more: &str, set: &[&str]) -> Result<Plan, ScenarioError> {
-    let text = std::fs::read_to_string(file(&format!("tests/cases/verdicts/{name}.toml"))).expect("the case exists");
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    Scenario::parse_with(name, &(text + more), &options)?.resolve(1, None)
+    let text = read_file(&format!("tests/cases/verdicts/{name}.toml")) + more;
+    Scenario::parse_with(name, &text, &overrides(set))?.resolve(1, None)
 }
 
 fn plan(name: &str, more: &str, set: &[&str]) -> Plan {
@@ -39,7 +38,5 @@ fn outcome(name: &str, more: &str, set: &[&str]) -> Outcome {
 fn assert_verdict(outcome: &Outcome, verdict: Verdict, parts: &[&str]) {
     let reason = &outcome.record.reason;
     assert_eq!(outcome.record.verdict, verdict, "{reason}");
-    for part in parts {
-        assert!(reason.contains(part), "`{part}` is not in: {reason}");
-    }
+    assert_contains(reason, parts);
 }

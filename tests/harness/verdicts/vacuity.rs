@@ -3,7 +3,7 @@
 use sim::Verdict;
 
 use super::{assert_verdict, outcome, plan, try_plan};
-use crate::support::run;
+use crate::support::{assert_contains, run};
 
 const NOTHING: &str = "the run proved nothing";
 
@@ -48,9 +48,10 @@ fn a_fault_that_is_over_before_the_load_fails_the_run_unless_it_is_optional() {
 fn conditions_about_a_topic_that_no_one_writes_give_warnings_and_fail_the_run() {
     let plan = plan("unwritten-topic", "", &[]);
     let warnings = warnings(&plan);
-    for subject in ["`c` reads only `u`", "`blocked(u) > 1s` checks nothing", "`lag(c) == 0` checks nothing"] {
-        assert!(warnings.contains(subject), "{warnings}");
-    }
+    assert_contains(
+        &warnings,
+        &["`c` reads only `u`", "`blocked(u) > 1s` checks nothing", "`lag(c) == 0` checks nothing"],
+    );
     let outcome = run(&plan);
     assert_verdict(&outcome, Verdict::Fail, &[NOTHING, "never blocked(u) > 1s", "no record was sent to u"]);
     assert!(outcome.record.vacuous.iter().any(|it| it.starts_with("eventually lag(c) == 0")));
@@ -89,9 +90,7 @@ fn a_bound_that_no_value_can_meet_gives_a_warning_and_fails_the_run() {
     assert_verdict(&outcome, Verdict::Fail, &[NOTHING, "never blocked(t) > 3600s", "durations lie between 0s and"]);
     let vacuous = outcome.record.vacuous.join("\n");
     assert_eq!(vacuous.matches("it cannot fail").count(), 8, "{vacuous}");
-    for reason in ["the ISR has 0 to 3 members", "no ZooKeeper sessions", "never negative", "0 or 1"] {
-        assert!(vacuous.contains(reason), "{vacuous}");
-    }
+    assert_contains(&vacuous, &["the ISR has 0 to 3 members", "no ZooKeeper sessions", "never negative", "0 or 1"]);
 }
 
 #[test]

@@ -6,8 +6,7 @@ use serde_json::Value;
 use sim::RunOptions;
 
 use super::plan;
-use crate::cli::outputs::assert_status;
-use crate::support::{Folder, file};
+use crate::support::{Folder, assert_contains, assert_status, file};
 
 /// Asserts that the run has one warning for each of the `phrases`.
 #[track_caller]
@@ -80,5 +79,5 @@ fn a_merge_says_that_a_failure_is_of_an_earlier_version_of_the_file() {
     fs::write(&path, fs::read_to_string(&path).unwrap().replace("persistent = false", "persistent = true")).unwrap();
     assert_status(&folder, "sweep s.toml --seeds 6 --out o", 0);
     let merged = assert_status(&folder, "merge o", 1);
-    assert!(merged.contains("2 versions of s.toml") && merged.contains("Only an earlier version has"), "{merged}");
+    assert_contains(&merged, &["2 versions of s.toml", "Only an earlier version has"]);
 }

@@ -2,30 +2,26 @@
 //! tests/cases/kraft.
 
 use scenario::{Options, Plan, Scenario};
-use sim::{Outcome, RunOptions, Verdict};
-use trace::{Event, EventKind, Mode, QuorumRole, TransactionState};
+use sim::{Outcome, Verdict};
+use trace::{Event, EventKind, QuorumRole, TransactionState};
 
-use crate::support::{file, run};
+use crate::support::{assert_contains, overrides, read_file, resolve_text, run, run_traced};
 
 const SECOND: u64 = 1_000_000_000;
 const ELIGIBLE_LEADERS: &str = "scenarios/eligible-leaders.toml";
 
 fn resolve(path: &str, variant: Option<&str>, set: &[&str]) -> Result<Plan, String> {
-    let text = std::fs::read_to_string(file(path)).unwrap_or_else(|error| panic!("{path}: {error}"));
-    let set = set.iter().map(|it| (*it).to_owned()).collect();
-    let options = Options { variant: variant.map(str::to_owned), set, ..Options::default() };
-    let plan = Scenario::parse_with(path, &text, &options).and_then(|scenario| scenario.resolve(1, None));
+    let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
+    let plan = Scenario::parse_with(path, &read_file(path), &options).and_then(|scenario| scenario.resolve(1, None));
     plan.map_err(|error| error.to_string())
 }
 
-fn run_traced(path: &str, set: &[&str]) -> Outcome {
-    let plan = resolve(path, None, set).unwrap_or_else(|error| panic!("{error}"));
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+fn run_file(path: &str, set: &[&str]) -> Outcome {
+    run_traced(&resolve_text(&read_file(path), set, 1))
 }
 
 fn case(name: &str, set: &[&str]) -> Outcome {
-    run_traced(&format!("tests/cases/kraft/{name}.toml"), set)
+    run_file(&format!("tests/cases/kraft/{name}.toml"), set)
 }
 
 #[track_caller]
@@ -94,14 +90,11 @@ fn a_clean_shutdown_stays_clean_while_the_broker_waits_for_controllers() {
 #[test]
 #[ignore = "slow"]
 fn lost_metadata_is_a_named_exit_in_the_verdict_and_the_story() {
-    let outcome = run_traced("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
+    let outcome = run_file("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
     let (reason, story) = (&outcome.record.reason, outcome.digest.render(true));
     assert_eq!(outcome.record.verdict, Verdict::Fail);
     for text in [reason, &story] {
-        assert!(
-            text.contains("exited with metadata-lost") && text.contains("below the current high watermark"),
-            "{text}"
-        );
+        assert_contains(text, &["exited with metadata-lost", "below the current high watermark"]);
     }
     assert_eq!(outcome.signature(), ["quorum/metadata-lost"]);
     assert!(scenario::explain("quorum/metadata-lost").unwrap().contains("hazards/metadata-lost"));

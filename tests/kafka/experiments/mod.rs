@@ -2,11 +2,10 @@
 //! same outcome, within the times measured there. Each case under tests/cases/as-kafka describes what the real cluster
 //! did.
 
-use scenario::{Options, Plan, Scenario};
-use sim::{Outcome, RunOptions};
-use trace::Mode;
+use scenario::Plan;
+use sim::Outcome;
 
-use crate::support::file;
+use crate::support::{read_file, resolve_text, run_traced};
 
 mod by_source;
 mod clients;
@@ -16,17 +15,11 @@ mod kraft;
 mod share_groups;
 
 fn plan(name: &str, set: &[&str], seed: u64) -> Plan {
-    let path = file(&format!("tests/cases/as-kafka/{name}.toml"));
-    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with(name, &text, &options).unwrap_or_else(|error| panic!("{error}"));
-    scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))
+    resolve_text(&read_file(&format!("tests/cases/as-kafka/{name}.toml")), set, seed)
 }
 
 fn run_with_seed(name: &str, set: &[&str], seed: u64) -> Outcome {
-    let plan = plan(name, set, seed);
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    run_traced(&plan(name, set, seed))
 }
 
 fn outcome(name: &str, set: &[&str]) -> Outcome {

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 
 use super::flow::Flow;
 use super::load::{RATE, Run};
-use crate::support::file;
+use crate::support::{file, read_file};
 
 type Range = RangeInclusive<f64>;
 /// Returns a quantity's values in a flow.
@@ -129,7 +129,7 @@ pub fn assert_rows(page: &str, situation: &str, run: &Run, rows: Vec<Row>) {
 pub fn assert_on_page(page: &str, situation: &str, rows: Vec<String>) {
     static PAGES: Mutex<()> = Mutex::new(());
     let _guard = PAGES.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
-    let text = std::fs::read_to_string(file(page)).unwrap();
+    let text = read_file(page);
     let mut lines: Vec<String> = text.lines().map(String::from).collect();
     let start = lines.iter().position(|line| line.starts_with(&format!("| {situation} |")));
     let start = start.unwrap_or_else(|| panic!("{page} has no row for `{situation}`"));

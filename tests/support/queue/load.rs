@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use scenario::Scenario;
-use sim::{Outcome, RunOptions, Verdict};
-use trace::Mode;
+use sim::{Outcome, Verdict};
 
 use super::flow::Flow;
+use crate::support::{resolve_text, run_traced};
 
 /// The messages a second in each flow of the real runs.
 pub const RATE: u32 = 25;
@@ -28,9 +27,7 @@ impl Run {
 
 /// Runs a scenario with a full trace, and asserts that it passes.
 pub fn run_passing(scenario: &str, seed: u64) -> Outcome {
-    let scenario = Scenario::parse("load", scenario).unwrap_or_else(|error| panic!("{error}"));
-    let plan = scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"));
-    let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+    let outcome = run_traced(&resolve_text(scenario, &[], seed));
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest.render(true));
     outcome
 }

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-use crate::support::{Folder, command, compile_c, file, root};
+use crate::support::{Folder, command, compile_c, file, printed, read_file, root};
 
 /// A scenario in which `$harm` stands for the name of a harm.
 struct Subject {
@@ -81,19 +81,19 @@ impl Subject {
         static APP: LazyLock<PathBuf> = LazyLock::new(|| compile_c("tests/harness/sabotage/commands/app.c"));
         for harm in self.harms.iter().map(Some).chain([None]) {
             let name = harm.map_or(self.twin, |harm| harm.name);
-            let folder = Folder::new(&format!("{}-{name}", std::thread::current().name().unwrap().replace(':', "")));
-            fs::write(folder.0.join("s.toml"), self.scenario.replace("$harm", name)).unwrap();
+            let folder = Folder::with_file(
+                &format!("{}-{name}", std::thread::current().name().unwrap().replace(':', "")),
+                "s.toml",
+                self.scenario.replace("$harm", name),
+            );
             std::os::unix::fs::symlink(&*APP, folder.0.join("app")).unwrap();
             test(&folder.0, harm);
         }
     }
 }
 
-fn printed(output: &Output) -> String {
-    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat())
-        .split_whitespace()
-        .collect::<Vec<_>>()
-        .join(" ")
+fn printed_in_one_line(output: &Output) -> String {
+    printed(output).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Asserts that the exit status, the text, the JSON and the JUnit report of a way all give the right verdict.
@@ -102,7 +102,7 @@ fn assert_verdict(folder: &Path, way: &[&str], harm: Option<&Harm>) {
     let (last, first) = way.split_last().unwrap();
     first.iter().for_each(|line| drop(run(line)));
     let output = run(last);
-    let text = format!("{last}, {}: {}", harm.map_or("twin", |harm| harm.name), printed(&output));
+    let text = format!("{last}, {}: {}", harm.map_or("twin", |harm| harm.name), printed_in_one_line(&output));
     assert_eq!(output.status.code(), Some(harm.is_some().into()), "{text}");
     assert_eq!(
         (text.contains("FAIL"), text.contains("PASS") || text.contains("ACCEPTED")),
@@ -188,7 +188,8 @@ fn nightly_only_the_twin_passes_pytest() {
             let (filter, count) = if subject.has_program { ("test_", 3) } else { ("not crash_points", 2) };
             let mut pytest = Command::new("pytest");
             pytest.args(["-q", "-k", filter]).current_dir(folder).env("PYTHONPATH", file("python/src"));
-            let text = printed(&pytest.env("ODRADEK", env!("CARGO_BIN_EXE_odradek-under-test")).output().unwrap());
+            let text =
+                printed_in_one_line(&pytest.env("ODRADEK", env!("CARGO_BIN_EXE_odradek-under-test")).output().unwrap());
             match harm {
                 None => assert!(text.contains(&format!("{count} passed")), "{text}"),
                 Some(harm) => {
@@ -211,7 +212,7 @@ fn nightly_only_the_twin_passes_on_the_original() {
 
 #[test]
 fn every_command_is_a_way_to_a_verdict_or_has_a_reason_not_to_be() {
-    let source = fs::read_to_string(file("crates/cli/ui/src/lib.rs")).unwrap();
+    let source = read_file("crates/cli/ui/src/lib.rs");
     let commands: BTreeSet<String> = names_after(&source, "Command::").map(str::to_lowercase).collect();
     let ways = SEED_WAYS.iter().filter_map(|way| way.last()?.split(' ').next());
     let listed = ways.chain(OTHER_COMMANDS.iter().flat_map(|(names, _)| names.split(' ')));

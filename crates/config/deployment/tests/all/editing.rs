@@ -1,9 +1,8 @@
 //! Applies edits to files in memory, and reads the files again.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use odradek_deployment::{Deployment, Edit, Options, Sources};
 
-use odradek_deployment::{Deployment, Edit, Input, Options, Sources};
+use crate::support::{by_path, to_inputs, try_read};
 
 /// Returns the texts that the edits change, in the order of their paths, and the deployment after them. `inputs` may
 /// refer to `others`.
@@ -13,11 +12,19 @@ pub fn apply(
     others: &[(&str, &str)],
     edits: impl Fn(&Deployment) -> Vec<Edit>,
 ) -> (Vec<String>, Deployment) {
-    let input = |(path, text): &(&str, &str)| Input { path: path.into(), text: (*text).into(), is_from_folder: false };
-    let files: BTreeMap<PathBuf, String> =
-        inputs.iter().chain(others).map(input).map(|it| (it.path, it.text)).collect();
-    let (inputs, options) = (Vec::from_iter(inputs.iter().map(input)), Options::default());
+    let (files, options) = (by_path(&[inputs, others].concat()), Options::default());
+    let inputs = to_inputs(inputs, false);
     let sources = Sources::new(&inputs, &files, &options);
     let sources = sources.apply(&edits(&sources.read().unwrap())).unwrap();
     (sources.edited_files().map(|file| file.after.clone()).collect(), sources.read().unwrap())
+}
+
+/// As [`apply`], but returns `None` if an edit must be made by hand.
+pub fn apply_if_automatic(
+    inputs: &[(&str, &str)],
+    others: &[(&str, &str)],
+    edits: impl Fn(&Deployment) -> Vec<Edit>,
+) -> Option<(Vec<String>, Deployment)> {
+    let edits = edits(&try_read(inputs, others, &Options::default()).unwrap());
+    edits.iter().all(|edit| !edit.operations.is_empty()).then(|| apply(inputs, others, |_| edits.clone()))
 }

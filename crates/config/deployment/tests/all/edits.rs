@@ -1,31 +1,19 @@
 //! Edits of Strimzi's manifests, Helm's values and properties give the expected text, and the value is read back.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-
+use odradek_deployment::Edit;
 use odradek_deployment::kafka::{Cluster, Storage};
-use odradek_deployment::{Edit, Input, Options, Sources};
 
+use crate::editing::apply_if_automatic;
 use crate::support::{kafka, read};
 
 const MIN_ISR: &str = "min.insync.replicas";
 
 /// Applies the edits of a cluster, and returns the texts and the cluster after them; `None` if they are made by hand.
 fn apply(texts: &[&str], edits: impl Fn(&Cluster) -> Vec<Edit>) -> Option<(Vec<String>, Cluster)> {
-    let input = |(index, text): (usize, &&str)| Input {
-        path: format!("f{index}").into(),
-        text: (*text).into(),
-        is_from_folder: false,
-    };
-    let inputs: Vec<Input> = texts.iter().enumerate().map(input).collect();
-    let (files, options) = (BTreeMap::<PathBuf, String>::new(), Options::default());
-    let sources = Sources::new(&inputs, &files, &options);
-    let edits = edits(kafka(&sources.read().unwrap()));
-    if edits.iter().any(|edit| edit.operations.is_empty()) {
-        return None;
-    }
-    let sources = sources.apply(&edits).unwrap();
-    Some((sources.edited_files().map(|file| file.after.clone()).collect(), kafka(&sources.read().unwrap()).clone()))
+    let names: Vec<String> = (0..texts.len()).map(|index| format!("f{index}")).collect();
+    let inputs: Vec<_> = names.iter().map(String::as_str).zip(texts.iter().copied()).collect();
+    let (texts, deployment) = apply_if_automatic(&inputs, &[], |deployment| edits(kafka(deployment)))?;
+    Some((texts, kafka(&deployment).clone()))
 }
 
 #[track_caller]

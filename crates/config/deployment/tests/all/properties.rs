@@ -1,10 +1,10 @@
 //! Tests properties files and the output of Kafka's tools, and how the parts of a cluster are combined.
 
 use odradek_deployment::kafka::{Cluster, Role};
-use odradek_deployment::{Deployment, EditKind, Message, Options, Origin};
+use odradek_deployment::{Deployment, EditKind, Options, Origin};
 use scenario::ClientLibrary;
 
-use crate::support::{kafka, read, try_read};
+use crate::support::{kafka, lines, read, try_read};
 
 const SERVER: &str = include_str!("../../../../../tests/cases/assess/server-kraft.properties");
 const TOPICS: &str = include_str!("../../../../../tests/cases/assess/kafka-topics-describe.txt");
@@ -20,10 +20,6 @@ fn error(inputs: &[(&str, &str)]) -> String {
 
 fn roles(cluster: &Cluster) -> Vec<Role> {
     cluster.nodes.iter().map(|node| node.role).collect()
-}
-
-fn lines(messages: &[Message]) -> Vec<usize> {
-    messages.iter().map(|message| message.location.line).collect()
 }
 
 fn is_assumed(origin: &Origin) -> bool {

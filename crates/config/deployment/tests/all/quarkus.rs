@@ -4,8 +4,8 @@ use odradek_deployment::rabbitmq::QueueType;
 use odradek_deployment::{Deployment, Options};
 
 use crate::editing::apply;
-use crate::spring_messaging::{edit_of, rabbit};
-use crate::support::{kafka, read, try_read};
+use crate::spring_messaging::edit_of;
+use crate::support::{kafka, rabbitmq, read, try_read};
 
 const PROPERTIES: &str = "application.properties";
 const CHANNELS: &str = "\
@@ -96,14 +96,14 @@ fn turning_auto_commit_off_replaces_a_strategy_that_never_commits() {
 fn channels_of_rabbitmq_declare_their_queues_and_are_edited() {
     let text = "mp.messaging.incoming.jobs.queue.name=work\nmp.messaging.outgoing.done.connector=smallrye-rabbitmq\n";
     let (_, deployment) = apply(&[(PROPERTIES, text)], &[], |deployment| {
-        let (mut cluster, labels) = (rabbit(deployment).clone(), ["work".to_owned()]);
+        let (mut cluster, labels) = (rabbitmq(deployment).clone(), ["work".to_owned()]);
         let (publisher, consumer) = (&cluster.publishers[0], &cluster.consumers[0]);
         assert!(!publisher.confirms.value && !publisher.persistent.value && !consumer.requeues.value);
         assert_eq!((consumer.prefetch.value, consumer.auto_ack.value), (0, false));
         let clients = vec![edit_of(&publisher.confirms, ""), edit_of(&consumer.requeues, "")];
         [clients, cluster.make_quorum(&labels).edits, cluster.add_dead_letter_queues(&labels).edits].concat()
     });
-    let cluster = rabbit(&deployment);
+    let cluster = rabbitmq(&deployment);
     assert!(cluster.publishers[0].confirms.value && cluster.consumers[0].requeues.value);
     assert_eq!((cluster.queues[0].kind.value, cluster.queues[0].dead_letter_queue), (QueueType::Quorum, Some(1)));
 }

@@ -1,21 +1,16 @@
 //! Tests of reading RabbitMQ's definitions and `rabbitmq.conf`.
 
-use odradek_deployment::rabbitmq::{self, Queue, QueueType};
-use odradek_deployment::{Cluster, Deployment, Message, Options, Origin};
+use odradek_deployment::rabbitmq::{Queue, QueueType};
+use odradek_deployment::{Deployment, Message, Options, Origin};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use crate::support::{read, try_read};
+use crate::support::{rabbitmq, read, try_read};
 
 const CASE: &str = include_str!("../../../../../tests/cases/assess/rabbitmq-definitions.json");
 
-fn cluster(deployment: &Deployment) -> &rabbitmq::Cluster {
-    let Cluster::RabbitMq(cluster) = &deployment.cluster else { panic!("expected a RabbitMQ cluster") };
-    cluster
-}
-
 fn queue<'a>(deployment: &'a Deployment, label: &str) -> &'a Queue {
-    cluster(deployment).queues.iter().find(|queue| queue.label == label).expect("the queue is read")
+    rabbitmq(deployment).queues.iter().find(|queue| queue.label == label).expect("the queue is read")
 }
 
 /// Reads definitions with these keys, which begin in line 2.
@@ -37,7 +32,7 @@ fn assert_reports(messages: &[Message], expected: &[(usize, &str)]) {
 #[test]
 fn the_case_gives_its_copies_and_its_lines_without_effect() {
     let deployment = read(&[("definitions.json", CASE)]);
-    let cluster = cluster(&deployment);
+    let cluster = rabbitmq(&deployment);
     let copies: Vec<_> = cluster.queues.iter().map(|queue| (queue.label.as_str(), cluster.copies(queue))).collect();
     assert_eq!(copies, [("jobs", 1), ("scratch", 1), ("letters", 2)]);
     assert!(matches!(cluster.nodes.origin, Origin::Assumed(_)));
@@ -58,7 +53,7 @@ fn a_large_export_in_one_line_is_read() {
     let queue = |number| format!(r#"{{"name":"q{number}","vhost":"\/","arguments":{{"note":"\ud83d\ude00"}}}}"#);
     let queues: Vec<String> = (0..5000).map(queue).collect();
     let deployment = definitions("4.1.0", &format!("\"queues\":[{}]", queues.join(",")));
-    assert_eq!(cluster(&deployment).queues.len(), 5000);
+    assert_eq!(rabbitmq(&deployment).queues.len(), 5000);
 }
 
 #[test]
@@ -70,7 +65,7 @@ fn the_type_comes_from_the_argument_then_the_vhost_then_the_node() {
         {"vhost": "/", "name": "transient", "durable": false},
         {"vhost": "/", "name": "log", "arguments": {"x-queue-type": "stream"}}]}"#;
     let deployment = read(&[("definitions.json", json), ("rabbitmq.conf", "default_queue_type = quorum")]);
-    let types: Vec<_> = cluster(&deployment).queues.iter().map(|it| (&*it.label, it.kind.value.name())).collect();
+    let types: Vec<_> = rabbitmq(&deployment).queues.iter().map(|it| (&*it.label, it.kind.value.name())).collect();
     assert_eq!(types, [("own", "quorum"), ("plain@old", "classic"), ("plain@/", "quorum"), ("transient", "classic")]);
     assert_reports(&deployment.warnings, &[(6, "stream")]);
 }
@@ -138,7 +133,7 @@ fn a_configuration_gives_nodes_and_settings_and_loads_the_definitions_beside_it(
                 heartbeat = 30 # seconds\n\
                 load_definitions = /etc/rabbitmq/defs.json\n";
     let deployment = try_read(&[("etc/rabbitmq.conf", conf)], &[("etc/defs.json", CASE)], &Options::default()).unwrap();
-    let cluster = cluster(&deployment);
+    let cluster = rabbitmq(&deployment);
     assert_eq!((cluster.nodes.value, cluster.settings.value("heartbeat"), cluster.queues.len()), (2, Some("30"), 3));
 }
 
@@ -148,7 +143,7 @@ fn passwords_are_not_stored_even_if_they_are_templates() {
         "parameters": [{"component": "shovel", "name": "s", "value": {"src-uri": "amqp://u:hunter@host"}}]}"#;
     let deployment = read(&[("definitions.json", json), ("rabbitmq.conf", "default_pass = $(hunter)")]);
     assert!(!format!("{deployment:?}").contains("hunter"));
-    assert!(matches!(cluster(&deployment).queues[0].origin, Origin::Assumed(_)));
+    assert!(matches!(rabbitmq(&deployment).queues[0].origin, Origin::Assumed(_)));
 }
 
 #[test]

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use odradek_deployment::rabbitmq::{self, Changed};
-use odradek_deployment::{Cluster, Deployment, Edit, Input, Options, Sources};
+use odradek_deployment::{Cluster, Deployment, Edit, Options, Sources};
 
-use crate::support::{read, try_read};
+use crate::support::{read, to_inputs, try_read};
 
 pub fn cluster(deployment: Deployment) -> rabbitmq::Cluster {
     let Cluster::RabbitMq(cluster) = deployment.cluster else { panic!("expected a RabbitMQ cluster") };
@@ -26,8 +26,7 @@ fn simulated(cluster: &rabbitmq::Cluster) -> BTreeMap<String, String> {
 /// Applies edits to files. Returns the cluster that is then read, and the changed texts.
 #[track_caller]
 pub fn edited(files: &[(&str, &str)], edits: &[Edit]) -> (rabbitmq::Cluster, String) {
-    let input = |(path, text): &(&str, &str)| Input { path: path.into(), text: (*text).into(), is_from_folder: false };
-    let (inputs, others, options) = (files.iter().map(input).collect::<Vec<_>>(), BTreeMap::new(), Options::default());
+    let (inputs, others, options) = (to_inputs(files, false), BTreeMap::new(), Options::default());
     let sources = Sources::new(&inputs, &others, &options).apply(edits).unwrap_or_else(|error| panic!("{error}"));
     let text: String = sources.edited_files().map(|file| file.after.as_str()).collect();
     (cluster(sources.read().unwrap_or_else(|error| panic!("{error}\n{text}"))), text)

@@ -1,11 +1,11 @@
 //! Tests of reading RabbitMQ's operators and Bitnami's chart, and of telling environments apart.
 
+use odradek_deployment::Cluster;
 use odradek_deployment::kafka::Storage;
 use odradek_deployment::rabbitmq::QueueType;
-use odradek_deployment::{Cluster, Deployment, Message, Options};
 
 use crate::rabbitmq_changes::{assert_read_back, cluster, edited, labels};
-use crate::support::{read, try_read};
+use crate::support::{choose, read};
 
 const CLUSTER: &str = "apiVersion: rabbitmq.com/v1beta1\nkind: RabbitmqCluster\nmetadata: { name: bus }\n";
 
@@ -15,10 +15,6 @@ fn resource(kind: &str, cluster: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: rabbitmq.com/v1beta1\nkind: {kind}\nmetadata:\n  name: {name}\n  namespace: shop\nspec:\n{reference}{spec}"
     )
-}
-
-fn choose(files: &[(&str, &str)], cluster: Option<&str>) -> Result<Deployment, Message> {
-    try_read(files, &[], &Options { cluster: cluster.map(Into::into), ..Options::default() })
 }
 
 #[test]

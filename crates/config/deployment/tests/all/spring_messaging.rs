@@ -1,10 +1,10 @@
 //! Tests of Spring's clients of RabbitMQ, of the topics and queues that binders create, and of edits.
 
-use odradek_deployment::rabbitmq::{self, QueueType};
-use odradek_deployment::{Cluster, Deployment, Edit, Options, Sourced};
+use odradek_deployment::rabbitmq::QueueType;
+use odradek_deployment::{Deployment, Edit, Options, Sourced};
 
 use crate::editing::apply;
-use crate::support::{kafka, read, try_read};
+use crate::support::{kafka, rabbitmq, read, try_read};
 
 const YAML: &str = "application.yml";
 const PROPERTIES: &str = "application.properties";
@@ -28,11 +28,6 @@ spring.cloud.stream:
   kafka.binder: { replication-factor: 1, required-acks: all }
 ";
 
-pub fn rabbit(deployment: &Deployment) -> &rabbitmq::Cluster {
-    let Cluster::RabbitMq(cluster) = &deployment.cluster else { panic!("expected a RabbitMQ cluster") };
-    cluster
-}
-
 pub fn edit_of<T>(value: &Sourced<T>, new: &str) -> Edit {
     value.site.as_ref().unwrap().edit("", new)
 }
@@ -48,14 +43,14 @@ fn assert_producer_edit(file: (&str, &str), name: &str, value: &str, after: &str
 #[test]
 fn clients_without_confirms_and_acknowledgements_are_read_and_edited() {
     let (texts, deployment) = apply(&[(YAML, UNSAFE), DEFINITIONS], &[], |deployment| {
-        let (publisher, consumer) = (&rabbit(deployment).publishers[0], &rabbit(deployment).consumers[0]);
+        let (publisher, consumer) = (&rabbitmq(deployment).publishers[0], &rabbitmq(deployment).consumers[0]);
         assert!(!publisher.confirms.value && publisher.persistent.value && consumer.auto_ack.value);
         assert_eq!((consumer.prefetch.value, consumer.requeues.value), (250, true));
         vec![edit_of(&publisher.confirms, ""), edit_of(&consumer.auto_ack, ""), edit_of(&consumer.prefetch, "10")]
     });
     let expected = UNSAFE.replace("type: none", "type: correlated").replace("none\n", "auto\n        prefetch: 10\n");
     assert_eq!(texts, [expected]);
-    assert!(rabbit(&deployment).publishers[0].confirms.value && !rabbit(&deployment).consumers[0].auto_ack.value);
+    assert!(rabbitmq(&deployment).publishers[0].confirms.value && !rabbitmq(&deployment).consumers[0].auto_ack.value);
 }
 
 #[test]
@@ -63,14 +58,14 @@ fn a_listener_with_retries_does_not_requeue_and_only_its_own_type_counts() {
     let text = "spring.rabbitmq.listener.type=direct\nspring.rabbitmq.listener.direct.retry.enabled=true\n\
                 spring.rabbitmq.listener.simple.acknowledge-mode=none\nspring.rabbitmq.listener.prefetch=1\n";
     let (texts, deployment) = apply(&[(PROPERTIES, text)], &[], |deployment| {
-        let consumer = &rabbit(deployment).consumers[0];
-        assert!(!consumer.requeues.value && !consumer.auto_ack.value && rabbit(deployment).publishers.is_empty());
+        let consumer = &rabbitmq(deployment).consumers[0];
+        assert!(!consumer.requeues.value && !consumer.auto_ack.value && rabbitmq(deployment).publishers.is_empty());
         assert!(deployment.warnings.iter().any(|it| it.location.line == 4));
         assert!(deployment.warnings.iter().any(|it| it.location.line == 3));
         vec![edit_of(&consumer.requeues, "")]
     });
     assert_eq!(texts, [text.replace("true", "false")]);
-    assert!(rabbit(&deployment).consumers[0].requeues.value);
+    assert!(rabbitmq(&deployment).consumers[0].requeues.value);
 }
 
 #[test]
@@ -130,7 +125,7 @@ spring.cloud.stream.bindings.pay-out-0.destination=payments
 #[test]
 fn the_rabbit_binder_declares_a_queue_for_each_group() {
     let deployment = read(&[(PROPERTIES, RABBIT_BINDER)]);
-    let cluster = rabbit(&deployment);
+    let cluster = rabbitmq(&deployment);
     let queues: Vec<_> =
         cluster.queues.iter().map(|it| (&*it.name, it.durable.value, it.number("x-message-ttl"))).collect();
     assert_eq!(queues, [("orders.anonymous", false, None), ("orders.pay", true, Some(60000))]);
@@ -149,12 +144,12 @@ fn a_binding_with_too_many_destinations_is_refused() {
 #[test]
 fn a_bindings_queue_becomes_a_quorum_queue_with_dead_letters_through_its_own_keys() {
     let (texts, deployment) = apply(&[(PROPERTIES, RABBIT_BINDER)], &[], |deployment| {
-        let (mut cluster, labels) = (rabbit(deployment).clone(), ["orders.pay".to_owned()]);
+        let (mut cluster, labels) = (rabbitmq(deployment).clone(), ["orders.pay".to_owned()]);
         let confirms = edit_of(&cluster.publishers[0].confirms, "");
         [cluster.make_quorum(&labels).edits, cluster.add_dead_letter_queues(&labels).edits, vec![confirms]].concat()
     });
     assert!(!texts[0].contains("lazy") && texts[0].contains("pay-in-0.consumer.auto-bind-dlq=true\n"), "{}", texts[0]);
-    let cluster = rabbit(&deployment);
+    let cluster = rabbitmq(&deployment);
     let (queue, dead) = (&cluster.queues[1], &cluster.queues[cluster.queues[1].dead_letter_queue.unwrap()]);
     assert_eq!(
         (queue.kind.value, dead.kind.value, &*dead.name),

@@ -1,8 +1,8 @@
 //! Tests of the clusters among Terraform's modules.
 
-use odradek_deployment::{Deployment, Message, Options};
+use odradek_deployment::{Deployment, Message};
 
-use crate::support::{kafka, read, read_folder, try_read};
+use crate::support::{choose, kafka, read, read_folder};
 
 fn topic(name: &str, partitions: u32) -> String {
     format!("resource \"kafka_topic\" \"{name}\" {{\n  name = \"{name}\"\n  partitions = {partitions}\n}}\n")
@@ -17,10 +17,6 @@ fn cluster(brokers: &str) -> String {
         "resource \"aws_msk_cluster\" \"this\" {{\n  kafka_version = \"3.6.0\"\n  number_of_broker_nodes = {brokers}\n  \
          broker_node_group_info {{ client_subnets = [\"a\", \"b\"] }}\n}}\n"
     )
-}
-
-fn choose(files: &[(&str, &str)], name: Option<&str>) -> Result<Deployment, Message> {
-    try_read(files, &[], &Options { cluster: name.map(Into::into), ..Options::default() })
 }
 
 /// The number of brokers, and the partitions of each topic.

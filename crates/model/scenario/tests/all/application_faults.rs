@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Plan, Scenario, System};
+use odradek_scenario::{Scenario, System};
+
+use crate::support::assert_round_trips;
 
 const APPLICATION: &str = r#"
 schema = 1
@@ -26,7 +28,7 @@ fn drawn(text: &str) -> BTreeSet<String> {
     let scenario = Scenario::parse("s.toml", text).unwrap_or_else(|error| panic!("{error}"));
     let mut drawn = BTreeSet::new();
     for plan in (0..12).map(|seed| scenario.resolve(seed, None).unwrap()) {
-        assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{error}")), plan);
+        assert_round_trips(&plan);
         for fault in &plan.faults {
             let (first, second) = fault.kind.selectors();
             let names = [first].into_iter().chain(second).map(|it| it.to_string().replace("-0", "").replace("-1", ""));

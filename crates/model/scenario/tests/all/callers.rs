@@ -2,6 +2,8 @@
 
 use odradek_scenario::{Plan, Scenario};
 
+use crate::support::assert_round_trips;
+
 fn parse(keys: &str) -> Result<Plan, String> {
     let text = format!(
         "schema = 1\nname = 's'\nintent = 'A test.'\n\
@@ -20,7 +22,7 @@ fn a_caller_with_every_key_survives_writing_and_reading() {
             "url = '{url:api}/o/{n}'\ncount = 2\nheaders = { A = '{n}' }\ntimeout = '1s'\nretries = 2\nbackoff = '3s'";
         let plan = parse(&format!("{keys}\ndelay = '4s'\n{body}")).unwrap();
         assert_eq!((plan.callers[0].method.as_str(), plan.callers[0].fact.as_str()), ("POST", "browser"));
-        assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap(), plan);
+        assert_round_trips(&plan);
     }
 }
 

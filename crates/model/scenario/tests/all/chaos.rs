@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use odradek_scenario::{FaultKind, Plan, Scenario, Selector, template};
 
+use crate::support::assert_round_trips;
+
 fn scenario(chaos: &str) -> Scenario {
     let text = format!("{}\n[chaos]\n{chaos}\n", template("t"));
     Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"))
@@ -205,7 +207,7 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
         let odradek_scenario::Core::Nodes(names) = &plan.core else { panic!("{:?}", plan.core) };
         assert_eq!(names.iter().filter(|name| name.starts_with("controller-")).count(), 2);
         assert_eq!(names.iter().filter(|name| name.starts_with("broker-")).count(), 2);
-        assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap(), plan);
+        assert_round_trips(&plan);
         cores.insert(names.clone());
     }
     assert!(cores.len() > 5, "{cores:?}");

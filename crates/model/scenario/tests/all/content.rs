@@ -5,6 +5,8 @@ use std::path::Path;
 use formats::{Generator, Record};
 use odradek_scenario::{Options, Plan, Scenario};
 
+use crate::support::assert_round_trips;
+
 const KAFKA: &str =
     "cluster = { brokers = 1, zookeepers = 1 }\ntopic = [{ name = \"t\" }]\n[[producer]]\ntopic = \"t\"";
 const RABBITMQ: &str =
@@ -31,7 +33,7 @@ fn parse(system: &str, keys: &str) -> Result<Plan, String> {
 /// Record `n`, from a plan that was stored and read back without its files.
 fn record(system: &str, keys: &str, n: u64) -> Record {
     let plan = parse(system, keys).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{error}")), plan);
+    assert_round_trips(&plan);
     Generator::new(&plan, &plan.producers[0], 0).unwrap().unwrap().record(n, 1_500).unwrap()
 }
 

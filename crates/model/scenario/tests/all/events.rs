@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use odradek_scenario::{Condition, Duration, Fault, FaultKind, Plan, Scenario, Selector, System, Trigger};
 
+use crate::support::{assert_round_trips, faults, resolve_seeds};
+
 const KRAFT: &str = "brokers = 4, controllers = 3";
 const ZOOKEEPER: &str = "brokers = 4, zookeepers = 3";
 const ALL_KEYS: &str = "at_events = '40%'\nholds = 'all'\noutages = 'long'";
@@ -20,12 +22,7 @@ fn text(cluster: &str, producer: &str, rest: &str) -> String {
 
 fn plans(cluster: &str, producer: &str, chaos: &str) -> Vec<Plan> {
     let text = text(cluster, &format!("name = 'shop', {producer}"), &format!("[chaos]\n{chaos}"));
-    let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    (0..60).map(|seed| scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))).collect()
-}
-
-fn faults(plans: &[Plan]) -> impl Iterator<Item = &Fault> {
-    plans.iter().flat_map(|plan| &plan.faults)
+    resolve_seeds(&text, &[], 60)
 }
 
 fn event_of(fault: &Fault) -> Option<&str> {
@@ -96,7 +93,7 @@ fn plans_with_all_keys_round_trip_and_keep_max_down() {
     for cluster in [KRAFT, ZOOKEEPER, "brokers = 3, controllers = 'combined'", "brokers = 3, controllers = 1"] {
         let chaos = format!("{ALL_KEYS}\nmax_down = {{ brokers = 1, zookeepers = 1 }}");
         for plan in plans(cluster, "transaction = 5", &chaos).into_iter().take(25) {
-            assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{error}")), plan);
+            assert_round_trips(&plan);
             let stops_machine = |it: &&Fault| matches!(it.kind.name(), "crash" | "shutdown" | "power-loss");
             assert!(plan.faults.iter().filter(stops_machine).all(|fault| fault.max_down == Some(1)));
         }

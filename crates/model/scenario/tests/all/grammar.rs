@@ -1,6 +1,8 @@
 //! Validation of a scenario that uses the whole grammar.
 
-use odradek_scenario::{Diagnostic, Scenario};
+use odradek_scenario::Scenario;
+
+use crate::support::summarize;
 
 const FULL_GRAMMAR: &str = r#"schema = 1
 name   = "orders-survive-isr-churn"
@@ -121,11 +123,7 @@ fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
 fn assert_has_error(old: &str, new: &str, expected: &str) {
     assert_eq!(FULL_GRAMMAR.matches(old).count(), 1, "`{old}` occurs once");
     let error = Scenario::parse("f.toml", &FULL_GRAMMAR.replace(old, new)).expect_err("the scenario is invalid");
-    let summarize = |diagnostic: &Diagnostic| match &diagnostic.suggestion {
-        Some(help) => format!("{} [{help}]", diagnostic.message),
-        None => diagnostic.message.clone(),
-    };
-    let found: Vec<String> = error.diagnostics.iter().map(summarize).collect();
+    let found = summarize(&error.diagnostics);
     assert!(found.iter().any(|message| message == expected), "{expected}\nis not among\n{found:#?}");
 }
 

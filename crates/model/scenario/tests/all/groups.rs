@@ -1,6 +1,8 @@
 //! The grammar of the consumer protocol and of share groups.
 
-use odradek_scenario::{CommitOffset, Options, Plan, Selector};
+use odradek_scenario::{CommitOffset, Plan, Selector};
+
+use crate::support::{assert_round_trips, overrides};
 
 const PLAN: &str = r#"
 schema = 1
@@ -21,9 +23,8 @@ fault = [{ at = "1s", kind = "crash", node = "share-coordinator(jobs, orders/0)"
 
 /// Parses a plan with changes, and asserts that it reads back as it is written.
 pub fn parse(text: &str, set: &[&str]) -> Result<Plan, String> {
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    let plan = Plan::parse_with("plan.toml", text, &options).map_err(|error| error.to_string())?;
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).map_err(|error| error.to_string()).as_ref(), Ok(&plan));
+    let plan = Plan::parse_with("plan.toml", text, &overrides(set)).map_err(|error| error.to_string())?;
+    assert_round_trips(&plan);
     Ok(plan)
 }
 

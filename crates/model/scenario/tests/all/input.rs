@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use odradek_scenario::{Duration, Options, Payload, Plan, Scenario, Size, limits};
+use odradek_scenario::{Duration, Payload, Plan, Scenario, Size, limits};
+
+use crate::support::{resolve, try_resolve};
 
 #[expect(clippy::disallowed_methods, reason = "a test reads the repository's files")]
 fn case(name: &str) -> String {
@@ -10,34 +12,25 @@ fn case(name: &str) -> String {
     std::fs::read_to_string(path).expect("the case exists")
 }
 
-fn read(text: &str, set: &[&str]) -> Result<Plan, String> {
-    let options = Options { set: set.iter().map(|flag| (*flag).to_owned()).collect(), ..Options::default() };
-    Scenario::parse_with("f.toml", text, &options).and_then(|it| it.resolve(1, None)).map_err(|error| error.to_string())
-}
-
-fn plan(text: &str, set: &[&str]) -> Plan {
-    read(text, set).unwrap_or_else(|error| panic!("{error}"))
-}
-
 #[track_caller]
 fn assert_refused(text: &str, set: &[&str], expected: &str) {
-    let error = read(text, set).expect_err(expected);
+    let error = try_resolve(text, set).expect_err(expected);
     assert!(error.contains(expected), "`{expected}` is missing in: {error}");
 }
 
 /// Asserts that there is one warning for each of `expected`, which contains it.
 #[track_caller]
 fn assert_warnings(text: &str, set: &[&str], expected: &[&str]) {
-    let found: Vec<String> = plan(text, set).warnings().iter().map(ToString::to_string).collect();
+    let found: Vec<String> = resolve(text, set).warnings().iter().map(ToString::to_string).collect();
     assert_eq!(found.len(), expected.len(), "{found:#?}");
     assert!(found.iter().zip(expected).all(|(found, expected)| found.contains(expected)), "{found:#?}");
 }
 
 #[test]
 fn a_duration_with_several_units_is_their_sum() {
-    assert_eq!(plan(&case("unit-compound"), &[]).phases.chaos, Duration::from_secs(90));
+    assert_eq!(resolve(&case("unit-compound"), &[]).phases.chaos, Duration::from_secs(90));
     assert_eq!(Duration::parse(" 1h 2m3s 4.5ms "), Ok(Duration::from_nanos(3_723_004_500_000)));
-    assert!(read(&case("base"), &["expect.never=[\"blocked(orders) > 1m30s\"]"]).is_ok());
+    assert!(try_resolve(&case("base"), &["expect.never=[\"blocked(orders) > 1m30s\"]"]).is_ok());
     for text in ["1m30", "30s1m", "1m1m", "1m-30s", "1 000ms", "213503d23h59m"] {
         assert!(Duration::parse(text).is_err(), "{text}");
     }
@@ -46,12 +39,12 @@ fn a_duration_with_several_units_is_their_sum() {
 #[test]
 fn a_producer_without_a_value_sends_100_bytes() {
     let text = case("base").replace("value = \"100B\"\n", "");
-    assert_eq!(plan(&text, &[]).producers[0].payload, Payload::Bytes(Size(100)));
+    assert_eq!(resolve(&text, &[]).producers[0].payload, Payload::Bytes(Size(100)));
 }
 
 #[test]
 fn a_version_without_quotes_is_accepted() {
-    let version = |set| plan(&case("ibp-unquoted"), set).cluster.config.text("inter.broker.protocol.version");
+    let version = |set| resolve(&case("ibp-unquoted"), set).cluster.config.text("inter.broker.protocol.version");
     assert_eq!(version(&[]).as_deref(), Some("2.7"));
     assert_eq!(version(&["cluster.config.inter.broker.protocol.version=4.0"]).as_deref(), Some("4.0"));
 }
@@ -86,10 +79,10 @@ fn input_beyond_a_limit_is_refused_and_input_at_the_limit_is_not() {
         ("cluster.config.tickTime", i32::MAX.into()),
         ("producer.w.config.retries", i32::MAX.into()),
     ] {
-        plan(&base, &[&format!("{path}={limit}")]);
+        resolve(&base, &[&format!("{path}={limit}")]);
         assert_refused(&base, &[&format!("{path}={}", limit + 1)], &limit.to_string());
     }
-    plan(&base, &[&format!("producer.w.rate={}/s", limits::RATE)]);
+    resolve(&base, &[&format!("producer.w.rate={}/s", limits::RATE)]);
 }
 
 fn with_faults(count: usize, node: &str) -> String {
@@ -98,7 +91,7 @@ fn with_faults(count: usize, node: &str) -> String {
 
 #[test]
 fn thousands_of_faults_keep_their_ids_and_lines() {
-    let plan = plan(&with_faults(5_000, "broker-1"), &[]);
+    let plan = resolve(&with_faults(5_000, "broker-1"), &[]);
     assert_eq!(plan.faults[4_999].id, "pause-5000");
     let last = plan.warnings().pop().expect("a short pause gets a warning");
     assert_eq!(last.line, case("base").lines().count() + 4_999 * 5 + 3);
@@ -119,7 +112,7 @@ fn too_many_faults_or_errors_give_a_short_message() {
 #[test]
 fn a_range_below_a_millisecond_is_drawn_from_and_not_rounded_to_zero() {
     let text = case("base") + "[chaos]\nvary = { \"consumer.r.process\" = \"100us..500us\" }\n";
-    assert!((100_000..=500_000).contains(&plan(&text, &[]).consumers[0].process.nanos()));
+    assert!((100_000..=500_000).contains(&resolve(&text, &[]).consumers[0].process.nanos()));
     assert_refused(&(case("base") + "[chaos]\nvary = \"1..2\"\n"), &[], "`vary` must be a table");
 }
 
@@ -151,7 +144,7 @@ fn transactions_that_cannot_begin_get_a_warning_with_the_setting() {
 #[test]
 fn an_assignment_may_be_uneven_if_replication_is_that_of_its_shortest_list() {
     let (base, uneven) = (case("base"), "topic.orders.assignment=[[1], [2, 3, 1]]");
-    let accepted = plan(&base, &[uneven, "topic.orders.replication=1"]);
+    let accepted = resolve(&base, &[uneven, "topic.orders.replication=1"]);
     assert_eq!(Plan::parse("p", &accepted.to_toml()), Ok(accepted));
     assert_refused(&base, &[uneven], "partition 0 needs 3 different replicas");
     assert_refused(
@@ -171,7 +164,7 @@ fn errors_never_quote_a_secret() {
         "config = { ssl.keystore.key = \"\"\"\nMADEUP \\q\n\"\"\" }",
         "config = \"-----BEGIN PRIVATE KEY-----\nMADEUP\n-----END PRIVATE KEY-----\"",
     ] {
-        let error = read(&base.replace("value = \"100B\"", config), &[]).expect_err(config);
+        let error = try_resolve(&base.replace("value = \"100B\"", config), &[]).expect_err(config);
         assert!(error.starts_with("f.toml:") && !error.contains("MADEUP"), "{error}");
     }
     assert_refused(&base, &["cluster.config.ssl.key.password=MADEUP"], "ssl.key.password=(hidden): unknown");

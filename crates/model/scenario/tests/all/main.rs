@@ -24,6 +24,7 @@ mod security;
 mod semantics;
 mod servers;
 mod shipped;
+mod support;
 mod swarm;
 mod variants;
 mod warnings;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Continuation, FaultGroup, Options, Plan, Scenario};
+use odradek_scenario::{Continuation, FaultGroup, Plan, Scenario};
+
+use crate::support::{assert_round_trips, parse_text};
 
 const HEAD: &str = "schema = 1\nname = \"s\"\nintent = \"A program calls a stub.\"\n";
 
@@ -18,16 +20,14 @@ facts = { accepted = 'accepted (\S+)' }
 "#;
 
 fn parse(tables: &str, set: &[&str]) -> Result<Scenario, String> {
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    Scenario::parse_with("f.toml", &format!("{HEAD}{tables}"), &options).map_err(|error| error.to_string())
+    parse_text(&format!("{HEAD}{tables}"), set).map_err(|error| error.to_string())
 }
 
 /// Resolves the scenario, and asserts that its plan is read back as an equal one.
 #[track_caller]
 fn plan(tables: &str, set: &[&str], seed: u64) -> Plan {
     let plan = parse(tables, set).unwrap_or_else(|error| panic!("{error}")).resolve(seed, None).unwrap();
-    let text = plan.to_toml();
-    assert_eq!(Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}")), plan);
+    assert_round_trips(&plan);
     plan
 }
 

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use odradek_scenario::{Destination, Options, Original, Plan, Properties, Scenario, Scope, Trigger};
+use odradek_scenario::{Destination, Original, Plan, Properties, Scenario, Scope, Trigger};
+
+use crate::support::overrides;
 
 const KAFKA: &str = r#"schema = 1
 name = "s"
@@ -20,8 +22,7 @@ cluster = { system = "rabbitmq", brokers = 3 }
 const RELEASE: &str = "original.release=4.3.2";
 
 fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
-    let options = Options { set: set.iter().map(|it| it.to_string()).collect(), ..Options::default() };
-    Scenario::parse_with("s.toml", text, &options).map_err(|error| error.to_string())
+    Scenario::parse_with("s.toml", text, &overrides(set)).map_err(|error| error.to_string())
 }
 
 /// Resolves a scenario in the folder `/app`, and asserts that its plan reads back.

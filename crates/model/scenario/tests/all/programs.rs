@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{FaultKind, FlowKey, Options, Plan, ProgramTemplate, Scenario, Selector, System};
+use odradek_scenario::{FaultKind, FlowKey, ProgramTemplate, Scenario, Selector, System};
+
+use crate::support::{assert_round_trips, parse_text, resolve};
 
 const COMMON: &str = r#"
 schema = 1
@@ -32,18 +34,7 @@ fn text(system: System) -> String {
 }
 
 fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
-    let options = Options { set: set.iter().map(|it| (*it).to_owned()).collect(), ..Options::default() };
-    Scenario::parse_with("f.toml", text, &options).map_err(|error| error.to_string())
-}
-
-fn plan(text: &str, set: &[&str]) -> Plan {
-    parse(text, set).unwrap_or_else(|error| panic!("{error}\n{text}")).resolve(1, None).expect("1 is a seed")
-}
-
-#[track_caller]
-fn assert_round_trip(plan: &Plan) {
-    let text = plan.to_toml();
-    assert_eq!(&Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}")), plan);
+    parse_text(text, set).map_err(|error| error.to_string())
 }
 
 #[track_caller]
@@ -54,7 +45,7 @@ fn assert_error(set: &str, expected: &str) {
 
 #[track_caller]
 fn assert_warning(set: &[&str], expected: &str) {
-    let warnings: Vec<String> = plan(&text(System::Kafka), set).warnings().iter().map(ToString::to_string).collect();
+    let warnings: Vec<String> = resolve(&text(System::Kafka), set).warnings().iter().map(ToString::to_string).collect();
     assert!(warnings.len() == 1 && warnings[0].contains(expected), "{warnings:#?}");
 }
 
@@ -67,7 +58,7 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
     for system in System::ALL {
         let kind = if *system == System::Kafka { "topic" } else { "queue" };
         let producer = format!("producer.shop={{ name = \"shop\", {kind} = \"orders\", command = [\"./shop\"] }}");
-        let mut plan = plan(&text(*system), &[&producer, "consumer.billing.restart=5s", "expect.flows.0.by=.key"]);
+        let mut plan = resolve(&text(*system), &[&producer, "consumer.billing.restart=5s", "expect.flows.0.by=.key"]);
         assert_eq!(plan.warnings(), []);
         assert_eq!(
             plan.nodes().last_chunk(),
@@ -76,21 +67,21 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
         assert_eq!(plan.flows[0].by, FlowKey::Field(vec!["key".into()]));
         assert_eq!(plan.stubs[0].routes[0].method.as_deref(), Some("POST"));
         plan.programs[1].hashes.insert("lib/a \"b\".py".into(), "9f86".into());
-        assert_round_trip(&plan);
+        assert_round_trips(&plan);
     }
 }
 
 #[test]
 fn a_program_needs_no_group_and_may_be_a_processor() {
     let processor = r#"processor=[{ name = "mailer", from = ["orders"], to = "orders", command = ["./mailer"] }]"#;
-    let plan = plan(&text(System::Kafka), &[processor, &fault(r#"kind = "add-member", consumer = "mailer""#)]);
+    let plan = resolve(&text(System::Kafka), &[processor, &fault(r#"kind = "add-member", consumer = "mailer""#)]);
     assert_eq!(plan.group("mailer").map(|nodes| nodes.len()), Some(2));
-    assert_round_trip(&plan);
+    assert_round_trips(&plan);
 }
 
 #[test]
 fn placeholders_are_replaced_and_other_braces_stay() {
-    let expand = |system, value| plan(&text(system), &[]).expand(value, "billing-1");
+    let expand = |system, value| resolve(&text(system), &[]).expand(value, "billing-1");
     assert_eq!(expand(System::Kafka, "-b={bootstrap}"), "-b=broker-1:9092,broker-2:9092,broker-3:9092");
     assert_eq!(expand(System::Kafka, "{node}/{instance} {url:payments}/é"), "billing-1/1 http://payments:8080/é");
     assert_eq!(expand(System::Kafka, r#"{"a":{instance}} ${node} {url} {"#), r#"{"a":1} ${node} {url} {"#);
@@ -140,7 +131,7 @@ fn a_mistake_in_a_stub_or_a_flow_is_an_error_that_says_what_to_write() {
 #[test]
 fn a_flow_can_be_expected_to_fail_or_have_one_anomaly_allowed_but_not_be_switched_off() {
     let set = [r#"expect.violation=["flow"]"#, r#"expect.allow=["flow/dropped", "flow/lost/orders/fact(charged)"]"#];
-    assert_round_trip(&plan(&text(System::Kafka), &set));
+    assert_round_trips(&resolve(&text(System::Kafka), &set));
     assert_error(r#"expect.allow=["flow"]"#, "no flow could fail");
     assert_error(r#"expect.allow=["flow/mising"]"#, "did you mean `flow/missing`?");
     assert_error(r#"expect.allow=["flow/missing/refunds"]"#, "unknown signature");
@@ -182,7 +173,7 @@ fn chaos_draws_every_kind_that_can_act_on_a_program_or_stub_and_no_other() {
         let (scenario, mut drawn) = (parse(&text(*system), &set).expect("the scenario is valid"), BTreeSet::new());
         for seed in 0..15 {
             let plan = scenario.resolve(seed, None).expect("the seed is valid");
-            assert_round_trip(&plan);
+            assert_round_trips(&plan);
             for fault in &plan.faults {
                 let (first, second) = fault.kind.selectors();
                 let names = [first].into_iter().chain(second).map(Selector::to_string);
@@ -209,7 +200,7 @@ fn a_generated_scenario_for_requests_has_a_service_with_a_caller_and_a_flow_to_i
     for system in System::ALL.iter().copied() {
         let (name, command, writes) = ("shop".into(), vec!["shop".into()], vec!["orders".into()]);
         let template = ProgramTemplate { system, name, command, dir: "..".into(), reads: Vec::new(), writes };
-        let generated = plan(&template.render_for_requests(8080, "orders"), &[]);
+        let generated = resolve(&template.render_for_requests(8080, "orders"), &[]);
         assert_eq!((generated.services.len(), generated.programs[0].port), (1, Some(8080)));
         assert_eq!(
             (&*generated.callers[0].url, generated.flows[0].name()),
@@ -230,7 +221,7 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_a_wa
         let command = vec!["sh".to_owned(), "a \"b\" #\n".to_owned()];
         let template = ProgramTemplate { system, name: "billing".into(), command, dir: "..".into(), reads, writes };
         let text = template.render();
-        let generated = plan(&text, &[]);
+        let generated = resolve(&text, &[]);
         assert_eq!((&generated.programs[0].command, generated.flows.len()), (&template.command, has_flow.into()));
         let warnings: Vec<String> = generated.warnings().into_iter().map(|warning| warning.message).collect();
         assert!(warnings.iter().all(|it| it.starts_with("nothing checks")), "{warnings:?}\n{text}");
@@ -238,12 +229,12 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_a_wa
         // A kill would repair a client that the restart of a broker has left stuck.
         let kinds = generated.faults.iter().map(|fault| fault.kind.name());
         assert!(kinds.skip_while(|kind| *kind != "shutdown").all(|kind| kind != "kill-client"), "{text}");
-        assert_round_trip(&generated);
+        assert_round_trips(&generated);
         if !template.reads.is_empty() || !template.writes.is_empty() {
             let text = ["facts", "flows", "group"]
                 .iter()
                 .fold(text, |text, key| text.replace(&format!("\n# {key} ="), &format!("\n{key} =")));
-            assert_eq!(plan(&text.replace("# [chaos]", "[chaos]"), &[]).warnings(), [], "{text}");
+            assert_eq!(resolve(&text.replace("# [chaos]", "[chaos]"), &[]).warnings(), [], "{text}");
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use odradek_scenario::{Plan, Scenario};
 
+use crate::support::assert_round_trips;
+
 fn parse(cluster: &str, rest: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = 's'\nintent = 'A test.'\n[cluster]\nbrokers = 2\n{cluster}\n{rest}");
     Ok(Scenario::parse("s.toml", &text).map_err(|error| error.to_string())?.resolve(1, None).unwrap())
@@ -28,7 +30,7 @@ fn with_tls_the_placeholders_name_its_schemes_and_ports() {
     ] {
         let plan = parse(&format!("{cluster}\ntls = true"), &format!("{USER}{SERVICE}")).unwrap();
         assert_eq!(plan.expand(placeholders, "app-0"), expected);
-        assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap(), plan);
+        assert_round_trips(&plan);
         assert!(!format!("{:?}{}", plan.security, plan.to_toml_without_passwords()).contains("hunter"));
     }
 }

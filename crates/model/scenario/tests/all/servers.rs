@@ -2,6 +2,8 @@
 
 use odradek_scenario::{Plan, Scenario};
 
+use crate::support::assert_round_trips;
+
 fn read(text: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = \"t\"\nintent = \"A test.\"\n{text}");
     Scenario::parse("t", &text).and_then(|scenario| scenario.resolve(1, None)).map_err(|error| error.to_string())
@@ -36,7 +38,7 @@ fn servers_are_read_back_from_a_plan_with_any_cluster_or_none() {
     for keys in ["", "controllers = 1", "system = 'rabbitmq'", "system = 'activemq'"] {
         let cluster = format!("[cluster]\n{keys}\nbrokers = 1");
         let plan = read(&format!("{}{SERVERS}", if keys.is_empty() { "" } else { &cluster })).unwrap();
-        assert_eq!(Plan::parse("t", &plan.to_toml()).unwrap(), plan);
+        assert_round_trips(&plan);
         assert_eq!(plan.group("servers").unwrap(), ["db", "nats"]);
         assert_eq!(plan.expand("{url:db}", ""), "postgresql://shop:p%40ss%2Fword@db:5432/shop");
         assert_eq!(plan.expand("{jdbc:db}", ""), "jdbc:postgresql://db:5432/shop?user=shop&password=p%40ss%2Fword");

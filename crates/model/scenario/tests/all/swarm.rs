@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use odradek_scenario::{ClientLibrary, Duration, Fault, Options, Plan, ProgramTemplate, Scenario, System, Trigger};
 
+use crate::support::{assert_round_trips, overrides, resolve_seeds};
+
 fn search_set() -> [String; 8] {
     ["replication", "operators", "unflushed", "retention", "live-core", "groups", "share-groups", "transactions"]
         .map(|name| crate::read_shipped(&format!("search/{name}")))
@@ -21,38 +23,31 @@ chaos = { gap = "1h", swarm = ["topology", "timeouts", "snapshots", "clients", "
 "#;
 
 fn parse(text: &str, set: &[&str], variant: Option<&str>) -> Result<Scenario, String> {
-    let set = set.iter().map(|it| (*it).to_owned()).collect();
-    let options = Options { set, variant: variant.map(str::to_owned), ..Options::default() };
+    let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
     Scenario::parse_with("t.toml", text, &options).map_err(|error| error.to_string())
 }
 
-fn plans(text: &str, set: &[&str], seeds: u64) -> Vec<Plan> {
-    let scenario = parse(text, set, None).unwrap_or_else(|error| panic!("{error}"));
-    (0..seeds).map(|seed| scenario.resolve(seed, None).unwrap()).collect()
-}
-
 fn assert_valid(plan: &Plan) {
-    let text = plan.to_toml();
-    assert_eq!(*plan, Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{text}\n{error}")));
+    assert_round_trips(plan);
     let mut warnings = plan.warnings();
     // groups.toml gives two members one name on purpose.
     warnings.retain(|it| !it.message.contains("have the same group.instance.id"));
-    assert_eq!(warnings, [], "{text}");
+    assert_eq!(warnings, [], "{}", plan.to_toml());
 }
 
 #[test]
 #[ignore = "slow"]
 fn every_plan_of_the_search_set_round_trips_and_has_no_warnings() {
-    search_set().iter().flat_map(|text| plans(text, &[], 15)).for_each(|plan| assert_valid(&plan));
+    search_set().iter().flat_map(|text| resolve_seeds(text, &[], 15)).for_each(|plan| assert_valid(&plan));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
     for text in &search_set() {
-        assert!(plans(text, &["cluster.controllers=3"], 4).iter().all(|plan| plan.cluster.controllers == 3));
+        assert!(resolve_seeds(text, &["cluster.controllers=3"], 4).iter().all(|plan| plan.cluster.controllers == 3));
         if !text.contains("share_group") {
-            assert!(plans(text, &["cluster.controllers=0"], 4).iter().all(|plan| plan.cluster.zookeepers == 3));
+            assert!(resolve_seeds(text, &["cluster.controllers=0"], 4).iter().all(|plan| plan.cluster.zookeepers == 3));
         }
     }
 }
@@ -61,7 +56,7 @@ fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
 #[ignore = "slow"]
 fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
     let flaw = odradek_scenario::FLAWS.iter().find(|it| it.implemented && it.needs_controllers()).unwrap();
-    let plans = plans(OPEN, &[&format!("cluster.flaws=[\"{}\"]", flaw.name)], 60);
+    let plans = resolve_seeds(OPEN, &[&format!("cluster.flaws=[\"{}\"]", flaw.name)], 60);
     let sizes: BTreeSet<u32> = plans.iter().map(|plan| plan.cluster.controllers).collect();
     assert_eq!(sizes, BTreeSet::from([1, 3, 5]));
 }
@@ -69,7 +64,7 @@ fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
 #[test]
 #[ignore = "slow"]
 fn each_family_is_drawn_in_some_seeds_and_keeps_its_defaults_in_others() {
-    let plans = plans(OPEN, &[], 80);
+    let plans = resolve_seeds(OPEN, &[], 80);
     let gives = |plan: &Plan, setting| plan.cluster.config.gives(setting);
     let properties: [&dyn Fn(&Plan) -> bool; 10] = [
         &|plan| plan.cluster.zookeepers > 0,
@@ -90,7 +85,8 @@ fn each_family_is_drawn_in_some_seeds_and_keeps_its_defaults_in_others() {
 
 #[test]
 fn a_family_of_marks_draws_only_its_own_and_leaves_the_other_marks_as_they_are() {
-    let marks = |set: &[&str]| plans(OPEN, set, 20).into_iter().flat_map(|plan| plan.buggify).collect::<Vec<_>>();
+    let marks =
+        |set: &[&str]| resolve_seeds(OPEN, set, 20).into_iter().flat_map(|plan| plan.buggify).collect::<Vec<_>>();
     let with_errors = "chaos.swarm=['topology', 'errors']";
     let (errors, others): (Vec<_>, Vec<_>) =
         marks(&[with_errors]).into_iter().partition(|it| it.starts_with("errors/"));
@@ -101,7 +97,7 @@ fn a_family_of_marks_draws_only_its_own_and_leaves_the_other_marks_as_they_are()
 
 #[test]
 fn a_written_mark_stays_once_beside_the_drawn_ones() {
-    for plan in plans(OPEN, &["buggify=['client/fetches-little']"], 20) {
+    for plan in resolve_seeds(OPEN, &["buggify=['client/fetches-little']"], 20) {
         assert_eq!(plan.buggify.iter().filter(|mark| *mark == "client/fetches-little").count(), 1);
     }
 }
@@ -109,7 +105,7 @@ fn a_written_mark_stays_once_beside_the_drawn_ones() {
 #[test]
 fn a_follow_up_restarts_other_nodes_one_by_one_after_its_outage_and_changes_no_other_fault() {
     let set = ["chaos.gap=5s", "phases.chaos=90s", "chaos.follow_ups=100%"];
-    for (plan, without) in plans(OPEN, &set, 10).iter().zip(plans(OPEN, &set[..2], 10)) {
+    for (plan, without) in resolve_seeds(OPEN, &set, 10).iter().zip(resolve_seeds(OPEN, &set[..2], 10)) {
         let (others, follow_up) = plan.faults.split_at(without.faults.len());
         assert_eq!(others, without.faults);
         let nodes: BTreeSet<String> = follow_up.iter().map(|it| it.kind.selectors().0.to_string()).collect();
@@ -136,7 +132,7 @@ fn a_given_value_is_kept_and_drawn_values_fit_it() {
         "consumer.c.config.heartbeat.interval.ms=20s",
         "phases.settle=33s",
     ];
-    for plan in plans(OPEN, &given, 30) {
+    for plan in resolve_seeds(OPEN, &given, 30) {
         assert_eq!((plan.cluster.zookeepers, plan.cluster.brokers, plan.topics[0].partitions), (5, 4, 7));
         assert_eq!(plan.cluster.config.duration("replica.lag.time.max.ms"), Duration::from_secs(25));
         assert!(!plan.producers[0].idempotent() && plan.producers[0].config.library() == ClientLibrary::Java3);
@@ -149,7 +145,7 @@ fn a_given_value_is_kept_and_drawn_values_fit_it() {
 #[test]
 #[ignore = "slow"]
 fn settle_outlasts_the_timeouts_of_each_seed() {
-    for plan in plans(OPEN, &[], 30) {
+    for plan in resolve_seeds(OPEN, &[], 30) {
         assert!(plan.phases.settle > plan.consumers[0].config.duration("max.poll.interval.ms"), "{}", plan.seed);
     }
 }
@@ -158,10 +154,10 @@ fn settle_outlasts_the_timeouts_of_each_seed() {
 #[ignore = "slow"]
 fn duplicates_are_allowed_only_where_producers_expire_and_never_if_their_oracle_is_named() {
     let expires = |plan: &Plan| plan.cluster.config.gives("producer.id.expiration.ms");
-    let open = plans(OPEN, &[], 40);
+    let open = resolve_seeds(OPEN, &[], 40);
     assert!(open.iter().any(expires));
     assert!(open.iter().all(|plan| expires(plan) == plan.expect.allow.iter().any(|it| it == "duplicate")));
-    let named = plans(OPEN, &["expect.always=[\"default\", \"duplicate\"]"], 40);
+    let named = resolve_seeds(OPEN, &["expect.always=[\"default\", \"duplicate\"]"], 40);
     assert!(named.iter().all(|plan| !expires(plan) && plan.producers[0].idempotent()));
 }
 
@@ -180,7 +176,7 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
             ProgramTemplate { system, name: "s".into(), command: vec!["s".into()], dir: ".".into(), reads, writes };
         for written in [system.template("s"), program.render()] {
             let text = written.clone() + &system.search_variant(false);
-            assert_eq!(plans(&text, &[], 1), plans(&written, &[], 1));
+            assert_eq!(resolve_seeds(&text, &[], 1), resolve_seeds(&written, &[], 1));
             let search = parse(&text, &[], Some("search")).unwrap();
             for plan in (0..5).map(|seed| search.resolve(seed, None).unwrap()) {
                 assert!(plan.faults.iter().all(|fault| fault.optional));
@@ -193,7 +189,8 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
 #[test]
 #[ignore = "slow"]
 fn no_codec_is_drawn_in_a_scenario_with_a_program() {
-    let has_codec = |text: &str| plans(text, &[], 60).iter().any(|it| it.producers[0].config.gives("compression.type"));
+    let has_codec =
+        |text: &str| resolve_seeds(text, &[], 60).iter().any(|it| it.producers[0].config.gives("compression.type"));
     assert!(has_codec(OPEN));
     assert!(!has_codec(&format!("{OPEN}service = [{{ name = 'app', command = ['./app'] }}]")));
 }

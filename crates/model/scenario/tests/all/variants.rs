@@ -2,6 +2,8 @@
 
 use odradek_scenario::{Options, Plan, Scenario, ScenarioError, System};
 
+use crate::support::overrides;
+
 const FILE: &str = r#"schema = 1
 name = "both"
 intent = "One service on two systems."
@@ -24,8 +26,7 @@ fault = [{ id = "crash", node = "broker-2" }]
 "#;
 
 fn parse(text: &str, variant: Option<&str>, set: &[&str]) -> Result<Scenario, ScenarioError> {
-    let (variant, set) = (variant.map(str::to_owned), set.iter().map(|it| (*it).to_owned()).collect());
-    Scenario::parse_with("f.toml", text, &Options { variant, set, ..Options::default() })
+    Scenario::parse_with("f.toml", text, &Options { variant: variant.map(str::to_owned), ..overrides(set) })
 }
 
 fn plan(text: &str, variant: Option<&str>, set: &[&str]) -> Plan {

@@ -1,27 +1,16 @@
 //! Tests of the app on a trace of ActiveMQ, whose primary crashes at 5 s. The standby takes over after 8 s.
 
-use egui_kittest::Harness;
 use trace::Header;
-use visualizer_ui::app::App;
 use visualizer_ui::app::command::Command;
-use visualizer_ui::model::{Direction, Jump, Model, load};
+use visualizer_ui::model::{Direction, Jump, Model};
 
 use crate::queues::{assert_shown, open, screen};
-use crate::support::{focus, model, run};
-
-fn failover() -> Model {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/failover/trace.jsonl.zst");
-    load(&path).wait().expect("failed to load the trace").model
-}
-
-fn go_to(harness: &mut Harness<App>, time: &str) {
-    run(harness, Command::GoTo(time.parse().unwrap()));
-}
+use crate::support::{focus, go_to, model, run, stored_trace};
 
 #[test]
 #[ignore = "slow"]
 fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_plan() {
-    let planned = failover();
+    let planned = stored_trace("failover");
     let header = Header { plan: String::new(), ..planned.header().clone() };
     let served = Model::new(header, planned.events().to_vec(), None);
     for trace in [planned, served] {
@@ -44,7 +33,7 @@ fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_p
 #[test]
 #[ignore = "slow"]
 fn no_panel_has_a_word_of_another_broker() {
-    let mut harness = open(failover(), Some("shop-0:12"));
+    let mut harness = open(stored_trace("failover"), Some("shop-0:12"));
     assert_shown(&harness, &["in stock-0:orders: processed once"]);
     let subjects = ["broker-1", "store-1", "shop-0"].map(|node| Command::Node(node.into()));
     let others =

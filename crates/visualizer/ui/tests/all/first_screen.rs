@@ -1,7 +1,7 @@
 //! Tests of what the first screen shows without a click: leaders, lost records, the waits of services, and partition
 //! owners.
 
-use crate::support::{example, focus, mail, run};
+use crate::support::{example, focus, has_label, mail, run};
 use egui::Key;
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT as _, Queryable as _};
@@ -10,10 +10,6 @@ use visualizer_ui::app::App;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::layout::Thing;
 use visualizer_ui::theme::Theme;
-
-fn has_label(harness: &Harness<App>, label: &str) -> bool {
-    harness.query_all_by_label_contains(label).next().is_some()
-}
 
 /// Opens the mail trace at the size of a laptop's screen.
 fn first_screen() -> Harness<'static, App> {

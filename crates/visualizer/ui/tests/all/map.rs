@@ -7,16 +7,11 @@ use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::layout::map::overlapping_labels;
-use visualizer_ui::model::{Model, load};
+use visualizer_ui::model::Model;
 use visualizer_ui::theme::Theme;
 
 use crate::queues::assert_shown;
-use crate::support::{harness, model, run};
-
-fn trace(name: &str) -> Model {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/data/{name}/trace.jsonl.zst"));
-    load(&path).wait().expect("failed to load the trace").model
-}
+use crate::support::{go_to, harness, model, run, stored_trace};
 
 fn watch(model: Model, theme: Theme) -> Harness<'static, App> {
     let mut app = App::new(Settings { tour_seen: true, theme, ..Settings::default() }, Start::default());
@@ -25,10 +20,6 @@ fn watch(model: Model, theme: Theme) -> Harness<'static, App> {
     let mut harness = harness(app);
     harness.set_size(egui::vec2(1280.0, 800.0));
     harness
-}
-
-fn go_to(harness: &mut Harness<App>, time: &str) {
-    run(harness, Command::GoTo(time.parse().unwrap()));
 }
 
 /// Checks the texts and the picture at three instants: before, during and after a failover.
@@ -52,7 +43,7 @@ fn a_failover_of_kafka_shows_both_leaders_and_the_waiting_service() {
         ("16s", &["broker-2: crashed", "email/0 on broker-2: was leader", "mail-service-0: waits for email/0"]),
         ("23s", &["email/0 on broker-3: leader, from broker-2"]),
     ];
-    let mut harness = watch(trace("mail"), Theme::Dark);
+    let mut harness = watch(stored_trace("mail"), Theme::Dark);
     harness.state_mut().run(Command::Partition(Partition::new("email", 0)));
     assert_failover(harness, "kafka", instants);
 }
@@ -65,7 +56,7 @@ fn a_failover_of_rabbitmq_shows_both_leaders_and_the_cut_links() {
         ("13.5s", &["broker-2: cut off", "mail on broker-1: leader, from broker-2", "broker-2 to broker-3: cut"]),
         ("22s", &["mail on broker-1: leader, from broker-2", "mail on broker-2: in sync"]),
     ];
-    assert_failover(watch(trace("quorum"), Theme::Light), "rabbitmq", instants);
+    assert_failover(watch(stored_trace("quorum"), Theme::Light), "rabbitmq", instants);
 }
 
 #[test]
@@ -76,13 +67,13 @@ fn a_failover_of_activemq_shows_both_primaries_and_the_lock() {
         ("7.5s", &["broker-1: crashed", "store-1: lock: free"]),
         ("12s", &["on broker-2: primary, from broker-1", "store-1: lock: broker-2"]),
     ];
-    assert_failover(watch(trace("failover"), Theme::Dark), "activemq", instants);
+    assert_failover(watch(stored_trace("failover"), Theme::Dark), "activemq", instants);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_click_selects_and_a_right_click_offers_faults() {
-    let mut harness = watch(trace("mail"), Theme::Dark);
+    let mut harness = watch(stored_trace("mail"), Theme::Dark);
     go_to(&mut harness, "11.9s");
     run(&mut harness, Command::Partition(Partition::new("email", 1)));
     harness.get_by_label_contains("email/0 on broker-1: in sync").click();
@@ -102,7 +93,7 @@ fn a_click_selects_and_a_right_click_offers_faults() {
 
 #[test]
 fn a_trace_without_a_plan_offers_no_faults() {
-    let planned = trace("failover");
+    let planned = stored_trace("failover");
     let header = Header { plan: String::new(), ..planned.header().clone() };
     let mut harness = watch(Model::new(header, planned.events().to_vec(), None), Theme::Dark);
     go_to(&mut harness, "4s");

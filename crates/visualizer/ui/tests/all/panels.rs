@@ -10,11 +10,7 @@ use visualizer_ui::model::Model;
 use visualizer_ui::theme::Theme;
 
 use crate::queues::{assert_shown, screen};
-use crate::support::{example, harness, investigating, mail, model, run};
-
-fn go_to(harness: &mut Harness<App>, time: &str) {
-    run(harness, Command::GoTo(time.parse().unwrap()));
-}
+use crate::support::{example, go_to, harness, investigating, mail, model, run};
 
 /// The header of a broker's row in the replica logs.
 fn replica_row(harness: &Harness<App>, broker: i32, role: &str) -> egui::Rect {

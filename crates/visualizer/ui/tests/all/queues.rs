@@ -6,14 +6,9 @@ use egui_kittest::kittest::{NodeT as _, Queryable as _};
 use trace::{Event, EventKind};
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::{App, Settings, Start};
-use visualizer_ui::model::{Model, load};
+use visualizer_ui::model::Model;
 
-use crate::support::{harness, investigating, run};
-
-fn transient() -> Model {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/transient/trace.jsonl.zst");
-    load(&path).wait().expect("failed to load the trace").model
-}
+use crate::support::{harness, investigating, run, stored_trace};
 
 pub fn open(model: Model, focus: Option<&str>) -> Harness<'static, App> {
     let start = Start { at: None, focus: focus.map(|focus| focus.parse().unwrap()) };
@@ -36,7 +31,7 @@ pub fn assert_shown(harness: &Harness<App>, texts: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn the_first_screen_shows_the_queue_and_no_word_of_kafka() {
-    let mut harness = open(transient(), None);
+    let mut harness = open(stored_trace("transient"), None);
     assert_shown(
         &harness,
         &[
@@ -61,7 +56,7 @@ fn the_first_screen_shows_the_queue_and_no_word_of_kafka() {
 
 #[test]
 fn a_violation_leads_to_the_life_of_its_message() {
-    let mut harness = open(transient(), None);
+    let mut harness = open(stored_trace("transient"), None);
     harness.get_by_label("the life of message shop-0:8").click();
     harness.run_ok();
     let life =
@@ -73,19 +68,22 @@ fn a_violation_leads_to_the_life_of_its_message() {
 #[test]
 #[ignore = "slow"]
 fn a_link_or_a_search_selects_a_message_by_its_name() {
-    let mut harness = open(transient(), Some("shop-0:2"));
+    let mut harness = open(stored_trace("transient"), Some("shop-0:2"));
     assert_shown(&harness, &["in mail: processed once", "mailer-0 acknowledged it"]);
     run(&mut harness, Command::FindRecord("shop-0:9".into()));
     harness.key_press(Key::Enter);
     harness.run_ok();
     assert_shown(&harness, &["message shop-0:9", "in mail: lost"]);
-    assert_shown(&open(transient(), Some("shop-0:999")), &["The trace has no node, queue or message shop-0:999."]);
+    assert_shown(
+        &open(stored_trace("transient"), Some("shop-0:999")),
+        &["The trace has no node, queue or message shop-0:999."],
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn traces_with_missing_reordered_and_extreme_events_are_shown() {
-    let model = transient();
+    let model = stored_trace("transient");
     let kinds: Vec<&Event> = model.events().iter().filter(|it| matches!(it.kind, trace::queue_events!())).collect();
     let mut reversed = model.events().to_vec();
     let slots = reversed.iter_mut().filter(|event| matches!(event.kind, trace::queue_events!()));

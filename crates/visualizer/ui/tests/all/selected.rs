@@ -1,16 +1,12 @@
 //! Tests of selecting a record or a time range, and of notes, copied commands and comparisons.
 
-use crate::support::{example, focus, mail, model, run};
+use crate::support::{example, focus, has_label, mail, model, run};
 use egui::{Key, Modifiers};
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
 use visualizer_ui::app::App;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::theme::Theme;
-
-fn has_label(harness: &Harness<App>, part: &str) -> bool {
-    harness.query_all_by_label_contains(part).next().is_some()
-}
 
 fn type_text(harness: &mut Harness<App>, text: &str) {
     harness.event(egui::Event::Text(text.into()));

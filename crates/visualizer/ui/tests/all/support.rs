@@ -1,5 +1,6 @@
 //! Runs the app in a test harness without a window or GPU. Snapshots use the CPU rasteriser.
 
+use egui_kittest::kittest::Queryable;
 use egui_kittest::{Harness, TestRenderer};
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
@@ -37,12 +38,16 @@ pub fn example(tour_seen: bool, theme: Theme) -> Harness<'static, App> {
     harness(app)
 }
 
+/// Loads the trace in `tests/data/NAME`.
+pub fn stored_trace(name: &str) -> Model {
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/data/{name}/trace.jsonl.zst"));
+    load(&path).wait().expect("failed to load the trace").model
+}
+
 /// Opens a run in which a leader and then a mail server crash, in Investigate.
 pub fn mail() -> Harness<'static, App> {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
-    let model = load(&path).wait().expect("failed to load the mail trace").model;
     let mut app = App::new(investigating(), Start::default());
-    app.show(model, None);
+    app.show(stored_trace("mail"), None);
     harness(app)
 }
 
@@ -73,4 +78,14 @@ pub fn focus(harness: &Harness<App>) -> usize {
 pub fn run(harness: &mut Harness<App>, command: Command) {
     harness.state_mut().run(command);
     harness.run_ok();
+}
+
+/// Moves to a time such as `12s`.
+pub fn go_to(harness: &mut Harness<App>, time: &str) {
+    run(harness, Command::GoTo(time.parse().unwrap()));
+}
+
+/// Whether any label contains this text.
+pub fn has_label(harness: &Harness<App>, part: &str) -> bool {
+    harness.query_all_by_label_contains(part).next().is_some()
 }

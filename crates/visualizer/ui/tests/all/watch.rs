@@ -14,7 +14,7 @@ use visualizer_ui::model::Model;
 use visualizer_ui::theme::Theme;
 
 use crate::robustness::{TraceBuilder, folder, header, open_and_wait, run_until, write_trace};
-use crate::support::{focus, harness, mail, model, run};
+use crate::support::{focus, harness, has_label, mail, model, run};
 
 const SECOND: u64 = 1_000_000_000;
 
@@ -27,10 +27,6 @@ fn example() -> Harness<'static, App> {
 
 fn view<'a>(harness: &'a Harness<'_, App>) -> &'a ViewState {
     harness.state().view().unwrap()
-}
-
-fn has_label(harness: &Harness<App>, label: &str) -> bool {
-    harness.query_all_by_label_contains(label).next().is_some()
 }
 
 #[test]

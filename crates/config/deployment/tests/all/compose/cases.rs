@@ -4,6 +4,7 @@ use odradek_deployment::Origin;
 use odradek_deployment::kafka::{Role, Storage};
 
 use super::*;
+use crate::support::lines;
 
 macro_rules! case {
     ($name:literal) => {

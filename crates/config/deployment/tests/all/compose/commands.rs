@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
+use crate::support::lines;
 
 /// A file with a set-up container, whose script begins in line 12.
 fn with_script(script: &str) -> String {

@@ -1,6 +1,7 @@
 //! Services that evidently run a broker and are not read.
 
 use super::*;
+use crate::support::lines;
 
 /// A file that is enough for an assessment with assumed brokers.
 const CLIENT: (&str, &str) = ("producer.properties", "bootstrap.servers=bus:9092\nacks=all\n");

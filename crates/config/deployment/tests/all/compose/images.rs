@@ -1,6 +1,7 @@
 //! The rules of each image.
 
 use super::*;
+use crate::support::lines;
 
 #[test]
 fn the_tag_gives_the_version_of_apache_kafka() {

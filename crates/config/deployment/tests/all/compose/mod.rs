@@ -12,12 +12,12 @@ mod rabbitmq;
 mod storage;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use odradek_deployment::kafka::Node;
-use odradek_deployment::{Deployment, Edit, Input, Message, Options, Sources};
+use odradek_deployment::{Deployment, Edit, Message, Options};
 
-use crate::support::{kafka, try_read};
+use crate::editing::apply_if_automatic;
+use crate::support::{kafka, to_inputs, try_read};
 
 const MIN_ISR: &str = "min.insync.replicas";
 const OFFSETS: &str = "offsets.topic.replication.factor";
@@ -89,10 +89,6 @@ fn topics(deployment: &Deployment) -> Vec<String> {
     topics
 }
 
-fn lines(messages: &[Message]) -> Vec<usize> {
-    messages.iter().map(|message| message.location.line).collect()
-}
-
 /// Applies edits to `c.yml` and the files that it refers to. Returns the changed texts and what is then read, or `None`
 /// if a person has to make an edit.
 #[track_caller]
@@ -101,24 +97,13 @@ fn apply(
     others: &[(&str, &str)],
     edits: impl Fn(&Deployment) -> Vec<Edit>,
 ) -> Option<(String, Deployment)> {
-    let inputs = [Input { path: "c.yml".into(), text: text.into(), is_from_folder: false }];
-    let files: BTreeMap<PathBuf, String> = others.iter().map(|(path, text)| (path.into(), (*text).into())).collect();
-    let options = Options::default();
-    let sources = Sources::new(&inputs, &files, &options);
-    let edits = edits(&sources.read().unwrap());
-    if edits.iter().any(|edit| edit.operations.is_empty()) {
-        return None;
-    }
-    let edited = sources.apply(&edits).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let texts: String = edited.edited_files().map(|file| file.after.as_str()).collect();
-    let deployment = edited.read().unwrap_or_else(|error| panic!("{error}\n{texts}"));
-    Some((texts, deployment))
+    let (texts, deployment) = apply_if_automatic(&[("c.yml", text)], others, edits)?;
+    Some((texts.concat(), deployment))
 }
 
 /// Reads the files of a folder.
 fn try_folder(files: &[(&str, &str)]) -> Result<Deployment, Message> {
-    let input = |(path, text): &(&str, &str)| Input { path: path.into(), text: (*text).into(), is_from_folder: true };
-    odradek_deployment::read(&files.iter().map(input).collect::<Vec<_>>(), &BTreeMap::new(), &Options::default())
+    odradek_deployment::read(&to_inputs(files, true), &BTreeMap::new(), &Options::default())
 }
 
 #[track_caller]

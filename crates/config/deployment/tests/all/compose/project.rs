@@ -3,6 +3,7 @@
 use odradek_deployment::Cluster;
 
 use super::*;
+use crate::support::lines;
 
 fn with_min_isr(value: &str) -> String {
     apache(&format!("      KAFKA_MIN_INSYNC_REPLICAS: {value}"))

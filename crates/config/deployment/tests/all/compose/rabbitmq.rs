@@ -1,13 +1,13 @@
 //! The storage of RabbitMQ's services, and its images.
 
+use odradek_deployment::Sourced;
 use odradek_deployment::kafka::Storage;
-use odradek_deployment::{Cluster, Sourced};
 
 use super::*;
+use crate::support::{lines, rabbitmq};
 
 fn storage(deployment: &Deployment) -> &Sourced<Storage> {
-    let Cluster::RabbitMq(cluster) = &deployment.cluster else { panic!("expected RabbitMQ") };
-    &cluster.storage
+    &rabbitmq(deployment).storage
 }
 
 #[track_caller]

@@ -3,6 +3,7 @@
 use odradek_deployment::kafka::Storage;
 
 use super::*;
+use crate::support::lines;
 
 #[test]
 fn the_innermost_mount_of_the_log_directory_decides_the_storage() {

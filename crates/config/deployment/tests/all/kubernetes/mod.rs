@@ -6,11 +6,9 @@ mod other_brokers;
 mod scripts;
 mod settings;
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use odradek_deployment::{Deployment, Edit, Message, Options, kafka};
 
-use odradek_deployment::{Deployment, Edit, Input, Message, Options, Sources, kafka};
-
+use crate::editing::apply_if_automatic;
 use crate::support::{self, try_read};
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -70,11 +68,5 @@ fn assert_mentions(messages: &[Message], expected: &str) {
 
 /// The text after the edits of a deployment; `None` if they are made by hand.
 pub fn edited(text: &str, edits: impl Fn(&Deployment) -> Vec<Edit>) -> Option<String> {
-    let inputs = [Input { path: "k.yaml".into(), text: text.into(), is_from_folder: false }];
-    let (files, options) = (BTreeMap::<PathBuf, String>::new(), Options::default());
-    let sources = Sources::new(&inputs, &files, &options);
-    let edits = edits(&sources.read().unwrap());
-    let sources = edits.iter().all(|edit| !edit.operations.is_empty()).then(|| sources.apply(&edits).unwrap())?;
-    sources.read().unwrap();
-    sources.edited_files().next().map(|file| file.after.clone())
+    apply_if_automatic(&[("k.yaml", text)], &[], edits)?.0.into_iter().next()
 }

@@ -1,18 +1,14 @@
 //! Workloads of RabbitMQ and ActiveMQ.
 
+use odradek_deployment::Cluster;
 use odradek_deployment::kafka::Storage;
-use odradek_deployment::{Cluster, rabbitmq};
 
 use super::*;
+use crate::support::rabbitmq;
 
 const CONFIGURATION: &str = "cluster_formation.peer_discovery_backend = k8s\nload_definitions = /etc/rabbitmq/d.json";
 const DEFINITIONS: &str =
     r#"{"vhosts": [{"name": "/"}], "queues": [{"name": "orders", "vhost": "/", "arguments": {}}]}"#;
-
-fn rabbitmq(deployment: &Deployment) -> &rabbitmq::Cluster {
-    let Cluster::RabbitMq(cluster) = &deployment.cluster else { panic!("expected RabbitMQ") };
-    cluster
-}
 
 fn clustered() -> String {
     let rest = "      initContainers:\n      - command: [sh, -c, 'cp /maps/* /out']\n        \

@@ -4,15 +4,11 @@ use std::collections::BTreeSet;
 
 use odradek_scenario::{Duration, Fault, FaultGroup, FaultType, Plan, System};
 
-use super::{assert_round_trips, parse};
+use super::SHOP;
+use crate::support::{assert_round_trips, faults, resolve_seeds};
 
 fn plans(chaos: &str) -> Vec<Plan> {
-    let scenario = parse(&format!("[chaos]\n{chaos}\n"), &[]).unwrap_or_else(|error| panic!("{error}"));
-    (0..40).map(|seed| scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))).collect()
-}
-
-fn faults(plans: &[Plan]) -> impl Iterator<Item = &Fault> {
-    plans.iter().flat_map(|plan| &plan.faults)
+    resolve_seeds(&format!("{SHOP}[chaos]\n{chaos}\n"), &[], 40)
 }
 
 fn target(fault: &Fault) -> String {

@@ -2,7 +2,8 @@
 
 use odradek_scenario::{Options, Scenario, System};
 
-use super::{fault, parse, summarize};
+use super::{fault, parse};
+use crate::support::summarize;
 
 /// Asserts that there is one error, and that it contains `part`.
 #[track_caller]

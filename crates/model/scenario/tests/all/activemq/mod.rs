@@ -5,9 +5,10 @@ mod errors;
 mod plans;
 mod warnings;
 
-use odradek_scenario::{Options, Plan, Scenario, ScenarioError};
+use odradek_scenario::{Plan, Scenario, ScenarioError};
 
-use crate::rabbitmq::{assert_round_trips, fault, summarize};
+use crate::rabbitmq::fault;
+use crate::support::{parse_text, resolve};
 
 const SHOP: &str = r#"schema = 1
 name = "shop"
@@ -44,10 +45,9 @@ topics = ["orders"]
 
 /// Parses [`SHOP`] with `extra` appended and with overrides as in `--set`.
 fn parse(extra: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
-    let options = Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() };
-    Scenario::parse_with("f.toml", &format!("{SHOP}{extra}"), &options)
+    parse_text(&format!("{SHOP}{extra}"), set)
 }
 
 fn plan(extra: &str, set: &[&str]) -> Plan {
-    parse(extra, set).and_then(|scenario| scenario.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"))
+    resolve(&format!("{SHOP}{extra}"), set)
 }

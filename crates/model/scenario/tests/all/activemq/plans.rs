@@ -7,7 +7,8 @@ use odradek_scenario::{
     explain,
 };
 
-use super::{assert_round_trips, fault, parse, plan};
+use super::{fault, parse, plan};
+use crate::support::assert_round_trips;
 
 fn route<'p>(plan: &'p Plan, topic: &str, shelf: &str) -> Vec<&'p str> {
     plan.queueing.route(topic, "", &BTreeMap::from([("shelf".into(), shelf.into())])).into_iter().collect()

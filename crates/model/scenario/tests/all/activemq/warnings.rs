@@ -1,6 +1,7 @@
 //! Warnings about legal but probably unintended input.
 
-use super::{fault, plan, summarize};
+use super::{fault, plan};
+use crate::support::summarize;
 
 /// Asserts that there is one warning, and that it contains `part`.
 #[track_caller]

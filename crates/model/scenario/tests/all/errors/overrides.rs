@@ -3,12 +3,11 @@
 use odradek_scenario::{self as scenario, Options, Plan, Scenario, Scope};
 
 use super::{VALID_SCENARIO, assert_error, errors, summarize};
+use crate::support::try_resolve;
 
 /// The scenario with `--set` flags, or the only error.
 fn set(flags: &[&str]) -> Result<Plan, String> {
-    let options = Options { set: flags.iter().map(|flag| flag.to_string()).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with("f.toml", VALID_SCENARIO, &options).map_err(|error| error.to_string())?;
-    Ok(scenario.resolve(1, None).expect("1 is a seed"))
+    try_resolve(VALID_SCENARIO, flags)
 }
 
 #[test]

@@ -2,17 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Duration, Fault, FaultType, Plan, QueueType, Selector, System};
+use odradek_scenario::{Duration, FaultType, Plan, QueueType, Selector, System};
 
-use super::{assert_round_trips, parse};
+use super::MAIL;
+use crate::support::{assert_round_trips, faults, resolve_seeds};
 
 fn plans(chaos: &str, set: &[&str]) -> Vec<Plan> {
-    let scenario = parse(&format!("[chaos]\n{chaos}\n"), set).unwrap_or_else(|error| panic!("{error}"));
-    (0..40).map(|seed| scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))).collect()
-}
-
-fn faults(plans: &[Plan]) -> impl Iterator<Item = &Fault> {
-    plans.iter().flat_map(|plan| &plan.faults)
+    resolve_seeds(&format!("{MAIL}[chaos]\n{chaos}\n"), set, 40)
 }
 
 /// Every kind that can be drawn, with equal weights.

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use odradek_scenario::{Plan, QueueType, System};
 
-use super::{assert_round_trips, parse, plan, summarize};
+use super::{parse, plan};
+use crate::support::{assert_round_trips, summarize};
 
 /// An export of RabbitMQ 4.2.5.
 const EXPORT: &str = include_str!("../../../../../../tests/external/originals/policies/definitions.json");

@@ -7,7 +7,8 @@ use odradek_scenario::{
     Scenario, Selector, System, Value, explain,
 };
 
-use super::{MAIL, assert_round_trips, fault, parse, plan};
+use super::{MAIL, fault, parse, plan};
+use crate::support::assert_round_trips;
 
 #[test]
 fn the_defaults_are_a_quorum_queue_confirms_and_acks_after_processing() {
