@@ -18,7 +18,7 @@ use sim::{Checks, FlowRecord, StepKind};
 const FILE: &str = "cells.jsonl";
 
 /// A cell with everything that its trials add to the table.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct CellResult {
     pub key: Key,
     pub cell: Cell,
@@ -52,21 +52,7 @@ pub struct Recovery {
 
 impl CellResult {
     pub fn new(key: Key) -> CellResult {
-        let (checks, fingerprint, warnings, files, installed_files, installed, recoveries, rests_on_cache) =
-            Default::default();
-        let cell = Cell { outcome: Outcome::Fine, ..Cell::NOT_TRIED };
-        CellResult {
-            key,
-            cell,
-            checks,
-            fingerprint,
-            warnings,
-            files,
-            installed_files,
-            installed,
-            recoveries,
-            rests_on_cache,
-        }
+        CellResult { key, ..CellResult::default() }
     }
 }
 

@@ -13,6 +13,7 @@ use runner::resume::{key_of, key_of_plan};
 use runner::warnings::AllWarnings;
 use runner::{Checkpoints, Job, Limits, Reached, Report, Worker, shell_quote};
 use scenario::Plan;
+use sim::retries::Retry;
 use sim::{Conclusion, RunRecord};
 use strings::fnv;
 
@@ -120,7 +121,9 @@ impl Runs<'_> {
         };
         let report = worker.run_with_progress(&job, on_progress)?;
         let draft = draft.into_inner().expect("the lock is not poisoned");
-        self.count.fetch_add(1 + u64::from(draft.is_some()), Ordering::Relaxed);
+        // Only these retries are runs of another plan. Confirmations depend on the cache, which must not change a table.
+        let repetitions = report.retries.iter().filter(|retry| **retry == Retry::FullSettle).count();
+        self.count.fetch_add(1 + repetitions as u64, Ordering::Relaxed);
         if report.record.conclusion() == Conclusion::Pass {
             return Ok(Run { report, directory: None });
         }

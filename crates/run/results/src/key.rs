@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use strings::fnv;
 
 /// Identifies a run by a hash of its plan, its variant and the executable.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Key(u128);
 

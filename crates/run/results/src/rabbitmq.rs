@@ -17,15 +17,10 @@ impl QueueFlag {
         QueueFlag { has_queues: matches!(system, Some(System::RabbitMq | System::ActiveMq)) }
     }
 
-    /// Returns the value for a broker with queues, or that for one with topics.
-    pub(crate) fn choose<T>(self, with_queues: T, with_topics: T) -> T {
-        if self.has_queues { with_queues } else { with_topics }
-    }
-
     /// The system of a result with this flag and this stored `name`, which is empty in old results. `None` if the run had
     /// no cluster.
     pub fn system(self, name: &str) -> Option<System> {
-        let without_name = self.choose(System::RabbitMq, System::Kafka);
+        let without_name = if self.has_queues { System::RabbitMq } else { System::Kafka };
         (name != NO_SYSTEM).then(|| System::parse(name).unwrap_or(without_name))
     }
 }

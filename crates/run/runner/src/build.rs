@@ -1,6 +1,5 @@
 //! Identifies the running program: by its commit for people, and by the content of its executable for stored results.
 
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::SystemTime;
@@ -46,7 +45,5 @@ pub fn executable_hash() -> &'static str {
 fn hash_file(path: &Path) -> Option<String> {
     let mut context = Context::new(&SHA256);
     input::scan(path, &mut |bytes| context.update(bytes))?;
-    let mut digits = String::new();
-    context.finish().as_ref()[..16].iter().try_for_each(|byte| write!(digits, "{byte:02x}")).ok()?;
-    Some(digits)
+    Some(format!("{:032x}", u128::from_be_bytes(*context.finish().as_ref().first_chunk()?)))
 }

@@ -11,18 +11,17 @@ use crate::Status;
 pub struct CliError {
     status: Status,
     message: String,
-    broken_pipe: bool,
 }
 
 impl CliError {
     /// Bad usage or input.
     pub fn input(message: impl fmt::Display) -> CliError {
-        CliError { status: Status::BadInput, message: message.to_string(), broken_pipe: false }
+        CliError { status: Status::BadInput, message: message.to_string() }
     }
 
     /// A run hung, aborted or hit an internal error.
     pub fn broken(message: impl fmt::Display) -> CliError {
-        CliError { status: Status::Broken, message: message.to_string(), broken_pipe: false }
+        CliError { status: Status::Broken, message: message.to_string() }
     }
 
     /// The checkpoints of this work were rejected. Their scope discards this error, and repeats the work.
@@ -42,19 +41,24 @@ impl CliError {
     }
 
     /// The content of a file is invalid.
+    pub fn invalid(path: &Path, reason: impl fmt::Display) -> CliError {
+        CliError::input(format!("error: {}: {reason}", path.display()))
+    }
+
+    /// Like [`CliError::invalid`], with the problem's help.
     pub fn problem(path: &Path, problem: &scenario::Problem) -> CliError {
         let help = problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
-        CliError::input(format!("error: {}: {}{help}", path.display(), problem.message))
+        CliError::invalid(path, format!("{}{help}", problem.message))
     }
 
     /// Returns the exit status. A closed pipe counts as success.
     pub fn status(&self) -> Status {
-        if self.broken_pipe { Status::Good } else { self.status }
+        self.status
     }
 
     /// Whether standard output is a closed pipe.
     pub fn is_broken_pipe(&self) -> bool {
-        self.broken_pipe
+        self.status == Status::Good
     }
 }
 
@@ -70,14 +74,17 @@ impl From<scenario::ScenarioError> for CliError {
     }
 }
 
+impl From<sim::RunError> for CliError {
+    fn from(error: sim::RunError) -> CliError {
+        let status = if matches!(error, sim::RunError::Program(_)) { Status::BadInput } else { Status::Broken };
+        CliError { status, message: format!("error: {error}") }
+    }
+}
+
 /// Writing to standard output failed.
 impl From<io::Error> for CliError {
     fn from(error: io::Error) -> CliError {
-        let broken_pipe = error.kind() == io::ErrorKind::BrokenPipe;
-        CliError {
-            status: Status::Broken,
-            message: format!("error: cannot write to standard output: {error}"),
-            broken_pipe,
-        }
+        let status = if error.kind() == io::ErrorKind::BrokenPipe { Status::Good } else { Status::Broken };
+        CliError { status, message: format!("error: cannot write to standard output: {error}") }
     }
 }

@@ -21,8 +21,6 @@ mod checkpoints;
 pub mod cpu;
 pub mod directory;
 pub mod error;
-#[doc(hidden)]
-pub mod examples;
 pub mod files;
 pub mod interrupt;
 mod job;

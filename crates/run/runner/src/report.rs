@@ -59,7 +59,7 @@ pub struct Report {
     /// Whether the run used tapes, and no run from the start has confirmed it.
     #[serde(skip)]
     pub rests_on_cache: bool,
-    /// The reason for each attempt after the first.
+    /// The reason for each attempt after the first. A table of crash points counts its repetitions from them.
     #[serde(skip)]
     pub retries: Vec<sim::retries::Retry>,
 }

@@ -8,7 +8,6 @@ use std::time::SystemTime;
 use results::Key;
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
-pub use strings::fnv::hash64_from as fnv;
 
 use crate::build;
 use crate::error::CliError;

@@ -14,7 +14,7 @@ use sim::Outcome;
 use trace::{Event, EventKind, EventSink, Header, TraceReader, TraceWriter};
 
 use crate::build;
-use crate::files::output::{FileKind, OutputFile};
+use crate::files::output::{Kind, OutputFile};
 
 /// The number of chunks of events by which the run may be ahead of the writing thread.
 const MAX_WAITING_CHUNKS: usize = 4;
@@ -73,17 +73,7 @@ pub fn discarding_sink() -> EventSink {
 }
 
 /// The kind of a trace's file.
-pub struct TraceFile;
-
-impl FileKind for TraceFile {
-    fn description(&self) -> &'static str {
-        "a trace"
-    }
-
-    fn matches(&self, file: &Path) -> bool {
-        File::open(file).is_ok_and(|file| TraceReader::new(file).is_ok())
-    }
-}
+pub const TRACE_FILE: Kind = Kind("a trace", |file| File::open(file).is_ok_and(|file| TraceReader::new(file).is_ok()));
 
 /// The compressed trace of a finished run, in a temporary file.
 pub struct Spool {
@@ -102,7 +92,7 @@ impl Spool {
         let header =
             Header { dropped: outcome.record.events - self.events, ..outcome.trace_header(plan, build::commit()) };
         let compressed = path.extension().is_some_and(|extension| extension == "zst");
-        let (mut spooled, mut out) = (&self.file, OutputFile::create(path, TraceFile)?);
+        let (mut spooled, mut out) = (&self.file, OutputFile::create(path, TRACE_FILE)?);
         spooled.rewind()?;
         if compressed && header == self.header {
             io::copy(&mut spooled, &mut out)?;

@@ -49,15 +49,8 @@ impl Aggregate {
         }
         let name = line.name();
         self.overall.add(line);
-        if line.name_is_taken {
-            self.rows.add(
-                &RunRecord { scenario: line.scenario(), ..line.record.clone() },
-                line.system(),
-                line.measures.as_ref(),
-            );
-        } else {
-            self.rows.add(&line.record, line.system(), line.measures.as_ref());
-        }
+        let renamed = line.name_is_taken.then(|| RunRecord { scenario: line.scenario(), ..line.record.clone() });
+        self.rows.add(renamed.as_ref().unwrap_or(&line.record), line.system(), line.measures.as_ref());
         if line.same == Some(false) {
             let option = line.guided.as_ref().map(|guided| guided.option.clone()).unwrap_or_default();
             self.mismatches.insert((name.clone(), line.record.seed, option, line.key));
@@ -103,15 +96,12 @@ impl Aggregate {
             total: if self.continued.is_some() { total.max(overall.runs) } else { total },
             continued: self.continued,
             coverage: self.states.summary(overall.runs),
-            missing: Vec::new(),
             warnings: warnings.chain(self.warnings.paragraphs()).collect(),
             warned_runs: overall.warnings.runs(),
             passed: overall.passed,
             failed: overall.failed,
             errors: overall.errors,
             incomplete_runs: overall.incomplete,
-            reused: 0,
-            incomplete: false,
             checks: overall.checks.clone(),
             flows: overall.flows.clone(),
             signatures: overall.signatures().into_iter().map(|(signature, _)| signature.clone()).collect(),
@@ -127,6 +117,7 @@ impl Aggregate {
             rechecked: overall.rechecked,
             core_seconds: overall.wall.as_secs_f64(),
             simulated_seconds: overall.simulated.as_secs_f64(),
+            ..Summary::default()
         }
     }
 }
@@ -261,13 +252,13 @@ fn save_arguments(record: &RunRecord) -> Option<String> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use runner::resume::key_of;
     use runner::{Job, WorkerError};
 
     /// Builds the result of a run that passes or hangs.
-    fn line(scenario: &str, seed: u64, passes: bool) -> Line {
+    pub fn line(scenario: &str, seed: u64, passes: bool) -> Line {
         let text = format!(
             "schema = 1\nname = \"{scenario}\"\nintent = \"i\"\nseed = {seed}\n[cluster]\nbrokers = 1\nzookeepers = 1\n\
              [phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"1s\"\n"
@@ -313,6 +304,16 @@ mod tests {
         let mut aggregate = Aggregate::default();
         lines.into_iter().for_each(|line| aggregate.add(line));
         aggregate
+    }
+
+    #[test]
+    fn a_stored_vacuous_run_without_checks_has_the_signature_of_its_first_vacuous_check() {
+        let signature_of = |what: &str| {
+            let vacuous = vec![what.to_owned(), "recovery".to_owned()];
+            RunRecord { verdict: Verdict::Fail, vacuous, ..line("s", 1, true).record }.signature()
+        };
+        assert_eq!(signature_of("fault cut: its time or condition never came").as_deref(), Some("vacuous/cut"));
+        assert_eq!(signature_of("records: none was acknowledged").as_deref(), Some("vacuous/records"));
     }
 
     #[test]

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use results::Key;
 use runner::error::CliError;
 use runner::files::input::{TEXT_LIMIT, peek};
+use runner::files::lines::json_line;
 use runner::files::output;
 use search::{Lineage, Observation};
 use serde::{Deserialize, Serialize};
@@ -54,8 +55,7 @@ impl Entry {
             errln!("warning: {} is not a corpus entry, so it is not replaced", one_line(&path.display().to_string()));
             return Ok(());
         }
-        let text = serde_json::to_string(self).map_err(|error| CliError::broken(error.to_string()))?;
-        output::write(&path, ENTRY, &(text + "\n"))
+        output::write(&path, ENTRY, &json_line(self)?)
     }
 }
 

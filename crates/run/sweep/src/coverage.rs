@@ -209,8 +209,8 @@ impl Sweep {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::aggregate::tests::line;
     use results::sweep::Position;
-    use runner::examples::hung;
     use runner::resume::key_of;
 
     /// A results file: the sweep's seeds, the shard, and the number of finished runs.
@@ -218,7 +218,7 @@ mod tests {
 
     /// The coverage of sweeps of two scenarios.
     fn coverage(files: &[File], with_positions: bool) -> Coverage {
-        let (mut coverage, record) = (Coverage::default(), hung());
+        let (mut coverage, base) = (Coverage::default(), line("s", 0, false));
         for &(seeds, shard, runs) in files {
             coverage.begin_file(format!("file-{}", shard.0));
             let extent = Extent { scenarios: vec![key_of("a", None), key_of("b", None)], seeds };
@@ -226,27 +226,11 @@ mod tests {
                 let (seed, scenario) = (seeds.0 + index / 2, index as usize % 2);
                 coverage.add(&Line {
                     key: key_of(&format!("{scenario} {seed}"), None),
-                    commit: String::new(),
-                    executable: String::new(),
-                    file: String::new(),
-                    sometimes: Vec::new(),
-                    total: 0,
                     extent: extent.clone(),
                     position: with_positions.then_some(Position { shard, scenario }),
-                    name_is_taken: false,
-                    queue_flag: Default::default(),
-                    system: None,
-                    measures: None,
-                    programs: None,
-                    installed: None,
-                    states: None,
-                    guided: None,
                     is_stopping: with_positions.then_some(true),
-                    invalid_files: Vec::new(),
-                    is_withdrawn: false,
-                    warnings: Vec::new(),
-                    same: None,
-                    record: sim::RunRecord { seed, scenario: "s".into(), ..record.clone() },
+                    record: sim::RunRecord { seed, ..base.record.clone() },
+                    ..base.clone()
                 });
             }
         }

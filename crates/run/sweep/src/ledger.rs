@@ -10,6 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use results::sweep::Line;
 use runner::error::CliError;
+use runner::files::lines::json_line;
 use runner::files::{encoding, input, output};
 use serde::{Deserialize, Serialize};
 use sorted::{Map, Set};
@@ -94,7 +95,7 @@ pub fn read(path: &Path) -> Result<Map<String, Entry>, CliError> {
         return Ok(Map::new());
     }
     let text = encoding::decode(&input::bytes(path, scenario::limits::LEDGER_BYTES)?);
-    let text = text.map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))?;
+    let text = text.map_err(|reason| CliError::invalid(path, reason))?;
     let mut entries = Map::new();
     for (number, line) in text.lines().enumerate() {
         let entry: Entry = serde_json::from_str(line).map_err(|error| {
@@ -117,8 +118,7 @@ pub fn update(path: &Path, failing: &[FailedRun], now: SystemTime) -> Result<Kno
     output::update(path, LEDGER, || {
         let mut entries = read(path)?;
         known = record_failures(&mut entries, failing, &date(now));
-        let lines = entries.values().map(|entry| serde_json::to_string(entry).map(|line| line + "\n"));
-        lines.collect::<Result<_, _>>().map_err(|error| CliError::broken(error.to_string()))
+        entries.values().map(json_line).collect()
     })?;
     Ok(known)
 }

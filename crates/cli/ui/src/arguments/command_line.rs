@@ -23,7 +23,18 @@ pub fn run_command(
     seed: u64,
     schedule_seed: Option<u64>,
 ) -> String {
-    let mut args = vec!["run".to_owned(), shell_quote(&path.display().to_string()), "--seed".into(), seed.to_string()];
+    format!("run {}", run_arguments(path, changes, variant, seed, schedule_seed))
+}
+
+/// Returns the scenario and the options that select one run of it.
+pub fn run_arguments(
+    path: &Path,
+    changes: &Changes,
+    variant: Option<&str>,
+    seed: u64,
+    schedule_seed: Option<u64>,
+) -> String {
+    let mut args = vec![shell_quote(&path.display().to_string()), "--seed".into(), seed.to_string()];
     if let Some(variant) = variant {
         args.extend(["--variant".into(), shell_quote(variant)]);
     }
@@ -41,8 +52,9 @@ pub fn sweep_command(path: &Path, changes: &Changes, variants: &[String]) -> Str
 }
 
 /// Like [`sweep_command`], for the scenario's crash points.
-pub fn crash_points_command(path: &Path, changes: &Changes, variants: &[String]) -> String {
-    sweep_with("--crash-points", path, changes, variants)
+pub fn crash_points_command(path: &Path, changes: &Changes, variant: Option<&str>) -> String {
+    let options = variant.map_or(Vec::new(), |variant| vec!["--variant".into(), variant.into()]);
+    sweep_with("--crash-points", path, changes, &options)
 }
 
 fn sweep_with(option: &str, path: &Path, changes: &Changes, variants: &[String]) -> String {

@@ -3,10 +3,8 @@
 mod assess;
 pub mod command_line;
 mod help;
-mod images;
 mod original;
 mod real;
-mod search_kind;
 mod sweep;
 mod test;
 mod values;
@@ -16,13 +14,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use serde::{Deserialize, Serialize};
 
 pub use self::assess::{Assess, FailOn};
-pub use self::images::Images;
 pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
-pub use search_kind::SearchKind;
 pub use sweep::{Merge, Sweep};
 pub use test::Test;
 use values::{duration, seed, seeds, time};
@@ -550,4 +547,37 @@ pub struct Flaws {
     /// Print one JSON object a flaw instead of a table.
     #[arg(long)]
     pub json: bool,
+}
+
+/// A search that the flaw bench measures.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum SearchKind {
+    /// Seeds in order under the chaos set: chaos/*.toml, or SYSTEM/chaos.toml.
+    Chaos,
+    /// Seeds in order under the wider set, search/*.toml.
+    Wide,
+    /// The guided search over the wider set.
+    Guided,
+}
+
+impl SearchKind {
+    /// The value on the command line.
+    pub fn name(self) -> &'static str {
+        match self {
+            SearchKind::Chaos => "chaos",
+            SearchKind::Wide => "wide",
+            SearchKind::Guided => "guided",
+        }
+    }
+}
+
+#[derive(Args)]
+pub struct Images {
+    /// The names or digests of the images; default: all.
+    #[arg(value_name = "IMAGE")]
+    pub names: Vec<String>,
+    /// Remove the images from the cache. A later run unpacks them again.
+    #[arg(long)]
+    pub clean: bool,
 }

@@ -24,8 +24,15 @@ pub struct Sweep {
     /// Try each failure at each step of your programs, in place of the scenario's faults; with --budget also during recoveries.
     #[arg(long, conflicts_with_all = ["guided", "ledger"], group = "work")]
     pub crash_points: bool,
-    #[command(flatten)]
-    pub filter: Filter,
+    /// With --crash-points: try only the steps of this service (repeatable).
+    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "crash_points")]
+    pub service: Vec<String>,
+    /// With --crash-points: try only the steps whose name contains this text (repeatable).
+    #[arg(long, value_name = "TEXT", requires = "crash_points")]
+    pub step: Vec<String>,
+    /// With --crash-points: try only this failure (repeatable).
+    #[arg(long, value_name = "NAME", value_delimiter = ',', ignore_case = true, value_parser = failure(), requires = "crash_points")]
+    pub failure: Vec<Failure>,
     /// Spend half of the runs on further faults at rare states; needs --seeds or --budget.
     #[arg(long)]
     pub guided: bool,
@@ -92,20 +99,6 @@ pub struct Merge {
     /// Print the summary as one JSON object.
     #[arg(long)]
     pub json: bool,
-}
-
-/// The options that limit a table. An empty list selects everything.
-#[derive(Args)]
-pub struct Filter {
-    /// With --crash-points: try only the steps of this service (repeatable).
-    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "crash_points")]
-    pub service: Vec<String>,
-    /// With --crash-points: try only the steps whose name contains this text (repeatable).
-    #[arg(long, value_name = "TEXT", requires = "crash_points")]
-    pub step: Vec<String>,
-    /// With --crash-points: try only this failure (repeatable).
-    #[arg(long, value_name = "NAME", value_delimiter = ',', ignore_case = true, value_parser = failure(), requires = "crash_points")]
-    pub failure: Vec<Failure>,
 }
 
 fn failure() -> impl TypedValueParser<Value = Failure> {

@@ -50,7 +50,7 @@ pub fn write(
     let cells = assessment.table.iter().chain(edited).flat_map(|row| &row.cells).chain(evidence);
     let names: BTreeSet<&String> = cells.map(|cell| &cell.run.scenario).collect();
     for scenario in scenarios.values().filter(|scenario| names.contains(&scenario.name)) {
-        output::write(&file_of(folder, &scenario.name), SCENARIO, &format!("{MARKER}\n{}", scenario.text))?;
+        output::write(&file_of(folder, &scenario.name), SCENARIO, format!("{MARKER}\n{}", scenario.text))?;
     }
     Ok(())
 }

@@ -28,7 +28,7 @@ pub struct Bench {
     pub directed: Option<[Scenario; 2]>,
     /// The chaos set with the flaw switched on, sorted by file. A group or transaction flaw gets only the scenarios
     /// that use that feature. For a KRaft flaw, controllers replace the ZooKeeper ensemble.
-    pub chaos: Vec<(PathBuf, Scenario)>,
+    pub chaos: Vec<Scenario>,
 }
 
 /// Returns the plan of a scenario's first seed, unless it runs on an original.
@@ -61,7 +61,7 @@ impl Bench {
             }
             let reaches_group = scenario.has_group() || !flaw.needs_group();
             if reaches_group && (scenario.has_transactions() || !flaw.needs_transactions()) {
-                chaos.push((path, scenario));
+                chaos.push(scenario);
             }
         }
         if chaos.is_empty() {

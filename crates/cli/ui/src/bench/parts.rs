@@ -16,8 +16,9 @@ use shrink::ShrinkTarget;
 use sim::Verdict;
 use sorted::Map;
 
-use super::score::{Detection, RangeScore, Run, Score, Shrunk};
+use super::score::{Catch, Detection, RangeScore, Run, Score, Shrunk};
 use super::{Bench, DIRECTED_SEEDS};
+use crate::arguments::Flaws;
 use crate::{output, shrinking};
 
 /// The file of finished runs.
@@ -30,14 +31,9 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub struct BenchOptions<'a> {
     /// The disjoint ranges of seeds to search.
     pub ranges: &'a [Range<u64>],
-    /// The number of worker processes.
-    pub jobs: usize,
-    /// The maximum wall time of one run.
-    pub timeout: Duration,
+    pub arguments: &'a Flaws,
     /// The folder for results.
     pub out: &'a Path,
-    /// The maximum number of plans run to shrink one detection. 0 disables shrinking.
-    pub shrink_attempts: usize,
 }
 
 /// A unit of work for one flaw: its directed scenario, that scenario without the flaw, or one range of seeds.
@@ -49,8 +45,10 @@ enum Part {
 }
 
 enum PartResult {
-    /// (Seeds that passed, seeds run).
-    Seeds(u64, u64),
+    /// (Seeds that passed, seeds run) of the directed scenario.
+    Directed(u64, u64),
+    /// The same without the flaw.
+    Control(u64, u64),
     Range(Box<RangeScore>),
 }
 
@@ -77,15 +75,15 @@ pub fn run_benches(benches: &[Bench], options: &BenchOptions<'_>) -> Result<Vec<
         parts.extend((0..options.ranges.len()).map(|range| (index, Part::Range(range))));
     }
     let mut scores: Vec<Score> = benches.iter().map(|bench| empty_score(bench.flaw)).collect();
-    for ((index, part), result) in parts.iter().zip(run_parts(benches, &parts, options, &cache)?) {
+    for ((index, _), result) in parts.iter().zip(run_parts(benches, &parts, options, &cache)?) {
         let score = &mut scores[*index];
-        match (part, result) {
-            (Part::Directed, PartResult::Seeds(passed, total)) => score.directed = Some((passed, total)),
-            (_, PartResult::Seeds(passed, total)) => score.control = Some((passed, total)),
-            (_, PartResult::Range(range)) => score.ranges.push(*range),
+        match result {
+            PartResult::Directed(passed, total) => score.directed = Some((passed, total)),
+            PartResult::Control(passed, total) => score.control = Some((passed, total)),
+            PartResult::Range(range) => score.ranges.push(*range),
         }
     }
-    if options.shrink_attempts > 0 {
+    if options.arguments.attempts > 0 {
         shrink(&mut scores, options)?;
     }
     Ok(scores)
@@ -111,19 +109,17 @@ fn run_parts(
             Part::Range(range) => PartResult::Range(Box::new(runner.range(bench, &options.ranges[*range])?)),
         };
         let count = done.fetch_add(1, Ordering::Relaxed) + 1;
-        errln!("[{count}/{}] {}: {}", parts.len(), bench.flaw.name, describe(*part, &result));
+        errln!("[{count}/{}] {}: {}", parts.len(), bench.flaw.name, describe(&result));
         Ok(result)
     };
-    Pool::new(Some(options.jobs)).map(parts, run, || {})
+    Pool::new(options.arguments.jobs).map(parts, run, || {})
 }
 
-fn describe(part: Part, result: &PartResult) -> String {
-    match (part, result) {
-        (Part::Directed, PartResult::Seeds(passed, total)) => {
-            format!("its scenario finds it, {passed} of {total} seeds")
-        }
-        (_, PartResult::Seeds(passed, total)) => format!("its scenario passes without it, {passed} of {total} seeds"),
-        (_, PartResult::Range(range)) => match &range.found {
+fn describe(result: &PartResult) -> String {
+    match result {
+        PartResult::Directed(passed, total) => format!("its scenario finds it, {passed} of {total} seeds"),
+        PartResult::Control(passed, total) => format!("its scenario passes without it, {passed} of {total} seeds"),
+        PartResult::Range(range) => match &range.found {
             Some(found) => format!(
                 "seeds {}: found after {} runs, {:.1} s, by {}",
                 range.seeds, range.runs, range.core_seconds, found.catch.signature
@@ -148,7 +144,7 @@ impl PartRunner<'_> {
         if let Some(run) = self.cache.lock().expect("the lock is not poisoned").runs.get(&key) {
             return Ok(run.clone());
         }
-        let record = self.worker.run(&Job::new(plan, self.options.timeout))?.record;
+        let record = self.worker.run(&Job::new(plan, self.options.arguments.timeout))?.record;
         let run = Run::of(key.clone(), &record);
         let mut cache = self.cache.lock().expect("the lock is not poisoned");
         cache.file.append(&run)?;
@@ -170,7 +166,8 @@ impl PartRunner<'_> {
         for seed in DIRECTED_SEEDS {
             passed += u64::from(self.run(&scenario.resolve(seed, None)?)?.verdict == Verdict::Pass);
         }
-        Ok(PartResult::Seeds(passed, DIRECTED_SEEDS.end - DIRECTED_SEEDS.start))
+        let result = if without_flaw { PartResult::Control } else { PartResult::Directed };
+        Ok(result(passed, DIRECTED_SEEDS.end - DIRECTED_SEEDS.start))
     }
 
     /// Runs each seed of the range with every scenario of the chaos set, up to the first detection.
@@ -178,12 +175,12 @@ impl PartRunner<'_> {
         let name = format!("{}..{}", seeds.start, seeds.end);
         let mut score = RangeScore { seeds: name, runs: 0, core_seconds: 0.0, discounted: 0, found: None };
         for seed in seeds.clone() {
-            for (_, scenario) in &bench.chaos {
+            for scenario in &bench.chaos {
                 let plan = scenario.resolve(seed, None)?;
                 let run = self.run(&plan)?;
                 score.runs += 1;
                 score.core_seconds += run.seconds;
-                let Some(catch) = run.find_catch(bench.flaw) else { continue };
+                let Some(catch) = Catch::among(bench.flaw, &run.findings) else { continue };
                 let mut without_flaw = plan.clone();
                 without_flaw.cluster.flaws.clear();
                 if !self.run(&without_flaw)?.findings.is_empty() {
@@ -200,6 +197,7 @@ impl PartRunner<'_> {
 
 /// Shrinks the first detection of every flaw.
 fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliError> {
+    let Flaws { jobs, timeout, attempts, .. } = *options.arguments;
     let mut cached = Map::new();
     let mut file = JsonLines::open(&options.out.join(SHRUNK), |it: Shrunk| {
         cached.insert(it.key.clone(), it);
@@ -207,26 +205,19 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
     for score in scores {
         let Some(found) = score.first_detection() else { continue };
         let wanted = found.catch.signature.clone();
-        let key = key_of(&format!("{}{wanted}{}", found.plan.to_toml(), options.shrink_attempts), None).to_string();
+        let key = key_of(&format!("{}{wanted}{attempts}", found.plan.to_toml()), None).to_string();
         if let Some(shrunk) = cached.get(&key) {
             score.shrunk = Some(shrunk.clone());
             continue;
         }
         errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
         let target = ShrinkTarget { wanted, schedules: 1 };
-        let mut pool = Pool::new(Some(options.jobs));
-        let mut search = shrinking::search(
-            target,
-            options.timeout,
-            &mut pool,
-            options.shrink_attempts,
-            &shrinking::Shared::new(),
-            None,
-        )?;
+        let (mut pool, shared) = (Pool::new(jobs), shrinking::Shared::new());
+        let mut search = shrinking::search(target, timeout, &mut pool, attempts, &shared, None)?;
         let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
         output::check(&path, super::PLAN)?;
-        output::write(&path, super::PLAN, &shrunk_plan.to_toml())?;
+        output::write(&path, super::PLAN, shrunk_plan.to_toml())?;
         let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
         let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
         errln!("   {} faults are left; {}", shrunk.faults, path.display());

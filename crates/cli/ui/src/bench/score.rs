@@ -18,15 +18,14 @@ pub struct Run {
 
 impl Run {
     pub fn of(key: String, record: &RunRecord) -> Run {
-        let unexpected = record.violations.iter().filter(|violation| !violation.expected);
-        let findings = unexpected.map(|violation| (violation.oracle.clone(), violation.signature.clone())).collect();
-        Run { key, seconds: record.wall_seconds, verdict: record.verdict, findings }
+        Run { key, seconds: record.wall_seconds, verdict: record.verdict, findings: findings(record) }
     }
+}
 
-    /// Returns the violation that reveals the flaw.
-    pub fn find_catch(&self, flaw: &Flaw) -> Option<Catch> {
-        Catch::among(flaw, &self.findings)
-    }
+/// The oracle and signature of each unexpected violation, in order.
+pub fn findings(record: &RunRecord) -> Vec<(String, String)> {
+    let unexpected = record.violations.iter().filter(|violation| !violation.expected);
+    unexpected.map(|violation| (violation.oracle.clone(), violation.signature.clone())).collect()
 }
 
 /// Whether the catalogue names this oracle, by slug or number, among those that catch the flaw.
@@ -143,7 +142,7 @@ impl Score {
 #[cfg(test)]
 pub mod tests {
     use super::*;
-    use runner::examples::plan;
+    use crate::input::examples::plan;
 
     /// A run with these findings.
     pub fn run(findings: &[(&str, &str)]) -> Run {
@@ -179,8 +178,9 @@ pub mod tests {
     #[test]
     fn a_known_oracle_is_preferred_over_other_findings() {
         let flaw = scenario::flaw("hw-truncation-loss").expect("the flaw is in the catalogue");
-        let caught =
-            |findings: &[(&str, &str)]| run(findings).find_catch(flaw).map(|it| (it.by_known_oracle, it.oracle));
+        let caught = |findings: &[(&str, &str)]| {
+            Catch::among(flaw, &run(findings).findings).map(|it| (it.by_known_oracle, it.oracle))
+        };
         assert_eq!(caught(&[]), None);
         assert_eq!(
             caught(&[("liveness", "liveness/x")]),

@@ -21,11 +21,10 @@ pub struct Reasons {
 
 /// Reads the reasons; every name must be in the catalogue.
 pub fn reasons(path: &Path) -> Result<Reasons, CliError> {
-    let invalid = |error: String| CliError::input(format!("error: {}: {error}", path.display()));
-    let reasons: Reasons =
-        toml::from_str(&runner::files::input::text(path)?).map_err(|error| invalid(error.to_string()))?;
+    let text = runner::files::input::text(path)?;
+    let reasons: Reasons = toml::from_str(&text).map_err(|error| CliError::invalid(path, error))?;
     if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| scenario::flaw(name).is_none()) {
-        return Err(invalid(format!("unknown flaw `{name}`; `odradek flaws` lists all")));
+        return Err(CliError::invalid(path, format!("unknown flaw `{name}`; `odradek flaws` lists all")));
     }
     Ok(reasons)
 }

@@ -14,9 +14,9 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use confirm::Installation;
-use runner::Report;
 pub use runner::report::cluster_system;
 use scenario::{Flaw, Plan, System};
+use sim::RunRecord;
 use state::ClusterState;
 use trace::Event;
 
@@ -37,8 +37,8 @@ pub struct Profile {
     pub committed_header: &'static str,
     /// The words between a count of failed records and their error.
     pub failed_with: &'static str,
-    /// Explains the count of acknowledged records, if a producer of the run may have awaited no response.
-    pub missing_confirms_note: fn(&Report) -> Option<&'static str>,
+    /// Explains the count of acknowledged records in a run with [`runner::Report::lacks_confirms`].
+    pub missing_confirms_note: Option<&'static str>,
     /// The roles that `diff` compares in the stories of two traces.
     pub story_roles: &'static str,
     /// The events that `likelihood` lists for a jump.
@@ -71,9 +71,9 @@ impl Profile {
     }
 }
 
-/// Collects a report's sections on the cluster, and appends the cluster's lanes. Without a complete trace, there are no
+/// Renders a report's sections on the cluster, and appends the cluster's lanes. Without a complete trace, there are no
 /// events and no lanes.
-pub type NewReport = fn(&Plan, &[Event], violation: Option<&Event>, Option<&mut Lanes>) -> Box<dyn ClusterReport>;
+pub type NewReport = fn(&Plan, &RunRecord, &[Event], violation: Option<&Event>, Option<&mut Lanes>) -> ClusterReport;
 
 /// Shows the cluster in `plan`, `show --at` and `report`. A plan without a cluster has a view too.
 pub struct View {

@@ -3,8 +3,6 @@
 use std::io;
 use std::io::Write;
 
-use figures::outcome::Outcome;
-use maud::{Markup, html};
 use scenario::Plan;
 use sim::RunRecord;
 use state::ClusterState;
@@ -23,31 +21,23 @@ fn print_state(out: &mut dyn Write, mut state: ClusterState, node: Option<&str>)
     print_problems(out, &state)
 }
 
-fn new_report(_: &Plan, _: &[Event], _: Option<&Event>, lanes: Option<&mut Lanes>) -> Box<dyn ClusterReport> {
+fn new_report(_: &Plan, _: &RunRecord, _: &[Event], _: Option<&Event>, lanes: Option<&mut Lanes>) -> ClusterReport {
     if let Some(lanes) = lanes {
         lanes.subjects = "programs and stubs";
     }
-    Box::new(EmptyReport)
-}
-
-/// A report without sections on a cluster.
-struct EmptyReport;
-
-impl ClusterReport for EmptyReport {
-    fn render(&self, _: &RunRecord, _: &Outcome) -> Markup {
-        html! {}
-    }
+    ClusterReport::default()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::brokers::cluster_system;
+    use crate::input::examples;
     use crate::report;
     use runner::programs;
 
     fn plan() -> Plan {
-        let mut plan = runner::examples::plan();
+        let mut plan = examples::plan();
         plan.cluster.brokers = 0;
         plan
     }
@@ -65,7 +55,7 @@ mod tests {
         (View::of(&plan).print_state)(&mut printed, ClusterState::default(), None).unwrap();
         assert!(printed.is_empty());
         let mut rows = results::variants::Rows::default();
-        let record = RunRecord { variant: Some("slow".into()), ..runner::examples::hung() };
+        let record = RunRecord { variant: Some("slow".into()), ..examples::hung() };
         rows.add(&record, cluster_system(&plan), None);
         let text = crate::screens::variants::render_sweep(&rows.finish(), "odradek");
         assert!(text.contains("slow") && text.contains("0 of 1"), "{text}");
@@ -75,9 +65,9 @@ mod tests {
     #[test]
     fn without_a_cluster_the_report_names_no_broker_or_record() {
         let (plan, mut lanes) = (plan(), report::lanes::lanes(&[], &[]));
-        let cluster = (View::of(&plan).new_report)(&plan, &[], None, Some(&mut lanes));
+        let cluster = (View::of(&plan).new_report)(&plan, &examples::hung(), &[], None, Some(&mut lanes));
         let page = report::html(&report::Report {
-            record: &runner::examples::hung(),
+            record: &examples::hung(),
             system: cluster_system(&plan),
             intent: "",
             story: None,
@@ -85,7 +75,7 @@ mod tests {
             output: &[],
             lanes: Some(lanes),
             connections: Default::default(),
-            cluster: &*cluster,
+            cluster,
             why: None,
             journeys: &[],
             ways: Vec::new(),

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use assess::{Assessment, ChangeOptions, Error, PatchScope, RunReference};
-use deployment::{Deployment, Options};
+use deployment::Deployment;
 use runner::error::CliError;
 use runner::{Pool, Status};
 
@@ -21,7 +21,7 @@ use crate::{deployment_files, output};
 
 /// Reads the files, and assesses them unless the arguments ask for less.
 pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
-    let options = options(arguments);
+    let options = deployment_files::options(&arguments.profile, &arguments.var, &arguments.cluster);
     let files = deployment_files::collect(&arguments.paths)?;
     let deployment = files.read(&options)?;
     let gate = Gate::read(arguments)?;
@@ -52,10 +52,10 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
         false => terminal::results(&report, arguments.verbose).print()?,
     }
     if let Some(path) = &arguments.html {
-        output::write(path, HTML, &html::render(&report))?;
+        output::write(path, HTML, html::render(&report))?;
     }
     if let Some(path) = &arguments.sarif {
-        output::write(path, SARIF, &sarif::render(&report))?;
+        output::write(path, SARIF, sarif::render(&report))?;
     }
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
@@ -72,15 +72,6 @@ fn change_options(arguments: &Assess, gate: &Gate) -> ChangeOptions {
         PatchScope::RunningCluster
     });
     options
-}
-
-fn options(arguments: &Assess) -> Options {
-    Options {
-        profiles: arguments.profile.clone(),
-        variables: arguments.var.iter().cloned().collect(),
-        cluster: arguments.cluster.clone(),
-        ..deployment_files::default_options()
-    }
 }
 
 fn check_outputs(arguments: &Assess) -> Result<(), CliError> {

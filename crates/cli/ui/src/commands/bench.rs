@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use runner::error::CliError;
+use runner::files::lines::json_line;
 use runner::{Status, build, shell_quote};
 use scenario::{Flaw, System};
 
@@ -43,21 +44,10 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
             .map_or(Ok(Default::default()), table::reasons)?,
     };
     arguments.markdown.as_deref().map(|path| output::check(path, PAGE)).transpose()?;
-    let jobs = runner::pool::size(arguments.jobs);
-    let options = BenchOptions {
-        ranges: &ranges,
-        jobs,
-        timeout: arguments.timeout,
-        out: &out,
-        shrink_attempts: arguments.attempts,
-    };
-    let scores = run_benches(&benches, &options)?;
+    let scores = run_benches(&benches, &BenchOptions { ranges: &ranges, arguments, out: &out })?;
     let mut stdout = output::stdout();
     if arguments.json {
-        for score in &scores {
-            serde_json::to_writer(&mut stdout, score).map_err(std::io::Error::from)?;
-            stdout.write_all(b"\n")?;
-        }
+        scores.iter().try_for_each(|score| output::write_json(&mut stdout, score))?;
     } else {
         stdout.write_all(table::text(&scores).as_bytes())?;
     }
@@ -87,10 +77,8 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let (page_path, rows_path) = (arguments.markdown.clone().unwrap_or(out.join("table.md")), out.join("table.jsonl"));
     output::check(&page_path, PAGE)?;
     output::check(&rows_path, ROWS)?;
-    let Flaws { first_seed, jobs, timeout, ref scenarios, .. } = *arguments;
-    let options = CompareOptions { searches: &searches, budget, first_seed, scenarios, jobs, timeout, out };
-    let rows = compare::compare(&flaws, &options)?;
-    let json = compare::table::json_lines(&rows);
+    let rows = compare::compare(&flaws, &CompareOptions { searches: &searches, budget, arguments, out })?;
+    let json: String = rows.iter().map(json_line).collect::<Result<_, _>>()?;
     let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
     output::stdout().write_all(text.as_bytes())?;
     let page = compare::table::markdown(&rows, &searches, &command(arguments), build::commit());

@@ -3,14 +3,11 @@
 use std::io::Write;
 use std::path::Path;
 
-use runner::directory::TRACE;
 use runner::error::CliError;
-use runner::progress::RunProgress;
 use runner::{Job, Status, Worker, programs, shell_quote};
 use trace::Mode;
 
-use super::diff::NamedTrace;
-use super::replay::temp_folder;
+use super::replay::run_traced;
 use super::run::run_timeout;
 use super::{diff, several};
 use crate::arguments::Check;
@@ -43,19 +40,14 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         let again = format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1);
         let job = Job { again, ..Job::new(&plan, run_timeout(&plan)) };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();
-        let mut progress = RunProgress::new(format!("{}, {name}seed {seed}", plan.name), &plan);
+        let label = format!("{}, {name}seed {seed}", plan.name);
         // Run both processes concurrently.
         let (left, right) = std::thread::scope(|scope| {
-            let left = scope.spawn(|| {
-                // Show the progress of the traced run, which is the slower one.
-                traced.run_with_progress(&Job { trace: Mode::Full, ..job.clone() }, &mut |reached| {
-                    progress.reached(reached)
-                })
-            });
+            // Show the progress of the traced run, which is the slower one.
+            let left = scope.spawn(|| traced.run_with_display(&Job { trace: Mode::Full, ..job.clone() }, label));
             let right = untraced.run(&job);
             (left.join().expect("the thread only waits for a process"), right)
         });
-        progress.finish();
         let (left, right) = (left?.finished()?, right?.finished()?);
         let warnings = left.programs.map(|programs| programs.summary.warnings.paragraphs());
         let (left, right) = (left.record, right.record);
@@ -84,14 +76,6 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
 
 /// Repeats the job twice with full traces and prints the first difference.
 fn print_first_difference(out: &mut impl Write, job: &Job<'_>) -> Result<(), CliError> {
-    let mut traces = Vec::new();
-    for _ in 0..2 {
-        let folder = temp_folder()?;
-        let file = folder.path().join(TRACE);
-        Worker::default().run(&job.traced(file.clone()))?.finished()?;
-        traces.push(input::trace(&file)?.1);
-    }
-    let (left, right) =
-        (NamedTrace { name: "first", events: &traces[0] }, NamedTrace { name: "second", events: &traces[1] });
-    diff::print_difference(out, &left, &right)
+    let (first, second) = (run_traced(job)?.1, run_traced(job)?.1);
+    diff::print_difference(out, ("first", &first), ("second", &second))
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use runner::Status;
 use runner::error::CliError;
+use runner::files::lines::json_line;
 use serde::de::DeserializeOwned;
 use serve::control::api;
 use serve::control::api::{
@@ -178,7 +179,6 @@ pub(super) fn print_verdict(verdict: &Verdict, json: bool) -> Result<Status, Cli
 }
 
 fn print(json: bool, response: &impl serde::Serialize, text: impl FnOnce() -> String) -> Result<(), CliError> {
-    let text =
-        if json { serde_json::to_string(response).expect("the value serializes to JSON") + "\n" } else { text() };
+    let text = if json { json_line(response)? } else { text() };
     Ok(output::stdout().write_all(text.as_bytes())?)
 }

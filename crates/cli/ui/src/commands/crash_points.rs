@@ -13,7 +13,7 @@ use sim::Conclusion;
 use crate::arguments::command_line::program;
 use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};
 use crate::input::originals;
-use crate::screens::crash_points::text::TableText;
+use crate::screens::crash_points::text;
 use crate::screens::junit::JUNIT;
 use crate::screens::markdown;
 use crate::{input, output};
@@ -31,7 +31,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             Err(problem) if plan.programs.is_empty() && !arguments.scenarios.iter().any(|it| it == file) => {
                 errln!("note: {} is skipped: {}", file.display(), problem.lines().next().unwrap_or_default());
             }
-            Err(problem) => return Err(CliError::input(format!("error: {}: {problem}", file.display()))),
+            Err(problem) => return Err(CliError::invalid(file, problem)),
         }
         let plan = crash_points::without_faults(&plan);
         input::warn([&plan].into_iter().filter(|plan| !plan.programs.is_empty()));
@@ -40,9 +40,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     if scenarios.is_empty() {
         return Err(CliError::input("error: no scenario has a service with a `command`, so there are no crash points"));
     }
-    if let Some(name) =
-        arguments.filter.service.iter().find(|name| plans.iter().all(|plan| plan.program(name).is_none()))
-    {
+    if let Some(name) = arguments.service.iter().find(|name| plans.iter().all(|plan| plan.program(name).is_none())) {
         let known: Vec<&str> = plans.iter().flat_map(|plan| &plan.programs).map(|it| it.service.as_str()).collect();
         return Err(CliError::input(format!(
             "error: --service {name}: the services with a `command` are {}",
@@ -54,12 +52,12 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     output::check(&out.join(store::FILE), TABLES)?;
     let invalid: Vec<Table> =
         loaded.invalid.iter().map(|it| Table::of_invalid_file(it.display().to_string())).collect();
-    let filter = &arguments.filter;
+    let (service, step, failure) = (arguments.service.clone(), arguments.step.clone(), arguments.failure.clone());
     let options = Options {
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         limits: Limits::new(arguments.budget, arguments.fail_fast),
         has_budget: arguments.budget.is_some(),
-        filter: Filter { service: filter.service.clone(), step: filter.step.clone(), failure: filter.failure.clone() },
+        filter: Filter { service, step, failure },
         is_verbose: true,
         uses_checkpoints: !arguments.no_checkpoints,
         shard: arguments.shard.unwrap_or((0, 1)),
@@ -130,8 +128,8 @@ fn print_total(tables: &[Table], is_json: bool) -> Result<(), CliError> {
 }
 
 fn print(table: &Table, is_first: bool, is_json: bool) -> Result<(), CliError> {
-    let screen = TableText(table).screen(&program());
-    markdown::append_with(|| markdown::block(&screen.render(false)));
+    let screen = text::screen(table, &program());
+    markdown::append(|| markdown::block(&screen.render(false)));
     if is_json {
         return Ok(output::stdout().write_all(store::to_lines(std::slice::from_ref(table))?.as_bytes())?);
     }

@@ -17,12 +17,8 @@ use crate::{input, output};
 /// The maximum number of events printed of a causal chain.
 const MAX_CAUSES: usize = 12;
 
-/// A trace with its label in the output.
-pub struct NamedTrace<'a> {
-    /// The label, such as `left` or `recorded`.
-    pub name: &'a str,
-    pub events: &'a [Event],
-}
+/// A trace with its label in the output, such as `left` or `recorded`.
+type NamedTrace<'a> = (&'a str, &'a [Event]);
 
 /// Compares two traces: status 0 if they are equal, 1 if not.
 pub fn diff(arguments: &Diff) -> Result<Status, CliError> {
@@ -31,9 +27,7 @@ pub fn diff(arguments: &Diff) -> Result<Status, CliError> {
     let mut out = output::stdout();
     let equal = divergence(&left, &right).is_none();
     if arguments.json {
-        let object = as_json(&left, &right, left_header.plan == right_header.plan);
-        serde_json::to_writer(&mut out, &object).map_err(std::io::Error::from)?;
-        out.write_all(b"\n")?;
+        output::write_json(&mut out, &as_json(&left, &right, left_header.plan == right_header.plan))?;
     } else {
         for (name, path, header) in
             [("left", &arguments.left, &left_header), ("right", &arguments.right, &right_header)]
@@ -44,33 +38,27 @@ pub fn diff(arguments: &Diff) -> Result<Status, CliError> {
         }
         print_plan_difference(&mut out, &left_header.plan, &right_header.plan)?;
         writeln!(out)?;
-        let (left, right) = (NamedTrace { name: "left", events: &left }, NamedTrace { name: "right", events: &right });
-        print_difference(&mut out, &left, &right)?;
+        print_difference(&mut out, ("left", &left), ("right", &right))?;
     }
     Ok(if equal { Status::Good } else { Status::Failed })
 }
 
 /// Prints the first line in which the plans differ, since different plans explain different traces.
 fn print_plan_difference(out: &mut impl Write, left: &str, right: &str) -> Result<(), CliError> {
-    let (mut left, mut right) = (left.lines(), right.lines());
-    loop {
-        match (left.next(), right.next()) {
-            (None, None) => return Ok(()),
-            (left, right) if left == right => {}
-            (left, right) => {
-                let end = "(nothing more)";
-                writeln!(out, "the plans differ: left `{}`, right `{}`", left.unwrap_or(end), right.unwrap_or(end))?;
-                return Ok(());
-            }
-        }
+    let [left, right] = [left, right].map(|plan| plan.lines().map(Some).chain([None]));
+    if let Some((left, right)) = left.zip(right).find(|(left, right)| left != right) {
+        let end = "(nothing more)";
+        writeln!(out, "the plans differ: left `{}`, right `{}`", left.unwrap_or(end), right.unwrap_or(end))?;
     }
+    Ok(())
 }
 
 /// Prints the first difference between two traces with both causal chains, and then the first difference in their
 /// stories.
-pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &NamedTrace<'_>) -> Result<(), CliError> {
-    let Some(found) = divergence(left.events, right.events) else {
-        let events = left.events.len().min(right.events.len());
+pub fn print_difference(out: &mut impl Write, left: NamedTrace<'_>, right: NamedTrace<'_>) -> Result<(), CliError> {
+    let ((_, left_events), (_, right_events)) = (left, right);
+    let Some(found) = divergence(left_events, right_events) else {
+        let events = left_events.len().min(right_events.len());
         writeln!(out, "the traces are equal: {events} events (a fingerprint also covers the disks and the scheduler)")?;
         return Ok(());
     };
@@ -78,15 +66,15 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
         Some(last) => writeln!(out, "{} events are equal, up to {:.6}s", found.common, last.at as f64 / 1e9)?,
         None => writeln!(out, "the first events differ already")?,
     }
-    for (own, other, side) in [(left, right, found.left), (right, left, found.right)] {
+    for ((name, events), (other_name, _), side) in [(left, right, found.left), (right, left, found.right)] {
         writeln!(out)?;
         let Side { event: Some(event), elsewhere } = side else {
-            writeln!(out, "{} ends here", own.name)?;
+            writeln!(out, "{name} ends here")?;
             continue;
         };
-        let system = system_of(own.events);
-        writeln!(out, "{} goes on with this event; its causes follow:", own.name)?;
-        let causes = Causes::new(own.events).why(event.id);
+        let system = system_of(events);
+        writeln!(out, "{name} goes on with this event; its causes follow:")?;
+        let causes = Causes::new(events).why(event.id);
         for link in causes.iter().take(MAX_CAUSES) {
             writeln!(out, "   {}", format_event_on(system, link))?;
         }
@@ -96,9 +84,9 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
         match elsewhere {
             Some(same_event) => {
                 let at = same_event.at as f64 / 1e9;
-                writeln!(out, "   ({} has this event too: event {}, at {at:.6}s)", other.name, same_event.id)?;
+                writeln!(out, "   ({other_name} has this event too: event {}, at {at:.6}s)", same_event.id)?;
             }
-            None => writeln!(out, "   ({} never has this event)", other.name)?,
+            None => writeln!(out, "   ({other_name} never has this event)")?,
         }
     }
     if let (Some(one), Some(two)) = (found.left.event, found.right.event) {
@@ -108,16 +96,16 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
         }
     }
     writeln!(out)?;
-    let Some(StoryDivergence { subject, left: one, right: two }) = story_divergence(left.events, right.events) else {
-        let roles = Profile::of(system_of(left.events)).story_roles;
+    let Some(StoryDivergence { subject, left: one, right: two }) = story_divergence(left_events, right_events) else {
+        let roles = Profile::of(system_of(left_events)).story_roles;
         writeln!(out, "the story is the same: faults, {roles} and violations do not differ")?;
         return Ok(());
     };
     writeln!(out, "the first difference in the story concerns {subject} (times and unrelated order are ignored):")?;
-    for (own, event) in [(left, one), (right, two)] {
+    for ((name, events), event) in [(left, one), (right, two)] {
         match event {
-            Some(event) => writeln!(out, "   {:<8} {}", own.name, format_event_on(system_of(own.events), event))?,
-            None => writeln!(out, "   {:<8} has no further event of it", own.name)?,
+            Some(event) => writeln!(out, "   {name:<8} {}", format_event_on(system_of(events), event))?,
+            None => writeln!(out, "   {name:<8} has no further event of it")?,
         }
     }
     Ok(())

@@ -21,7 +21,7 @@ const FIRST_EVENTS: usize = 10_000;
 
 /// Writes the trace, or a window of it, to a file or to standard output. The trace is never in memory as a whole.
 pub fn export(arguments: &Export) -> Result<Status, CliError> {
-    let trace = Events::open_partial(&arguments.trace)?;
+    let trace = Events::open(&arguments.trace, true)?;
     let title = format!("{}, seed {}", trace.header().scenario, trace.header().seed);
     let kind = kind_of(arguments.format);
     let create = |path| OutputFile::create(path, kind).map_err(|error| CliError::file(path, "write", &error));

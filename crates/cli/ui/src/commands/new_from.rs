@@ -21,12 +21,7 @@ use crate::deployment_files::Disk;
 const USUAL_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) -> Result<Status, CliError> {
-    let options = Options {
-        profiles: arguments.profile.clone(),
-        variables: arguments.var.iter().cloned().collect(),
-        cluster: arguments.cluster.clone(),
-        ..deployment_files::default_options()
-    };
+    let options = deployment_files::options(&arguments.profile, &arguments.var, &arguments.cluster);
     let inputs = inputs(&arguments.from, &options)?;
     let application = Application::read(&inputs, &Disk, &options);
     let mut application = application.map_err(|message| CliError::input(format!("error: {message}")))?;

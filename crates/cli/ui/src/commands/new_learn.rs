@@ -8,8 +8,6 @@ use learn::samples::{Message, Sample};
 use learn::{Learned, RunResult, Runner};
 use runner::error::CliError;
 use runner::files::output as files;
-use runner::files::output::FileKind;
-use runner::progress::RunProgress;
 use runner::{Job, Report, Status, Worker, shell_quote};
 use scenario::{Options, Plan, Scenario};
 use sim::{CheckResult, Conclusion};
@@ -51,29 +49,19 @@ pub(super) fn complete(path: &Path, text: Option<&str>, sample: Option<&Sample>)
     let learned = learned.map_err(|message| runs.error.unwrap_or_else(|| CliError::input(message)))?;
     match text {
         Some(_) => files::create_new(path, &learned.text)?,
-        None => files::replace(path, Unchanged(&original), &learned.text)?,
+        None => replace_unchanged(path, &original, &learned.text)?,
     }
     print(&learned, path)?;
     Ok(Status::Good)
 }
 
-/// A scenario that still has this text.
-struct Unchanged<'a>(&'a str);
-
-impl FileKind for Unchanged<'_> {
-    fn description(&self) -> &'static str {
-        "a scenario"
+/// Replaces a scenario, unless it no longer has the text `original`.
+fn replace_unchanged(path: &Path, original: &str, learned: &str) -> Result<(), CliError> {
+    if !files::is_stream(path) && !input::text(path).is_ok_and(|text| text.lines().eq(original.lines())) {
+        let error = std::io::Error::other("it has changed during the runs; repeat the command");
+        return Err(CliError::file(path, "write", &error));
     }
-
-    fn matches(&self, file: &Path) -> bool {
-        input::text(file).is_ok_and(|text| text.lines().eq(self.0.lines()))
-    }
-
-    fn ensure_replaceable(&self, file: &Path) -> std::io::Result<()> {
-        self.matches(file)
-            .then_some(())
-            .ok_or_else(|| std::io::Error::other("it has changed during the runs; repeat the command"))
-    }
+    files::replace(path, files::Kind("a scenario", |_| true), learned)
 }
 
 fn print(learned: &Learned, path: &Path) -> std::io::Result<()> {
@@ -113,12 +101,8 @@ impl Runner for Runs<'_> {
     }
 
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String> {
-        let (job, mut progress) = (
-            Job { again: "the same command".into(), ..Job::new(plan, super::run::run_timeout(plan)) },
-            RunProgress::new(purpose.to_owned(), plan),
-        );
-        let report = self.worker.run_with_progress(&job, &mut |reached| progress.reached(reached));
-        progress.finish();
+        let job = Job { again: "the same command".into(), ..Job::new(plan, super::run::run_timeout(plan)) };
+        let report = self.worker.run_with_display(&job, purpose.to_owned());
         report.and_then(Report::finished).map(result_of).map_err(|error| self.error.insert(error).to_string())
     }
 }

@@ -3,16 +3,14 @@
 use std::io::Write;
 use std::path::Path;
 
-use runner::directory::{PLAN, TRACE};
+use runner::directory::TRACE;
 use runner::error::CliError;
-use runner::progress::RunProgress;
 use runner::{Job, Status, Worker, build, directory, programs, shell_quote};
 use sim::RunRecord;
 
 use super::diff;
-use super::diff::NamedTrace;
 use super::run::run_timeout;
-use crate::arguments::{Changes, Replay};
+use crate::arguments::Replay;
 use crate::input::originals;
 use crate::{input, output};
 
@@ -20,8 +18,8 @@ use crate::{input, output};
 pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
-    let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
-    let mut plan = input::plan(&path, &Changes::default(), None, None)?;
+    let path = input::plan_file(what);
+    let mut plan = input::plan(&path)?;
     if let Some(command) = directory::test_command(output::folder_of(&path), plan.seed) {
         return Err(CliError::input(format!(
             "error: {} is from a Rust test, and cannot be replayed without the services that are compiled into it\n\
@@ -45,9 +43,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     if let Some(changes) = &changes {
         writeln!(out, "{}", state::one_line(changes))?;
     }
-    let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
-    let report = Worker::default().run_with_progress(&job, &mut |reached| progress.reached(reached));
-    progress.finish();
+    let report = Worker::default().run_with_display(&job, format!("{} seed {}", plan.name, plan.seed));
     let Some(recorded) = recorded else {
         let report = report?.finished()?;
         crate::screens::result::screen(&report, false).print()?;
@@ -108,11 +104,7 @@ fn compare_traces(out: &mut impl Write, recorded: &Path, replayed: &Path) -> Res
     }
     let (_, old) = input::partial_trace(recorded)?;
     let (_, new) = input::trace(replayed)?;
-    diff::print_difference(
-        out,
-        &NamedTrace { name: "recorded", events: &old },
-        &NamedTrace { name: "now", events: &new },
-    )
+    diff::print_difference(out, ("recorded", &old), ("now", &new))
 }
 
 fn signatures(record: &RunRecord) -> Vec<&str> {
@@ -120,6 +112,14 @@ fn signatures(record: &RunRecord) -> Vec<&str> {
     signatures.sort_unstable();
     signatures.dedup();
     signatures
+}
+
+/// Runs a job with a full trace in a new worker, and returns its record and its events.
+pub fn run_traced(job: &Job<'_>) -> Result<(RunRecord, Vec<trace::Event>), CliError> {
+    let folder = temp_folder()?;
+    let file = folder.path().join(TRACE);
+    let report = Worker::default().run(&job.traced(file.clone()))?.finished()?;
+    Ok((report.record, input::trace(&file)?.1))
 }
 
 /// Creates a temporary folder that is removed on drop.
@@ -133,7 +133,7 @@ mod tests {
     use sim::Verdict;
 
     use super::*;
-    use runner::examples::hung;
+    use crate::input::examples::hung;
 
     fn compare(recorded: &RunRecord, replayed: &RunRecord) -> (Status, String) {
         let mut out = Vec::new();

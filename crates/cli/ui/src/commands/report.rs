@@ -34,11 +34,11 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     output::check(&report_path, HTML)?;
     let Traced { build, events, journeys } = read_trace(directory)?;
     let has_trace = !events.is_empty();
-    let violation = main_violation_event(&events, &record);
+    let violation = main_violation(&record).and_then(|(_, it)| violation_event(&events, &it.signature));
     let labels = application::own_nodes(&plan);
     let own_nodes: Vec<String> = labels.keys().map(ToString::to_string).collect();
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
-    let cluster = (View::of(&plan).new_report)(&plan, &events, violation, lanes.as_mut());
+    let cluster = (View::of(&plan).new_report)(&plan, &record, &events, violation, lanes.as_mut());
     let without_passwords = plan.to_toml_without_passwords();
     let hides_passwords = without_passwords != plan.to_toml();
     let page = html(&Report {
@@ -50,7 +50,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,
         connections: application::connections(&events, &labels),
-        cluster: &*cluster,
+        cluster,
         why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
         ways: figures::way::ways(&plan, &Vec::from_iter(&journeys)),
         journeys: &journeys,
@@ -58,7 +58,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         hides_passwords,
         build: &build,
     });
-    output::write(&report_path, HTML, &state::printable(&page))?;
+    output::write(&report_path, HTML, state::printable(&page))?;
     // The stream may be standard output itself.
     if !output::is_stream(&report_path) {
         writeln!(output::listing(), "{}", report_path.display())?;
@@ -88,10 +88,8 @@ fn read_trace(directory: &Path) -> Result<Traced, CliError> {
     })
 }
 
-/// Finds the event of the run's main violation.
-fn main_violation_event<'a>(events: &'a [Event], record: &sim::RunRecord) -> Option<&'a Event> {
-    let (_, violation) = main_violation(record)?;
-    let signature = violation.signature.as_str();
+/// Finds the first violation with this signature.
+pub(super) fn violation_event<'a>(events: &'a [Event], signature: &str) -> Option<&'a Event> {
     let has_signature =
         |event: &&Event| matches!(&event.kind, EventKind::Violation { signature: it, .. } if it.as_str() == signature);
     events.iter().find(has_signature)

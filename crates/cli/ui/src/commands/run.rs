@@ -7,7 +7,6 @@ use std::time::Duration;
 use anstyle::Style;
 use runner::directory::{Draft, Location, PLAN, continue_option};
 use runner::error::CliError;
-use runner::progress::RunProgress;
 use runner::report::main_violation;
 use runner::{Job, Report, Status, Worker, directory, programs, shell_quote};
 use scenario::{Plan, Scenario, System};
@@ -15,7 +14,7 @@ use sim::{Conclusion, RunRecord, ViolationRecord};
 
 use super::several;
 use super::several::FileStatuses;
-use crate::arguments::command_line::{program, run_command, sweep_command};
+use crate::arguments::command_line::{crash_points_command, program, run_command, sweep_command};
 use crate::arguments::{Changes, RUN_TIMEOUT, Run, TraceMode, Variants};
 use crate::brokers::cluster_system;
 use crate::input::originals;
@@ -163,12 +162,8 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     }
     if done.report.record.violations.is_empty() && done.conclusion() == Conclusion::Pass && !is_standard_input(path) {
         if crash_points::check(plan).is_ok() {
-            let variant: Vec<String> =
-                arguments.variants.variant.iter().flat_map(|it| ["--variant".into(), it.clone()]).collect();
-            commands.push((
-                "steps",
-                crate::arguments::command_line::crash_points_command(path, &arguments.changes, &variant),
-            ));
+            let variant = arguments.variants.variant.as_deref();
+            commands.push(("steps", crash_points_command(path, &arguments.changes, variant)));
         }
         commands.push(("sweep", case.sweep.clone()));
     }
@@ -215,7 +210,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         for Report { record, warnings, .. } in done.iter().map(|done| &done.report) {
             result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
         }
-        let unchecked = done.iter().filter_map(|done| originals::describe_unchecked(&done.report.record));
+        let unchecked = done.iter().filter_map(|done| runner::warnings::describe_unchecked(&done.report.record));
         for line in unchecked.collect::<sorted::Set<_>>() {
             screen.paragraph(Style::new(), "", &line);
             screen.blank();
@@ -271,7 +266,7 @@ fn compare_settings(
     screen.table(&variants::render_single_seed(system, rows));
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
-    let routing = results::variants::readers(system).routing_table(&records);
+    let routing = (results::variants::readers(system).routing_table)(&records);
     let reports: Vec<&Report> = done.iter().map(|done| &done.report).collect();
     for table in routing.into_iter().chain(variants::reader_tables(&reports, verbose)) {
         screen.table(&table);
@@ -315,10 +310,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
         ..case.job()
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
-    let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
-    let report = Worker::default().run_with_progress(&job, &mut |reached| progress.reached(reached));
-    progress.finish();
-    let report = report?.finished()?;
+    let report = Worker::default().run_with_display(&job, format!("{name} seed {}", plan.seed))?.finished()?;
     let record = draft.save(plan, &report, &location)?;
     if arguments.json {
         output::stdout().write_all(record.as_bytes())?;
@@ -348,7 +340,7 @@ fn traced_violation(report: &Report) -> Option<(usize, &ViolationRecord)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use runner::examples::hung;
+    use crate::input::examples::hung;
 
     /// Builds a report with one violation per partition, of which the trace holds the last `traced_violations`.
     fn report(expected: &[bool], traced_violations: usize) -> Report {
@@ -360,7 +352,7 @@ mod tests {
             ..one.clone()
         };
         record.violations = expected.iter().enumerate().map(violation).collect();
-        Report { traced_violations, ..Report::new(&runner::examples::plan(), record) }
+        Report { traced_violations, ..Report::new(&crate::input::examples::plan(), record) }
     }
 
     #[test]

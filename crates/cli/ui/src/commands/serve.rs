@@ -162,11 +162,16 @@ fn print_limited(prefix: &str, lines: &[String]) {
     }
 }
 
+/// Begins to catch SIGINT and SIGTERM.
+pub(super) fn interrupt_signals() -> Result<Signals, CliError> {
+    Signals::new([SIGINT, SIGTERM])
+        .map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))
+}
+
 /// Returns a channel that receives the first SIGINT or SIGTERM, and with `on_eof` the end of standard input. A second
 /// signal exits the process at once.
 fn interrupts(on_eof: bool) -> Result<Receiver<()>, CliError> {
-    let signals = Signals::new([SIGINT, SIGTERM]);
-    let mut signals = signals.map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))?;
+    let mut signals = interrupt_signals()?;
     let (sender, receiver) = channel();
     if on_eof {
         let sender = sender.clone();

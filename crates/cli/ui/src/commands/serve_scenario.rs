@@ -7,20 +7,19 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use runner::directory::{DIGEST, Draft, PLAN, VERDICT};
+use runner::directory::{DIGEST, Draft};
 use runner::error::CliError;
 use runner::progress::RunProgress;
 use runner::report::main_violation;
 use runner::trace_spool::SpoolWriter;
 use runner::{Report, Status, directory, programs, shell_quote};
 use scenario::Plan;
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::iterator::Signals;
 use sim::{Outcome, Progress, RunOptions};
+use tempfile::TempDir;
 use trace::Mode;
 
-use super::serve::INTERRUPTED;
-use crate::arguments::command_line::{program, run_command};
+use super::serve::{INTERRUPTED, interrupt_signals};
+use crate::arguments::command_line::{program, run_arguments};
 use crate::arguments::{Changes, Serve};
 use crate::brokers::Profile;
 use crate::output::Screen;
@@ -49,10 +48,10 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         errln!("skipped: {fault}");
     }
     let data = DataFolder::new(arguments.data.as_deref())?;
-    arguments.trace.as_deref().map(|path| output::check(path, runner::trace_spool::TraceFile)).transpose()?;
+    arguments.trace.as_deref().map(|path| output::check(path, runner::trace_spool::TRACE_FILE)).transpose()?;
     clean_up_when_interrupted(&data)?;
     let draft = arguments.out.as_deref().map(Draft::begin).transpose()?;
-    let again = run_command(path, &changes, arguments.variant.as_deref(), plan.seed, None);
+    let selection = run_arguments(path, &changes, arguments.variant.as_deref(), plan.seed, None);
     let traces: Vec<PathBuf> = arguments.trace.iter().cloned().chain(draft.as_ref().map(Draft::trace)).collect();
     // A trace may be a pipe or be in a read-only folder, so the events are collected beside the nodes' files.
     let spool_error = |error| CliError::file(&data.path, "write the trace", &error);
@@ -62,7 +61,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     let options = RunOptions {
         trace: if sink.is_some() { Mode::Full } else { Mode::None },
         variant: arguments.variant.clone(),
-        again: format!("odradek {}", again.replacen("run ", "serve --scenario ", 1)),
+        again: format!("odradek serve --scenario {selection}"),
         progress: Progress::default(),
     };
     let run = || sim::run_plan_on_sockets_streamed(&plan, &options, &data.path, sink);
@@ -75,15 +74,10 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         }
     }
     let record = directory::record_line(&outcome.record, None, &[])?;
-    if let Some(draft) = draft {
-        draft.write(PLAN, &plan.to_toml())?;
-        draft.write(DIGEST, &outcome.digest.render(false))?;
-        draft.write(VERDICT, &record)?;
-        draft.commit()?;
-    }
+    draft.map(|draft| draft.save_outcome(&plan, &outcome)).transpose()?;
     match arguments.json {
         true => output::stdout().write_all(record.as_bytes())?,
-        false => screen(arguments, &plan, &outcome, &data, &again).print()?,
+        false => screen(arguments, &plan, &outcome, &data, &format!("run {selection}")).print()?,
     }
     Ok(outcome.record.verdict.into())
 }
@@ -144,16 +138,16 @@ pub(super) fn run_with_progress<T: Send>(
 /// The folder for the nodes' files. A temporary one is removed on drop.
 pub(super) struct DataFolder {
     pub path: PathBuf,
-    temporary: bool,
+    temporary: Option<TempDir>,
 }
 
 impl DataFolder {
     /// Uses `given`, or a temporary folder. The folder must be empty, or an earlier run's data would be checked as this
     /// run's.
     pub fn new(given: Option<&Path>) -> Result<DataFolder, CliError> {
-        let path = match given {
-            Some(path) => path.to_owned(),
-            None => create_temp_folder()?,
+        let (path, temporary) = match given {
+            Some(path) => (path.to_owned(), None),
+            None => super::replay::temp_folder().map(|folder| (folder.path().to_owned(), Some(folder)))?,
         };
         std::fs::create_dir_all(&path).map_err(|error| CliError::file(&path, "create the folder", &error))?;
         let mut entries = std::fs::read_dir(&path).map_err(|error| CliError::file(&path, "read", &error))?;
@@ -163,28 +157,14 @@ impl DataFolder {
                 "error: {path} is not empty: a scenario begins on empty disks; choose another --data"
             )));
         }
-        Ok(DataFolder { path, temporary: given.is_none() })
-    }
-}
-
-/// Creates a new temporary folder. The counter skips folders left by an earlier process with the same id.
-fn create_temp_folder() -> Result<PathBuf, CliError> {
-    let mut count = 0;
-    loop {
-        let path = std::env::temp_dir().join(format!("odradek-scenario-{}-{count}", std::process::id()));
-        match std::fs::create_dir(&path) {
-            Ok(()) => return Ok(path),
-            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => count += 1,
-            Err(error) => return Err(CliError::file(&path, "create the folder", &error)),
-        }
+        Ok(DataFolder { path, temporary })
     }
 }
 
 /// Makes SIGINT and SIGTERM remove a temporary data folder and exit without a verdict.
 pub(super) fn clean_up_when_interrupted(data: &DataFolder) -> Result<(), CliError> {
-    let signals = Signals::new([SIGINT, SIGTERM]);
-    let mut signals = signals.map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))?;
-    let folder = data.temporary.then(|| data.path.clone());
+    let mut signals = interrupt_signals()?;
+    let folder = data.temporary.is_some().then(|| data.path.clone());
     std::thread::spawn(move || {
         if signals.forever().next().is_some() {
             // Nodes may still be writing, so some files may remain.
@@ -196,19 +176,10 @@ pub(super) fn clean_up_when_interrupted(data: &DataFolder) -> Result<(), CliErro
     Ok(())
 }
 
-impl Drop for DataFolder {
-    fn drop(&mut self) {
-        if self.temporary {
-            // Errors are ignored: anything left over is in the system's temporary folder.
-            let _ = std::fs::remove_dir_all(&self.path);
-        }
-    }
-}
-
 fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, again: &str) -> Screen {
     let mut screen = result::screen(&Report::of(plan, outcome), arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
-    if !data.temporary {
+    if data.temporary.is_none() {
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));
     }
     if let Some(trace) = &arguments.trace {

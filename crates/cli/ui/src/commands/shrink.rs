@@ -137,13 +137,7 @@ fn note_cost(runs: u64, seconds_per_run: Option<f64>) {
 }
 
 fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Result<(), CliError> {
-    if !plan.has_processes() || !programs::fails_at_start(record) {
-        return Ok(());
-    }
-    let (reason, subject) = (state::one_line(&record.reason), programs::subject(plan));
-    Err(CliError::input(format!(
-        "error: {subject} fails regardless of faults, so there is nothing to shrink\n{reason}"
-    )))
+    programs::refuse_failure_at_start(plan, record, "so there is nothing to shrink")
 }
 
 fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {

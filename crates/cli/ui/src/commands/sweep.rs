@@ -172,10 +172,9 @@ impl Report<'_> {
             errln!("{error}\nwarning: the ledger was not updated");
             ledger::KnownFailures::new()
         });
-        markdown::append(&summary, &program(), &known);
+        markdown::append(|| markdown::sweep(&summary, &program(), &known));
         if self.json {
-            serde_json::to_writer(&mut *stdout, &summary).map_err(std::io::Error::from)?;
-            stdout.write_all(b"\n")?;
+            output::write_json(stdout, &summary)?;
         } else {
             stdout.write_all(crate::screens::sweep::text(&summary, &program(), &known).as_bytes())?;
         }

@@ -36,17 +36,22 @@ pub fn read(paths: &[PathBuf], options: &Options) -> Result<Deployment, CliError
 pub fn collect(paths: &[PathBuf]) -> Result<Collected, CliError> {
     // A file that is named must have a known format, even if it is also in a named folder.
     let named = paths.iter().filter_map(|path| path.canonicalize().ok()).collect();
-    let mut collector = Collector { named, ..Collector::default() };
-    for path in paths {
-        collector.add(path)?;
-    }
-    Ok(Collected { inputs: collector.inputs, skipped: collector.skipped })
+    let mut collected = Collected { named, ..Collected::default() };
+    paths.iter().try_for_each(|path| collected.add(path))?;
+    Ok(collected)
 }
 
 /// The text files that the user named, or that are in the named folders.
+#[derive(Default)]
 pub struct Collected {
     inputs: Vec<Input>,
     skipped: Vec<Message>,
+    /// The canonical paths that the user named.
+    named: BTreeSet<PathBuf>,
+    /// The canonical paths that were read. They also end a loop of links.
+    visited: BTreeSet<PathBuf>,
+    entry_count: usize,
+    folder_bytes: usize,
 }
 
 impl Collected {
@@ -64,78 +69,8 @@ impl Collected {
     pub fn sources<'a>(&'a self, options: &'a Options) -> Sources<'a> {
         Sources::new(&self.inputs, &Disk, options)
     }
-}
 
-/// The options without any choice of the user: only the environment of this process.
-pub fn default_options() -> Options {
-    let as_text = |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
-    // Only a shell keeps PWD current, and compose names a project after its folder.
-    let current = std::env::current_dir().ok().filter(|folder| {
-        std::env::var_os("PWD").and_then(|it| Path::new(&it).canonicalize().ok()).as_ref() != Some(folder)
-    });
-    let variables = std::env::vars_os().chain(current.map(|folder| ("PWD".into(), folder.into())));
-    Options { environment: variables.filter_map(as_text).collect(), ..Options::default() }
-}
-
-/// A file that the user named.
-pub fn input(path: &Path, text: String) -> Input {
-    Input { path: shown_path(path), text, is_from_folder: false }
-}
-
-/// Reads and decodes a file, or standard input for `-`.
-///
-/// # Errors
-/// If the file cannot be read, or is not text.
-pub fn text(path: &Path) -> Result<String, CliError> {
-    let bytes = match path == Path::new("-") {
-        true => input::standard_input().map_err(|error| CliError::file(&shown_path(path), "read", &error))?,
-        false => input::bytes(path, TEXT_LIMIT)?,
-    };
-    encoding::decode_properties(&bytes)
-        .map_err(|reason| CliError::input(format!("error: {}: {reason}", shown_path(path).display())))
-}
-
-/// As [`read`], for files that were already read.
-///
-/// # Errors
-/// As [`read`].
-pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
-    let deployment = deployment::read(inputs, &Disk, options);
-    let deployment = deployment.map_err(|message| CliError::input(format!("error: {message}")))?;
-    // The other files of a folder stay unprotected, so that a report can replace an earlier one.
-    deployment.files.iter().for_each(|summary| input::protect(Path::new(&summary.path)));
-    Ok(deployment)
-}
-
-fn shown_path(path: &Path) -> PathBuf {
-    if path == Path::new("-") { "standard input".into() } else { path.to_owned() }
-}
-
-/// The files that an input refers to.
-pub struct Disk;
-
-impl Files for Disk {
-    fn read(&self, path: &Path) -> Result<Option<String>, String> {
-        // Opening a named pipe or a device could block.
-        let text = path.is_file().then(|| text(path)).transpose();
-        text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
-    }
-}
-
-/// Collects the text files below the given paths, each once.
-#[derive(Default)]
-struct Collector {
-    inputs: Vec<Input>,
-    skipped: Vec<Message>,
-    /// The canonical paths that the user named.
-    named: BTreeSet<PathBuf>,
-    /// The canonical paths that were read. They also end a loop of links.
-    visited: BTreeSet<PathBuf>,
-    entry_count: usize,
-    folder_bytes: usize,
-}
-
-impl Collector {
+    /// Adds the text files below a path, each once.
     fn add(&mut self, path: &Path) -> Result<(), CliError> {
         let canonical = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         if !self.visited.insert(canonical) {
@@ -193,6 +128,67 @@ impl Collector {
             "error: {}: this folder has more than the limit of {limit}\nhelp: name the files or subfolders that describe the cluster",
             root.display()
         )))
+    }
+}
+
+/// The options without any choice of the user: only the environment of this process.
+pub fn default_options() -> Options {
+    let as_text = |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
+    // Only a shell keeps PWD current, and compose names a project after its folder.
+    let current = std::env::current_dir().ok().filter(|folder| {
+        std::env::var_os("PWD").and_then(|it| Path::new(&it).canonicalize().ok()).as_ref() != Some(folder)
+    });
+    let variables = std::env::vars_os().chain(current.map(|folder| ("PWD".into(), folder.into())));
+    Options { environment: variables.filter_map(as_text).collect(), ..Options::default() }
+}
+
+/// The options with the values of `--profile`, `--var` and `--cluster`.
+pub fn options(profiles: &[String], variables: &[(String, String)], cluster: &Option<String>) -> Options {
+    let variables = variables.iter().cloned().collect();
+    Options { profiles: profiles.to_vec(), variables, cluster: cluster.clone(), ..default_options() }
+}
+
+/// A file that the user named.
+pub fn input(path: &Path, text: String) -> Input {
+    Input { path: shown_path(path), text, is_from_folder: false }
+}
+
+/// Reads and decodes a file, or standard input for `-`.
+///
+/// # Errors
+/// If the file cannot be read, or is not text.
+pub fn text(path: &Path) -> Result<String, CliError> {
+    let bytes = match path == Path::new("-") {
+        true => input::standard_input().map_err(|error| CliError::file(&shown_path(path), "read", &error))?,
+        false => input::bytes(path, TEXT_LIMIT)?,
+    };
+    encoding::decode_properties(&bytes).map_err(|reason| CliError::invalid(&shown_path(path), reason))
+}
+
+/// As [`read`], for files that were already read.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
+    let deployment = deployment::read(inputs, &Disk, options);
+    let deployment = deployment.map_err(|message| CliError::input(format!("error: {message}")))?;
+    // The other files of a folder stay unprotected, so that a report can replace an earlier one.
+    deployment.files.iter().for_each(|summary| input::protect(Path::new(&summary.path)));
+    Ok(deployment)
+}
+
+fn shown_path(path: &Path) -> PathBuf {
+    if path == Path::new("-") { "standard input".into() } else { path.to_owned() }
+}
+
+/// The files that an input refers to.
+pub struct Disk;
+
+impl Files for Disk {
+    fn read(&self, path: &Path) -> Result<Option<String>, String> {
+        // Opening a named pipe or a device could block.
+        let text = path.is_file().then(|| text(path)).transpose();
+        text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
     }
 }
 

@@ -7,7 +7,6 @@ mod queue;
 pub mod shiviz;
 pub mod svg;
 
-use sorted::Map;
 use trace::{Event, Name, NodeName};
 
 /// Returns the nodes of these events: `world` first, and then in the order of [`sort_key`].
@@ -30,11 +29,6 @@ fn sort_key(node: NodeName) -> (u8, &'static str, u32) {
         _ => 2,
     };
     (kind, node.group(), node.index().unwrap_or(0))
-}
-
-/// Maps each node to its index in the list.
-pub fn indices(nodes: &[Name]) -> Map<Name, usize> {
-    nodes.iter().enumerate().map(|(index, node)| (*node, index)).collect()
 }
 
 /// Escapes text for XML and HTML, including quoted attributes.

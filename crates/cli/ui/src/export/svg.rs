@@ -9,7 +9,7 @@ use sorted::Map;
 use state::describe_on;
 use trace::{Event, EventId, EventKind, FrameInfo};
 
-use super::{escape_xml, indices, nodes};
+use super::{escape_xml, nodes};
 
 /// The maximum number of rows. A longer diagram is unreadable.
 pub const MAX_ROWS: usize = 2_000;
@@ -37,7 +37,7 @@ pub fn is_drawn(kind: &EventKind) -> bool {
 pub fn diagram(system: System, title: &str, events: &[Event]) -> String {
     let drawn: Vec<&Event> = events.iter().filter(|event| is_drawn(&event.kind)).collect();
     let nodes = nodes(events);
-    let indices = indices(&nodes);
+    let indices: Map<_, usize> = nodes.iter().copied().zip(0..).collect();
     let x = |index: usize| LEFT_MARGIN + COLUMN_WIDTH / 2 + index * COLUMN_WIDTH;
     let description_x = LEFT_MARGIN + nodes.len() * COLUMN_WIDTH + 10;
     let (width, height) = (description_x + 640, TOP_MARGIN + ROW_HEIGHT * (drawn.len() + 2));

@@ -2,6 +2,8 @@
 
 pub mod containers;
 pub mod embedded;
+#[cfg(test)]
+pub mod examples;
 mod folders;
 pub mod originals;
 pub mod source;
@@ -20,6 +22,11 @@ use crate::input::source::Source;
 use runner::directory;
 use runner::directory::TRACE;
 use runner::error::CliError;
+
+/// The file that an argument names: the plan of a run directory, or else the argument itself.
+pub fn plan_file(argument: &Path) -> PathBuf {
+    if argument.is_dir() { argument.join(directory::PLAN) } else { argument.to_owned() }
+}
 
 /// Loads a scenario with the command line's changes and, if one is named, a variant.
 pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
@@ -81,9 +88,9 @@ pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64
     Ok(scenario.resolve(seed, schedule_seed.or(plan_schedule_seed))?)
 }
 
-/// Loads and resolves a scenario without selecting a variant, and prints the plan's warnings.
-pub fn plan(path: &Path, changes: &Changes, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, CliError> {
-    let plan = resolve(&scenario(path, changes, None)?, seed, schedule_seed)?;
+/// Loads a plan, or resolves a scenario without any option, and prints the plan's warnings.
+pub fn plan(path: &Path) -> Result<Plan, CliError> {
+    let plan = resolve(&scenario(path, &Changes::default(), None)?, None, None)?;
     warn([&plan]);
     Ok(plan)
 }
@@ -107,7 +114,7 @@ pub fn trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
 
 /// Like [`trace`], but only warns if the trace is truncated, as it is while being written.
 pub fn partial_trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
-    Events::open_partial(path)?.read_all()
+    Events::open(path, true)?.read_all()
 }
 
 /// The plan in a trace's header. The trace of a served cluster has none.
@@ -129,14 +136,10 @@ pub struct Events {
 }
 
 impl Events {
-    /// Opens a trace that may be truncated, like [`partial_trace`].
-    pub fn open_partial(path: &Path) -> Result<Events, CliError> {
-        Events::open(path, true)
-    }
-
-    fn open(path: &Path, allow_truncated: bool) -> Result<Events, CliError> {
+    /// Opens a trace file, or the trace of a run directory.
+    pub fn open(path: &Path, allow_truncated: bool) -> Result<Events, CliError> {
         let path = trace_file(path)?;
-        let reader = TraceReader::new(file::open(&path)?).map_err(|error| trace_error(&path, error))?;
+        let reader = TraceReader::new(file::open(&path)?).map_err(|error| CliError::invalid(&path, error))?;
         Ok(Events { path, reader, allow_truncated })
     }
 
@@ -158,7 +161,7 @@ impl Iterator for Events {
                 errln!("warning: {}: {cut}", self.path.display());
                 None
             }
-            event => Some(event.map_err(|error| trace_error(&self.path, error))),
+            event => Some(event.map_err(|error| CliError::invalid(&self.path, error))),
         }
     }
 }
@@ -177,10 +180,6 @@ fn trace_file(path: &Path) -> Result<PathBuf, CliError> {
     Err(CliError::input(format!(
         "error: {TRACE} not found in {folder}\nhelp: `odradek run` with --trace full keeps one"
     )))
-}
-
-fn trace_error(path: &Path, error: TraceError) -> CliError {
-    CliError::input(format!("error: {}: {error}", path.display()))
 }
 
 #[cfg(test)]

@@ -4,9 +4,8 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use original::location;
-pub use runner::warnings::describe_unchecked;
 use scenario::{Plan, Scenario, System};
-use sim::{OriginalRecord, RunError, RunRecord};
+use sim::{OriginalRecord, RunRecord};
 
 use crate::arguments::Release;
 use runner::error::CliError;
@@ -36,10 +35,7 @@ pub fn prepare(plan: &Plan) -> Result<Option<OriginalRecord>, CliError> {
         drop(running);
         result
     });
-    result.map_err(|error| match error {
-        RunError::Program(message) => CliError::input(format!("error: {message}")),
-        other => CliError::broken(format!("error: {other}")),
-    })
+    Ok(result?)
 }
 
 /// The wall time after which a run of these plans counts as hung: `--timeout`, or else `default` or more.
@@ -105,8 +101,8 @@ pub fn describe_other_release(recorded: &RunRecord, replayed: &RunRecord) -> Opt
 #[cfg(test)]
 mod tests {
     use super::*;
-    use runner::examples::hung;
-    use runner::warnings::UNCHECKED;
+    use crate::input::examples::hung;
+    use runner::warnings::{UNCHECKED, describe_unchecked};
 
     fn record(release: &str, unchecked: &str) -> RunRecord {
         let mut original = OriginalRecord::default();

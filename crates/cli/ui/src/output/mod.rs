@@ -21,6 +21,12 @@ pub fn listing() -> Printable<StdoutLock<'static>> {
     Printable::new(io::stdout().lock())
 }
 
+/// Writes a value as one line of JSON.
+pub fn write_json(out: &mut impl Write, value: &impl serde::Serialize) -> io::Result<()> {
+    serde_json::to_writer(&mut *out, value)?;
+    writeln!(out)
+}
+
 /// Whether standard output is a terminal.
 pub fn is_terminal() -> bool {
     io::stdout().is_terminal()

@@ -8,7 +8,6 @@ pub mod story;
 pub mod timeline;
 
 use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
-use figures::outcome::Outcome;
 use maud::{Markup, PreEscaped, html};
 
 use crate::output;
@@ -29,14 +28,12 @@ const MAX_VIOLATIONS: usize = 40;
 const MAX_OUTPUT_LINES: usize = 250;
 
 /// The sections of a report that depend on the kind of broker.
-pub trait ClusterReport {
+#[derive(Default)]
+pub struct ClusterReport {
     /// The CSS rules that these sections and the cluster's lanes need besides [`STYLE`].
-    fn style(&self) -> &'static str {
-        ""
-    }
-
-    /// Renders the sections on records or messages.
-    fn render(&self, record: &RunRecord, outcome: &Outcome) -> Markup;
+    pub style: &'static str,
+    /// The sections on records or messages.
+    pub sections: Markup,
 }
 
 /// The content of a report.
@@ -56,7 +53,7 @@ pub struct Report<'a> {
     pub lanes: Option<lanes::Lanes>,
     /// Empty without a complete trace.
     pub connections: application::ConnectionTable,
-    pub cluster: &'a dyn ClusterReport,
+    pub cluster: ClusterReport,
     /// The causal chain of the main violation, as text.
     pub why: Option<String>,
     /// The journeys of the messages that violate flows.
@@ -83,7 +80,7 @@ pub fn html(report: &Report<'_>) -> String {
     };
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
-        style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) (PreEscaped(report.cluster.style())) }
+        style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) (PreEscaped(report.cluster.style)) }
         (PreEscaped("</head>"))
         body {
             header {
@@ -107,7 +104,7 @@ pub fn html(report: &Report<'_>) -> String {
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes, report.system.is_some()))) }
             (application::render(record, &report.connections))
-            (report.cluster.render(record, &outcome))
+            (report.cluster.sections)
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
                 (section("Why", html! {
@@ -297,7 +294,7 @@ mod tests {
 
     fn record() -> RunRecord {
         let error = runner::WorkerError::Runner("<script>alert(1)</script> & \"more\"".into());
-        let mut plan = runner::examples::plan();
+        let mut plan = crate::input::examples::plan();
         plan.name = "<i>name</i>".into();
         let job =
             runner::Job { again: "odradek run 'a&b' --seed 3".into(), ..runner::Job::new(&plan, Default::default()) };
@@ -317,7 +314,7 @@ mod tests {
             output: &[Printed { at: 0, node: "a-0".into(), text: "<script>printed".into() }],
             lanes: None,
             connections: Default::default(),
-            cluster: &crate::brokers::kafka::report::KafkaReport,
+            cluster: crate::brokers::kafka::report::new(&crate::input::examples::plan(), &record, &[], None, None),
             why: Some("<a href=x>why</a>".into()),
             journeys: &[crate::screens::journey::tests::journey("<script>in a journey")],
             plan: "name = \"<em>\"",

@@ -11,49 +11,34 @@ use sweep::ledger::KnownFailures;
 
 use crate::output;
 
-/// Appends the summary to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
-pub fn append(summary: &Summary, program: &str, known: &KnownFailures) {
-    append_with(|| text(summary, program, known));
-}
-
-/// Like [`append`], for any text.
-pub fn append_with(text: impl FnOnce() -> String) {
+/// Appends a text to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
+pub fn append(text: impl FnOnce() -> String) {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
     if let Err(error) = output::append(Path::new(&path), &text()) {
         errln!("{error}\nwarning: the job summary was not written");
     }
 }
 
-fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
+/// Renders the summary of a sweep.
+pub fn sweep(summary: &Summary, program: &str, known: &KnownFailures) -> String {
     let mut text = format!("## odradek sweep: {}\n\n", summary.verdict_label());
     let Summary { rechecked, fingerprint_mismatches, .. } = summary;
     let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
     line(format!("{}: {}.", summary.runs_label(), summary.describe_counts()));
     line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
     crate::screens::sweep::notes(summary).iter().for_each(|note| line(format!("{}.", cell(note))));
-    let coverage = summary.coverage.lines();
-    if !(summary.missing.is_empty()
-        && coverage.is_empty()
-        && summary.mismatches.is_empty()
-        && summary.unreached_marks.is_empty()
-        && summary.warnings.is_empty())
-    {
+    let lists = [
+        ("", &summary.coverage.lines()),
+        ("**missing**: ", &summary.missing),
+        ("**not deterministic**: ", &summary.mismatches),
+        ("**never reached**: ", &summary.unreached_marks),
+        ("**warning**: ", &summary.warnings),
+    ];
+    if lists.iter().any(|(_, items)| !items.is_empty()) {
         line(String::new());
     }
-    for coverage in &coverage {
-        line(format!("- {}", cell(coverage)));
-    }
-    for missing in &summary.missing {
-        line(format!("- **missing**: {}", cell(missing)));
-    }
-    for seed in &summary.mismatches {
-        line(format!("- **not deterministic**: {}", cell(seed)));
-    }
-    for mark in &summary.unreached_marks {
-        line(format!("- **never reached**: {}", cell(mark)));
-    }
-    for warning in &summary.warnings {
-        line(format!("- **warning**: {}", cell(warning)));
+    for (label, items) in lists {
+        items.iter().for_each(|item| line(format!("- {label}{}", cell(item))));
     }
     if !summary.signatures.is_empty() {
         line("\n| failure | runs | | first seed | fastest example | again |".into());

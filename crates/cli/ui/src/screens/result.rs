@@ -115,7 +115,8 @@ fn remedy(screen: &mut Screen, record: &RunRecord) {
 
 /// Explains the column `confirmed` or `accepted` if a producer in one of these runs waits for no response.
 pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
-    let note_of = |report: &Report| (Profile::of(report.system()?).missing_confirms_note)(report);
+    let note_of =
+        |report: &Report| Profile::of(report.system()?).missing_confirms_note.filter(|_| report.lacks_confirms);
     if let Some(note) = reports.into_iter().find_map(note_of) {
         screen.paragraph(Style::new(), "", note);
     }
@@ -203,7 +204,7 @@ fn record_remarks(record: &RunRecord, system: scenario::System) -> Vec<String> {
         lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
     }
     for row in &record.fates {
-        let subject = readers.subject(row);
+        let subject = (readers.subject)(row);
         lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
     }
     lines.extend(record.read_outage_lines());

@@ -1,7 +1,5 @@
 //! Renders the summary of a sweep for the terminal.
 
-use std::fmt::Write as _;
-
 use figures::text::counted;
 use results::sweep::{FlowTotals, Signature, Summary};
 use runner::programs::output::LAST_LINES_HEADING;
@@ -28,84 +26,54 @@ pub fn notes(summary: &Summary) -> Vec<String> {
 
 /// Renders the summary for a terminal, with each failure's history from the ledger.
 pub fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
+    let Summary { simulated_seconds, core_seconds, rechecked, fingerprint_mismatches, .. } = summary;
     let mut text = String::new();
     for (flow, FlowTotals { inputs, without_output, duplicates }) in &summary.flows {
-        line(
-            &mut text,
-            format!("flow {flow}: {without_output} of {inputs} inputs without output, {duplicates} repeated"),
-        );
+        text +=
+            &line(format!("flow {flow}: {without_output} of {inputs} inputs without output, {duplicates} repeated"));
     }
-    let speed = summary.simulated_seconds / summary.core_seconds.max(1e-9);
-    line(
-        &mut text,
-        format!(
-            "{}: {}; {:.0} s simulated in {:.0} core-seconds ({speed:.0}x)",
-            summary.runs_label(),
-            summary.describe_counts(),
-            summary.simulated_seconds,
-            summary.core_seconds
-        ),
-    );
-    line(
-        &mut text,
-        format!(
-            "{} runs were repeated: {} gave another fingerprint",
-            summary.rechecked, summary.fingerprint_mismatches
-        ),
-    );
-    for coverage in summary.coverage.lines() {
-        let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
-        textwrap::wrap(&coverage, options).into_iter().for_each(|part| text += &format!("{part}\n"));
-    }
+    let speed = simulated_seconds / core_seconds.max(1e-9);
+    let cost = format!("{simulated_seconds:.0} s simulated in {core_seconds:.0} core-seconds ({speed:.0}x)");
+    text += &line(format!("{}: {}; {cost}", summary.runs_label(), summary.describe_counts()));
+    text += &line(format!("{rechecked} runs were repeated: {fingerprint_mismatches} gave another fingerprint"));
+    let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
+    text.extend(summary.coverage.lines().iter().map(|coverage| textwrap::fill(coverage, &options) + "\n"));
+    let options = options.word_splitter(textwrap::WordSplitter::NoHyphenation);
     for family in ["errors", "thresholds"] {
         let of_family =
             |(mark, count): (&String, &u64)| Some(format!("{} {count}", mark.strip_prefix(family)?.strip_prefix('/')?));
         let counts: Vec<String> = summary.marks.iter().filter_map(of_family).collect();
         if !counts.is_empty() {
-            let options = textwrap::Options::new(usize::from(SCREEN_WIDTH)).subsequent_indent("  ");
-            let options = options.word_splitter(textwrap::WordSplitter::NoHyphenation);
-            text += &(textwrap::fill(&format!("buggify {family}: {}", counts.join(", ")), options) + "\n");
+            text += &(textwrap::fill(&format!("buggify {family}: {}", counts.join(", ")), &options) + "\n");
         }
     }
-    notes(summary).into_iter().for_each(|note| line(&mut text, note));
-    for missing in &summary.missing {
-        line(&mut text, format!("missing: {missing}"));
-    }
-    for seed in &summary.mismatches {
-        line(&mut text, format!("   NOT DETERMINISTIC: {seed}"));
-    }
-    for mark in &summary.unreached_marks {
-        let why = if summary.is_complete() { "" } else { " (not every seed was run)" };
-        line(&mut text, format!("never reached: {mark}{why}"));
-    }
-    for warning in &summary.warnings {
-        line(&mut text, format!("warning: {warning}"));
-    }
+    text.extend(notes(summary).into_iter().map(line));
+    text.extend(summary.missing.iter().map(|missing| line(format!("missing: {missing}"))));
+    text.extend(summary.mismatches.iter().map(|seed| line(format!("   NOT DETERMINISTIC: {seed}"))));
+    let why = if summary.is_complete() { "" } else { " (not every seed was run)" };
+    text.extend(summary.unreached_marks.iter().map(|mark| line(format!("never reached: {mark}{why}"))));
+    text.extend(summary.warnings.iter().map(|warning| line(format!("warning: {warning}"))));
     if !summary.variants.is_empty() {
         text.push('\n');
         text += &variants::render_sweep(&summary.variants, program);
     }
     for failure in &summary.signatures {
+        let Signature { count, signature, first_seed, fastest_seed, fastest_seconds, .. } = failure;
+        let seeds = format!("first seed {first_seed}, fastest {fastest_seed} ({fastest_seconds:.1} s)");
         text.push('\n');
-        line(
-            &mut text,
-            format!(
-                "{:>6}x {}   first seed {}, fastest {} ({:.1} s)",
-                failure.count, failure.signature, failure.first_seed, failure.fastest_seed, failure.fastest_seconds
-            ),
-        );
-        line(&mut text, format!("        {}", ledger::age(known, &failure.signature)));
-        line(&mut text, format!("        {}: {}", failure.scenario, failure.summary));
-        output_lines(failure).for_each(|output| line(&mut text, format!("        {output}")));
-        line(&mut text, format!("        again: {program} {}", failure.again));
-        failure.save.iter().for_each(|save| line(&mut text, format!("        save:  {program} {save}")));
+        text += &line(format!("{count:>6}x {signature}   {seeds}"));
+        text += &line(format!("        {}", ledger::age(known, signature)));
+        text += &line(format!("        {}: {}", failure.scenario, failure.summary));
+        text.extend(output_lines(failure).map(|output| line(format!("        {output}"))));
+        text += &line(format!("        again: {program} {}", failure.again));
+        text.extend(failure.save.iter().map(|save| line(format!("        save:  {program} {save}"))));
     }
-    line(&mut text, summary.verdict_label().into());
-    text
+    text + summary.verdict_label() + "\n"
 }
 
-fn line(text: &mut String, line: String) {
-    writeln!(text, "{}", state::one_line(&line)).expect("writing to a string cannot fail");
+/// Escapes a line, and ends it.
+fn line(text: String) -> String {
+    format!("{}\n", state::one_line(&text))
 }
 
 #[cfg(test)]

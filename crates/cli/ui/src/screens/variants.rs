@@ -16,7 +16,7 @@ fn longest_text(cell: &Cell) -> String {
 
 /// Formats [`Row::duplicates`], unless they are unknown.
 fn duplicates_text(row: &Row, format: fn(&Cell) -> String) -> String {
-    unless_unknown(!row.readers().knows_duplicates(row), format(row.duplicates()))
+    unless_unknown(!(row.readers().knows_duplicates)(row), format(row.duplicates()))
 }
 
 /// Returns the text of a cell, or a dash if its value is unknown.
@@ -30,7 +30,7 @@ pub(super) fn command(again: &str, program: &str) -> String {
 
 /// The headers of the columns of [`Row::acked`] and [`Row::duplicates`].
 fn headers(system: System) -> (&'static str, &'static str) {
-    (Terms::of(system).acked, readers(system).duplicates_header())
+    (Terms::of(system).acked, readers(system).duplicates_header)
 }
 
 /// Renders the table for a single seed.

@@ -2,7 +2,7 @@
 
 pub mod regression;
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use runner::error::CliError;
@@ -12,8 +12,7 @@ use scenario::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
 
 /// The state that the runners of one search share.
-#[derive(Clone)]
-pub struct Shared(Arc<Mutex<SharedState>>);
+pub struct Shared(Mutex<SharedState>);
 
 struct SharedState {
     /// The error after which no further candidate is run.
@@ -26,12 +25,7 @@ struct SharedState {
 
 impl Shared {
     pub fn new() -> Shared {
-        Shared(Arc::new(Mutex::new(SharedState {
-            error: None,
-            runs: 0,
-            smallest: None,
-            throttle: LineThrottle::new(),
-        })))
+        Shared(Mutex::new(SharedState { error: None, runs: 0, smallest: None, throttle: LineThrottle::new() }))
     }
 
     fn lock(&self) -> MutexGuard<'_, SharedState> {
@@ -58,7 +52,7 @@ impl Shared {
 pub struct WorkerRunner<'a> {
     worker: &'a mut Worker,
     timeout: Duration,
-    shared: Shared,
+    shared: &'a Shared,
     checkpoints: Option<&'a Checkpoints>,
 }
 
@@ -90,10 +84,10 @@ pub fn search<'a>(
     timeout: Duration,
     pool: &'a mut Pool,
     max_attempts: usize,
-    shared: &Shared,
+    shared: &'a Shared,
     checkpoints: Option<&'a Checkpoints>,
 ) -> Result<Search<WorkerRunner<'a>>, CliError> {
     let workers = pool.workers(max_attempts.max(1)).iter_mut();
-    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared: shared.clone(), checkpoints }).collect();
+    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared, checkpoints }).collect();
     Search::new(target, workers, max_attempts).map_err(|error| CliError::input(format!("error: {error}")))
 }

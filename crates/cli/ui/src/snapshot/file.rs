@@ -85,7 +85,7 @@ impl Comparison {
 
     fn write(&self, path: &Path) -> Result<(), CliError> {
         output::check(path, SNAPSHOT)?;
-        output::write(path, SNAPSHOT, &serialize(&self.current))
+        output::write(path, SNAPSHOT, serialize(&self.current))
     }
 }
 

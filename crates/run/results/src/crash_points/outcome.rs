@@ -5,10 +5,11 @@ use plan::{Consequence, Signature};
 use serde::{Deserialize, Serialize};
 
 /// The content of a cell, from the best to the worst.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// Every input has its output.
+    #[default]
     Fine,
     /// The budget, a shard or `--fail-fast` left the trial out.
     NotTried,

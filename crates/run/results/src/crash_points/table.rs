@@ -85,7 +85,7 @@ pub struct Row {
 }
 
 /// The worst outcome of one failure at one step, over the loads.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Cell {
     pub outcome: Outcome,
     /// `None` if the scenario permits the outcome.

@@ -39,7 +39,7 @@ pub struct Signature {
 }
 
 /// The last line of `sweep --json`.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Summary {
     /// Always `summary`.
     #[serde(rename = "type")]

@@ -1,34 +1,15 @@
 //! Counts the work of Kafka's groups for the tables of results.
 
-use outcome::{FateRecord, RunRecord};
-
-use super::{Cell, Readers, Row};
+use super::Readers;
 
 /// Each group reads all records of a topic.
-pub(super) struct Groups;
-
-impl Readers for Groups {
-    fn subject(&self, fates: &FateRecord) -> String {
-        format!("{} for {}", fates.topic, fates.reader)
-    }
-
-    fn must_process(&self, record: &RunRecord, fates: &FateRecord) -> bool {
-        record.groups.contains_key(&fates.reader)
-    }
-
-    fn reprocessed(&self, record: &RunRecord) -> u64 {
-        record.groups.values().map(|group| group.reprocessed).sum()
-    }
-
-    fn duplicates<'a>(&self, row: &'a Row) -> &'a Cell {
-        &row.duplicated
-    }
-
-    fn knows_duplicates(&self, _: &Row) -> bool {
-        true
-    }
-
-    fn duplicates_header(&self) -> &'static str {
-        "duplicated"
-    }
-}
+pub(super) static READERS: Readers = Readers {
+    system: plan::System::Kafka,
+    subject: |fates| format!("{} for {}", fates.topic, fates.reader),
+    must_process: |record, fates| record.groups.contains_key(&fates.reader),
+    reprocessed: |record| record.groups.values().map(|group| group.reprocessed).sum(),
+    duplicates: |row| &row.duplicated,
+    knows_duplicates: |_| true,
+    duplicates_header: "duplicated",
+    routing_table: |_| None,
+};

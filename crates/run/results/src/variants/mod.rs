@@ -3,9 +3,11 @@
 //! A zero means that these seeds did not show the outcome, not that it is impossible. So every row gives its number of
 //! runs, and every cell its worst seed.
 
+mod activemq;
 mod kafka;
 mod measures;
 mod queue;
+mod rabbitmq;
 mod readers;
 
 use std::collections::BTreeMap;
@@ -18,11 +20,10 @@ use serde::{Deserialize, Serialize};
 
 pub use self::measures::MeasureCells;
 pub use self::readers::{Readers, readers};
-use crate::system::QueueFlag;
-use crate::system::stored_name;
+use crate::system::{QueueFlag, stored_name};
 
 /// The results of one variant.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Row {
     /// The scenario's name.
     pub scenario: String,
@@ -144,23 +145,10 @@ impl RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
-            runs: 0,
-            passed: 0,
-            acked: 0,
-            failed: Cell::default(),
-            lost: Cell::default(),
-            unprocessed: Cell::default(),
-            duplicated: Cell::default(),
-            out_of_order: Cell::default(),
-            unavailable_seconds: Cell::default(),
-            reprocessed: Cell::default(),
-            unowned_seconds: Cell::default(),
-            grouped: false,
-            is_read_by_program: false,
             queue_flag: QueueFlag::of(system),
             system: stored_name(system).to_owned(),
-            measures: None,
             again: record.again.clone(),
+            ..Row::default()
         };
         RowBuilder { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
     }
@@ -178,7 +166,7 @@ impl RowBuilder {
         row.out_of_order.add(counts.out_of_order as f64, record);
         let unavailable = longest_outages(record).values().copied().fold(0.0, f64::max);
         row.unavailable_seconds.add(unavailable, record);
-        row.reprocessed.add(readers.reprocessed(record) as f64, record);
+        row.reprocessed.add((readers.reprocessed)(record) as f64, record);
         let unowned = record.groups.values().map(|group| group.unowned_seconds).fold(0.0, f64::max);
         row.unowned_seconds.add(unowned, record);
         row.is_read_by_program |= is_read_by_program(record);
@@ -199,8 +187,8 @@ pub fn longest_outages(record: &RunRecord) -> &BTreeMap<String, f64> {
 }
 
 /// Counts the records that a group should have processed and did not. Lost records have their own column.
-fn unprocessed(record: &RunRecord, readers: &dyn Readers) -> u64 {
-    let counts = record.fates.iter().filter(|row| readers.must_process(record, row)).flat_map(|row| &row.fates);
+fn unprocessed(record: &RunRecord, readers: &Readers) -> u64 {
+    let counts = record.fates.iter().filter(|row| (readers.must_process)(record, row)).flat_map(|row| &row.fates);
     let is_unprocessed = |fate: &Fate| match fate {
         Fate::Processed | Fate::ProcessedAgain | Fate::ProcessedAndDeadLettered => false,
         Fate::Lost | Fate::TopicDeleted => false,
@@ -224,11 +212,11 @@ impl Row {
     }
 
     /// The readers of the row's system. Without a cluster, all counts are zero for any readers.
-    pub fn readers(&self) -> &'static dyn Readers {
+    pub fn readers(&self) -> &'static Readers {
         readers(self.system().unwrap_or_default())
     }
 
     pub fn duplicates(&self) -> &Cell {
-        self.readers().duplicates(self)
+        (self.readers().duplicates)(self)
     }
 }

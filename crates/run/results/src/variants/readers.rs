@@ -3,36 +3,40 @@
 use outcome::{FateRecord, RunRecord};
 use plan::System;
 
-use super::{Cell, Row};
-use crate::system::QueueFlag;
+use super::{Cell, Row, activemq, kafka, rabbitmq};
 
 /// Counts and names the work of consumers: groups that each read a whole topic, or the consumers that share a queue.
-pub trait Readers: Sync {
+/// The module of each broker defines its table.
+pub struct Readers {
+    pub system: System,
     /// The name under which the causes of these fates are listed.
-    fn subject(&self, fates: &FateRecord) -> String;
-
+    pub subject: fn(&FateRecord) -> String,
     /// Whether these fates count towards [`Row::unprocessed`].
-    fn must_process(&self, record: &RunRecord, fates: &FateRecord) -> bool;
-
+    pub must_process: fn(&RunRecord, &FateRecord) -> bool,
     /// The number of records that were processed more than once.
-    fn reprocessed(&self, record: &RunRecord) -> u64;
-
+    pub reprocessed: fn(&RunRecord) -> u64,
     /// The duplicates that the tables show.
-    fn duplicates<'a>(&self, row: &'a Row) -> &'a Cell;
-
+    pub duplicates: fn(&Row) -> &Cell,
     /// Whether the runs of the row show these duplicates.
-    fn knows_duplicates(&self, row: &Row) -> bool;
-
+    pub knows_duplicates: fn(&Row) -> bool,
     /// The header of the column of these duplicates.
-    fn duplicates_header(&self) -> &'static str;
-
+    pub duplicates_header: &'static str,
     /// Renders the destinations of each variant's records for a single seed, if the broker chooses among several.
-    fn routing_table(&self, _records: &[&RunRecord]) -> Option<String> {
-        None
-    }
+    pub routing_table: fn(&[&RunRecord]) -> Option<String>,
 }
 
 /// The readers of a kind of broker.
-pub fn readers(system: System) -> &'static dyn Readers {
-    QueueFlag::of(Some(system)).choose::<&dyn Readers>(&super::queue::QueueConsumers, &super::kafka::Groups)
+pub fn readers(system: System) -> &'static Readers {
+    let tables = [&kafka::READERS, &rabbitmq::READERS, &activemq::READERS];
+    tables.into_iter().find(|table| table.system == system).expect("each broker has a table")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_system_has_a_table() {
+        assert!(System::ALL.iter().all(|system| readers(*system).system == *system));
+    }
 }

@@ -59,7 +59,7 @@ impl Draft {
     }
 
     /// Writes one of the run's files.
-    pub fn write(&self, name: &str, content: &str) -> Result<(), CliError> {
+    fn write(&self, name: &str, content: &str) -> Result<(), CliError> {
         assert!(FILES.contains(&name) || name == OUTPUT, "{name} is not a file of a run");
         let written = fs::write(self.temporary.path().join(name), content);
         written.map_err(|error| CliError::file(&self.directory.join(name), "write", &error))
@@ -75,13 +75,21 @@ impl Draft {
         if report.error.is_none() {
             self.write(DIGEST, &report.digest)?;
         }
-        let verdict = location.verdict(&report.record, report.measures, &report.warnings)?;
+        let verdict = location.verdict(report)?;
         self.write(VERDICT, &verdict)?;
         self.commit().map(|()| verdict)
     }
 
+    /// Like [`Draft::save`], for a run in this process, whose directory belongs to no scenario.
+    pub fn save_outcome(self, plan: &Plan, outcome: &sim::Outcome) -> Result<(), CliError> {
+        self.write(PLAN, &plan.to_toml())?;
+        self.write(DIGEST, &outcome.digest.render(false))?;
+        self.write(VERDICT, &super::record_line(&outcome.record, None, &[])?)?;
+        self.commit()
+    }
+
     /// Moves the files into the run directory.
-    pub fn commit(self) -> Result<(), CliError> {
+    fn commit(self) -> Result<(), CliError> {
         self.move_files().map_err(|error| CliError::file(&self.directory, "write", &error))
     }
 

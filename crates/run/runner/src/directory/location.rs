@@ -2,16 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use outcome::Warning;
 use scenario::Continuation;
-use sim::{Measures, RunRecord};
 use strings::fnv;
 
 use super::draft::{holds_plan, is_replaceable};
-use super::{EarlierRun, PLAN, VerdictFile, json_line};
-use crate::build;
+use super::{EarlierRun, PLAN, VerdictFile, verdict_file};
+use crate::Report;
 use crate::error::CliError;
 use crate::files::input;
+use crate::files::lines::json_line;
 
 /// The source of every scenario that comes from standard input or a pipe.
 const STREAM: &str = "-";
@@ -116,21 +115,10 @@ impl Location {
     }
 
     /// Returns the content of `verdict.json` for a run in this location.
-    pub(super) fn verdict(
-        &self,
-        record: &RunRecord,
-        measures: Option<Measures>,
-        warnings: &[Warning],
-    ) -> Result<String, CliError> {
+    pub(super) fn verdict(&self, report: &Report) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
-        json_line(&VerdictFile {
-            record,
-            warnings: warnings.to_vec(),
-            measures,
-            commit: Some(build::commit().into()),
-            source: Some(self.source.clone()),
-            directory,
-        })
+        let file = verdict_file(&report.record, report.measures, &report.warnings);
+        json_line(&VerdictFile { source: Some(self.source.clone()), directory, ..file })
     }
 }
 

@@ -15,6 +15,7 @@ pub use location::{Location, continue_option, source_of};
 use crate::build;
 use crate::error::CliError;
 use crate::files::input;
+use crate::files::lines::json_line;
 
 /// The file name of the trace in a run directory.
 pub const TRACE: &str = "trace.jsonl.zst";
@@ -66,22 +67,19 @@ pub struct VerdictFile<Record = RunRecord> {
     pub directory: Option<PathBuf>,
 }
 
-/// Serializes a record with this build's commit, for `verdict.json` and `--json`.
-pub fn record_line(record: &RunRecord, measures: Option<Measures>, warnings: &[Warning]) -> Result<String, CliError> {
-    let warnings = warnings.to_vec();
-    json_line(&VerdictFile {
-        record,
-        warnings,
-        measures,
-        commit: Some(build::commit().into()),
-        source: None,
-        directory: None,
-    })
+/// A record with this build's commit.
+fn verdict_file<'a>(
+    record: &'a RunRecord,
+    measures: Option<Measures>,
+    warnings: &[Warning],
+) -> VerdictFile<&'a RunRecord> {
+    let commit = Some(build::commit().into());
+    VerdictFile { record, warnings: warnings.to_vec(), measures, commit, source: None, directory: None }
 }
 
-fn json_line(recorded: &VerdictFile<&RunRecord>) -> Result<String, CliError> {
-    let line = serde_json::to_string(recorded).map_err(|error| CliError::broken(error.to_string()))?;
-    Ok(line + "\n")
+/// Serializes a record with this build's commit, for `verdict.json` and `--json`.
+pub fn record_line(record: &RunRecord, measures: Option<Measures>, warnings: &[Warning]) -> Result<String, CliError> {
+    json_line(&verdict_file(record, measures, warnings))
 }
 
 /// The fields of an earlier run's verdict that decide whether it may be replaced. Every release writes `type` and `again`.

@@ -45,7 +45,7 @@ pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, CliError> {
 /// Reads and decodes a text file.
 pub fn text(path: &Path) -> Result<String, CliError> {
     let bytes = bytes(path, TEXT_LIMIT)?;
-    encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))
+    encoding::decode(&bytes).map_err(|reason| CliError::invalid(path, reason))
 }
 
 /// Whether this path is `-`, which means standard input.

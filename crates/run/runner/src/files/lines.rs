@@ -53,10 +53,15 @@ impl<T: Serialize + DeserializeOwned> JsonLines<T> {
 
     /// Appends one line under the file lock.
     pub fn append(&mut self, line: &T) -> Result<(), CliError> {
-        let line = serde_json::to_string(line).map_err(|error| CliError::broken(error.to_string()))? + "\n";
+        let line = json_line(line)?;
         let written = with_lock(&self.file, |mut file| file.write_all(line.as_bytes()));
         written.map_err(|error| CliError::file(&self.path, "write", &error))
     }
+}
+
+/// Serializes a value as one line, with its ending.
+pub fn json_line(value: &impl Serialize) -> Result<String, CliError> {
+    Ok(serde_json::to_string(value).map_err(CliError::broken)? + "\n")
 }
 
 /// Runs `action` under an exclusive file lock. Lock errors are ignored, so a file system without locks still works for

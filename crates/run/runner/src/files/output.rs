@@ -15,37 +15,21 @@ pub const TEMP_PREFIX: &str = ".odradek-";
 /// Linux's limit on the symbolic links in one path.
 const MAX_LINKS: usize = 40;
 
-/// A kind of output file. Every function that replaces a file takes one.
-pub trait FileKind {
-    /// The kind in an error, such as `a trace`.
-    fn description(&self) -> &'static str;
-
-    /// Whether this existing file is of the kind.
-    fn matches(&self, file: &Path) -> bool;
-
-    /// Fails if this regular file exists, is not empty, and is of another kind.
-    fn ensure_replaceable(&self, file: &Path) -> io::Result<()> {
-        if !file.try_exists()? || file.metadata()?.len() == 0 || self.matches(file) {
-            return Ok(());
-        }
-        Err(io::Error::other(format!(
-            "it exists and is not {} that Odradek wrote; choose another path for the output, or delete the file",
-            self.description()
-        )))
-    }
-}
-
-/// A kind of file that is recognised by its content. The module that writes it defines it.
+/// A kind of output file: its name in an error, such as `a trace`, and whether an existing file is of the kind.
+/// Every function that replaces a file takes one. The module that writes the file defines it.
 #[derive(Clone, Copy)]
 pub struct Kind(pub &'static str, pub fn(&Path) -> bool);
 
-impl FileKind for Kind {
-    fn description(&self) -> &'static str {
-        self.0
-    }
-
-    fn matches(&self, file: &Path) -> bool {
-        self.1(file)
+impl Kind {
+    /// Fails if this regular file exists, is not empty, and is of another kind.
+    fn ensure_replaceable(self, file: &Path) -> io::Result<()> {
+        let Kind(description, matches) = self;
+        if !file.try_exists()? || file.metadata()?.len() == 0 || matches(file) {
+            return Ok(());
+        }
+        Err(io::Error::other(format!(
+            "it exists and is not {description} that Odradek wrote; choose another path for the output, or delete the file"
+        )))
     }
 }
 
@@ -66,7 +50,7 @@ fn read_up_to(file: &Path, limit: u64) -> String {
 
 /// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
 /// read.
-pub fn check(path: &Path, kind: impl FileKind) -> Result<(), CliError> {
+pub fn check(path: &Path, kind: Kind) -> Result<(), CliError> {
     refuse_input(path)?;
     let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
         Some(file) => Replacement::begin(&file, kind).map(drop),
@@ -76,14 +60,14 @@ pub fn check(path: &Path, kind: impl FileKind) -> Result<(), CliError> {
 }
 
 /// Creates or replaces a file.
-pub fn write(path: &Path, kind: impl FileKind, content: &str) -> Result<(), CliError> {
-    let written = OutputFile::create(path, kind).and_then(|file| file.commit_with(content));
-    written.map_err(|error| CliError::file(path, "write", &error))
+pub fn write(path: &Path, kind: Kind, content: impl AsRef<[u8]>) -> Result<(), CliError> {
+    refuse_input(path)?;
+    replace(path, kind, content)
 }
 
 /// Removes a file of this kind. Any other file stays.
-pub fn remove(path: &Path, kind: impl FileKind) -> Result<(), CliError> {
-    if !kind.matches(path) {
+pub fn remove(path: &Path, Kind(_, matches): Kind) -> Result<(), CliError> {
+    if !matches(path) {
         return Ok(());
     }
     ensure_no_input(path).and_then(|()| fs::remove_file(path)).map_err(|error| CliError::file(path, "remove", &error))
@@ -113,11 +97,7 @@ pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
 
 /// Replaces a file that is both input and output with the text that `change` returns. `change` runs under a lock, so that two
 /// commands that update the file at once keep each other's changes.
-pub fn update(
-    path: &Path,
-    kind: impl FileKind,
-    change: impl FnOnce() -> Result<String, CliError>,
-) -> Result<(), CliError> {
+pub fn update(path: &Path, kind: Kind, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
     let write_error = |error: io::Error| CliError::file(path, "write", &error);
     fs::create_dir_all(folder_of(path)).map_err(write_error)?;
     let lock = |file: PathBuf| {
@@ -126,14 +106,16 @@ pub fn update(
         lock.lock().map(|()| lock)
     };
     let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
-    replace(path, kind, &change()?)
+    replace(path, kind, change()?)
 }
 
 /// Like [`write`](fn@write), for a file that the command has read.
-pub fn replace(path: &Path, kind: impl FileKind, content: &str) -> Result<(), CliError> {
-    OutputFile::open(path, kind)
-        .and_then(|file| file.commit_with(content))
-        .map_err(|error| CliError::file(path, "write", &error))
+pub fn replace(path: &Path, kind: Kind, content: impl AsRef<[u8]>) -> Result<(), CliError> {
+    let written = OutputFile::open(path, kind).and_then(|mut file| {
+        file.write_all(content.as_ref())?;
+        file.commit()
+    });
+    written.map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Fails if `path` is an input of this command.
@@ -164,21 +146,16 @@ enum Target {
 impl OutputFile {
     /// Opens `path` for writing, unless it is an input or of another kind. A symbolic link is kept, and its target is
     /// written.
-    pub fn create(path: &Path, kind: impl FileKind) -> io::Result<OutputFile> {
+    pub fn create(path: &Path, kind: Kind) -> io::Result<OutputFile> {
         ensure_no_input(path)?;
         OutputFile::open(path, kind)
     }
 
-    fn open(path: &Path, kind: impl FileKind) -> io::Result<OutputFile> {
+    fn open(path: &Path, kind: Kind) -> io::Result<OutputFile> {
         Ok(OutputFile(match regular_file(path)? {
             Some(file) => Target::Regular(Replacement::begin(&file, kind)?),
             None => Target::Stream(OpenOptions::new().append(true).open(path)?),
         }))
-    }
-
-    fn commit_with(mut self, content: &str) -> io::Result<()> {
-        self.write_all(content.as_bytes())?;
-        self.commit()
     }
 
     /// Makes the new content visible.
@@ -244,7 +221,7 @@ struct Replacement {
 }
 
 impl Replacement {
-    fn begin(file: &Path, kind: impl FileKind) -> io::Result<Replacement> {
+    fn begin(file: &Path, kind: Kind) -> io::Result<Replacement> {
         kind.ensure_replaceable(file)?;
         // A rename would ignore that the file is read-only.
         let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
@@ -280,25 +257,12 @@ mod tests {
 
     use super::*;
 
-    #[derive(Clone, Copy)]
-    struct AnyFile;
-
-    impl FileKind for AnyFile {
-        fn description(&self) -> &'static str {
-            "a file"
-        }
-
-        fn matches(&self, _: &Path) -> bool {
-            true
-        }
-    }
-
     #[test]
     fn a_file_keeps_its_old_content_until_the_commit_and_its_permissions_and_links_after_it() {
         let folder = tempfile::tempdir().unwrap();
         let (file, link) = (folder.path().join("file"), folder.path().join("link"));
         symlink("file", &link).unwrap();
-        let (kind, old) = (AnyFile, "old");
+        let (kind, old) = (Kind("a file", |_| true), "old");
         write(&link, kind, old).unwrap();
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
         OutputFile::create(&link, kind).unwrap().write_all(b"abandoned").unwrap();

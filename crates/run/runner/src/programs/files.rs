@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::SystemTime;
 
@@ -83,7 +83,7 @@ pub fn with_original(plan: &Plan) -> Hashes {
 
 /// Makes a path relative to the current folder if it is below it.
 pub fn shorten(path: &Path) -> String {
-    let current = std::env::current_dir().unwrap_or_else(|_| PathBuf::new());
+    let current = std::env::current_dir().unwrap_or_default();
     path.strip_prefix(current).unwrap_or(path).display().to_string()
 }
 

@@ -85,6 +85,15 @@ pub fn fails_at_start(record: &RunRecord) -> bool {
     of_programs.any(|it| is_early || it.kind().starts_with("never-")) || (is_early && record.verdict == Verdict::Error)
 }
 
+/// Refuses a run that [fails at the start](fails_at_start), for a command that studies faults. `consequence` ends the sentence.
+pub fn refuse_failure_at_start(plan: &Plan, record: &RunRecord, consequence: &str) -> Result<(), CliError> {
+    if !plan.has_processes() || !fails_at_start(record) {
+        return Ok(());
+    }
+    let (reason, subject) = (state::one_line(&record.reason), subject(plan));
+    Err(CliError::input(format!("error: {subject} fails regardless of faults, {consequence}\n{reason}")))
+}
+
 /// Refuses a plan without a cluster, or with programs or stubs, for a command that runs in real time.
 pub fn refuse_in_real_time(plan: &Plan, command: &str, help: &str) -> Result<(), CliError> {
     if !plan.has_cluster() {

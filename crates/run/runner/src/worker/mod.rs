@@ -28,6 +28,7 @@ use self::pass::Pass;
 pub use self::process::serve;
 use crate::checkpoints::CacheFolder;
 use crate::error::CliError;
+use crate::progress::RunProgress;
 use crate::report::error_record;
 use crate::{Job, Report, interrupt};
 
@@ -110,10 +111,19 @@ impl Worker {
             let of_simulation = retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
             match self.attempt(&mut pass, of_simulation, on_progress) {
                 Ok(Attempt::Continue(retry)) => Ok(Attempt::Continue(retry)),
-                result => pass.decide(result.map(|attempt| attempt.break_value().expect("the attempt has a report"))),
+                Ok(Attempt::Break(report)) => pass.finish(Ok(report)),
+                Err(error) => pass.finish(Err(error)),
             }
         })?;
         Ok(Report { retries, ..report })
+    }
+
+    /// Like [`Worker::run`], and shows the run's progress on standard error after `label`.
+    pub fn run_with_display(&mut self, job: &Job<'_>, label: String) -> Result<Report, CliError> {
+        let mut progress = RunProgress::new(label, job.plan);
+        let report = self.run_with_progress(job, &mut |reached| progress.reached(reached));
+        progress.finish();
+        report
     }
 
     /// Has the process simulate the plan once.
@@ -167,11 +177,7 @@ impl Process {
         let output = child.stdout.take().expect("stdout is piped");
         let (sender, replies) = channel();
         thread::spawn(move || {
-            for line in BufReader::new(output).lines().map_while(Result::ok) {
-                if sender.send(line).is_err() {
-                    return;
-                }
-            }
+            BufReader::new(output).lines().map_while(Result::ok).try_for_each(|line| sender.send(line))
         });
         Ok(Process { child, input, replies, runs: 0 })
     }

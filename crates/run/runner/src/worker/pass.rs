@@ -41,35 +41,56 @@ impl<'a> Pass<'a> {
         Ok(())
     }
 
-    pub fn decide(&mut self, mut result: Result<Report, CliError>) -> Result<Attempt<Report>, CliError> {
-        let finished = result.as_ref().ok().filter(|report| report.error.is_none());
-        let fingerprint = finished.map(|report| report.record.fingerprint.clone());
-        match self.job.checkpoints {
-            Some(checkpoints) if self.cache.is_some() => {
-                match checkpoints.decide(
-                    finished,
-                    self.usage.take(),
-                    self.job.repeats_failure || self.job.full_settle_trace.is_some(),
-                ) {
-                    _ if interrupt::is_requested() => return Err(CliError::broken("error: interrupted")),
-                    Decision::Confirmed => {}
-                    Decision::Unconfirmed => result = result.map(|report| Report { rests_on_cache: true, ..report }),
-                    Decision::Repeat => {
-                        self.cached = Some(fingerprint);
-                        return Ok(Attempt::Continue(Retry::ConfirmCheckpoints));
-                    }
-                }
-            }
-            Some(checkpoints) if result.is_ok() => {
-                self.cached.take().into_iter().for_each(|cached| checkpoints.confirm(cached, fingerprint.clone()))
-            }
-            _ => {}
+    /// Ends the pass with its result, unless another must follow.
+    pub fn finish(&mut self, result: Result<Report, CliError>) -> Result<Attempt<Report>, CliError> {
+        let cache = self.consult_cache(result.as_ref().ok())?;
+        let worked = result.as_ref().ok().filter(|report| report.error.is_none() && !report.fails_at_start());
+        match decide(cache, worked.map(|report| report.record.conclusion()), self.job.full_settle_trace.is_some()) {
+            Some(retry) => Ok(Attempt::Continue(retry)),
+            None => Ok(Attempt::Break(Report { rests_on_cache: cache == Decision::Unconfirmed, ..result? })),
         }
-        let report = result?;
-        // A run that broke, or whose programs never worked, would do so again.
-        let may_lack_time =
-            report.record.conclusion() != Conclusion::Pass && report.error.is_none() && !report.fails_at_start();
-        let repeats = may_lack_time && self.job.full_settle_trace.is_some();
-        Ok(if repeats { Attempt::Continue(Retry::FullSettle) } else { Attempt::Break(report) })
+    }
+
+    /// Reports the pass to the job's checkpoints, and returns their decision. A pass from the start needs no confirmation.
+    fn consult_cache(&mut self, report: Option<&Report>) -> Result<Decision, CliError> {
+        let Some(checkpoints) = self.job.checkpoints else { return Ok(Decision::Confirmed) };
+        let finished = report.filter(|report| report.error.is_none());
+        let fingerprint = finished.map(|report| report.record.fingerprint.clone());
+        if self.cache.is_none() {
+            if let Some(cached) = self.cached.take().filter(|_| report.is_some()) {
+                checkpoints.confirm(cached, fingerprint);
+            }
+            return Ok(Decision::Confirmed);
+        }
+        let repeats_failure = self.job.repeats_failure || self.job.full_settle_trace.is_some();
+        let decision = checkpoints.decide(finished, self.usage.take(), repeats_failure);
+        if interrupt::is_requested() {
+            return Err(CliError::broken("error: interrupted"));
+        }
+        self.cached = (decision == Decision::Repeat).then_some(fingerprint);
+        Ok(decision)
+    }
+}
+
+/// Returns the reason for another pass, if any. `conclusion` is `None` for a run that broke or whose programs never worked,
+/// since more time would not change that.
+fn decide(cache: Decision, conclusion: Option<Conclusion>, can_extend_settle: bool) -> Option<Retry> {
+    if cache == Decision::Repeat {
+        return Some(Retry::ConfirmCheckpoints);
+    }
+    (can_extend_settle && conclusion.is_some_and(|it| it != Conclusion::Pass)).then_some(Retry::FullSettle)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_confirmation_comes_first_and_only_a_working_run_that_does_not_pass_gets_all_of_settle() {
+        let (failed, passed) = (Some(Conclusion::Fail), Some(Conclusion::Pass));
+        assert_eq!(decide(Decision::Repeat, failed, true), Some(Retry::ConfirmCheckpoints));
+        assert_eq!(decide(Decision::Unconfirmed, failed, true), Some(Retry::FullSettle));
+        assert_eq!(decide(Decision::Confirmed, failed, false), None);
+        assert_eq!([passed, None].map(|it| decide(Decision::Confirmed, it, true)), [None, None]);
     }
 }

@@ -152,22 +152,17 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
     }
-    let programs = ProgramReport::of(&plan, &outcome.record, &log, start_time);
-    let consulted_flaws = consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect();
-    let report = Report {
-        measures,
-        programs,
-        coverage,
-        consulted_flaws,
-        warnings: warnings.into_iter().map(Into::into).collect(),
-        inventory,
-        ..Report::of(&plan, &outcome)
-    };
-    let report = Report { lacks_confirms: report.lacks_confirms || log.lacks_confirms, ..report };
-    let warmup_seconds = progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64());
+    let report = Report::of(&plan, &outcome);
     Ok(Attempt::Break(Report {
+        measures,
+        coverage,
+        inventory,
         traced_violations,
-        warmup_seconds,
+        programs: ProgramReport::of(&plan, &outcome.record, &log, start_time),
+        consulted_flaws: consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect(),
+        warnings: warnings.into_iter().map(Into::into).collect(),
+        lacks_confirms: report.lacks_confirms || log.lacks_confirms,
+        warmup_seconds: progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64()),
         cpu_seconds: cpu::process_seconds() - cpu_before,
         ..report
     }))

@@ -8,7 +8,6 @@ mod bytes;
 mod secrets;
 mod unified;
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use assess::ChangeSet;
@@ -19,7 +18,6 @@ use runner::files::input::TEXT_LIMIT;
 use runner::shell_quote;
 
 use crate::output;
-use crate::output::OutputFile;
 
 pub const PATCH: output::Kind = output::Kind("a patch", |file| output::start_of(file).starts_with(MARKER));
 
@@ -49,12 +47,7 @@ pub fn write(path: &Path, changes: &ChangeSet) -> Result<WrittenPatch, CliError>
         let name = real.strip_prefix(root).expect("the root has every file");
         binary_files.extend(add_part(&mut content, file, name)?.map(|reason| (file.path.clone(), reason)));
     }
-    let write = || {
-        let mut file = OutputFile::create(path, PATCH)?;
-        file.write_all(&content)?;
-        file.commit()
-    };
-    write().map_err(|error| CliError::file(path, "write", &error))?;
+    output::write(path, PATCH, content)?;
 
     let quoted = |path: &Path| shell_quote(&path.display().to_string());
     let command = match folder == current {

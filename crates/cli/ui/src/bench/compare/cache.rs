@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use sim::{RunRecord, Verdict};
 use sorted::Map;
 
+use crate::bench::score::findings;
 use crate::brokers::Profile;
 
 /// The result of one run.
@@ -35,14 +36,8 @@ pub struct StoredRun {
 
 impl StoredRun {
     fn of_record(key: Key, record: &RunRecord, cpu_seconds: f64) -> StoredRun {
-        let unexpected = record.violations.iter().filter(|violation| !violation.expected);
-        StoredRun {
-            key,
-            cpu_seconds,
-            findings: unexpected.map(|violation| (violation.oracle.clone(), violation.signature.clone())).collect(),
-            consulted_flaws: None,
-            observation: Observation::new(0, false, []),
-        }
+        let observation = Observation::new(0, false, []);
+        StoredRun { key, cpu_seconds, findings: findings(record), consulted_flaws: None, observation }
     }
 
     fn of_report(key: Key, report: Report) -> StoredRun {
@@ -153,7 +148,7 @@ pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
 mod tests {
     use super::*;
     use crate::brokers::kafka::KAFKA_VERSION;
-    use runner::examples::plan;
+    use crate::input::examples::plan;
 
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {

@@ -24,7 +24,7 @@ use sorted::Map;
 use self::attempt::Attempt;
 use self::cache::{FlawRunner, RunStore};
 use self::sets::ScenarioSet;
-use crate::arguments::SearchKind;
+use crate::arguments::{Flaws, SearchKind};
 use crate::bench::PLAN;
 use crate::output;
 
@@ -33,12 +33,7 @@ pub struct CompareOptions<'a> {
     pub searches: &'a [SearchKind],
     /// The CPU time of one search for one flaw.
     pub budget: Duration,
-    pub first_seed: u64,
-    /// The folder of the scenario sets.
-    pub scenarios: &'a Path,
-    pub jobs: Option<usize>,
-    /// The maximum wall time of one run.
-    pub timeout: Duration,
+    pub arguments: &'a Flaws,
     /// The folder for results.
     pub out: &'a Path,
 }
@@ -77,7 +72,7 @@ pub fn compare(flaws: &[(System, &'static Flaw)], options: &CompareOptions<'_>) 
     // All scenarios are read before anything runs.
     let mut sets: Vec<(System, Vec<ScenarioSet>)> = Vec::new();
     for system in System::ALL.iter().copied().filter(|system| flaws.iter().any(|(own, _)| own == system)) {
-        let read = |search: &SearchKind| ScenarioSet::read(options.scenarios, system, *search);
+        let read = |search: &SearchKind| ScenarioSet::read(&options.arguments.scenarios, system, *search);
         sets.push((system, options.searches.iter().map(read).collect::<Result<_, _>>()?));
     }
     let mut finished = Map::new();
@@ -97,7 +92,7 @@ pub fn compare(flaws: &[(System, &'static Flaw)], options: &CompareOptions<'_>) 
         done += 1;
         errln!("[{done}/{}]", flaws.len());
     };
-    Pool::new(Some(pool::size(options.jobs).min(flaws.len()))).map(flaws, measure, on_finished)
+    Pool::new(Some(pool::size(options.arguments.jobs).min(flaws.len()))).map(flaws, measure, on_finished)
 }
 
 impl Comparison<'_> {
@@ -108,7 +103,7 @@ impl Comparison<'_> {
         flaw: &'static Flaw,
         sets: &[ScenarioSet],
     ) -> Result<Vec<Attempt>, CliError> {
-        let CompareOptions { budget, first_seed, timeout, out, .. } = *self.options;
+        let CompareOptions { budget, out, arguments: &Flaws { first_seed, timeout, .. }, .. } = *self.options;
         let key = |set: &ScenarioSet| {
             key_of(&format!("{} {} {first_seed} {budget:?} {}", flaw.name, set.search.name(), set.text), None)
         };

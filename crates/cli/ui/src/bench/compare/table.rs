@@ -1,4 +1,4 @@
-//! Renders the comparison of searches for a terminal, as Markdown and as JSON Lines.
+//! Renders the comparison of searches for a terminal and as Markdown.
 
 use super::Row;
 use super::attempt::Attempt;
@@ -66,11 +66,6 @@ pub fn markdown(rows: &[Row], searches: &[SearchKind], command: &str, commit: &s
     let mut lines: Vec<String> = cells(rows, searches).iter().map(|row| format!("| {} |\n", row.join(" | "))).collect();
     lines.insert(1, format!("|{}\n", "---|".repeat(searches.len() + 2)));
     format!("`{command}` at commit {commit}. {}\n\n{}", summary(rows), lines.concat())
-}
-
-/// Renders one JSON object for each flaw.
-pub fn json_lines(rows: &[Row]) -> String {
-    rows.iter().map(|row| serde_json::to_string(row).expect("a row has only string keys") + "\n").collect()
 }
 
 #[cfg(test)]

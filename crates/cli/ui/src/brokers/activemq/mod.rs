@@ -6,10 +6,8 @@ pub mod serve;
 mod state;
 
 use confirm::{ActiveMq, Installation};
-use runner::Report;
 use scenario::Plan;
 
-use super::queue::report::QueueReport;
 use super::{FoundInstallation, Profile, View, given_folder};
 use crate::arguments::Confirm;
 
@@ -21,13 +19,15 @@ pub static PROFILE: Profile = Profile {
         print_topology: plan::print_topology,
         initial_state: state::initial,
         print_state: state::print,
-        new_report: |plan, events, violation, lanes| {
-            Box::new(QueueReport::new(&report::LAYOUT, plan, events, violation, lanes))
+        new_report: |plan, record, events, violation, lanes| {
+            report::LAYOUT.report(plan, record, events, violation, lanes)
         },
     },
     committed_header: "acked",
     failed_with: "were not accepted:",
-    missing_confirms_note,
+    missing_confirms_note: Some(
+        "A message that is sent without asking for a response counts as accepted once it is written.",
+    ),
     story_roles: "primaries",
     notable_events: "fault or change of primary",
     leadership_event: "PrimaryChanged",
@@ -38,11 +38,6 @@ pub static PROFILE: Profile = Profile {
     chaos_scenarios: "activemq/chaos.toml",
     prepare_for_flaw: |plan, _| Some(plan),
 };
-
-fn missing_confirms_note(report: &Report) -> Option<&'static str> {
-    let note = "A message that is sent without asking for a response counts as accepted once it is written.";
-    report.lacks_confirms.then_some(note)
-}
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
     let name = &plan.name;

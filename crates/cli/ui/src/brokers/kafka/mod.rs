@@ -30,7 +30,7 @@ pub static PROFILE: Profile = Profile {
     },
     committed_header: "committed",
     failed_with: "failed with",
-    missing_confirms_note: |_| None,
+    missing_confirms_note: None,
     story_roles: "leaders, ISRs",
     notable_events: "fault, election, ISR change or truncation",
     leadership_event: "LeadershipDecided",

@@ -7,10 +7,8 @@ mod state;
 
 use ::state::ClusterState;
 use confirm::{Installation, RabbitMq};
-use runner::Report;
 use scenario::Plan;
 
-use super::queue::report::QueueReport;
 use super::{FoundInstallation, Profile, View, given_folder};
 use crate::arguments::Confirm;
 
@@ -22,13 +20,15 @@ pub static PROFILE: Profile = Profile {
         print_topology: plan::print_topology,
         initial_state: |_| ClusterState::default(),
         print_state: state::print,
-        new_report: |plan, events, violation, lanes| {
-            Box::new(QueueReport::new(&report::LAYOUT, plan, events, violation, lanes))
+        new_report: |plan, record, events, violation, lanes| {
+            report::LAYOUT.report(plan, record, events, violation, lanes)
         },
     },
     committed_header: "acked",
     failed_with: "got no confirm:",
-    missing_confirms_note,
+    missing_confirms_note: Some(
+        "Without confirms, a message counts as confirmed once it is written to the connection.",
+    ),
     story_roles: "leaders",
     notable_events: "fault, election, ISR change or truncation",
     leadership_event: "QueueLeaderStarted",
@@ -39,12 +39,6 @@ pub static PROFILE: Profile = Profile {
     chaos_scenarios: "rabbitmq/chaos.toml",
     prepare_for_flaw: |plan, _| Some(plan),
 };
-
-fn missing_confirms_note(report: &Report) -> Option<&'static str> {
-    report
-        .lacks_confirms
-        .then_some("Without confirms, a message counts as confirmed once it is written to the connection.")
-}
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
     Ok(Installation::RabbitMq(RabbitMq::find(given_folder(arguments, plan, Some(FOLDER_ENV))?.as_deref())?))

@@ -37,7 +37,7 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         .map_err(to_cli_error)?;
     let mut setup = setup.with_users(&arguments.users()?).map_err(to_cli_error)?.with_tls(arguments.tls);
     if let Some(path) = definitions {
-        let refused = |reason: String| CliError::input(format!("error: {}: {reason}", path.display()));
+        let refused = |reason: String| CliError::invalid(&path, reason);
         for warning in setup.load_definitions(&runner::files::input::text(&path)?).map_err(refused)? {
             errln!("warning: {}: {warning}", path.display());
         }

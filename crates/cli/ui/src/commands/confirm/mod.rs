@@ -6,7 +6,6 @@ mod simulated;
 use std::path::Path;
 
 use confirm::{Cluster, Comparison, ConfirmError, RealPlan};
-use runner::directory::PLAN;
 use runner::error::CliError;
 use runner::{Status, programs};
 use scenario::Plan;
@@ -68,7 +67,7 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
 
 /// Loads the plan from a run directory, a plan file or a scenario.
 fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
-    let file = if arguments.what.is_dir() { arguments.what.join(PLAN) } else { arguments.what.clone() };
+    let file = input::plan_file(&arguments.what);
     input::resolve(&load_one_variant(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
 }
 

@@ -6,6 +6,7 @@ use std::io::Write;
 use confirm::{Answer, Comparison};
 use runner::Status;
 use runner::error::CliError;
+use runner::files::lines::json_line;
 use scenario::Plan;
 use serde::Serialize;
 use sim::Outcome;
@@ -22,7 +23,7 @@ pub fn print(
     runs: [&Outcome; 2],
 ) -> Result<Status, CliError> {
     let text = match arguments.json {
-        true => serde_json::to_string(&Record::new(plan, version, comparison, runs)).map_err(CliError::broken)? + "\n",
+        true => json_line(&Record::new(plan, version, comparison, runs))?,
         false => table(plan, version, comparison) + "\n" + &conclusion(&title(plan, version), comparison),
     };
     output::stdout().write_all(text.as_bytes())?;
@@ -174,13 +175,8 @@ mod tests {
     fn the_sample_in_the_docs_matches_the_simulation() {
         let page = include_str!("../../../../../../docs/guides/confirm.md");
         let sample = page.rsplit("```text\n").next().and_then(|rest| rest.split("```").next()).unwrap();
-        let plan = input::plan(
-            Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/acks-one-loses.toml")),
-            &Default::default(),
-            None,
-            None,
-        )
-        .unwrap();
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/acks-one-loses.toml");
+        let plan = input::plan(Path::new(file)).unwrap();
         let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
         let mut rows = confirm::compare(&plan, &outcome, &outcome);
         for (row, line) in rows.iter_mut().zip(sample.lines().skip(1)) {

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use confirm::{Comparison, ConfirmError, RealPlan};
-use runner::directory::{DIGEST, Draft, PLAN, VERDICT};
+use runner::Status;
+use runner::directory::Draft;
 use runner::error::CliError;
 use runner::progress::RunProgress;
 use runner::trace_spool::SpoolWriter;
-use runner::{Status, directory};
 use scenario::Plan;
-use sim::{Outcome, RunError, RunOptions};
+use sim::{Outcome, RunOptions};
 use trace::Mode;
 
 use super::report;
@@ -28,7 +28,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     crate::input::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
     let built_in = Plan { original: Default::default(), ..plan.clone() };
     let ours = confirm::simulate(&mut plan).map_err(|error| match error {
-        ConfirmError::Run(error) => run_error(error),
+        ConfirmError::Run(error) => CliError::from(error),
         other => CliError::broken(format!("error: {other}")),
     })?;
     let real = RealPlan::for_original(&plan, &ours.events);
@@ -38,7 +38,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
     let run = || sim::run_plan_with_warnings(&real.plan, &options, &Default::default());
-    let (theirs, warnings) = run_with_progress(progress, &options, run)?.map_err(run_error)?;
+    let (theirs, warnings) = run_with_progress(progress, &options, run)??;
     let mut comparison = Comparison::new(&real, &ours, &theirs);
     let limits = warnings.iter().filter(|warning| warning.signature.starts_with("unchecked/"));
     comparison.notes.extend(limits.map(|warning| warning.message.clone()));
@@ -66,13 +66,6 @@ fn release(arguments: &Confirm, plan: &Plan) -> Result<String, CliError> {
     })
 }
 
-fn run_error(error: RunError) -> CliError {
-    match error {
-        RunError::Program(message) => CliError::input(format!("error: {message}")),
-        other => CliError::broken(format!("error: {other}")),
-    }
-}
-
 /// Writes a run directory.
 fn save(draft: Draft, plan: &Plan, outcome: &Outcome) -> Result<(), CliError> {
     let trace = draft.trace();
@@ -83,8 +76,5 @@ fn save(draft: Draft, plan: &Plan, outcome: &Outcome) -> Result<(), CliError> {
         writer.finish()?.copy_to(&trace, plan, outcome)
     };
     write_trace().map_err(|error| CliError::file(&trace, "write", &error))?;
-    draft.write(PLAN, &plan.to_toml())?;
-    draft.write(DIGEST, &outcome.digest.render(false))?;
-    draft.write(VERDICT, &directory::record_line(&outcome.record, None, &[])?)?;
-    draft.commit()
+    draft.save_outcome(plan, outcome)
 }

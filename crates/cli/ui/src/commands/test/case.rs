@@ -4,7 +4,6 @@ use std::path::Path;
 
 use runner::directory::Location;
 use runner::error::CliError;
-use runner::programs::files::shorten;
 use runner::warnings::AllWarnings;
 use runner::{Job, Report, Worker, WorkerError, directory, shell_quote};
 
@@ -22,13 +21,10 @@ pub const RUNS: &str = "runs/test";
 
 /// Runs a test. An error ends only this test.
 pub fn run_case(worker: &mut Worker, case: &Case, arguments: &Test) -> TestResult {
-    let again = run_command(&case.file, &arguments.changes(), case.variant.as_deref(), case.plan.seed, None);
+    let again = run_command(&case.file, &arguments.changes(), case.scenario.variant(), case.plan.seed, None);
     let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&case.plan]);
     let job = Job { again: format!("odradek {again}"), ..Job::of_scenario(&case.scenario, &case.plan, timeout) };
-    let mut result = TestResult::new(&case.name, &case.file);
-    (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
-    result.snapshot = case.snapshot.as_deref().map(shorten);
-    result.again = Some(format!("{} {again}", program()));
+    let mut result = case.new_result(&again);
     if let Err(error) = judge(worker, case, &job, arguments, &mut result) {
         result.set_error(&error);
     }
@@ -96,7 +92,7 @@ fn keep(
     result: &mut TestResult,
 ) -> Result<(), CliError> {
     let (root, source) = (Path::new(RUNS), directory::source_of(&case.file));
-    let location = Location::below(root, &case.plan.name, case.variant.as_deref(), case.plan.seed, source);
+    let location = Location::below(root, &case.plan.name, case.scenario.variant(), case.plan.seed, source);
     let location = location.among_others(root, &case.plan.to_toml(), case.name_is_taken);
     worker.keep(job, report, &location, true)?;
     let directory = location.directory.display().to_string();

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use crash_points::{Journal, Options, Search, without_faults};
-use runner::programs::files::shorten;
 use runner::{Limits, Pool};
 
 use super::case::{RUNS, compare};
@@ -12,15 +11,11 @@ use super::suite::Case;
 use crate::arguments::command_line::{crash_points_command, program};
 use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::input::originals;
-use crate::screens::crash_points::text::TableText;
+use crate::screens::crash_points::text;
 
 /// Runs a test on all workers. An error ends only this test.
 pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
-    let variant: Vec<String> = case.variant.iter().flat_map(|name| ["--variant".to_owned(), name.clone()]).collect();
-    let mut result = TestResult::new(&case.name, &case.file);
-    (result.variant, result.seed) = (case.variant.clone(), Some(case.plan.seed));
-    result.snapshot = case.snapshot.as_deref().map(shorten);
-    result.again = Some(format!("{} {}", program(), crash_points_command(&case.file, &arguments.changes(), &variant)));
+    let mut result = case.new_result(&crash_points_command(&case.file, &arguments.changes(), case.scenario.variant()));
     let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&without_faults(&case.plan)]);
     let options = Options {
         timeout,
@@ -35,17 +30,16 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
     let mut search = Search::new(&case.file, &case.scenario, case.plan.clone(), &options);
     let judged = search.first_round(pool, &mut Journal::default()).and_then(|()| {
         let table = search.table();
-        let text = TableText(&table);
-        (result.reason, result.wall_seconds) = (text.verdict_line(), table.wall_seconds);
+        (result.reason, result.wall_seconds) = (text::verdict_line(&table), table.wall_seconds);
         result.set_checks(&table.checks, arguments.allow_incomplete);
         match result.state {
             State::Pass => {
-                let not_tried = text.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
+                let not_tried = text::describe_not_tried(&table).into_iter().map(|it| format!("not tried: {it}"));
                 result.warnings.extend(not_tried.chain(table.warnings.clone()));
             }
-            _ => result.table = text.screen(&program()).render(false).lines().map(str::to_owned).collect(),
+            _ => result.table = text::screen(&table, &program()).render(false).lines().map(str::to_owned).collect(),
         }
-        compare(case, || text.snapshot(), arguments.accept, &mut result)
+        compare(case, || text::snapshot(&table), arguments.accept, &mut result)
     });
     if let Err(error) = judged {
         result.set_error(&error);

@@ -15,7 +15,7 @@ use runner::progress::SweepProgress;
 use runner::{Limits, Pool, Status, Worker};
 
 use self::result::{Summary, TestResult};
-use self::suite::{Case, InvalidFile, Suite};
+use self::suite::{Case, Suite};
 use self::terminal::Answer;
 use crate::arguments::Test;
 use crate::input::originals;
@@ -25,10 +25,9 @@ use crate::{input, output};
 /// Runs the tests, and reports them.
 pub fn test(arguments: &Test) -> Result<Status, CliError> {
     let started = Instant::now();
-    let Suite { cases, invalid, orphans } = Suite::load(arguments)?;
+    let Suite { cases, invalid: mut tests, orphans } = Suite::load(arguments)?;
     arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
     input::warn(cases.iter().filter(|case| case.plan.has_processes()).map(|case| &case.plan));
-    let mut tests: Vec<TestResult> = invalid.iter().map(invalid_result).collect();
     if !arguments.json {
         tests.iter().try_for_each(|test| terminal::line(test).print())?;
     }
@@ -55,12 +54,6 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     // Write the file last, so that the summary is printed even if this fails.
     arguments.junit.as_deref().map(|path| reports::write_junit(path, &tests)).transpose()?;
     Ok(summary.status)
-}
-
-fn invalid_result(invalid: &InvalidFile) -> TestResult {
-    let mut result = TestResult::new(&invalid.name, &invalid.file);
-    result.set_error(&invalid.error);
-    result
 }
 
 /// Runs the tests in parallel, and prints a line as each one ends.

@@ -1,7 +1,6 @@
 //! Writes the results of tests for CI: JSON Lines, JUnit XML and the summary of a GitHub job.
 
 use std::io;
-use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
@@ -21,10 +20,8 @@ const MAX_MARKDOWN: usize = 500_000;
 /// Prints an object for each test, and one for the summary.
 pub fn print_json(tests: &[TestResult], summary: &Summary) -> io::Result<()> {
     let mut stdout = output::stdout();
-    for test in tests {
-        writeln!(stdout, "{}", serde_json::to_string(test)?)?;
-    }
-    writeln!(stdout, "{}", serde_json::to_string(summary)?)
+    tests.iter().try_for_each(|test| output::write_json(&mut stdout, test))?;
+    output::write_json(&mut stdout, summary)
 }
 
 /// The lines that follow a test's difference: its programs' output, its warnings and its commands.
@@ -56,7 +53,7 @@ pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
 
 /// Appends the totals and the differences to the summary of a GitHub job.
 pub fn append_markdown(tests: &[TestResult], summary: &Summary) {
-    markdown::append_with(|| {
+    markdown::append(|| {
         let verdict = summary.conclusion.min(sim::Conclusion::Fail).label();
         let mut parts = vec![format!("## odradek test: {verdict}"), format!("{}.", summary.line())];
         parts.extend(summary.help().map(str::to_owned));

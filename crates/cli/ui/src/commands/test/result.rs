@@ -13,7 +13,7 @@ use crate::snapshot::file::Comparison;
 const SCHEMA: u32 = 1;
 
 /// The result of a test: its verdict, and the comparison with its snapshot.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum State {
     /// The run passed, and matches its snapshot if it needs one.
@@ -29,6 +29,7 @@ pub enum State {
     /// The scenario or the file of its snapshot cannot be used.
     Invalid,
     /// The run has no verdict.
+    #[default]
     Broken,
 }
 
@@ -56,7 +57,7 @@ impl State {
 }
 
 /// The result of one test, as `--json` prints it.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 #[serde(tag = "type", rename = "test")]
 pub struct TestResult {
     schema: u32,
@@ -99,28 +100,14 @@ pub struct TestResult {
 impl TestResult {
     /// Starts the result of a test, which is broken until it has a verdict.
     pub fn new(name: &str, file: &Path) -> TestResult {
-        TestResult {
-            schema: SCHEMA,
-            name: name.to_owned(),
-            file: file.display().to_string(),
-            variant: None,
-            seed: None,
-            state: State::Broken,
-            reason: String::new(),
-            incomplete: false,
-            checks: Checks::default(),
-            snapshot: None,
-            diff: Vec::new(),
-            table: Vec::new(),
-            output: Vec::new(),
-            warnings: Vec::new(),
-            directory: None,
-            again: None,
-            view: None,
-            wall_seconds: 0.0,
-            flows: None,
-            pending: None,
-        }
+        TestResult { schema: SCHEMA, name: name.to_owned(), file: file.display().to_string(), ..TestResult::default() }
+    }
+
+    /// The result of a file that gives no tests, or of a test that cannot start.
+    pub fn of_error(name: &str, file: &Path, error: &CliError) -> TestResult {
+        let mut result = TestResult::new(name, file);
+        result.set_error(error);
+        result
     }
 
     /// Derives the state from the checks. The comparison with the snapshot follows.
@@ -248,8 +235,7 @@ impl Summary {
             (self.broken, "broken"),
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}"));
-        let plural = if self.tests == 1 { "" } else { "s" };
-        format!("{} test{plural}: {}", self.tests, counts.collect::<Vec<_>>().join(", "))
+        format!("{}: {}", strings::counted(self.tests, "test"), counts.collect::<Vec<_>>().join(", "))
     }
 
     /// Says how to store the pending snapshots, if there are any.

@@ -7,6 +7,8 @@ use runner::error::CliError;
 use runner::programs::files::shorten;
 use scenario::{Plan, Scenario};
 
+use super::result::TestResult;
+use crate::arguments::command_line::program;
 use crate::arguments::{Changes, Release, Test, Variants};
 use crate::input::{originals, source};
 use crate::snapshot::project;
@@ -25,7 +27,6 @@ pub struct Case {
     pub name: String,
     /// The scenario's file, as the command line leads to it.
     pub file: PathBuf,
-    pub variant: Option<String>,
     pub scenario: Scenario,
     pub plan: Plan,
     /// `None` if only the verdict counts.
@@ -36,18 +37,23 @@ pub struct Case {
     pub is_crash_points: bool,
 }
 
-/// A file that gives no tests.
-pub struct InvalidFile {
-    pub name: String,
-    pub file: PathBuf,
-    pub error: CliError,
+impl Case {
+    /// Starts the test's result. `again` are the arguments that repeat it.
+    pub fn new_result(&self, again: &str) -> TestResult {
+        let mut result = TestResult::new(&self.name, &self.file);
+        (result.variant, result.seed) = (self.scenario.variant().map(str::to_owned), Some(self.plan.seed));
+        result.snapshot = self.snapshot.as_deref().map(shorten);
+        result.again = Some(format!("{} {again}", program()));
+        result
+    }
 }
 
 /// The selected tests.
 #[derive(Default)]
 pub struct Suite {
     pub cases: Vec<Case>,
-    pub invalid: Vec<InvalidFile>,
+    /// The results of the files and tests that cannot run.
+    pub invalid: Vec<TestResult>,
     /// The snapshots that no test uses.
     pub orphans: Vec<String>,
 }
@@ -70,7 +76,7 @@ impl Suite {
             match cases(&file, &subject, arguments) {
                 Ok(cases) => suite.cases.extend(cases),
                 Err(error) => {
-                    suite.invalid.push(InvalidFile { name: subject.name(None), file, error });
+                    suite.invalid.push(TestResult::of_error(&subject.name(None), &file, &error));
                     invalid_files.insert(subject.file);
                 }
             }
@@ -110,7 +116,7 @@ impl Suite {
                 }
                 Ok(_) => {}
                 Err(error) => {
-                    self.invalid.push(InvalidFile { name: case.name.clone(), file: case.file.clone(), error });
+                    self.invalid.push(TestResult::of_error(&case.name, &case.file, &error));
                     return false;
                 }
             }
@@ -204,11 +210,9 @@ fn cases(file: &Path, subject: &Subject, arguments: &Test) -> Result<Vec<Case>, 
         let has_snapshot = !verdict_only.contains(subject, label("/").as_deref())
             && (is_crash_points || !snapshot::has_only_drawn_faults(scenario, &plan));
         let snapshot = has_snapshot.then(|| subject.snapshot(folder, label("@").as_deref()));
-        let (name, variant) = (subject.name(label("/").as_deref()), variant.map(str::to_owned));
         Ok(Case {
-            name,
+            name: subject.name(label("/").as_deref()),
             file: file.to_owned(),
-            variant,
             scenario: scenario.clone(),
             plan,
             snapshot,

@@ -10,7 +10,7 @@ use runner::junit;
 use sim::Conclusion;
 use state::one_line;
 
-use super::text::{TableText, commands};
+use super::text::{commands, screen, verdict_line};
 use crate::screens::junit::write_report;
 
 pub fn write(path: &Path, tables: &[Table], allows_incomplete: bool) -> Result<(), CliError> {
@@ -26,14 +26,8 @@ fn suite(table: &Table, allows_incomplete: bool) -> TestSuite {
         case.set_classname(&name).set_time(Duration::ZERO);
         case
     };
-    let body = TableText(table).screen("odradek").render(false);
-    let whole = junit::status(
-        table.checks.conclusion(),
-        allows_incomplete,
-        &TableText(table).verdict_line(),
-        Table::TYPE,
-        &body,
-    );
+    let body = screen(table, "odradek").render(false);
+    let whole = junit::status(table.checks.conclusion(), allows_incomplete, &verdict_line(table), Table::TYPE, &body);
     let mut suite = TestSuite::new(&name);
     suite.add_properties(junit::properties(&table.checks));
     suite.set_time(Duration::from_secs_f64(table.wall_seconds)).add_test_case(case("all crash points", whole));

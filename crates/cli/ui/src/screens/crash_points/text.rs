@@ -39,187 +39,167 @@ const COLUMNS: [Column; 9] = {
     ]
 };
 
-/// A table that is being rendered.
-pub struct TableText<'a>(pub &'a Table);
+/// The whole result. `program` begins the suggested commands.
+pub fn screen(table: &Table, program: &str) -> Screen {
+    let mut screen = Screen::default();
+    let (runs, seconds) = (counted(table.runs, "run"), table.wall_seconds);
+    screen.line(
+        Style::new().bold(),
+        &format!("{}, seed {}: crash points, {runs} in {seconds:.0} s", table.scenario, table.seed),
+    );
+    if table.reused > 0 {
+        screen.line(Style::new(), &describe_reuse(&counted(table.reused, "cell")));
+    }
+    screen.blank();
+    match &table.obstacle {
+        Some(obstacle) => add_obstacle(&mut screen, obstacle, program),
+        None => {
+            add_grid(table, &mut screen);
+            screen.blank();
+            add_legend(table, &mut screen);
+            add_checks(table, &mut screen);
+            add_failures(table, &mut screen, program);
+        }
+    }
+    for warning in &table.warnings {
+        screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", warning);
+    }
+    screen.blank();
+    let colour = if table.checks.conclusion() == Conclusion::Pass { AnsiColor::Green } else { AnsiColor::Red };
+    screen.paragraph(colour.on_default().bold(), "", &verdict_line(table));
+    screen
+}
 
-impl std::ops::Deref for TableText<'_> {
-    type Target = Table;
+/// The text of a snapshot: the cells, without counts, times or folders.
+pub fn snapshot(table: &Table) -> String {
+    let mut screen = Screen::default();
+    screen.line(Style::new(), &format!("{}: crash points", table.scenario));
+    screen.blank();
+    add_grid(table, &mut screen);
+    missing_checks(&table.checks).for_each(|line| screen.line(Style::new(), &line));
+    screen.render(false)
+}
 
-    fn deref(&self) -> &Table {
-        self.0
+/// The verdict with its reason.
+pub fn verdict_line(table: &Table) -> String {
+    let reason = match table.checks.decisive() {
+        Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
+        Some(check) => describe_check(check),
+        None if table.left_to_other_shards > 0 => {
+            format!("the flows hold at this shard's {}", table.describe_tried())
+        }
+        None => format!("the flows hold at {}", table.describe_tried()),
+    };
+    format!("{}: {reason}", table.checks.conclusion().label())
+}
+
+/// Adds the checks that did not hold, and that neither a cell nor the verdict shows.
+fn add_checks(table: &Table, screen: &mut Screen) {
+    let others = table
+        .checks
+        .iter()
+        .filter(|it| Some(*it) != table.checks.decisive() && (it.kind, it.subject.as_str()) != CELLS);
+    for check in others.filter(|it| it.result != CheckResult::Held) {
+        match check.kind {
+            CheckKind::Sweep => screen.paragraph(AnsiColor::Red.on_default(), "", &check.reason),
+            CheckKind::Fault | CheckKind::Always if !check.required => {}
+            _ if check.result == CheckResult::NotChecked => screen.paragraph(Style::new(), "", &describe_check(check)),
+            _ => {}
+        }
     }
 }
 
-impl TableText<'_> {
-    /// The whole result. `program` begins the suggested commands.
-    pub fn screen(&self, program: &str) -> Screen {
-        let mut screen = Screen::default();
-        let (runs, seconds) = (counted(self.runs, "run"), self.wall_seconds);
-        screen.line(
-            Style::new().bold(),
-            &format!("{}, seed {}: crash points, {runs} in {seconds:.0} s", self.scenario, self.seed),
-        );
-        if self.reused > 0 {
-            screen.line(Style::new(), &describe_reuse(&counted(self.reused, "cell")));
-        }
-        screen.blank();
-        match &self.obstacle {
-            Some(obstacle) => add_obstacle(&mut screen, obstacle, program),
-            None => {
-                self.add_grid(&mut screen);
-                screen.blank();
-                self.add_legend(&mut screen);
-                self.add_checks(&mut screen);
-                self.add_failures(&mut screen, program);
-            }
-        }
-        for warning in &self.warnings {
-            screen.paragraph(AnsiColor::Yellow.on_default(), "warning: ", warning);
-        }
-        screen.blank();
-        let colour = if self.checks.conclusion() == Conclusion::Pass { AnsiColor::Green } else { AnsiColor::Red };
-        screen.paragraph(colour.on_default().bold(), "", &self.verdict_line());
-        screen
-    }
-
-    /// The text of a snapshot: the cells, without counts, times or folders.
-    pub fn snapshot(&self) -> String {
-        let mut screen = Screen::default();
-        screen.line(Style::new(), &format!("{}: crash points", self.scenario));
-        screen.blank();
-        self.add_grid(&mut screen);
-        missing_checks(&self.checks).for_each(|line| screen.line(Style::new(), &line));
-        screen.render(false)
-    }
-
-    /// The verdict with its reason.
-    pub fn verdict_line(&self) -> String {
-        let reason = match self.checks.decisive() {
-            Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
-            Some(check) => describe_check(check),
-            None if self.left_to_other_shards > 0 => {
-                format!("the flows hold at this shard's {}", self.describe_tried())
-            }
-            None => format!("the flows hold at {}", self.describe_tried()),
-        };
-        format!("{}: {reason}", self.checks.conclusion().label())
-    }
-
-    /// Adds the checks that did not hold, and that neither a cell nor the verdict shows.
-    fn add_checks(&self, screen: &mut Screen) {
-        let others = self
-            .checks
-            .iter()
-            .filter(|it| Some(*it) != self.checks.decisive() && (it.kind, it.subject.as_str()) != CELLS);
-        for check in others.filter(|it| it.result != CheckResult::Held) {
-            match check.kind {
-                CheckKind::Sweep => screen.paragraph(AnsiColor::Red.on_default(), "", &check.reason),
-                CheckKind::Fault | CheckKind::Always if !check.required => {}
-                _ if check.result == CheckResult::NotChecked => {
-                    screen.paragraph(Style::new(), "", &describe_check(check))
-                }
-                _ => {}
-            }
-        }
-    }
-
-    /// Adds the steps by failures.
-    fn add_grid(&self, screen: &mut Screen) {
-        let names = self.rows.iter().map(|row| width(&row.name()) + 2).filter(|width| *width <= MAX_STEP_WIDTH);
-        let step_width = names.max().unwrap_or(0);
-        let line = |name: &str, cells: [(Style, String); COLUMNS.len()]| {
-            let padded = cells.into_iter().zip(&COLUMNS).enumerate().map(|(index, ((style, text), column))| {
-                let width = column.header.map(str::len).into_iter().max().unwrap_or(0).max("STUCK".len());
-                (style, if index + 1 == COLUMNS.len() { format!("  {text}") } else { format!("  {text:width$}") })
-            });
-            let padding = " ".repeat(step_width.saturating_sub(width(name)));
-            std::iter::once((Style::new(), format!("{name}{padding}"))).chain(padded).collect::<Vec<_>>()
-        };
-        for index in 0..2 {
-            screen.spans(line("", COLUMNS.map(|it| (Style::new().bold(), it.header[index].to_owned()))));
-        }
-        for rows in self.rows.chunk_by(|one, next| (&one.service, &one.after) == (&next.service, &next.after)) {
-            let after =
-                rows[0].after.as_ref().map(|earlier| format!(", recovering from {earlier}")).unwrap_or_default();
-            screen.paragraph(Style::new().bold(), "", &format!("{}{after}", rows[0].service));
-            for row in rows {
-                let name = format!("  {}", row.name());
-                let fits = width(&name) <= step_width;
-                if !fits {
-                    screen.line(Style::new(), &name);
-                }
-                screen.spans(line(if fits { &name } else { "" }, COLUMNS.map(|it| styled(worst(row, &it)))));
-            }
-        }
-    }
-
-    fn add_legend(&self, screen: &mut Screen) {
-        let shown = || self.rows.iter().flat_map(|row| COLUMNS.iter().map(|column| worst(row, column)));
-        let is_permitted = |outcome| shown().flatten().any(|cell| cell.outcome == outcome && cell.failed.is_none());
-        let dash = if self.filter.is_empty() {
-            "-: does not apply to this step."
-        } else {
-            "-: not selected, or does not apply."
-        };
-        let meanings = [
-            (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
-            (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
-            (shown().any(|cell| cell.is_none()), dash),
-        ];
-        let legend: Vec<&str> = meanings.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect();
-        if !legend.is_empty() {
-            screen.paragraph(Style::new().dimmed(), "", &legend.join(" "));
-        }
-        let texts = self.describe_not_tried().into_iter().chain(self.describe_recovery_steps());
-        texts.for_each(|text| screen.paragraph(Style::new(), "not tried: ", &text));
-    }
-
-    /// Describes the gaps of the table, one sentence each.
-    pub fn describe_not_tried(&self) -> Vec<String> {
-        let count = self.count(Outcome::NotTried) as u64;
-        let left = (count > 0).then(|| {
-            format!("{} with `?`: left to other shards, or out by an early end", counted(count, "crash point"))
+/// Adds the steps by failures.
+fn add_grid(table: &Table, screen: &mut Screen) {
+    let names = table.rows.iter().map(|row| width(&row.name()) + 2).filter(|width| *width <= MAX_STEP_WIDTH);
+    let step_width = names.max().unwrap_or(0);
+    let line = |name: &str, cells: [(Style, String); COLUMNS.len()]| {
+        let padded = cells.into_iter().zip(&COLUMNS).enumerate().map(|(index, ((style, text), column))| {
+            let width = column.header.map(str::len).into_iter().max().unwrap_or(0).max("STUCK".len());
+            (style, if index + 1 == COLUMNS.len() { format!("  {text}") } else { format!("  {text:width$}") })
         });
-        let incomplete =
-            self.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
-                format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
-            });
-        let filtered = (!self.filter.is_empty()).then(|| format!("the crash points outside {}", self.filter));
-        left.into_iter().chain(filtered).chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
+        let padding = " ".repeat(step_width.saturating_sub(width(name)));
+        std::iter::once((Style::new(), format!("{name}{padding}"))).chain(padded).collect::<Vec<_>>()
+    };
+    for index in 0..2 {
+        screen.spans(line("", COLUMNS.map(|it| (Style::new().bold(), it.header[index].to_owned()))));
     }
-
-    /// Lists the steps that a second round would try.
-    fn describe_recovery_steps(&self) -> Option<String> {
-        let has_row = |label: &&String| self.rows.iter().any(|row| **label == format!("{}: {}", row.service, row.step));
-        let left: Vec<&str> = self.recovery_steps.iter().filter(|it| !has_row(it)).map(String::as_str).collect();
-        let list = left.join("; ");
-        (!left.is_empty()).then(|| format!("the steps that only a recovery has; add --budget 5m to try them. {list}"))
-    }
-
-    /// Adds the first trial of each signature and mistake, the worst first.
-    fn add_failures(&self, screen: &mut Screen, program: &str) {
-        let mut failures: Vec<(&Row, Failure, &Cell, &FailedTrial)> =
-            self.cells().filter_map(|(row, failure, cell)| Some((row, failure, cell, cell.failed.as_ref()?))).collect();
-        failures.sort_by_key(|(.., cell, trial)| (std::cmp::Reverse(cell.outcome), group(trial)));
-        for same in failures.chunk_by(|one, next| group(one.3) == group(next.3)) {
-            let (row, failure, cell, trial) = same[0];
-            let load = match trial.load {
-                Load::Single => "",
-                Load::Backlog => ", with a backlog",
-                Load::LastBacklog => ", with a backlog and no later input",
-            };
-            let more = if same.len() > 1 { format!(" (and {} more)", same.len() - 1) } else { String::new() };
-            screen.blank();
-            let title = format!("{}{load}{more}", row.describe(failure));
-            screen.paragraph(AnsiColor::Red.on_default().bold(), &format!("{} ", cell.label()), &title);
-            screen.paragraph(Style::new(), "  ", &trial.summary);
-            trial.mistake.iter().flat_map(mistake_lines).for_each(|line| screen.paragraph(Style::new(), "  ", &line));
-            if trial.adds_instance {
-                let help = single_instance_help(&row.service);
-                screen.paragraph(Style::new(), "  ", &format!("This trial adds a second instance. {help}."));
+    for rows in table.rows.chunk_by(|one, next| (&one.service, &one.after) == (&next.service, &next.after)) {
+        let after = rows[0].after.as_ref().map(|earlier| format!(", recovering from {earlier}")).unwrap_or_default();
+        screen.paragraph(Style::new().bold(), "", &format!("{}{after}", rows[0].service));
+        for row in rows {
+            let name = format!("  {}", row.name());
+            let fits = width(&name) <= step_width;
+            if !fits {
+                screen.line(Style::new(), &name);
             }
-            commands(trial, program).iter().for_each(|command| screen.line(Style::new(), &format!("  {command}")));
+            screen.spans(line(if fits { &name } else { "" }, COLUMNS.map(|it| styled(worst(row, &it)))));
         }
+    }
+}
+
+fn add_legend(table: &Table, screen: &mut Screen) {
+    let shown = || table.rows.iter().flat_map(|row| COLUMNS.iter().map(|column| worst(row, column)));
+    let is_permitted = |outcome| shown().flatten().any(|cell| cell.outcome == outcome && cell.failed.is_none());
+    let dash =
+        if table.filter.is_empty() { "-: does not apply to this step." } else { "-: not selected, or does not apply." };
+    let meanings = [
+        (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
+        (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
+        (shown().any(|cell| cell.is_none()), dash),
+    ];
+    let legend: Vec<&str> = meanings.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect();
+    if !legend.is_empty() {
+        screen.paragraph(Style::new().dimmed(), "", &legend.join(" "));
+    }
+    let texts = describe_not_tried(table).into_iter().chain(describe_recovery_steps(table));
+    texts.for_each(|text| screen.paragraph(Style::new(), "not tried: ", &text));
+}
+
+/// Describes the gaps of the table, one sentence each.
+pub fn describe_not_tried(table: &Table) -> Vec<String> {
+    let count = table.count(Outcome::NotTried) as u64;
+    let left = (count > 0)
+        .then(|| format!("{} with `?`: left to other shards, or out by an early end", counted(count, "crash point")));
+    let incomplete =
+        table.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
+            format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
+        });
+    let filtered = (!table.filter.is_empty()).then(|| format!("the crash points outside {}", table.filter));
+    left.into_iter().chain(filtered).chain(incomplete).chain(table.not_tried.iter().cloned()).collect()
+}
+
+/// Lists the steps that a second round would try.
+fn describe_recovery_steps(table: &Table) -> Option<String> {
+    let has_row = |label: &&String| table.rows.iter().any(|row| **label == format!("{}: {}", row.service, row.step));
+    let left: Vec<&str> = table.recovery_steps.iter().filter(|it| !has_row(it)).map(String::as_str).collect();
+    let list = left.join("; ");
+    (!left.is_empty()).then(|| format!("the steps that only a recovery has; add --budget 5m to try them. {list}"))
+}
+
+/// Adds the first trial of each signature and mistake, the worst first.
+fn add_failures(table: &Table, screen: &mut Screen, program: &str) {
+    let mut failures: Vec<(&Row, Failure, &Cell, &FailedTrial)> =
+        table.cells().filter_map(|(row, failure, cell)| Some((row, failure, cell, cell.failed.as_ref()?))).collect();
+    failures.sort_by_key(|(.., cell, trial)| (std::cmp::Reverse(cell.outcome), group(trial)));
+    for same in failures.chunk_by(|one, next| group(one.3) == group(next.3)) {
+        let (row, failure, cell, trial) = same[0];
+        let load = match trial.load {
+            Load::Single => "",
+            Load::Backlog => ", with a backlog",
+            Load::LastBacklog => ", with a backlog and no later input",
+        };
+        let more = if same.len() > 1 { format!(" (and {} more)", same.len() - 1) } else { String::new() };
+        screen.blank();
+        let title = format!("{}{load}{more}", row.describe(failure));
+        screen.paragraph(AnsiColor::Red.on_default().bold(), &format!("{} ", cell.label()), &title);
+        screen.paragraph(Style::new(), "  ", &trial.summary);
+        trial.mistake.iter().flat_map(mistake_lines).for_each(|line| screen.paragraph(Style::new(), "  ", &line));
+        if trial.adds_instance {
+            let help = single_instance_help(&row.service);
+            screen.paragraph(Style::new(), "  ", &format!("This trial adds a second instance. {help}."));
+        }
+        commands(trial, program).iter().for_each(|command| screen.line(Style::new(), &format!("  {command}")));
     }
 }
 

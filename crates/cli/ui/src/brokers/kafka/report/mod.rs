@@ -11,28 +11,26 @@ use sim::RunRecord;
 use trace::Event;
 
 use crate::report::lanes::Lanes;
-use crate::report::{ClusterReport, fates, numbers, records, seconds, section};
+use crate::report::{ClusterReport, fates, numbers, records, seconds, section, story};
 
-/// The section on records, which needs only the run's record.
-pub struct KafkaReport;
-
-pub(super) fn new(_: &Plan, events: &[Event], _: Option<&Event>, lanes: Option<&mut Lanes>) -> Box<dyn ClusterReport> {
+/// Renders the section on records, and appends the lanes of partitions.
+pub fn new(
+    _: &Plan,
+    record: &RunRecord,
+    events: &[Event],
+    _: Option<&Event>,
+    lanes: Option<&mut Lanes>,
+) -> ClusterReport {
     if let Some(lanes) = lanes {
         lanes::add_partitions(lanes, events);
     }
-    Box::new(KafkaReport)
-}
-
-impl ClusterReport for KafkaReport {
-    fn render(&self, record: &RunRecord, outcome: &Outcome) -> Markup {
-        let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
-        let content = html! {
-            (records(record, &counts, &["topic", "longest without a successful write"]))
-            (groups(record, outcome))
-            (fates(record, &["topic", "reader", "acked", "fate"]))
-        };
-        section("Records", content)
-    }
+    let counts = ["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"];
+    let content = html! {
+        (records(record, &counts, &["topic", "longest without a successful write"]))
+        (groups(record, &story::outcome(record)))
+        (fates(record, &["topic", "reader", "acked", "fate"]))
+    };
+    ClusterReport { style: "", sections: section("Records", content) }
 }
 
 fn groups(record: &RunRecord, outcome: &Outcome) -> Markup {

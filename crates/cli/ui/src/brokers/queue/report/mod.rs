@@ -2,7 +2,6 @@
 
 mod lanes;
 
-use figures::outcome::Outcome;
 use figures::text::format_time;
 use maud::{Markup, html};
 use oracle::{MessageHistory, message_of};
@@ -29,63 +28,39 @@ pub struct Layout {
     pub first_repeated: &'static str,
 }
 
-/// The content of a report on a queue broker.
-pub struct QueueReport {
-    layout: &'static Layout,
-    terms: Terms,
-    /// Whether every publisher uses confirms.
-    has_confirms: bool,
-    /// Empty without a complete trace.
-    totals: Vec<QueueTotals>,
-    /// One message, and the reason why it was chosen.
-    message: Option<(&'static str, MessageHistory)>,
-}
-
-impl QueueReport {
-    /// Collects the content, and appends the lanes of queues to `lanes`. `events` is empty without a complete trace.
-    pub fn new(
-        layout: &'static Layout,
+impl Layout {
+    /// Renders the sections on messages, and appends the lanes of queues. `events` is empty without a complete trace.
+    pub fn report(
+        &self,
         plan: &Plan,
+        record: &RunRecord,
         events: &[Event],
         violation: Option<&Event>,
         lanes: Option<&mut Lanes>,
-    ) -> QueueReport {
-        let QueueLanes { lanes: own_lanes, omitted, totals } = QueueLanes::of(plan, events, (layout.new_lanes)());
+    ) -> ClusterReport {
+        let queues = QueueLanes::of(plan, events, (self.new_lanes)());
         if let Some(lanes) = lanes {
-            lanes.lanes.extend(own_lanes);
-            lanes.omitted_queues = omitted;
+            lanes.lanes.extend(queues.lanes);
+            lanes.omitted_queues = queues.omitted;
             if lanes.has_charts() {
-                lanes.subjects = layout.timeline_subjects;
+                lanes.subjects = self.timeline_subjects;
             }
         }
-        let message = choose_message(layout, events, violation);
-        QueueReport {
-            layout,
-            terms: Terms::of(plan.system),
-            has_confirms: plan.queueing.publishers.iter().all(|publisher| publisher.confirms),
-            totals,
-            message: message.map(|(reason, id)| (reason, MessageHistory::of(Some(plan), events, id))),
-        }
-    }
-}
-
-impl ClusterReport for QueueReport {
-    fn style(&self) -> &'static str {
-        chart::STYLE
-    }
-
-    fn render(&self, record: &RunRecord, _: &Outcome) -> Markup {
-        let Terms { published, acked, unconfirmed, .. } = self.terms;
-        let accepted = if self.has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
+        let Terms { published, acked, unconfirmed, .. } = Terms::of(plan.system);
+        let has_confirms = plan.queueing.publishers.iter().all(|publisher| publisher.confirms);
+        let accepted = if has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
         let counts = [published, &accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
-        html! {
+        let sections = html! {
             (section("Messages", html! {
-                (records(record, &counts, &["queue", self.layout.outage_header]))
+                (records(record, &counts, &["queue", self.outage_header]))
                 (fates(record, &["queue", "consumers", &accepted, "fate"]))
-                @if !self.totals.is_empty() { (totals(&self.totals)) }
+                @if !queues.totals.is_empty() { (totals(&queues.totals)) }
             }))
-            @if let Some((reason, history)) = &self.message { (section("One message", life(reason, history))) }
-        }
+            @if let Some((reason, id)) = choose_message(self, events, violation) {
+                (section("One message", life(reason, &MessageHistory::of(Some(plan), events, id))))
+            }
+        };
+        ClusterReport { style: chart::STYLE, sections }
     }
 }
 
@@ -139,6 +114,7 @@ mod tests {
 
     use super::*;
     use crate::brokers::rabbitmq::report::LAYOUT;
+    use crate::input::examples;
     use crate::report::lanes::lanes;
 
     /// One event per second. The leader of a queue with markup in its name crashes, and the next one dead-letters a message.
@@ -170,8 +146,7 @@ mod tests {
 
     #[test]
     fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
-        let QueueLanes { lanes, totals, .. } =
-            QueueLanes::of(&runner::examples::plan(), &events(), (LAYOUT.new_lanes)());
+        let QueueLanes { lanes, totals, .. } = QueueLanes::of(&examples::plan(), &events(), (LAYOUT.new_lanes)());
         let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
         let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
         assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);
@@ -181,15 +156,13 @@ mod tests {
 
     #[test]
     fn the_chart_the_table_and_the_life_escape_the_name_of_a_queue() {
-        let (events, plan) = (events(), runner::examples::plan());
+        let (events, plan) = (events(), examples::plan());
         let mut lanes = lanes(&events, &[]);
-        let report = QueueReport::new(&LAYOUT, &plan, &events, None, Some(&mut lanes));
-        let (reason, history) = report.message.as_ref().unwrap();
-        let parts = [crate::report::timeline::render(&lanes), totals(&report.totals), life(reason, history)];
-        assert!(parts.iter().all(|part| part.0.contains("&lt;i&gt;q") && !part.0.contains("<i>")));
-        assert!(
-            parts[2].0.contains("shop-0:17")
-                && parts[2].0.contains("broker-2 dead-lettered it from &lt;i&gt;q: expired")
-        );
+        let sections = LAYOUT.report(&plan, &examples::hung(), &events, None, Some(&mut lanes)).sections.0;
+        let (tables, life) = sections.split_once("One message").unwrap();
+        let timeline = crate::report::timeline::render(&lanes).0;
+        let parts = [timeline.as_str(), tables, life];
+        assert!(parts.iter().all(|part| part.contains("&lt;i&gt;q") && !part.contains("<i>")));
+        assert!(life.contains("shop-0:17") && life.contains("broker-2 dead-lettered it from &lt;i&gt;q: expired"));
     }
 }
