@@ -47,18 +47,7 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     if let Some(user) = plan.security.users.first().filter(|_| plan.programs.is_empty()) {
         warnings.add(&[format!("user.{}", user.name)], needs_program("[[user]] has no effect on built-in services"));
     }
-    for program in &plan.programs {
-        let texts = program
-            .words()
-            .chain(&program.health)
-            .map(|it| ("command", it))
-            .chain(program.env.values().map(|it| ("env", it)));
-        for (key, text) in texts {
-            for problem in placeholders::find(text).filter_map(|(_, name)| without_value(plan, name)) {
-                warnings.add(&[format!("program.{}.{key}", program.service)], problem);
-            }
-        }
-    }
+    crate::program::warnings::check_placeholders(plan, warnings, without_value);
 }
 
 fn without_value(plan: &Plan, placeholder: &str) -> Option<Problem> {

@@ -36,9 +36,9 @@ const SUBJECTS: [Subject; 2] = [
     Subject { scenario: include_str!("app.toml"), has_program: true, original: "6.3.3", twin: "none", harms: &[
         Harm { name: "dead-api", check: ("service", "app"), text: "500", components: &["CallerComponent"] },
         Harm { name: "stuck-consumer", check: ("flow", "orders to fact(charged)"), text: "orders", components: &["QueueCluster"] },
-        Harm { name: "lost-output", check: ("flow", "orders to fact(mailed)"), text: "no output", components: &["SmtpStub"] },
+        Harm { name: "lost-output", check: ("flow", "orders to fact(mailed)"), text: "no output", components: &["StubComponent"] },
         Harm { name: "repeated-output", check: ("flow", "fact(accepted) to fact(stored)"), text: "fact(stored): ", components: &["ProgramService", "AllPrograms"] },
-        Harm { name: "refused-output", check: ("flow", "orders to fact(charged)"), text: "no output", components: &["HttpStub"] },
+        Harm { name: "refused-output", check: ("flow", "orders to fact(charged)"), text: "no output", components: &["StubComponent"] },
         Harm { name: "violated-never", check: ("never", "depth(alarms) > 0"), text: "must never be true", components: &[] },
         Harm { name: "failed-query", check: ("query", "bad-rows"), text: "returned 1 row", components: &["AllServers"] },
     ] },

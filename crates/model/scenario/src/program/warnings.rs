@@ -5,7 +5,12 @@ use super::placeholders::{self, NAMES};
 use crate::warnings::Warnings;
 use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Terms, dialect};
 
-pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+/// Warns of each placeholder in the programs' commands and variables for which `problem_of` has a problem.
+pub(crate) fn check_placeholders(
+    plan: &Plan,
+    warnings: &mut Warnings<'_>,
+    problem_of: fn(&Plan, &str) -> Option<Problem>,
+) {
     for program in &plan.programs {
         let texts = program
             .words()
@@ -13,11 +18,15 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             .map(|it| ("command", it))
             .chain(program.env.values().map(|it| ("env", it)));
         for (key, text) in texts {
-            for problem in placeholders::find(text).filter_map(|(_, name)| unreplaced_placeholder(plan, name)) {
+            for problem in placeholders::find(text).filter_map(|(_, name)| problem_of(plan, name)) {
                 warnings.add(&[format!("program.{}.{key}", program.service)], problem);
             }
         }
     }
+}
+
+pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    check_placeholders(plan, warnings, unreplaced_placeholder);
     if let Some(program) =
         plan.programs.first().filter(|_| plan.flows.is_empty() && plan.servers.iter().all(|it| it.checks.is_empty()))
     {

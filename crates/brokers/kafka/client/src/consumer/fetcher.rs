@@ -15,7 +15,7 @@ use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes};
 
 use super::Shared;
 use super::completed_fetch::{AbortedTransaction, CompletedFetch};
-use super::position::{ErrorAction, PartitionQuery, PartitionState, Target, error_action};
+use super::position::{ErrorAction, PartitionQuery, PartitionState, PositionChange, Target, error_action};
 use super::session::{Coverage, FetchRequestData};
 use crate::config::{Isolation, OffsetReset};
 use crate::error::ConsumerError;
@@ -336,22 +336,8 @@ impl Shared {
     fn handle_list_offsets_response(&self, queries: Vec<PartitionQuery>, response: &Response, cause: EventId) {
         let partition_responses = offsets_by_partition(response);
         for query in queries {
-            let Some(partition_response) = partition_responses.get(&query.partition) else {
-                self.handle_query_error(query, ErrorCode::UnknownServerError, cause);
-                continue;
-            };
-            let error = ErrorCode::from_code(partition_response.error_code);
-            if !error.is_none() {
-                self.handle_query_error(query, error, cause);
-                continue;
-            }
-            let mut partitions = self.partitions.borrow_mut();
-            let Some(state) = partitions.get_mut(&query.partition) else { continue };
-            if state.finish_query(query)
-                && let Some(change) = state.on_listed_offset(partition_response.offset, partition_response.leader_epoch)
-            {
-                self.emit_position_reset(cause, query.partition, change);
-            }
+            let found = partition_responses.get(&query.partition).map(|it| (it.error_code, it));
+            self.finish_query(query, found, cause, |state, it| state.on_listed_offset(it.offset, it.leader_epoch));
         }
     }
 
@@ -362,22 +348,29 @@ impl Shared {
         cause: EventId,
     ) {
         for query in queries {
-            let Some(partition_response) = epoch_end(response, query.partition) else {
-                self.handle_query_error(query, ErrorCode::UnknownServerError, cause);
-                continue;
-            };
-            let error = ErrorCode::from_code(partition_response.error_code);
-            if !error.is_none() {
-                self.handle_query_error(query, error, cause);
-                continue;
-            }
-            let mut partitions = self.partitions.borrow_mut();
-            let Some(state) = partitions.get_mut(&query.partition) else { continue };
-            if state.finish_query(query)
-                && let Some(change) = state.on_epoch_end(partition_response.leader_epoch, partition_response.end_offset)
-            {
-                self.emit_position_reset(cause, query.partition, change);
-            }
+            let found = epoch_end(response, query.partition).map(|it| (it.error_code, it));
+            self.finish_query(query, found, cause, |state, it| state.on_epoch_end(it.leader_epoch, it.end_offset));
+        }
+    }
+
+    /// Applies the partition's part of a response, which `found` has with its error code, unless the query is outdated.
+    fn finish_query<T>(
+        &self,
+        query: PartitionQuery,
+        found: Option<(i16, T)>,
+        cause: EventId,
+        apply: impl FnOnce(&mut PartitionState, T) -> Option<PositionChange>,
+    ) {
+        let error = found.as_ref().map_or(ErrorCode::UnknownServerError, |(code, _)| ErrorCode::from_code(*code));
+        let Some((_, response)) = found.filter(|_| error.is_none()) else {
+            return self.handle_query_error(query, error, cause);
+        };
+        let mut partitions = self.partitions.borrow_mut();
+        let Some(state) = partitions.get_mut(&query.partition) else { return };
+        if state.finish_query(query)
+            && let Some(change) = apply(state, response)
+        {
+            self.emit_position_reset(cause, query.partition, change);
         }
     }
 

@@ -4,11 +4,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use client::{Outcome, Producer, ProducerConfig, Record, SendError};
+use host::Host;
+use host::sim::World;
 use trace::{EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
 use crate::fake::{
-    ROOT, SECOND, ScriptedFailure, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
+    FakeCluster, ROOT, SECOND, ScriptedFailure, bootstrap, client_config, event, events, on_client, only_event,
+    producer, simulate,
 };
 
 fn record(sequence: u64) -> Record {
@@ -17,6 +20,15 @@ fn record(sequence: u64) -> Record {
 
 async fn send(producer: &Producer, sequence: u64) -> Outcome {
     producer.send_reported(record(sequence)).await.unwrap().await.unwrap().outcome
+}
+
+/// Like [`on_client`], for a client that also changes the cluster.
+async fn on_client_with<F>(world: &World, fake: &FakeCluster, body: impl Fn(Host, FakeCluster) -> F + 'static)
+where
+    F: Future<Output = ()> + 'static,
+{
+    let fake = fake.clone();
+    on_client(world, move |host| body(host, fake.clone())).await;
 }
 
 #[test]
@@ -75,18 +87,12 @@ fn a_dropped_response_leads_to_no_duplicate() {
 #[test]
 fn requests_without_a_response_time_out_and_their_record_is_unknown() {
     simulate(1, |world, fake| async move {
-        on_client(&world, {
-            let fake = fake.clone();
-            move |host| {
-                let fake = fake.clone();
-                async move {
-                    let producer = producer(&host);
-                    send(&producer, 0).await;
-                    fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
-                    let error = Name::new("DELIVERY_TIMEOUT");
-                    assert_eq!(send(&producer, 1).await, Outcome::Unknown { error });
-                }
-            }
+        on_client_with(&world, &fake, |host, fake| async move {
+            let producer = producer(&host);
+            send(&producer, 0).await;
+            fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
+            let error = Name::new("DELIVERY_TIMEOUT");
+            assert_eq!(send(&producer, 1).await, Outcome::Unknown { error });
         })
         .await;
         let events = events(&world);
@@ -171,17 +177,11 @@ fn without_metadata_a_record_fails_after_max_block() {
 #[test]
 fn a_send_succeeds_after_a_leader_change() {
     simulate(1, |world, fake| async move {
-        on_client(&world, {
-            let fake = fake.clone();
-            move |host| {
-                let fake = fake.clone();
-                async move {
-                    let producer = producer(&host);
-                    send(&producer, 0).await;
-                    fake.with_log(0, |log| (log.leader, log.epoch) = (2, 1));
-                    assert_eq!(send(&producer, 1).await, Outcome::Acked { offset: 1 });
-                }
-            }
+        on_client_with(&world, &fake, |host, fake| async move {
+            let producer = producer(&host);
+            send(&producer, 0).await;
+            fake.with_log(0, |log| (log.leader, log.epoch) = (2, 1));
+            assert_eq!(send(&producer, 1).await, Outcome::Acked { offset: 1 });
         })
         .await;
     });
@@ -223,24 +223,18 @@ fn a_full_buffer_blocks_sends_until_max_block() {
 #[test]
 fn close_reports_an_outcome_for_every_record() {
     simulate(1, |world, fake| async move {
-        on_client(&world, {
-            let fake = fake.clone();
-            move |host| {
-                let fake = fake.clone();
-                async move {
-                    let producer = producer(&host);
-                    let mut deliveries = producer.deliveries();
-                    send(&producer, 0).await;
-                    fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
-                    producer.send(record(1)).await.unwrap();
-                    host.sleep(Duration::from_millis(10)).await;
-                    producer.close(Duration::from_millis(100)).await;
-                    let outcomes: Vec<Outcome> =
-                        std::iter::from_fn(|| deliveries.try_recv().ok()).map(|delivery| delivery.outcome).collect();
-                    let error = Name::new("PRODUCER_CLOSED");
-                    assert_eq!(outcomes, [Outcome::Acked { offset: 0 }, Outcome::Unknown { error }]);
-                }
-            }
+        on_client_with(&world, &fake, |host, fake| async move {
+            let producer = producer(&host);
+            let mut deliveries = producer.deliveries();
+            send(&producer, 0).await;
+            fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
+            producer.send(record(1)).await.unwrap();
+            host.sleep(Duration::from_millis(10)).await;
+            producer.close(Duration::from_millis(100)).await;
+            let outcomes: Vec<Outcome> =
+                std::iter::from_fn(|| deliveries.try_recv().ok()).map(|delivery| delivery.outcome).collect();
+            let error = Name::new("PRODUCER_CLOSED");
+            assert_eq!(outcomes, [Outcome::Acked { offset: 0 }, Outcome::Unknown { error }]);
         })
         .await;
     });
