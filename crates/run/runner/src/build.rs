@@ -34,11 +34,21 @@ pub(crate) fn executable() -> Result<PathBuf, CliError> {
 pub fn executable_hash() -> &'static str {
     static HASH: OnceLock<String> = OnceLock::new();
     HASH.get_or_init(|| {
-        executable().ok().and_then(|path| hash_file(&path)).unwrap_or_else(|| {
+        executable().ok().and_then(|path| build_id(&path).or_else(|| hash_file(&path))).unwrap_or_else(|| {
             errln!("warning: the executable of odradek cannot be read, so no stored result is reused");
             format!("unreadable {} {:?}", std::process::id(), SystemTime::now())
         })
     })
+}
+
+/// The hash that the linker has stored in an ELF file, and the file's size. Hashing the file again would delay each sweep by half a second.
+fn build_id(path: &Path) -> Option<String> {
+    /// The header of the note `NT_GNU_BUILD_ID`, with a SHA-1 hash, on a little-endian machine.
+    const NOTE: &[u8] = b"\x04\0\0\0\x14\0\0\0\x03\0\0\0GNU\0";
+    let start = input::peek(path, 4096)?;
+    let note = start.windows(NOTE.len()).position(|bytes| bytes == NOTE)?;
+    let id = u128::from_be_bytes(*start[note + NOTE.len()..].first_chunk()?);
+    Some(format!("{:032x}", id.wrapping_add(path.metadata().ok()?.len().into())))
 }
 
 /// The first 128 bits of the file's SHA-256. The assembly code of `ring` is fast in an unoptimised build too.

@@ -28,7 +28,11 @@ pub fn export(arguments: &Export) -> Result<Status, CliError> {
     let file = arguments.out.as_deref().map(create).transpose()?;
     let header = trace.header().clone();
     let mut trace = trace.fuse();
-    let first_events: Vec<_> = trace.by_ref().take(FIRST_EVENTS).collect();
+    let mut first_events = Vec::new();
+    while first_events.len() < FIRST_EVENTS && first_events.last().is_none_or(Result::is_ok) {
+        let Some(event) = trace.next() else { break };
+        first_events.push(event);
+    }
     let system = input::system_of(&header, &first_events.iter().flatten().cloned().collect::<Vec<_>>());
     let trace = first_events.into_iter().chain(trace);
     let window = arguments.from.unwrap_or(0)..arguments.to.unwrap_or(u64::MAX);
