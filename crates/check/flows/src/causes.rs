@@ -1,6 +1,6 @@
 //! Groups the inputs without an output by the fault that may explain them, so that a harmless cause hides no other.
 
-use crate::compare::Case;
+use crate::anomaly::Case;
 use crate::history::FaultSpan;
 use crate::item::{Location, Stamp};
 use crate::timeline::Timeline;

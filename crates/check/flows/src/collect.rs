@@ -8,9 +8,9 @@ use trace::Name;
 
 use crate::contents::Contents;
 use crate::history::History;
-use crate::item::{End, Item, Location, Progress, Stamp};
+use crate::item::{End, Item, Location, Message, Progress, Stamp};
 use crate::part::{IdReader, Selection};
-use crate::{Fact, initial};
+use crate::{Fact, copies, initial};
 
 /// Everything that a finished run knows about the ends of its flows.
 pub struct FinishedRun<'a> {
@@ -24,6 +24,8 @@ pub struct FinishedRun<'a> {
     pub facts: &'a [Fact],
     /// Returns the items of a topic or queue.
     pub messages: &'a dyn Fn(Name, &Flow, Side) -> End,
+    /// The messages of all topics and queues. Empty in a run without programs.
+    pub all_messages: Vec<Message>,
     /// A description of the messages that still wait in a queue.
     pub backlog: Option<String>,
     /// The steps of programs, from which journeys are traced.
@@ -79,6 +81,7 @@ impl FinishedRun<'_> {
     /// The items of the flow's `from`, before `where` is applied.
     pub(crate) fn inputs(&self, flow: &Flow) -> End {
         let mut end = self.end(flow, &flow.from, Side::Input);
+        copies::remove_from_inputs(self, &mut end.items, &IdReader::new(flow.part(0)));
         if self.is_query(&flow.from) {
             self.add_origins(&flow.from, &mut end.items, &mut Vec::new());
             // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
@@ -130,6 +133,17 @@ impl FinishedRun<'_> {
         end
     }
 
+    /// The time at which a built-in producer last sent to the flow's `from`, in nanoseconds.
+    pub(crate) fn last_sent(&self, flow: &Flow) -> Option<u64> {
+        let FlowEnd::Messages(from) = &flow.from else { return None };
+        let is_source = |node: Name| {
+            let service = judge::service_of(node);
+            self.plan.program(service).is_none()
+                && self.plan.producers.iter().any(|it| it.name == service && it.topic == *from)
+        };
+        self.history.last_sent.iter().filter(|(node, _)| is_source(**node)).map(|(_, at)| *at).max()
+    }
+
     pub(crate) fn is_query(&self, end: &FlowEnd) -> bool {
         matches!(end, FlowEnd::Facts(name) if self.history.queries.iter().any(|(query, _)| query.as_str() == name))
     }
@@ -157,12 +171,13 @@ impl FinishedRun<'_> {
                 stored: Stamp { event: fact.event, at: fact.at },
                 progress: Progress::Unknown,
             };
-            // Equal rows are separate inputs, but a program may print or send the same fact again.
-            if server.is_none() && !seen.insert((&fact.id, input_id.envelope_ids(&item))) {
+            let status = self.contents.refused.borrow().get(&fact.event).copied();
+            // A refused request has had no effect. Equal rows are separate inputs, but a program may print or send the same fact again.
+            if status.is_some() || (server.is_none() && !seen.insert((&fact.id, input_id.envelope_ids(&item)))) {
                 item.progress = Progress::Optional;
             }
-            match self.contents.refused.borrow().get(&fact.event) {
-                Some(&status) if side == Side::Output => refused.push((item, status)),
+            match status {
+                Some(status) if side == Side::Output => refused.push((item, status)),
                 _ => items.push(item),
             }
         }

@@ -4,63 +4,26 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use plan::{FlowKey, Times};
+use plan::FlowKey;
 use trace::{DeadLetter, RemovalReason};
 
+use crate::anomaly::{Anomaly, Case};
 use crate::item::{Item, Location, Progress};
 use crate::part::{IdReader, NoId, fields};
+use crate::values::Mismatch;
 
 /// A service may take this long between a commit and its output, or between two outputs, in nanoseconds.
 const WORK_TIME: u64 = 2_000_000_000;
-
-/// A way in which a flow is violated, in the order of reports.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Anomaly {
-    Missing,
-    Skipped,
-    Duplicate,
-    Unexpected,
-    DeadLettered,
-    Dropped,
-    Lost,
-    Reordered,
-    Unfinished,
-}
-
-impl Anomaly {
-    /// The second part of a violation's signature.
-    pub fn slug(self) -> &'static str {
-        match self {
-            Anomaly::Missing => "missing",
-            Anomaly::Skipped => "skipped",
-            Anomaly::Duplicate => "duplicate",
-            Anomaly::Unexpected => "unexpected",
-            Anomaly::DeadLettered => "dead-lettered",
-            Anomaly::Dropped => "dropped",
-            Anomaly::Lost => "lost",
-            Anomaly::Reordered => "reordered",
-            Anomaly::Unfinished => "unfinished",
-        }
-    }
-
-    /// Whether the anomaly is an output too many, and not an input without output.
-    pub fn is_surplus(self) -> bool {
-        matches!(self, Anomaly::Duplicate | Anomaly::Unexpected)
-    }
-}
 
 /// The items with one id, oldest first.
 #[derive(Default)]
 pub struct Group<'a> {
     pub inputs: Vec<&'a Item>,
+    /// The further inputs that count as one with those.
+    pub repeats: Vec<&'a Item>,
     pub outputs: Vec<&'a Item>,
-}
-
-/// One input without an output, or one output too many.
-pub struct Case<'a> {
-    pub anomaly: Anomaly,
-    pub id: Bytes,
-    pub item: &'a Item,
+    /// The outputs that lack the flow's `values`, and so are not among the others.
+    pub mismatches: Vec<Mismatch<'a>>,
 }
 
 /// An item with the reader of its ids.
@@ -95,35 +58,35 @@ impl<'a> Comparison<'a> {
 
     /// The further outputs with each id that no input has.
     pub fn duplicates_without_input(&self) -> impl Iterator<Item = Case<'a>> {
-        self.groups.iter().filter(|(_, group)| group.inputs.is_empty()).flat_map(|(id, group)| {
-            group.outputs.iter().skip(1).map(|item| Case { anomaly: Anomaly::Duplicate, id: id.clone(), item })
-        })
+        self.groups
+            .iter()
+            .filter(|(_, group)| group.inputs.is_empty())
+            .flat_map(|(id, group)| group.outputs.iter().skip(1).map(|item| Case::new(Anomaly::Duplicate, id, item)))
     }
 
     /// The number of ids that both ends have.
     pub fn matched_ids(&self) -> usize {
-        self.groups.values().filter(|group| !group.inputs.is_empty() && !group.outputs.is_empty()).count()
+        self.groups.values().filter(|group| !group.inputs.is_empty() && group.output_count() > 0).count()
     }
 
-    /// Finds all anomalies, ordered by kind and then by time. `end` is the time at which the services' work ended, and
-    /// `last_work` that of the last sign of work besides the items.
-    pub fn cases(&self, times: Times, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
+    /// Finds the anomalies of a flow that is `exactly-once`. `end` is the time at which the services' work ended, and `last_work` that
+    /// of the last sign of work besides the items.
+    pub fn cases(&self, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
         let (mut cases, frontier) = (Vec::new(), self.frontier(end, last_work));
         for (id, group) in &self.groups {
-            let case = |anomaly, item| Case { anomaly, id: id.clone(), item };
-            if group.inputs.is_empty() {
+            let case = |anomaly, item| Case::new(anomaly, id, item);
+            let Some(first) = group.required().next().or(group.inputs.first().copied()) else {
                 cases.extend(group.outputs.iter().map(|output| case(Anomaly::Unexpected, *output)));
                 continue;
+            };
+            cases.extend(group.surplus_outputs().into_iter().map(|output| case(Anomaly::Duplicate, output)));
+            let inputs = group.inputs_without_output();
+            // An input that needs no output must not have a part of one either.
+            if inputs.is_empty() && !group.mismatches.is_empty() {
+                cases.push(case(if group.outputs.is_empty() { Anomaly::Missing } else { Anomaly::Wrong }, first));
             }
-            if times != Times::AtLeastOnce {
-                cases.extend(group.surplus_outputs().into_iter().map(|output| case(Anomaly::Duplicate, output)));
-            }
-            if times != Times::AtMostOnce {
-                let inputs = group.inputs_without_output().into_iter();
-                cases.extend(inputs.map(|input| case(explain(input, frontier, end), input)));
-            }
+            cases.extend(inputs.into_iter().map(|input| case(explain(input, frontier, end), input)));
         }
-        sorted::sort_by_key(&mut cases, |case| (case.anomaly, case.item.stored));
         cases
     }
 
@@ -158,6 +121,18 @@ impl<'a> Group<'a> {
     /// The inputs that need an output.
     pub fn required(&self) -> impl Iterator<Item = &'a Item> {
         self.inputs.iter().copied().filter(|input| input.progress != Progress::Optional)
+    }
+
+    /// The number of outputs, whatever their values.
+    pub fn output_count(&self) -> usize {
+        self.outputs.len() + self.mismatches.len()
+    }
+
+    /// The number of required inputs that have an output. An output with other values spoils one.
+    pub fn done_count(&self) -> usize {
+        let required = self.required().count();
+        let is_spoiled = required > 0 && self.outputs.len() >= required && !self.mismatches.is_empty();
+        required.min(self.outputs.len()) - usize::from(is_spoiled)
     }
 
     /// Outputs count first for the inputs that the service has finished, so that it is accused only if they are too few for those.
@@ -212,25 +187,4 @@ pub fn best_by(inputs: &[Entry<'_>], outputs: &[Entry<'_>]) -> Option<(FlowKey, 
     let scored = pairs.map(|(from, to)| (inputs[from].intersection(&outputs[to]).count(), from, to));
     let best = scored.filter(|it| it.0 > 0).min_by_key(|&(score, from, to)| (Reverse(score), from != to));
     best.map(|(_, from, to)| (candidates[from].clone(), candidates[to].clone()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Anomaly;
-
-    #[test]
-    fn each_anomaly_has_its_consequence() {
-        use Anomaly::*;
-        use plan::Consequence;
-        for anomaly in [Missing, Skipped, Duplicate, Unexpected, DeadLettered, Dropped, Lost, Reordered, Unfinished] {
-            // The match has no wildcard, so a new anomaly needs a decision.
-            let expected = match anomaly {
-                Missing | Skipped | DeadLettered | Dropped | Lost => Consequence::Lost,
-                Unfinished => Consequence::Stuck,
-                Duplicate => Consequence::Twice,
-                Unexpected | Reordered => Consequence::Wrong,
-            };
-            assert_eq!(plan::Signature(&format!("flow/{}/a->b", anomaly.slug())).consequence(), expected);
-        }
-    }
 }

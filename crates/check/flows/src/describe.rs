@@ -7,10 +7,12 @@ use plan::matching::{Field, Part, Per};
 use plan::{Flow, FlowEnd, FlowKey, Times};
 use trace::{DeadLetter, RemovalReason, StopReason};
 
+use crate::anomaly::{Anomaly, Case};
 use crate::causes::{self, Cause};
-use crate::compare::{Anomaly, Case, Comparison, Entry, Group, best_by};
+use crate::compare::{Comparison, Entry, Group, best_by};
 use crate::history::{FaultSpan, Stop};
 use crate::item::{Item, Location, Progress, Stamp};
+use crate::matching::Uncounted;
 use crate::order::Inversion;
 use crate::part::NoId;
 use crate::timeline::Timeline;
@@ -25,20 +27,6 @@ const MAX_STOP_DISTANCE: u64 = 30_000_000_000;
 /// Facts that are printed together are taken to be buffered if their commits are this far apart, in nanoseconds.
 const BUFFERING_DELAY: u64 = 1_000_000_000;
 
-/// The items that a flow does not compare one by one.
-pub struct Uncounted<'a> {
-    /// The inputs that count as one with an earlier input.
-    pub repeats: usize,
-    /// The rows of a server's `init` among the outputs.
-    pub initial_rows: usize,
-    /// The requests that stubs refused, with their statuses.
-    pub refused: Vec<(Entry<'a>, u16)>,
-    /// The number of ids that only outputs have.
-    pub unknown_ids: usize,
-    /// The explanation of those ids.
-    pub unmatched: Unmatched,
-}
-
 /// A flow with its items.
 pub struct Description<'a> {
     pub flow: &'a Flow,
@@ -48,7 +36,7 @@ pub struct Description<'a> {
     pub excluded: &'a [Entry<'a>],
     pub outputs: &'a [Entry<'a>],
     pub comparison: &'a Comparison<'a>,
-    pub uncounted: Uncounted<'a>,
+    pub uncounted: &'a Uncounted<'a>,
     /// The names of the services that read the inputs and write the outputs.
     pub service: String,
     /// The stops of those services, and of servers.
@@ -86,7 +74,7 @@ impl Description<'_> {
         let (requests, others): (Vec<&Entry>, _) =
             optional.partition(|it| matches!(it.0.location, Location::Request(_)));
         let rows = others.iter().filter(|(input, _)| input.location.is_row()).count();
-        let Uncounted { repeats, initial_rows, ref refused, unknown_ids, unmatched } = self.uncounted;
+        let Uncounted { repeats, initial_rows, ref refused, unknown_ids, unmatched } = *self.uncounted;
         let is_by_count = unmatched == Unmatched::Permitted && self.inputs.iter().any(|it| it.1.reads_response());
         for (items, noun, state) in [
             (others.len() - rows + repeats, "more input", "repeated or unconfirmed"),
@@ -133,10 +121,31 @@ impl Description<'_> {
                 format!("{total} of {} {} overtaken", count(self.input_count(), "input"), verb(total, "was", "were")),
                 self.inversion(&self.inversions[0]),
             ),
+            anomaly @ (Anomaly::Wrong
+            | Anomaly::Stuck
+            | Anomaly::Parked
+            | Anomaly::EndedOtherwise
+            | Anomaly::Waiting) => {
+                let predicate = match anomaly {
+                    Anomaly::Wrong => {
+                        verb(total, "has an output with a wrong value", "have an output with a wrong value")
+                    }
+                    Anomaly::Stuck => verb(total, "is still unfinished", "are still unfinished"),
+                    Anomaly::Parked => verb(total, "is parked", "are parked"),
+                    Anomaly::Waiting => verb(total, "still waits", "still wait"),
+                    _ => "ended another way",
+                };
+                (
+                    format!("{total} of {} {predicate}", count(self.input_count(), "input")),
+                    self.last_effect(first, group),
+                )
+            }
             anomaly => {
                 let inputs = count(self.input_count(), "input");
                 let yet = if anomaly == Anomaly::Unfinished { " yet at the end of the run" } else { "" };
-                let (reason, evidence) = self.refused_output(&first.id).unwrap_or_else(|| self.reason(first));
+                let refused = self.refused_output(&first.id).filter(|_| anomaly != Anomaly::DeadLettered);
+                let (mut reason, evidence) = refused.unwrap_or_else(|| self.reason(first));
+                reason.extend(first.last_effect.as_ref().map(|effect| format!(", and {}", effect.clause)));
                 let reason = match self.refusal.filter(|_| self.outputs.is_empty()) {
                     Some(refusal) if anomaly == Anomaly::Unfinished => refusal.to_owned(),
                     _ => reason + &self.empty_end_advice(),
@@ -157,7 +166,19 @@ impl Description<'_> {
         evidence.push(first.item.stored);
         sorted::sort(&mut evidence);
         evidence.dedup();
-        (format!("{}: {headline}. {detail}", self.flow.name()), evidence, first)
+        (format!("{}: {headline}. {detail}{}", self.flow.name(), advice(first.anomaly)), evidence, first)
+    }
+
+    /// Describes an input by the last thing that the services did for it, and by its output that has other values.
+    fn last_effect(&self, case: &Case<'_>, group: &Group<'_>) -> (String, Vec<Stamp>) {
+        let mismatch = group.mismatches.first().map(|it| (it.describe(), it.output.stored));
+        let effect = case.last_effect.as_ref().map(|effect| (effect.clause.clone(), effect.stamp));
+        let (clauses, stamps): (Vec<String>, Vec<Stamp>) = mismatch.into_iter().chain(effect).unzip();
+        // The stamp of a row is that of the final read, which explains nothing.
+        let is_row =
+            |stamp: &Stamp| group.mismatches.iter().any(|it| it.output.location.is_row() && it.output.stored == *stamp);
+        let text = format!("The first, with {}, {}; {}", self.id(&case.id), stored(case.item), clauses.join(", and "));
+        (text, stamps.into_iter().filter(|stamp| !is_row(stamp)).collect())
     }
 
     fn inversion(&self, Inversion { key, earlier, later }: &Inversion<'_>) -> (String, Vec<Stamp>) {
@@ -456,6 +477,19 @@ impl Description<'_> {
     }
 }
 
+/// The sentence that says how to accept an anomaly which a correct service may have.
+fn advice(anomaly: Anomaly) -> String {
+    match anomaly {
+        Anomaly::DeadLettered | Anomaly::Parked | Anomaly::EndedOtherwise => {
+            format!(". If that is intended, add to [expect]: allow = [\"{}/{}\"]", Flow::SLUG, anomaly.slug())
+        }
+        Anomaly::Waiting => {
+            ". If the retry takes longer than the run, give the flow a `within` that covers it".to_owned()
+        }
+        _ => String::new(),
+    }
+}
+
 /// Lists several groups of inputs, as the end of a sentence.
 fn list_causes(causes: &[Cause<'_>]) -> String {
     let describe = |Cause { cases, fault }: &Cause| {
@@ -509,7 +543,7 @@ pub fn removal_reason(reason: RemovalReason) -> &'static str {
     }
 }
 
-fn quote(bytes: &[u8]) -> String {
+pub fn quote(bytes: &[u8]) -> String {
     let text = match str::from_utf8(bytes) {
         Ok(text) if !text.contains(state::is_unprintable) => text.to_owned(),
         _ => bytes.escape_ascii().to_string(),

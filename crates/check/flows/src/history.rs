@@ -34,6 +34,8 @@ pub struct History {
     pub(crate) last_consumed: Option<u64>,
     /// The reason of the first request that a broker has refused, by the node that sent it.
     pub(crate) refusals: Map<Name, Box<str>>,
+    /// The time at which each node last sent a message or a record, in nanoseconds.
+    pub(crate) last_sent: Map<Name, u64>,
     /// Whether a process of an original broker has started.
     has_original: bool,
     /// The highest commits, by group.
@@ -87,6 +89,9 @@ impl History {
             }
             EventKind::RequestRefused { peer, ref reason } => {
                 _ = self.refusals.entry(peer).or_insert_with(|| reason.clone())
+            }
+            EventKind::MessagePublished { .. } | EventKind::RecordSent { .. } => {
+                _ = self.last_sent.insert(event.node, event.at)
             }
             EventKind::ServerReady => _ = self.servers.insert(event.node),
             EventKind::QueryRan { query, .. } => _ = self.queries.insert((query, event.node)),

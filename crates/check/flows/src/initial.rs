@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::compare::{Comparison, Entry};
+use crate::compare::Comparison;
 use crate::item::{End, Location, Progress};
 use crate::part::IdReader;
 
@@ -17,12 +17,11 @@ pub fn make_optional(inputs: &mut End, reader: &IdReader) {
     }
 }
 
-/// Removes an output for each initial row, and returns the number of those with an id. A row stays if an input needs it, since the service may
-/// have overwritten it.
-pub fn remove_outputs(comparison: &mut Comparison<'_>, initial: &[Entry<'_>]) -> usize {
-    let initial = Comparison::new(&[], initial);
+/// Removes an output for each initial row, and returns the numbers of those with and without an id. A row stays if an input needs it, since
+/// the service may have overwritten it.
+pub fn remove_outputs(comparison: &mut Comparison<'_>, initial: &Comparison<'_>) -> (usize, usize) {
     let rows_without_id = comparison.outputs_without_id.extract_if(.., |((output, _), _)| output.location.is_row());
-    rows_without_id.take(initial.outputs_without_id.len()).for_each(drop);
+    let without_id = rows_without_id.take(initial.outputs_without_id.len()).count();
     let mut removed = 0;
     for (id, rows) in &initial.groups {
         let Some(group) = comparison.groups.get_mut(id) else { continue };
@@ -30,5 +29,5 @@ pub fn remove_outputs(comparison: &mut Comparison<'_>, initial: &[Entry<'_>]) ->
         removed += group.outputs.extract_if(.., |output| output.location.is_row()).take(count).count();
     }
     comparison.groups.retain(|_, group| !group.inputs.is_empty() || !group.outputs.is_empty());
-    removed
+    (removed, without_id)
 }

@@ -11,6 +11,7 @@ use trace::Name;
 
 use crate::collect::{FinishedRun, Side};
 use crate::item::Item;
+use crate::journey::Change;
 use crate::part::{self, IdReader};
 
 /// The number of items above which a place is not searched.
@@ -18,7 +19,9 @@ pub const MAX_ITEMS: usize = 2000;
 /// The number of an item's fields that are listed.
 const MAX_FIELDS: usize = 200;
 /// The number of an array's elements that are listed by their index, and of a path's segments.
-const MAX_POSITIONS: usize = 6;
+pub(crate) const MAX_POSITIONS: usize = 6;
+/// The number of lines that are quoted from before a program's exit.
+const LAST_LINES: usize = 5;
 
 /// The result of a run whose plan has `learning`. All times are nanoseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,10 +30,12 @@ pub struct Inventory {
     pub places: Vec<Place>,
     /// The places that could not be read, each with the reason.
     pub unread: Vec<String>,
-    /// The programs' inputs, writes and subscriptions, in the order of time.
+    /// The programs' inputs, writes, subscriptions and errors, in the order of time.
     pub steps: Vec<ProgramStep>,
     /// The first failure of each service that has one.
     pub problems: BTreeMap<String, String>,
+    /// The first exit with a failure of each node, with the lines that it had printed last.
+    pub exits: Vec<String>,
     /// The time at which each service first listened, or finished as a job.
     pub started: BTreeMap<String, u64>,
     /// Each service with each port on which other nodes can reach it.
@@ -81,7 +86,7 @@ pub struct ProgramStep {
     pub name: String,
     /// The step's part in the work.
     pub role: Role,
-    /// The statement or the messages of a write.
+    /// The statement or the messages of a write, or the name of an error.
     pub content: String,
 }
 
@@ -153,10 +158,33 @@ impl Inventory {
                 peer: connection.map(|(_, peer)| peer.to_string()).unwrap_or_default(),
                 name: step.name.clone(),
                 role: step.role,
-                content: items.map(|item| String::from_utf8_lossy(&item.content)).collect(),
+                content: match step.role {
+                    Role::Error => step.detail.clone(),
+                    _ => items.map(|item| String::from_utf8_lossy(&item.content)).collect(),
+                },
             }
         };
-        let is_listed = |it: &&LoggedStep| matches!(it.step.role, Role::Input | Role::Write | Role::Control);
+        let is_listed =
+            |it: &&LoggedStep| matches!(it.step.role, Role::Input | Role::Write | Role::Control | Role::Error);
         self.steps = run.steps.steps.iter().filter(is_listed).map(convert).collect();
+        self.exits = describe_exits(run);
     }
+}
+
+fn describe_exits(run: &FinishedRun<'_>) -> Vec<String> {
+    let (activity, secrets, mut seen) = (&run.history.activity, run.plan.secrets(), BTreeSet::new());
+    let exits = activity.changes.iter().filter_map(|it| match it.change {
+        Change::Exited { status, was_requested: false }
+            if status.as_str() != "exit status 0" && seen.insert(it.node) =>
+        {
+            let lines = activity.lines.iter().filter(|line| line.node == it.node && line.stamp < it.stamp);
+            let lines: Vec<&str> = lines.map(|line| line.text.as_str()).collect();
+            let output: String =
+                lines[lines.len().saturating_sub(LAST_LINES)..].iter().map(|line| format!("\n{line}")).collect();
+            let remark = if output.is_empty() { "without any output" } else { "after these lines:" };
+            Some(secrets.hide(format!("{} ended with {status} at {} {remark}{output}", it.node, it.stamp)))
+        }
+        _ => None,
+    });
+    exits.collect()
 }

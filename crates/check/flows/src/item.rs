@@ -29,7 +29,7 @@ impl fmt::Display for Stamp {
 }
 
 /// The location of an item.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Location {
     /// A partition and an offset.
     Record(Partition, i64),
@@ -92,6 +92,15 @@ impl Location {
         !matches!(self, Location::Record(..) | Location::Message(_))
     }
 
+    /// The topic or queue.
+    pub(crate) fn place(self) -> Option<Name> {
+        match self {
+            Location::Record(partition, _) => Some(partition.topic),
+            Location::Message(queue) => Some(queue),
+            _ => None,
+        }
+    }
+
     /// Whether the item is a row, whose stamp does not say when it was written.
     pub(crate) fn is_row(self) -> bool {
         matches!(self, Location::Row { .. })
@@ -115,7 +124,33 @@ pub struct Item {
     pub progress: Progress,
 }
 
+/// A record or a message in any topic or queue, which may be a service's copy of an input.
+pub struct Message {
+    /// The content and the location.
+    pub item: Item,
+    /// The node that published it.
+    pub writer: Name,
+    /// Its state at the end of the run.
+    pub state: MessageState,
+}
+
+/// The state of a [`Message`] at the end of the run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MessageState {
+    /// A consumer has finished the message, or the broker has removed it.
+    Removed,
+    /// The message is still there, and a consumer or its time to live will remove it.
+    Waiting,
+    /// The message is still there, and nothing is known to remove it.
+    Kept,
+}
+
 impl Item {
+    /// Distinguishes the item from all others of its run, except among rows.
+    pub(crate) fn position(&self) -> (Location, Stamp) {
+        (self.location, self.stored)
+    }
+
     /// A row that has no time, and needs no output.
     pub(crate) fn row(server: Name, row: &str) -> Item {
         Item {

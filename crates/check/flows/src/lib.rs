@@ -1,30 +1,38 @@
 //! Checks `expect.flows`: that each item of one topic, queue or kind of fact appears in another.
 //!
 //! During the run, `history` and the cluster's fold follow the events, and `contents` keeps keys and values. At its end, `collect`
-//! gathers the items, `part` finds their ids, `compare` matches them, and `describe` words the result. In a run with programs,
-//! `journey` traces the message behind each violation.
+//! gathers the items, and `verdict` decides each flow: `matching` groups the items by id, `compare` finds the inputs without an output,
+//! `fates` follows those through the services, and `describe` words the result. In a run with programs, `journey` traces the message
+//! behind each violation.
 //!
 //! This crate is internal.
 
+mod anomaly;
 mod calls;
 mod causes;
 mod collect;
 mod compare;
 mod contents;
+mod copies;
 mod describe;
 mod fact;
+mod fates;
 mod history;
 mod initial;
 pub mod inventory;
 mod item;
 mod journey;
+mod matching;
 mod order;
 mod part;
 mod repeats;
+pub mod replay;
 #[cfg(test)]
 mod tests;
 mod timeline;
 mod unmatched;
+mod values;
+mod verdict;
 
 use std::collections::BTreeSet;
 
@@ -32,23 +40,23 @@ use bytes::Bytes;
 use judge::{Finding, OracleReport, service_of};
 use outcome::FlowRecord;
 use plan::secrets::Secrets;
-use plan::{Flow, FlowEnd, Plan, Times};
+use plan::{Flow, FlowEnd, Plan};
 use sorted::Set;
-use trace::{EventId, Journey, Name};
+use trace::{Journey, Name};
 
+use self::anomaly::Anomaly;
 pub use self::collect::{FinishedRun, Side, workers};
-use self::compare::{Anomaly, Case, Comparison, Entry};
 pub use self::contents::{Contents, PartitionContents, Publish, StoredRecord};
-use self::describe::{Description, Uncounted};
 pub use self::fact::{Fact, fact_of};
+use self::fates::Detours;
 use self::history::{FaultSpan, Stop};
 pub use self::history::{History, record_hash};
-pub use self::item::{End, Envelope, Headers, Item, Location, Progress, Stamp};
+pub use self::item::{End, Envelope, Headers, Item, Location, Message, MessageState, Progress, Stamp};
 use self::journey::Evidence;
 pub use self::part::IdReader;
-use self::part::{NoId, Selection, without_trailing_zeros};
+use self::part::Selection;
 pub use self::timeline::{Passage, Timeline};
-use self::unmatched::Unmatched;
+use self::verdict::judge;
 
 const SLUG: &str = Flow::SLUG;
 
@@ -71,6 +79,7 @@ pub struct FlowResult {
     pub timeline: Timeline,
     /// Sentences about the flow's program, if it has stopped working.
     pub standstill: Option<String>,
+    detours: Detours,
     checks: u64,
     violations: u64,
     allowed: u64,
@@ -123,16 +132,27 @@ struct Circumstances<'a> {
     allow: &'a [String],
     /// `None` without programs.
     evidence: Option<Evidence<'a>>,
+    /// The messages of all topics and queues, each with whether a program has published it.
+    messages: Vec<(&'a Message, bool)>,
+    /// The inputs that earlier flows have found on another path.
+    detours: Detours,
+    /// See [`Timeline::last_sent`].
+    last_sent: Option<u64>,
 }
 
 /// Judges the plan's flows after the final read.
 pub fn check(sources: &FinishedRun<'_>) -> Vec<FlowResult> {
-    let check_flow = |flow| judge(flow, &sources.inputs(flow), &sources.outputs(flow), &circumstances(sources, flow));
-    let secrets = sources.plan.secrets();
-    sources.plan.flows.iter().map(check_flow).map(|result| result.without_secrets(&secrets)).collect()
+    let (secrets, mut detours) = (sources.plan.secrets(), Detours::new());
+    let check_flow = |flow| {
+        let run = Circumstances { detours: detours.clone(), ..circumstances(sources, flow) };
+        let mut result = judge(flow, &sources.inputs(flow), &sources.outputs(flow), &run);
+        detours.append(&mut result.detours);
+        result.without_secrets(&secrets)
+    };
+    sources.plan.flows.iter().map(check_flow).collect()
 }
 
-fn circumstances<'a>(sources: &FinishedRun<'a>, flow: &'a Flow) -> Circumstances<'a> {
+fn circumstances<'a>(sources: &'a FinishedRun<'a>, flow: &'a Flow) -> Circumstances<'a> {
     let FinishedRun { plan, history, .. } = *sources;
     let services: Vec<&str> = workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect();
     let is_involved = |service: &str| match services.is_empty() {
@@ -154,6 +174,9 @@ fn circumstances<'a>(sources: &FinishedRun<'a>, flow: &'a Flow) -> Circumstances
         other_inputs: other_inputs(sources, flow),
         allow: &plan.expect.allow,
         evidence: Evidence::new(plan, flow, history, sources.steps),
+        messages: sources.all_messages.iter().map(|it| (it, plan.program(service_of(it.writer)).is_some())).collect(),
+        detours: Detours::new(),
+        last_sent: sources.last_sent(flow),
     }
 }
 
@@ -171,126 +194,6 @@ fn other_inputs(sources: &FinishedRun<'_>, flow: &Flow) -> BTreeSet<Bytes> {
         ids.extend(selected.flat_map(|input| reader.ids(input)).flatten());
     }
     ids
-}
-
-/// Decides one flow. An anomaly that unknown items could explain is not reported; the flow is vacuous instead.
-/// `outputs` has the items of each destination.
-fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>) -> FlowResult {
-    let readers = IdReader::of_ends(flow, inputs, outputs);
-    let (selection, mut selected, mut excluded) = (Selection::new(&flow.filters), Vec::new(), Vec::new());
-    let mut unreadable = Vec::new();
-    for input in inputs.items.iter().map(|input| (input, &readers[0])) {
-        match selection.selects(input.0) {
-            Ok(true) => selected.push(input),
-            Ok(false) => excluded.push(input),
-            Err(reason) => unreadable.push((input, reason)),
-        }
-    }
-    let ends = || outputs.iter().zip(&readers[1..]);
-    let mut entries: Vec<Entry> = ends().flat_map(|(end, id)| end.items.iter().map(move |it| (it, id))).collect();
-    let initial: Vec<Entry> = ends().flat_map(|(end, id)| end.initial.iter().map(move |it| (it, id))).collect();
-    sorted::sort_by_key(&mut entries, |(output, _)| output.stored);
-    let mut comparison = Comparison::new(&selected, &entries);
-    let is_of_other_flow = |id: &Bytes| run.other_inputs.contains(&without_trailing_zeros(id.clone()));
-    comparison.groups.retain(|id, group| !group.inputs.is_empty() || !is_of_other_flow(id));
-    let repeats = repeats::merge(&mut comparison, inputs, flow.per);
-    let initial_rows = initial::remove_outputs(&mut comparison, &initial);
-    let is_initial = |input: &Item| input.location.is_row() && input.progress == Progress::Optional;
-    comparison.inputs_without_id.retain(|((input, _), reason)| *reason != NoId::NoResponse && !is_initial(input));
-    comparison.inputs_without_id.append(&mut unreadable);
-    // An output without the pattern is of another kind, such as a mail on another subject, unless all are.
-    if comparison.outputs_without_id.len() < entries.len() {
-        comparison.outputs_without_id.retain(|(_, reason)| *reason != NoId::NoMatch);
-    }
-    let excluded_ids = Comparison::new(&excluded, &[]).groups;
-    let unknown_ids =
-        comparison.groups.iter().filter(|(id, it)| it.inputs.is_empty() && !excluded_ids.contains_key(*id));
-    let unknown_ids = unknown_ids.count();
-    let unmatched = unmatched::explain(unknown_ids, flow, inputs, &selected, &comparison);
-    let refused =
-        ends().flat_map(|(end, id)| end.refused.iter().map(move |(it, status)| ((it, id), *status))).collect();
-    let timeline = Timeline::new(&comparison);
-    let standstill = run.evidence.as_ref().and_then(Evidence::describe_standstill);
-    let inversions = flow.order.as_ref().map_or(Ok(Vec::new()), |order| order::find_inversions(&comparison, order));
-    let description = Description {
-        timeline: &timeline,
-        standstill: standstill.as_deref(),
-        inversions: inversions.as_deref().unwrap_or_default(),
-        uncounted: Uncounted { repeats, initial_rows, refused, unknown_ids, unmatched },
-        flow,
-        inputs: &selected,
-        excluded: &excluded,
-        outputs: &entries,
-        comparison: &comparison,
-        service: if run.services.is_empty() { "the service".to_owned() } else { run.services.join(" or ") },
-        stops: &run.stops,
-        faults: run.faults,
-        queries: &run.queries,
-        backlog: run.backlog.as_deref(),
-        refusal: run.refusal.as_deref(),
-    };
-    let no_input_id = description.no_id(&comparison.inputs_without_id, inputs.items.len() - excluded.len(), "input");
-    let no_output_id = description.no_id(&comparison.outputs_without_id, entries.len(), "output");
-    let has_outputs_without_id = no_output_id.is_some();
-    let input_gap = inputs.gap.clone().or(no_input_id);
-    let output_gap = outputs.iter().find_map(|end| end.gap.clone()).or(no_output_id);
-    let (has_input_gap, has_output_gap) = (input_gap.is_some(), output_gap.is_some());
-    let mut result = FlowResult { name: flow.name(), vacuity: input_gap.or(output_gap), ..Default::default() };
-    let is_other_flows = comparison.groups.values().all(|group| group.outputs.is_empty());
-    let obstacle = match description.input_count() {
-        0 => Some(description.no_inputs()),
-        _ => description.no_outputs().or_else(|| description.no_match().filter(|_| !is_other_flows)),
-    };
-    if obstacle.is_some() {
-        return FlowResult { vacuity: result.vacuity.or(obstacle), ..result };
-    }
-    result.vacuity = result.vacuity.or_else(|| description.ambiguity()).or_else(|| inversions.as_ref().err().cloned());
-    let may_be_unreported = matches!(unmatched, Unmatched::Permitted | Unmatched::Ambiguous);
-    let cases_for = |times| {
-        let mut cases = comparison.cases(times, run.end, run.last_work);
-        if may_be_unreported && readers[0].reads_response() && times != Times::AtLeastOnce {
-            cases.extend(comparison.duplicates_without_input().filter(|case| !excluded_ids.contains_key(&case.id)));
-            sorted::sort_by_key(&mut cases, |case| case.anomaly);
-        }
-        cases
-    };
-    result.record = Some(count_cases(flow.name(), description.input_count(), &cases_for(Times::ExactlyOnce)));
-    let mut cases = cases_for(flow.times);
-    cases.retain(|case| match case.anomaly {
-        Anomaly::Unfinished => !has_outputs_without_id,
-        Anomaly::Unexpected if may_be_unreported && !excluded_ids.contains_key(&case.id) => false,
-        anomaly if anomaly.is_surplus() => !has_input_gap,
-        _ => !has_output_gap,
-    });
-    cases.extend(description.inversions.iter().filter(|_| !has_output_gap).map(order::Inversion::case));
-    (result.timeline, result.standstill) = (timeline.clone(), standstill.clone());
-    let mut allowed = Vec::new();
-    for cases in cases.chunk_by(|one, next| one.anomaly == next.anomaly) {
-        let signature = format!("{SLUG}/{}/{}", cases[0].anomaly.slug(), flow.signature_suffix());
-        if run.allow.iter().any(|entry| plan::allowances::covers_signature(entry, &signature)) {
-            allowed.push((cases[0].anomaly, cases.len()));
-            result.allowed += cases.len() as u64;
-            continue;
-        }
-        result.timeline.add_violation(cases);
-        let (summary, stamps, example) = description.violation(cases);
-        if let Some(evidence) = &run.evidence {
-            let journey = evidence.trace(flow.name(), &comparison, example, &stamps, !description.has_buffered_facts());
-            if let Some((record, mistake)) = result.record.as_mut().zip(journey.mistake.clone()) {
-                record.mistakes.insert(signature.clone(), mistake);
-            }
-            result.journeys.push((signature.clone(), journey));
-        }
-        let cause = *stamps.last().expect("a case has its item");
-        let evidence =
-            stamps.iter().map(|it| it.event).filter(|it| ![cause.event, EventId::ROOT].contains(it)).collect();
-        let (event, at) = (cause.event, cause.at);
-        result.findings.push(Finding { oracle: SLUG, signature, summary, event, at, evidence, partition: None });
-        result.violations += cases.len() as u64;
-    }
-    result.checks = description.input_count() as u64;
-    result.success = (result.findings.is_empty() && result.vacuity.is_none()).then(|| description.success(&allowed));
-    result
 }
 
 /// The counts of all flows in the form of an oracle's, if the plan has flows.
@@ -313,14 +216,4 @@ pub fn ends(plan: &Plan) -> Set<Name> {
         FlowEnd::Facts(_) => None,
     });
     ends.collect()
-}
-
-/// Counts the cases that a comparison for `exactly-once` has found.
-fn count_cases(flow: String, inputs: usize, cases: &[Case<'_>]) -> FlowRecord {
-    let count = |kinds: &[Anomaly]| cases.iter().filter(|case| kinds.contains(&case.anomaly)).count() as u64;
-    let mut record = FlowRecord::default();
-    (record.flow, record.inputs, record.duplicates) = (flow, inputs as u64, count(&[Anomaly::Duplicate]));
-    record.lost = count(&[Anomaly::Missing, Anomaly::Skipped, Anomaly::Dropped, Anomaly::Lost]);
-    record.without_output = record.lost + count(&[Anomaly::DeadLettered, Anomaly::Unfinished]);
-    record
 }

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use plan::matching::{Field, Part};
 
-use crate::compare::{Anomaly, Case, Comparison};
+use crate::anomaly::{Anomaly, Case};
+use crate::compare::Comparison;
 use crate::item::{Item, Location, Progress, Stamp};
 use crate::part::IdReader;
 
@@ -28,7 +29,7 @@ pub struct Inversion<'a> {
 
 impl<'a> Inversion<'a> {
     pub fn case(&self) -> Case<'a> {
-        Case { anomaly: Anomaly::Reordered, id: self.earlier.id.clone(), item: self.earlier.input }
+        Case::new(Anomaly::Reordered, self.earlier.id, self.earlier.input)
     }
 }
 

@@ -109,6 +109,11 @@ impl IdReader {
     }
 }
 
+/// The texts that an item has in a field, with numbers in one form. Empty if the field is absent or null.
+pub fn values(item: &Item, field: &Field) -> Vec<Bytes> {
+    texts(item, field).into_iter().flatten().flatten().map(|text| without_trailing_zeros(text.bytes)).collect()
+}
+
 /// A flow's `where` with its compiled patterns.
 pub struct Selection<'a>(Vec<(&'a Filter, Option<Regex>)>);
 

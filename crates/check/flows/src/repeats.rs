@@ -20,14 +20,15 @@ pub fn merge(comparison: &mut Comparison<'_>, inputs: &End, per: Per) -> usize {
     for group in comparison.groups.values_mut().filter(|group| group.inputs.len() > 1) {
         let (required, mut seen, mut first_copies) = (group.required().count(), BTreeSet::new(), BTreeSet::new());
         sorted::sort_by_key(&mut group.inputs, |input| input.progress == Progress::Optional);
-        group.inputs.retain(|input| match identity(input).is_none_or(|identity| seen.insert(identity)) {
+        let mut is_kept = |input: &Item| match identity(input).is_none_or(|identity| seen.insert(identity)) {
             true => {
                 first_copies.insert(input.stored);
                 true
             }
             // A request whose array has an id twice is in its group twice.
             false => per != Per::Id && first_copies.contains(&input.stored),
-        });
+        };
+        group.repeats = group.inputs.extract_if(.., |input| !is_kept(input)).collect();
         sorted::sort_by_key(&mut group.inputs, |input| input.stored);
         merged += required - group.required().count();
     }

@@ -3,7 +3,8 @@
 use judge::Finding;
 
 use crate::FlowResult;
-use crate::compare::{Anomaly, Case, Comparison, Group};
+use crate::anomaly::{Anomaly, Case};
+use crate::compare::{Comparison, Group};
 use crate::item::{Item, Location, Progress, Stamp};
 
 /// An input with the times of its processing, in nanoseconds.
@@ -35,6 +36,10 @@ pub struct Timeline {
     pub passages: Vec<Passage>,
     /// Whether an input is reported as unfinished.
     pub has_unfinished: bool,
+    /// Whether a reported input is stored somewhere, so that a retry, a lease or a schedule may still finish it.
+    pub has_stored: bool,
+    /// The time at which a built-in producer last sent an input, whether or not that arrived, in nanoseconds.
+    pub last_sent: Option<u64>,
     /// The arrival of the latest input that is reported as missing, in nanoseconds.
     pub last_missing: Option<u64>,
 }
@@ -49,6 +54,7 @@ impl Timeline {
     /// Notes the cases of a violation.
     pub(crate) fn add_violation(&mut self, cases: &[Case<'_>]) {
         self.has_unfinished |= cases.iter().any(|case| case.anomaly == Anomaly::Unfinished);
+        self.has_stored |= cases.iter().any(|case| case.is_stored);
         let missing = cases.iter().filter(|case| case.anomaly == Anomaly::Missing);
         self.last_missing = self.last_missing.max(missing.map(|case| case.item.stored.at).max());
     }

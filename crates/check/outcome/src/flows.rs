@@ -1,6 +1,6 @@
 //! Defines the counts of a flow in a run's record.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use trace::Mistake;
@@ -17,15 +17,34 @@ pub struct FlowRecord {
     pub lost: u64,
     /// The outputs that repeat another.
     pub duplicates: u64,
-    /// The inputs that have no output: the lost, the dead-lettered and the unfinished ones.
+    /// The inputs that have no output: the sum of `lost`, `waiting`, `parked` and `ended_otherwise`.
     #[serde(default)]
     pub without_output: u64,
+    /// The inputs that are unfinished, or wait for a retry.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub waiting: u64,
+    /// The inputs that are kept as dead letters.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub parked: u64,
+    /// The inputs for which the service took another path, such as cancelled orders.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub ended_otherwise: u64,
+    /// The inputs whose outputs lack the flow's `values`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub wrong: u64,
+    /// The fields in which any output differs from the flow's `values`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub differing_fields: BTreeSet<String>,
     /// The longest time from an input to its first output. `None` if no output has a time, as the rows of a query have none.
     #[serde(default)]
     pub longest_delay_ms: Option<u64>,
     /// The known mistakes that the steps of the programs prove, by the signature of their violation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub mistakes: BTreeMap<String, Mistake>,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 impl FlowRecord {

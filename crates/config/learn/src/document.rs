@@ -139,6 +139,22 @@ impl Document {
         sets.filter_map(|set| set.get_mut("expect.allow")?.as_array_mut()).for_each(|list| list.push(signature));
     }
 
+    /// Adds the entries that `expect.unchecked` lacks.
+    pub fn add_unchecked(&mut self, effects: &[String]) {
+        for effect in effects {
+            let expect = self.table("expect");
+            let is_new = !expect.contains_key("unchecked");
+            let array = expect.entry("unchecked").or_insert(Array::new().into()).as_array_mut().expect(VALID);
+            if array.iter().all(|known| known.as_str() != Some(effect)) {
+                let remark = if is_new { comment("    ", "Learned: each result lists these.") } else { "    ".into() };
+                let before = array.trailing().as_str().unwrap_or_default().trim_end().to_owned();
+                array.push_formatted(Value::from(effect).decorated(format!("{before}\n{remark}"), ""));
+                array.set_trailing_comma(true);
+                array.set_trailing("\n");
+            }
+        }
+    }
+
     /// Adds an entry to a server's `queries` or `checks`. `value` is TOML.
     pub fn add_query(&mut self, server: &str, kind: &str, name: &str, remark: &str, value: &str) {
         let mut dotted = Table::new();

@@ -1,15 +1,16 @@
 //! Derives a scenario's checks from runs without faults.
 //!
 //! [`learn`] has three stages. A run without inputs shows the problems and the duration of the start. A run with a few unique inputs shows
-//! where each arrives. Runs with other seeds then decide which of the derived checks are kept.
+//! where each arrives. The derived checks are then tried on other seeds, and on changed copies of the effects.
 //!
 //! This crate is internal.
 
 mod checks;
-mod columns;
+mod counters;
 mod document;
 mod ids;
 mod links;
+mod mutations;
 mod names;
 mod plans;
 mod queries;
@@ -17,15 +18,17 @@ pub mod samples;
 mod start;
 #[cfg(test)]
 mod tests;
+mod totals;
 mod uncovered;
+mod values;
 mod way;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use flows::inventory::Inventory;
 use plan::Plan;
 
-use self::checks::Checks;
+use self::checks::{Checks, Observations};
 use self::document::Document;
 use self::samples::{Sample, Uniqueness};
 use self::start::Start;
@@ -50,6 +53,10 @@ pub struct RunResult {
     pub inventory: Inventory,
     /// The reason for each check that did not hold, by the name of its flow, query, caller or oracle.
     pub failures: BTreeMap<String, String>,
+    /// The names among those whose checks were made, and found a violation.
+    pub violated: BTreeSet<String>,
+    /// The fields that differed from the `values` of each flow.
+    pub differing_fields: BTreeMap<String, BTreeSet<String>>,
     /// The warnings about programs, such as a refused connection.
     pub warnings: Vec<String>,
     /// The programs' lines with an error, which may explain a failure.
@@ -64,9 +71,11 @@ pub struct Learned {
     pub start_seconds: u64,
     /// The way of each kind of input, as a line.
     pub ways: Vec<String>,
-    /// The writes that no check covers, each with the reason.
+    /// The effects that no check covers, each with the reason.
     pub uncovered: Vec<String>,
-    /// The inputs that were not followed, the places that were not read, and the failures without a fault.
+    /// The violations of derived checks in runs without any fault. Those checks are in the scenario.
+    pub findings: Vec<String>,
+    /// The inputs that were not followed, the places that were not read, and the other failures without a fault.
     pub warnings: Vec<String>,
 }
 
@@ -77,7 +86,52 @@ pub struct Learned {
 pub fn learn(text: &str, sample: Option<&Sample>, runner: &mut dyn Runner) -> Result<Learned, String> {
     let mut document = Document::parse(text)?;
     let start = Start::measure(&mut document, sample, runner)?;
-    let (mut tried, mut first_error) = (Vec::new(), None);
+    let Followed { mut document, source, plan, run } = follow_inputs(&document, sample, &start, runner)?;
+    let mut ways = start.ways(&plan, &run.inventory);
+    let way = main_way(&ways, source.as_ref()).expect("the inputs have been followed");
+    if let Some(reason) = way.confusion_with(&ways).filter(|_| sample.is_some()) {
+        return Err(format!(
+            "error: {reason}\nhelp: give the sample other ids, such as with another prefix before {{n}}"
+        ));
+    }
+    source.iter().for_each(|name| document.set_in_client(name, "rate", &way.sustainable_rate()));
+
+    let later_plan = runner.resolve(&document.text(), 2)?;
+    let later = runner.run("waiting for timers", &plans::with_long_end(&later_plan))?.inventory;
+    let later = Way::all(&later_plan, &later);
+    ways.iter_mut().for_each(|way| way.exclude_temporary(&later));
+    let aborts = Some(counters::writes_to_abort(&ways)).filter(|writes| !writes.is_empty());
+    let aborted = aborts
+        .map(|writes| runner.run("moving the counters apart", &plans::with_aborts(&plan, &writes)))
+        .transpose()?;
+    let aborted = aborted.as_ref().map(|run| &run.inventory);
+    let observed = Observations { before: &start.inventory, ways: &ways, later: &later, aborted };
+    let learned = try_checks(&document, &plan, &observed, &run, sample.is_some(), runner)?;
+    Ok(Learned { start_seconds: start.seconds, ..learned })
+}
+
+/// A run whose inputs have reached a destination.
+struct Followed {
+    /// The scenario with the sample's caller or producer.
+    document: Document,
+    /// The name of that caller or producer.
+    source: Option<String>,
+    plan: Plan,
+    run: RunResult,
+}
+
+fn main_way<'w, 'a>(ways: &'w [Way<'a>], source: Option<&String>) -> Option<&'w Way<'a>> {
+    ways.iter().find(|way| way.has_destination() && source.is_none_or(|it| *it == way.source))
+}
+
+/// Tries the ways to make the sample unique until no place is left that gets an item for each input, and returns the longest way.
+fn follow_inputs(
+    document: &Document,
+    sample: Option<&Sample>,
+    start: &Start,
+    runner: &mut dyn Runner,
+) -> Result<Followed, String> {
+    let (mut tried, mut first_error, mut best) = (Vec::new(), None, None::<(usize, Followed)>);
     for uniqueness in Uniqueness::ALL.into_iter().filter(|it| sample.is_none_or(|sample| sample.has_values_for(*it))) {
         let mut document = document.clone();
         let source = start.add_input(&mut document, sample, uniqueness)?;
@@ -85,24 +139,22 @@ pub fn learn(text: &str, sample: Option<&Sample>, runner: &mut dyn Runner) -> Re
             continue;
         }
         tried.push(document.text());
-        let (plan, run) = send_inputs(&mut document, &start, runner)?;
-        let mut ways = Way::all(&plan, &run.inventory);
-        columns::add_totals(&mut ways, &start.inventory, &run.inventory);
-        if let Some(way) =
-            ways.iter().find(|way| way.has_destination() && source.as_ref().is_none_or(|it| *it == way.source))
-        {
-            if let Some(reason) = way.confusion_with(&ways).filter(|_| sample.is_some()) {
-                return Err(format!(
-                    "error: {reason}\nhelp: give the sample other ids, such as with another prefix before {{n}}"
-                ));
-            }
-            source.iter().for_each(|name| document.set_in_client(name, "rate", &way.sustainable_rate()));
-            return keep_those_that_hold(&document, &plan, &ways, &run, sample.is_some(), runner)
-                .map(|learned| Learned { start_seconds: start.seconds, ..learned });
+        let (plan, run) = send_inputs(&mut document, start, runner)?;
+        let ways = start.ways(&plan, &run.inventory);
+        let Some(way) = main_way(&ways, source.as_ref()) else {
+            first_error.get_or_insert_with(|| uncovered::explain_failure(&plan, &run));
+            continue;
+        };
+        let length = way.stops.len() + way.totals.len();
+        let is_complete = ways.len() > 1 || !uncovered::has_unreached_place(way, &start.inventory, &run.inventory);
+        if best.as_ref().is_none_or(|(longest, _)| length > *longest) {
+            best = Some((length, Followed { document, source, plan, run }));
         }
-        first_error.get_or_insert_with(|| uncovered::explain_failure(&plan, &run));
+        if is_complete {
+            break;
+        }
     }
-    Err(first_error.expect("a sample can always be sent as it is"))
+    best.map(|(_, followed)| followed).ok_or_else(|| first_error.expect("a sample can always be sent as it is"))
 }
 
 /// Repeats the run while it finds topics to declare.
@@ -117,25 +169,26 @@ fn send_inputs(document: &mut Document, start: &Start, runner: &mut dyn Runner) 
     }
 }
 
-fn keep_those_that_hold(
+/// Writes the checks, and tries them on other seeds. A check that cannot be judged is left out, and one that finds a violation stays.
+fn try_checks(
     document: &Document,
     plan: &Plan,
-    ways: &[Way<'_>],
+    observed @ Observations { ways, .. }: &Observations<'_>,
     run @ RunResult { inventory, .. }: &RunResult,
     has_new_input: bool,
     runner: &mut dyn Runner,
 ) -> Result<Learned, String> {
     let (mut rejected, mut hints) = (BTreeMap::new(), Vec::new());
     'rounds: for _ in 0..MAX_ROUNDS {
-        let checks = Checks::write(document.clone(), plan, ways, &rejected);
-        if !checks.has_flow {
+        let mut checks = Checks::write(document.clone(), plan, observed, &rejected);
+        if checks.covered.is_empty() {
             break;
         }
         let (text, mut failures) = (checks.document.text(), BTreeMap::new());
         for (seed, without_faults) in (2..).zip([plans::with_burst, plans::at_full_length]) {
             let plan = without_faults(&runner.resolve(&text, seed)?);
             let run = runner.run("trying the checks", &plan)?;
-            if checks.reject_failed(&run.failures, &mut rejected) {
+            if checks.reject(&run, &mut rejected) {
                 hints = [run.warnings, run.errors].concat();
                 continue 'rounds;
             }
@@ -147,26 +200,36 @@ fn keep_those_that_hold(
                  help: adapt that check to the new input, or learn this sample in a scenario of its own"
             ));
         }
+        let (findings, failures): (Vec<_>, Vec<_>) = failures.into_iter().partition(|(name, _)| checks.has_added(name));
         let lost =
             plan.input_sources().filter(|name| !ways.iter().any(|way| way.source == **name && way.has_destination()));
         let warnings = lost.map(|name| format!("the inputs of {name} were found nowhere, so nothing checks them"));
         let warnings = warnings
             .chain(uncovered::unchecked_readers(ways, &checks.covered, &run.errors))
             .chain(ways.iter().find_map(|way| way.confusion_with(ways)))
+            .chain(ways.iter().take(1).flat_map(|way| uncovered::failed_steps(plan, way)))
+            .chain(inventory.exits.clone())
             .chain(run.warnings.clone())
             .chain(inventory.unread.iter().map(|place| format!("not searched: {place}")))
-            .chain(rejected.iter().map(|(label, reason)| {
-                format!("the check of {label} is left out, because it failed without a fault: {reason}")
-            }))
+            .chain(rejected.iter().map(|(label, reason)| format!("the check of {label} is left out: {reason}")))
             .chain(
-                failures.values().map(|reason| format!("the scenario does not pass even without a fault: {reason}")),
+                failures.iter().map(|(_, reason)| format!("the scenario does not pass even without a fault: {reason}")),
             );
-        let uncovered = [uncovered::list(plan, ways, inventory, &checks.covered), checks.partly_covered].concat();
-        return Ok(Learned { text, start_seconds: 0, ways: checks.ways, uncovered, warnings: warnings.collect() });
+        let warnings = warnings.collect();
+        let uncovered = [
+            uncovered::list(plan, ways, inventory, &checks.covered),
+            uncovered::late_places(ways, observed.later),
+            checks.partly_covered.clone(),
+            mutations::unnoticed(&runner.resolve(&text, 1)?, &checks, observed.before),
+        ]
+        .concat();
+        checks.document.add_unchecked(&uncovered);
+        let (text, findings) = (checks.document.text(), findings.into_iter().map(|(_, reason)| reason).collect());
+        return Ok(Learned { text, start_seconds: 0, ways: checks.ways, uncovered, findings, warnings });
     }
     let reasons = rejected.iter().map(|(label, reason)| format!("{label}: {reason}")).chain(hints);
     Err(format!(
-        "error: the inputs were followed, but the checks fail on other seeds without any fault:{}\n\
+        "error: the inputs were followed, but no check of them can be judged on other seeds:{}\n\
          help: if that is a bug of the application, fix it first; otherwise write the flows by hand",
         indented(reasons)
     ))

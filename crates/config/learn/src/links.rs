@@ -6,34 +6,81 @@ use flows::inventory::{Entry, PlaceKind};
 use plan::write::{key, string_array, text};
 use plan::{Flow, Times};
 
-use crate::ids::{Id, Reader, regex};
-use crate::names::is_id;
+use crate::ids::{self, Id, Reader, common_value, regex};
+use crate::names::{has_any, is_id, leaf};
 use crate::way::{Stop, Way};
 
 /// The number of values that a `where` may exclude.
 const MAX_EXCLUDED: usize = 20;
+const MAX_KIND_BYTES: usize = 100;
+
+/// The words in the names of fields that tell the kinds of message apart.
+const KINDS: &str = "type kind event action status state";
+/// The words in the requests that only ask for something, and so leave nothing behind.
+const QUESTIONS: &str = "auth authorize check lookup price query quote search token validate verify";
 
 /// A flow between two stops of a way.
+#[derive(Clone)]
 pub struct Link<'a> {
     /// The stops of the inputs and of the outputs, each with the reader of the id.
     pub ends: [(&'a Stop<'a>, &'a Reader); 2],
     pub id: &'a Id,
     /// A field and its test in TOML, which leave out the inputs that belong to no way through both ends.
     pub filter: Option<(&'a str, String)>,
+    /// The field and the value of the outputs, if their place may have several kinds.
+    pub kind: Option<(&'a str, &'a str)>,
+    /// Whether another link leads to the same outputs, and this one only ties them to an earlier effect.
+    pub is_secondary: bool,
 }
 
-/// The links to all destinations whose labels are not rejected. Each begins at the inputs or at an earlier destination.
-pub fn links<'a>(way: &'a Way<'a>, is_rejected: impl Fn(&str) -> bool) -> Vec<Link<'a>> {
+/// The usable links to all destinations. Each begins at the inputs or at an earlier destination.
+pub fn links<'a>(way: &'a Way<'a>, is_usable: &dyn Fn(&Link<'_>) -> bool) -> Vec<Link<'a>> {
     let mut links: Vec<Link<'_>> = Vec::new();
-    for to in way.stops[1..].iter().filter(|stop| stop.exclusion.is_none() && !is_rejected(&stop.label)) {
-        // No service can undo a mail or a request to a stub, so neither obliges it to further outputs.
-        let reached = links.iter().map(|link| link.ends[1].0).filter(|stop| stop.place.kind != PlaceKind::Facts);
-        let candidates = [&way.stops[0]].into_iter().chain(reached).filter_map(|from| Link::new(way, from, to));
-        links.extend(
-            candidates.max_by_key(|link| (closeness(way, link.ends[0].0, to), link.ends[0].0.count() == Some(1))),
-        );
+    for to in way.stops[1..].iter().filter(|stop| stop.exclusion.is_none()) {
+        let (source, reached) = (&way.stops[0], links.iter().map(|link| link.ends[1].0));
+        let new = |from| Link::new(way, from, to).filter(|link| is_usable(link));
+        let starts = [source].into_iter().chain(reached.clone().filter(|stop| stop.place.kind != PlaceKind::Facts));
+        let rank = |link: &Link<'_>| (closeness(way, link.ends[0].0, to), link.ends[0].0.count() == Some(1));
+        let Some(link) = starts.filter_map(new).max_by_key(rank) else { continue };
+        // A message comes again after a failure, but a request need not. Its earlier effect must then not stay alone.
+        let is_from_request = std::ptr::eq(link.ends[0].0, source) && source.place.kind == PlaceKind::Facts;
+        let earlier = reached.rev().find(|from| is_from_request && obliges(from, to));
+        let secondary = earlier.and_then(new).map(|link| Link { is_secondary: true, ..link });
+        links.extend(kinds(to).into_iter().map(|kind| Link { kind, ..link.clone() }).chain(secondary));
     }
     links
+}
+
+/// Whether an effect that cannot be taken back obliges its service to the later one, as a charge does to storing the order.
+fn obliges(earlier: &Stop<'_>, later: &Stop<'_>) -> bool {
+    let Some((first, second)) = earlier.write.zip(later.write) else { return false };
+    let is_question = first.name.starts_with("GET ") || has_any(&first.name, QUESTIONS);
+    !earlier.has_rows() && later.has_rows() && first.service == second.service && !is_question
+}
+
+/// The kinds of item that each input leaves at a stop, by a field that tells them apart. One `None` if no field does.
+fn kinds<'a>(stop: &Stop<'a>) -> Vec<Option<(&'a str, &'a str)>> {
+    let is_single = stop.count() == Some(1);
+    let kinds_by = |field: &'a String| {
+        let of_input = |entries: &Vec<&'a Entry>| {
+            let values = entries.iter().map(|entry| common_value(&[entry], field).map(String::as_str));
+            values.collect::<Option<BTreeSet<&str>>>().filter(|values| values.len() == entries.len())
+        };
+        let first = of_input(&stop.entries[0])?;
+        let is_label = |value: &&str| value.len() <= MAX_KIND_BYTES && !ids::is_time(value);
+        (first.iter().all(is_label) && stop.entries.iter().all(|it| of_input(it).as_ref() == Some(&first)))
+            .then(|| first.into_iter().map(|value| Some((field.as_str(), value))).collect())
+    };
+    let mut fields = ids::fields(stop.entries[0].iter().copied());
+    // A message with one kind so far may get others after a failure.
+    let names_kind = |field: &str| has_any(leaf(field), KINDS);
+    fields.retain(|it| {
+        *it != "value"
+            && !it.contains('*')
+            && (!is_single || (stop.place.kind == PlaceKind::Messages && names_kind(it)))
+    });
+    fields.sort_by_key(|field| (!names_kind(field), field.starts_with("header(")));
+    fields.into_iter().find_map(kinds_by).unwrap_or_else(|| vec![None])
 }
 
 /// Ranks the places at which the flow to a destination may begin; the latest of the best is chosen. A stored row obliges a service to send
@@ -64,7 +111,7 @@ impl<'a> Link<'a> {
                 ends.iter().any(|it| it.1.pattern.is_some()),
                 !is_id(&id.field),
             );
-            Some((rank, Link { ends, id, filter: None }))
+            Some((rank, Link { ends, id, filter: None, kind: None, is_secondary: false }))
         };
         let (_, mut link) = way.ids.iter().enumerate().filter_map(link).min_by_key(|(rank, _)| *rank)?;
         let mut foreign = link.unmatched(0);
@@ -73,6 +120,30 @@ impl<'a> Link<'a> {
             link.filter = Some(link.filter_against(way, &foreign)?);
         }
         Some(link)
+    }
+
+    /// The link from a caller's requests to their own responses. `None` if only the responses tell the requests apart.
+    pub fn to_responses(way: &'a Way<'a>) -> Option<Link<'a>> {
+        let source = Some(&way.stops[0]).filter(|stop| stop.place.kind == PlaceKind::Facts)?;
+        Link::new(way, source, source).filter(|link| !link.ends[0].1.field.starts_with("response"))
+    }
+
+    /// Whether the link is that of [`Link::to_responses`].
+    pub fn is_to_responses(&self) -> bool {
+        std::ptr::eq(self.ends[0].0, self.ends[1].0)
+    }
+
+    /// The outputs of each input at a stop like the link's destination.
+    pub fn outputs<'s>(&self, stop: &Stop<'s>) -> Vec<Vec<&'s Entry>> {
+        let is_of_kind = |entry: &&Entry| {
+            self.kind.is_none_or(|(field, value)| common_value(&[entry], field).is_some_and(|it| it == value))
+        };
+        stop.entries.iter().map(|entries| entries.iter().copied().filter(is_of_kind).collect()).collect()
+    }
+
+    /// Whether the inputs have an id from their source, by which a service can recognise a repeated one.
+    pub fn has_identity(&self) -> bool {
+        (is_id(&self.id.field) && !self.id.field.ends_with(".key")) || self.id.field == "response"
     }
 
     /// The entries at the end with this index that have an id which the other end lacks.
@@ -97,7 +168,11 @@ impl<'a> Link<'a> {
 
     fn times(&self) -> Times {
         let (to, _) = self.ends[1];
-        if to.has_rows() && to.count() == Some(1) { Times::ExactlyOnce } else { Times::AtLeastOnce }
+        let is_single = self.outputs(to).iter().all(|outputs| outputs.len() == 1);
+        // A list of attempts gets a row for each retry.
+        let is_once =
+            to.has_rows() && is_single && !self.is_secondary && !has_any(&to.place.name, "attempt try retry history");
+        if is_once { Times::ExactlyOnce } else { Times::AtLeastOnce }
     }
 
     /// Whether a flow between the same ends permits something that this link would not.
@@ -110,7 +185,7 @@ impl<'a> Link<'a> {
         let [(from, input), (_, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
         let by = if input == output { input } else { format!("{{ from = {input}, to = {output} }}") };
         let is_once = self.times() == Times::ExactlyOnce;
-        let identifies = (is_id(&self.id.field) && !self.id.field.ends_with(".key")) || self.id.field == "response";
+        let identifies = self.has_identity();
         let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
             // Without an id from its client, a service cannot recognise a repeated request.
             (PlaceKind::Facts, _) if is_once && (!identifies || self.id.field.starts_with("response")) => {
@@ -124,6 +199,8 @@ impl<'a> Link<'a> {
             .as_ref()
             .map(|(field, test)| format!("where = {{ {} = {test} }}\n", key(field)))
             .unwrap_or_default();
+        let kind = self.kind.map(|(field, value)| format!("where_output = {{ {} = {} }}\n", key(field), text(value)));
+        let filter = filter + &kind.unwrap_or_default();
         format!("by = {by}\ntimes = \"{}\"\n{per}{filter}", if is_once { "exactly-once" } else { "at-least-once" })
     }
 }

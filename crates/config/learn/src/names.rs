@@ -1,5 +1,8 @@
 //! Compares the names of fields, tables and topics by their words.
 
+/// The words in the names of numbers that a fault may change without harm.
+pub const BOOKKEEPING: &str = "id seq sequence next last version v revision offset position attempt retry hit time at";
+
 /// The words of a name in lower case and in the singular, as `order` and `id` for `ordersId`.
 pub fn words(name: &str) -> Vec<String> {
     let (mut spaced, mut previous) = (String::new(), ' ');

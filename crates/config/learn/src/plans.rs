@@ -1,6 +1,7 @@
 //! Derives the plans of the runs from the scenario's plan.
 
-use plan::{Burst, Duration, Learning, Plan, Rate};
+use flows::inventory::ProgramStep;
+use plan::{AtStep, Burst, Duration, Fault, FaultKind, Learning, Plan, Rate, Selector, Trigger};
 
 /// The time for which the start is watched, which is also the time that a service has to begin listening.
 const START: Duration = Duration::from_secs(60);
@@ -10,6 +11,10 @@ pub const INTERVAL: Duration = Duration::from_secs(1);
 const INPUTS: Duration = Duration::from_millis(5900);
 /// The time that those inputs have to arrive. Kafka Streams commits only every 30 s.
 const ARRIVAL: Duration = Duration::from_secs(40);
+/// The time after which the inputs' effects are read once more, which shows those of timers.
+const LONG_ARRIVAL: Duration = Duration::from_secs(300);
+/// The number of inputs that follow the last aborted request.
+pub const INPUTS_AFTER_ABORTS: usize = 16;
 /// The number of inputs that arrive at once, as in the backlog of crash points.
 const BURST: u32 = 20;
 
@@ -56,5 +61,26 @@ pub fn with_few_inputs(scenario: &Plan) -> Plan {
         .for_each(|rate| *rate = Rate { count: 1, per: INTERVAL });
     // The warm-up has been chosen to include the delays.
     plan.callers.iter_mut().filter(|it| it.setup.is_empty()).for_each(|caller| caller.delay = Duration::ZERO);
+    plan
+}
+
+/// The same run with more time at its end.
+pub fn with_long_end(scenario: &Plan) -> Plan {
+    let mut plan = with_few_inputs(scenario);
+    plan.phases.settle = LONG_ARRIVAL;
+    plan
+}
+
+/// A run in which each of these writes fails once, so that counters which only happened to agree move apart.
+pub fn with_aborts(scenario: &Plan, writes: &[&ProgramStep]) -> Plan {
+    let mut plan = with_few_inputs(scenario);
+    for (index, write) in (1..).zip(writes) {
+        let (id, trigger) = (format!("abort-{index}"), Trigger::At(Duration::from_secs(2 * index)));
+        let kind = FaultKind::ResetConnections { from: Selector::emitter(), to: Selector::Node(write.peer.clone()) };
+        plan.fault_steps.insert(id.clone(), AtStep::new(write.service.clone(), write.name.clone(), true, 1));
+        plan.faults.push(Fault { id, trigger, kind, optional: true, max_down: None });
+    }
+    let inputs = Duration::from_secs((2 * writes.len() + INPUTS_AFTER_ABORTS) as u64);
+    (plan.inputs_stop, plan.phases.chaos) = (Some(inputs), inputs.plus(INTERVAL));
     plan
 }

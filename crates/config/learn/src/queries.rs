@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use flows::inventory::{Place, PlaceKind};
 use plan::write::text;
 use plan::{Plan, Query, Server, ServerPreset, StoredTable};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::columns::{FinalValue, Total};
 use crate::names::{column, leaf};
+use crate::totals::Total;
 
 const REDIS_ROW: &str = StoredTable::REDIS_ROW;
 
@@ -81,41 +81,22 @@ impl<'a> Table<'a> {
         })
     }
 
-    /// The query for the rows that end with another value. The value has no quotes in it.
-    pub fn check(self, &FinalValue { field, value, exceptions }: &FinalValue<'_>) -> Option<Query> {
-        let StoredTable { identifier, query, .. } = self.stored;
-        let skip = if exceptions == 0 { String::new() } else { format!(" limit 100 offset {exceptions}") };
-        Some(self.query(match self.preset {
-            ServerPreset::Postgres => format!("{query} where {} is distinct from '{value}'{skip}", self.column(field)),
-            ServerPreset::MySql => format!("{query} where not {} <=> '{value}'{skip}", self.column(field)),
-            ServerPreset::MongoDb => {
-                let values = Vec::from_iter(serde_json::from_str(value).into_iter().chain([Value::from(value)]));
-                format!(
-                    r#"{{"find": {identifier}, "filter": {}, "skip": {exceptions}}}"#,
-                    json!({column(field): {"$nin": values}})
-                )
-            }
-            _ if exceptions > 0 || !query.contains(REDIS_ROW) => return None,
-            _ => {
-                query.replace(
-                    REDIS_ROW,
-                    &format!("if tostring({}) ~= '{value}' then {REDIS_ROW} end", redis_field(field)?),
-                )
-            }
-        }))
-    }
-
-    /// The query that returns a row if a total disagrees with the rows of another table, of which `seeded` belong to no input. `None`
-    /// unless one statement can read both.
+    /// The query that returns a row if a total disagrees with the rows of another table, of which `seeded` belong to no input. With
+    /// `state`, only rows with that value in that field count, since an order that is cancelled moves no total. `None` unless one
+    /// statement can read both.
     pub fn compare(
         self,
         &Total { field, initial, amount, .. }: &Total<'_>,
         rows: Table<'_>,
         seeded: usize,
+        state: Option<(&str, &str)>,
     ) -> Option<Query> {
         let found = format!("(select coalesce({}, 0) as total from {}) a", self.sum(field), self.stored.identifier);
         let count = if seeded == 0 { "count(*)".to_owned() } else { format!("(count(*) - {seeded})") };
-        let expected = format!("(select {initial} + {amount} * {count} as expected from {}) b", rows.stored.identifier);
+        let filter =
+            state.map(|(field, value)| format!(" where {} = '{value}'", self.column(field))).unwrap_or_default();
+        let expected =
+            format!("(select {initial} + {amount} * {count} as expected from {}{filter}) b", rows.stored.identifier);
         let is_beside =
             self.is_sql() && (&self.server.name, &self.stored.database) == (&rows.server.name, &rows.stored.database);
         is_beside.then(|| {

@@ -8,7 +8,8 @@ use steps::Role;
 
 use crate::document::Document;
 use crate::samples::{Request, Sample, Uniqueness, with_unused_base};
-use crate::{Runner, indented, plans};
+use crate::way::Way;
+use crate::{Runner, indented, plans, totals};
 
 const SECOND: u64 = 1_000_000_000;
 /// The seconds between the measured start and the first input, which cover the variation between seeds.
@@ -44,7 +45,9 @@ impl Start {
         if !run.inventory.problems.is_empty() {
             return Err(format!(
                 "error: the application does not start:{}",
-                indented(run.inventory.problems.values().chain(&run.warnings).chain(&run.errors))
+                indented(
+                    run.inventory.problems.values().chain(&run.inventory.exits).chain(&run.warnings).chain(&run.errors)
+                )
             ));
         }
         let subscriptions =
@@ -57,6 +60,13 @@ impl Start {
             document.set_warmup(&format!("{warmup}s"));
         }
         Ok(start)
+    }
+
+    /// The ways of a later run's inputs, with the totals that have moved since this one.
+    pub fn ways<'a>(&self, plan: &Plan, inventory: &'a Inventory) -> Vec<Way<'a>> {
+        let mut ways = Way::all(plan, inventory);
+        totals::add_totals(&mut ways, &self.inventory, inventory);
+        ways
     }
 
     /// Adds the caller or the producer of a sample, and returns its name.

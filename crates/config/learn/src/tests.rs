@@ -24,10 +24,10 @@ preset = "postgres"
 const REQUEST: (&str, &str) = ("buyers", "{'email': 'aN@b.org'}");
 
 /// The places in the order of their writes. A row with `N` exists for each input, and any other from the start, with `T` as 100 less two
-/// for each input.
+/// for each input. A row with `L` exists only after a timer.
 struct Application<'a> {
     places: &'a [(&'a str, &'a str)],
-    /// The flow that fails on further seeds.
+    /// The flow that does not hold on further seeds. It is violated if it has the end `orders`, and otherwise cannot be judged.
     failing: &'a str,
 }
 
@@ -41,7 +41,8 @@ impl Runner for Application<'_> {
         let (mut inventory, inputs) =
             (Inventory::default(), if plan.learning == Some(Learning::Inputs) { 6 } else { 0 });
         for ((name, rows), at) in self.places.iter().zip(plan.phases.chaos_starts().nanos()..) {
-            let rows = rows.lines().flat_map(|row| {
+            let is_due = |row: &&str| !row.contains('L') || plan.phases.settle.millis() > 100_000;
+            let rows = rows.lines().filter(is_due).flat_map(|row| {
                 (1..=if row.contains('N') { inputs } else { 1 }).map(|it| row.replace('N', &it.to_string()))
             });
             let rows =
@@ -63,7 +64,7 @@ impl Runner for Application<'_> {
             let step = ProgramStep {
                 at,
                 service,
-                peer: peer.into(),
+                peer: peer.replace("topic", "broker-1"),
                 name: format!("INSERT {name} to {peer}"),
                 role: Role::Write,
                 content,
@@ -72,7 +73,8 @@ impl Runner for Application<'_> {
         }
         let failures =
             plan.flows.iter().filter(|it| it.name() == self.failing).map(|it| (it.name(), "it is late".to_owned()));
-        Ok(RunResult { inventory, failures: failures.collect(), ..RunResult::default() })
+        let violated = [self.failing.to_owned()].into_iter().filter(|_| self.failing.contains("orders")).collect();
+        Ok(RunResult { inventory, failures: failures.collect(), violated, ..RunResult::default() })
     }
 }
 
@@ -104,7 +106,14 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
     );
     assert_eq!(
         learned.uncovered,
-        ["db.outbox: it seems to be an outbox", "db.visits: not every input has an id there"]
+        [
+            "db.outbox: it seems to be an outbox",
+            "db.visits: not every input has an id there",
+            "db.orders: another value of id",
+            "topic orders: a repeated message",
+            "db.invoices: another value of id, number, attempts",
+            "mail: a repeated one"
+        ]
     );
     assert_has(
         &learned,
@@ -113,7 +122,7 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
             "from = fact(orders_rows), to = orders, by = { from = id, to = orderId }, times = at-least-once",
             "to = order_id }, times = exactly-once",
             r"to = { field = subject, pattern = '(inv-\d+)' }",
-            "select * from invoices where status is distinct from 'paid'",
+            "values = { status = paid,",
         ],
     );
 }
@@ -144,16 +153,71 @@ fn rows_that_the_application_seeds_need_neither_an_input_nor_an_output() {
 }
 
 #[test]
-fn a_check_that_fails_on_another_seed_is_left_out_with_a_warning_and_the_last_one_gives_an_error() {
+fn a_check_that_cannot_be_judged_on_another_seed_is_left_out_with_a_warning_and_the_last_one_gives_an_error() {
     let (places, failing) =
         ([REQUEST, ("db.users", REQUEST.1), ("topic.orders", REQUEST.1)], "fact(buyers) to fact(users)");
     let learned = learn(SCENARIO, None, &mut Application { places: &places, failing }).unwrap();
     assert_eq!(learned.ways, ["POST /orders -> topic orders"]);
-    assert_eq!(learned.warnings, ["the check of db.users is left out, because it failed without a fault: it is late"]);
+    assert_eq!(learned.warnings, ["the check of db.users is left out: it is late"]);
     assert!(
         learn(SCENARIO, None, &mut Application { places: &places[..2], failing })
             .is_err_and(|it| it.contains("db.users: it is late"))
     );
+}
+
+#[test]
+fn a_check_that_is_violated_without_a_fault_is_a_finding_and_stays() {
+    let places = &[REQUEST, ("topic.orders", REQUEST.1)];
+    let learned = learn(SCENARIO, None, &mut Application { places, failing: "fact(buyers) to orders" }).unwrap();
+    assert_eq!((&learned.findings[..], &learned.warnings[..]), (&["it is late".to_owned()][..], &[][..]));
+    assert_has(&learned, &["from = fact(buyers), to = orders"]);
+}
+
+#[test]
+fn each_value_of_a_row_is_a_copy_a_state_a_constant_or_present() {
+    let request = ("buyers", "{'email': 'aN@b.org', 'amount': 10}");
+    let row = "{'email': 'aN@b.org', 'paid': 10, 'status': 'paid', 'tax': 1.9, 'at': '2024-01-01 10:00:0N', 'worker': 'api-0'}";
+    let learned = learned(&[request, ("db.orders", row)]);
+    let values = [
+        "paid = { copy = amount }",
+        "status = paid",
+        "tax = 1.9",
+        "at = { present = true }",
+        "worker = { present = true }",
+    ];
+    assert_has(&learned, &values);
+    assert_eq!(learned.uncovered, ["db.orders: another value of at, worker"]);
+    assert_has(&learned, &["unchecked = [", "db.orders: another value of at, worker,"]);
+}
+
+#[test]
+fn each_kind_of_message_in_one_topic_gets_a_flow() {
+    let learned = learned(&[
+        REQUEST,
+        ("topic.orders", "{'email': 'aN@b.org', 'type': 'new'}\n{'email': 'aN@b.org', 'type': 'billed'}"),
+    ]);
+    assert_has(&learned, &["where_output = { type = billed }", "where_output = { type = new }"]);
+    assert_eq!(learned.uncovered, ["topic orders: a repeated message"]);
+}
+
+#[test]
+fn a_message_that_a_request_sends_before_its_row_needs_that_row() {
+    let learned = learned(&[REQUEST, ("topic.orders", REQUEST.1), ("db.users", REQUEST.1)]);
+    assert_has(&learned, &["from = fact(buyers), to = fact(users)", "from = orders, to = fact(users)"]);
+}
+
+#[test]
+fn a_response_must_have_the_id_of_its_own_request() {
+    let request = ("buyers", "{'email': 'aN@b.org', 'response': {'quote': 'for aN@b.org', 'new': true}}");
+    let learned = learned(&[request, ("db.users", REQUEST.1)]);
+    assert_has(&learned, &["to = fact(buyers), by = email", "values = { response.quote = { contains = email } }"]);
+    assert_eq!(learned.uncovered, ["POST /orders: another value of response.new"]);
+}
+
+#[test]
+fn an_effect_of_a_timer_is_listed_as_not_covered() {
+    let learned = learned(&[REQUEST, ("db.users", REQUEST.1), ("smtp", "{'to': 'aN@b.org', 'subject': 'Later'}")]);
+    assert_eq!(learned.uncovered, ["mail: the inputs arrive there only after a timer"]);
 }
 
 #[test]
@@ -222,7 +286,7 @@ fn a_weaker_flow_of_the_user_and_further_rows_of_an_input_are_listed_as_not_cove
         );
     }
     let two_rows = learned(&[REQUEST, ("db.ledger", &[REQUEST.1; 2].join("\n"))]);
-    assert_eq!(two_rows.uncovered, ["db.ledger: each input left 2 rows, and the flow requires only one"]);
+    assert_eq!(two_rows.uncovered, ["db.ledger: a missing row, or a repeated row"]);
 }
 
 #[test]

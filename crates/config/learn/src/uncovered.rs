@@ -40,6 +40,39 @@ pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Pl
     .collect()
 }
 
+/// The places that the inputs reach only in the longer run.
+pub fn late_places(ways: &[Way<'_>], later: &[Way<'_>]) -> Vec<String> {
+    let pairs = later.iter().filter_map(|later| Some((ways.iter().find(|way| way.source == later.source)?, later)));
+    let late = pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_like(stop).is_none()));
+    late.map(|stop| format!("{}: the inputs arrive there only after a timer", stop.label)).collect()
+}
+
+/// Whether a place that no way reaches has got an item for each input, so that other unique values may lead there.
+pub fn has_unreached_place(way: &Way<'_>, before: &Inventory, after: &Inventory) -> bool {
+    let initial = |place: &Place| {
+        before
+            .places
+            .iter()
+            .find(|it| (&it.name, &it.kind) == (&place.name, &place.kind))
+            .map_or(0, |it| it.entries.len())
+    };
+    let mut filled =
+        after.places.iter().filter(|it| exclusion(it).is_none() && it.entries.len() == initial(it) + way.input_count());
+    filled.any(|place| way.stops.iter().all(|stop| !std::ptr::eq(stop.place, place)))
+}
+
+/// Warns of each request that failed for every input, such as one for a table that does not exist.
+pub fn failed_steps(plan: &Plan, way: &Way<'_>) -> Vec<String> {
+    let errors = || way.steps.iter().filter(|step| step.role == Role::Error);
+    let is_constant = |step: &&ProgramStep| errors().filter(|it| it.name == step.name).count() >= way.input_count();
+    let describe = |ProgramStep { service, name, peer, content, .. }: &ProgramStep| {
+        let is_to_server = plan.servers.iter().any(|server| server.name == *peer);
+        let help = if is_to_server { format!(". If {peer} lacks its tables, give it `init`") } else { String::new() };
+        format!("`{}` of {service} failed for every input: {content}{help}", name.trim_start_matches("response to "))
+    };
+    IndexSet::<String>::from_iter(errors().filter(is_constant).map(describe)).into_iter().collect()
+}
+
 /// Warns of each service that reads the inputs from a broker and writes to no covered place, since it could lose them unnoticed.
 pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], errors: &[String]) -> Vec<String> {
     let stops = || ways.iter().flat_map(|way| way.stops.iter().map(move |stop| (way, stop)));
@@ -73,9 +106,11 @@ fn has_effect(plan: &Plan, step: &ProgramStep, place: &Place) -> bool {
 }
 
 /// The error for a run in which the inputs were refused, or arrived nowhere.
-pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, warnings, errors }: &RunResult) -> String {
-    let (ways, hints) =
-        (Way::all(plan, inventory), indented(inventory.problems.values().chain(warnings).chain(errors)));
+pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, warnings, errors, .. }: &RunResult) -> String {
+    let ways = Way::all(plan, inventory);
+    let failed = Vec::from_iter(ways.iter().flat_map(|way| failed_steps(plan, way)));
+    let hints =
+        indented(inventory.problems.values().chain(&inventory.exits).chain(&failed).chain(warnings).chain(errors));
     let mut refused = plan.callers.iter().filter(|caller| ways.iter().all(|way| way.source != caller.name));
     if let Some(reason) = refused.find_map(|caller| failures.get(&caller.name)) {
         return format!(
@@ -87,9 +122,12 @@ pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, warnings, e
     let searched =
         searched.map(|place| format!("{} ({})", label(plan, place), strings::counted(place.entries.len(), "item")));
     let section = |title: &str, lines: String| if lines.is_empty() { lines } else { format!("\n{title}:{lines}") };
+    let help = match inventory.exits.is_empty() {
+        true => "write {n} or {uuid} into a value of the sample that the application stores or sends on",
+        false => "fix the cause of the exit. If a topic or queue is missing, declare it, as `--writes NAME` does",
+    };
     format!(
-        "error: no input could be followed to a destination, so no scenario is written{}{}{}{}\n\
-         help: write {{n}} or {{uuid}} into a value of the sample that the application stores or sends on",
+        "error: no input could be followed to a destination, so no scenario is written{}{}{}{}\nhelp: {help}",
         section("searched", indented(searched)),
         section("not searched", indented(&inventory.unread)),
         section("written", indented(list(plan, &ways, inventory, &[]))),

@@ -4,10 +4,10 @@ use flows::inventory::{Entry, Inventory, Place, PlaceKind, ProgramStep};
 use plan::{FlowEnd, Plan, ServerPreset};
 use steps::Role;
 
-use crate::columns::Total;
 use crate::ids::{self, Id, Reader};
 use crate::names::has_any;
 use crate::plans::INTERVAL;
+use crate::totals::Total;
 
 /// The number of inputs below which equal values may be a coincidence.
 const MIN_INPUTS: usize = 3;
@@ -180,7 +180,7 @@ impl<'a> Way<'a> {
     }
 
     /// The writes that contain an id of the input with this index.
-    fn writes_of(&self, input: usize) -> Vec<&'a ProgramStep> {
+    pub fn writes_of(&self, input: usize) -> Vec<&'a ProgramStep> {
         self.steps
             .iter()
             .filter(|step| self.ids.iter().any(|id| !id.is_counter() && step.content.contains(&id.values[input])))
@@ -199,6 +199,23 @@ impl<'a> Way<'a> {
         if self.stops[1..].iter().all(|it| it.exclusion.is_some() || it.place.kind == PlaceKind::Messages) {
             self.stops.iter_mut().for_each(|stop| _ = stop.exclusion.take_if(|it| *it == "a log"));
         }
+    }
+
+    /// The stop at the same place as one of another run.
+    pub fn stop_like(&self, other: &Stop<'_>) -> Option<&Stop<'a>> {
+        self.stops.iter().find(|stop| (&stop.place.name, &stop.place.kind) == (&other.place.name, &other.place.kind))
+    }
+
+    /// The same way among those of another run.
+    pub fn among<'w>(&self, ways: &'w [Way<'w>]) -> Option<&'w Way<'w>> {
+        ways.iter().find(|way| way.source == self.source)
+    }
+
+    /// Excludes the places that the inputs have left again at the end of a longer run.
+    pub fn exclude_temporary(&mut self, later: &[Way<'_>]) {
+        let Some(later) = later.iter().find(|way| way.source == self.source) else { return };
+        let has_left = |stop: &&mut Stop<'_>| stop.has_rows() && later.stop_like(stop).is_none();
+        self.stops[1..].iter_mut().filter(has_left).for_each(|stop| _ = stop.exclusion.get_or_insert("temporary"));
     }
 
     /// The service of each delivery from a topic or queue.

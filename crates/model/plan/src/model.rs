@@ -312,6 +312,8 @@ pub struct Expect {
     pub eventually: Vec<Eventually>,
     /// Violations that must all occur; any other fails the run.
     pub violation: Vec<String>,
+    /// The effects of an input that no check covers, which each result lists.
+    pub unchecked: Vec<String>,
 }
 
 /// A condition that must become true during settle.

@@ -194,9 +194,18 @@ impl Plan {
         if self.has_application() { self.extension.unwrap_or(DEFAULT) } else { crate::Duration::ZERO }
     }
 
+    /// The time by which the second half of settle is extended for an input of a program that waits for a retry, a lease or a schedule.
+    #[doc(hidden)]
+    pub fn max_wait(&self) -> crate::Duration {
+        const DEFAULT: crate::Duration = crate::Duration::from_secs(600);
+        let limit = self.flows.iter().map(|flow| flow.within.unwrap_or(DEFAULT)).max().unwrap_or(DEFAULT);
+        let may_wait = !self.programs.is_empty() && self.max_extension().nanos() > 0;
+        if may_wait { limit.max(self.max_extension()) } else { self.max_extension() }
+    }
+
     /// The total duration of the run if both halves of settle are extended.
     pub fn latest_end(&self) -> crate::Duration {
-        self.phases.end().plus(self.max_extension()).plus(self.max_extension())
+        self.phases.end().plus(self.max_extension()).plus(self.max_wait())
     }
 
     /// Parses a plan.

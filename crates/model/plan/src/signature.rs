@@ -9,6 +9,10 @@ pub struct Signature<'a>(pub &'a str);
 pub enum Consequence {
     /// An input will never get its output.
     Lost,
+    /// An input is kept in a topic or queue from which nothing takes it.
+    Parked,
+    /// The service took another path for an input.
+    EndedOtherwise,
     /// The work has not resumed.
     Stuck,
     /// An output was repeated.
@@ -43,12 +47,21 @@ impl<'a> Signature<'a> {
         self.0.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
+    /// Whether an oracle reports a message that a broker has lost or dropped, whether or not a flow needed it.
+    pub fn is_dropped_message(self) -> bool {
+        self.oracle() == "lost-write" || self.begins_with("unprocessed/rejected")
+    }
+
     /// The effect on the work of a service.
     pub fn consequence(self) -> Consequence {
         match (self.oracle(), self.kind()) {
-            ("flow", "missing" | "skipped" | "dropped" | "dead-lettered" | "lost") => Consequence::Lost,
+            ("flow", "missing" | "skipped" | "dropped" | "lost") => Consequence::Lost,
+            ("flow", "dead-lettered" | "parked") => Consequence::Parked,
+            ("flow", "ended-otherwise") => Consequence::EndedOtherwise,
             (oracle, _) if oracle.starts_with("lost-") => Consequence::Lost,
-            ("flow", "unfinished" | "stalled") | ("liveness" | "program", _) => Consequence::Stuck,
+            ("flow", "unfinished" | "stalled" | "stuck" | "waiting") | ("liveness" | "program", _) => {
+                Consequence::Stuck
+            }
             ("unseen", kind) if kind.starts_with("unfinished") => Consequence::Stuck,
             ("flow", "duplicate") => Consequence::Twice,
             _ => Consequence::Wrong,

@@ -229,6 +229,9 @@ impl Writer {
             .collect();
         self.key("eventually", format!("[{}]", eventually.join(", ")));
         self.key("violation", string_array(&expect.violation));
+        if !expect.unchecked.is_empty() {
+            self.key("unchecked", string_array(&expect.unchecked));
+        }
         self.flows(&plan.flows);
     }
 }

@@ -90,6 +90,21 @@ impl Project {
         std::iter::repeat_n(Component::ParentDir, up).chain(down).collect()
     }
 
+    /// The name under which an access that is no [`Input`] counts as one to installed software. That of a listed folder ends with `/`.
+    pub fn installed_name(&self, path: &Path, access: Access) -> Option<String> {
+        // A lookup of a path that the project leaves out, such as bytecode or Odradek's results, must not keep results from being reused.
+        let is_stable =
+            || !self.find(path).is_some_and(|(_, is_own)| is_own) && !path.iter().any(|it| it == "__pycache__");
+        match access {
+            Access::Content => Some(path.display().to_string()),
+            Access::Status if is_stable() => Some(path.display().to_string()),
+            Access::Listing if is_stable() && !self.dir.starts_with(path) => {
+                Some(format!("{}{LISTING}", path.display()))
+            }
+            _ => None,
+        }
+    }
+
     /// Describes an access to a canonical path. Paths outside the project are described only with `wants_all`.
     pub fn input(&mut self, path: &Path, access: Access, wants_all: bool) -> Option<Input> {
         let found = match access {

@@ -95,7 +95,7 @@ pub struct ProgramLog {
     /// The other files that programs have read, such as those of their runtimes and libraries.
     #[serde(skip)]
     #[doc(hidden)]
-    pub installed: BTreeSet<std::path::PathBuf>,
+    pub installed: BTreeSet<String>,
     /// The real files that programs have changed, which are no inputs.
     #[serde(skip)]
     outputs: BTreeSet<String>,

@@ -161,6 +161,7 @@ impl<'a> Search<'a> {
             row.cells.insert(trials.failure, result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone()));
             let Some(result) = result else { continue };
             self.table.checks.extend(result.checks.iter().cloned());
+            self.table.files.extend(result.files);
             self.warnings.merge(&result.warnings);
             passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows, .. }| {
                 let (plan, base) = trials.plans.get(trial)?;

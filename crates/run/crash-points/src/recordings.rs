@@ -5,10 +5,10 @@ use std::sync::Mutex;
 
 use results::crash_points::{Failure, Load, Obstacle};
 use runner::error::CliError;
-use runner::programs::CAUSES_OF_DIFFERENCE;
+use runner::programs::{CAUSES_OF_DIFFERENCE, files};
 use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
-use runner::{Reached, Worker};
+use runner::{Reached, Worker, resume};
 use scenario::{Duration, Plan};
 use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
 
@@ -43,6 +43,10 @@ impl Search<'_> {
         let (repeated, _, table) = (runs.remove(1), jobs.remove(1), &mut self.table);
         table.fingerprint = runs[0].report.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
+        if self.runs.options.shard.1 > 1 {
+            table.plan = Some(resume::key_of_scenario(self.runs.plan.clone(), self.runs.variant));
+            table.installed = runs[0].report.programs.as_ref().map(|it| files::key_of_contents(&it.installed));
+        }
         table.checks.merge(&plans::left_out(&self.runs.plan, &single));
         runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
         table.obstacle = find_obstacle(&jobs, &runs, &repeated);

@@ -193,7 +193,7 @@ impl Runs<'_> {
 }
 
 fn failed_trial(record: &RunRecord, outcome: Outcome, load: Load, directory: PathBuf) -> FailedTrial {
-    let index = record.violations.iter().position(|it| Outcome::of_signature(&it.signature) == outcome);
+    let index = record.violations.iter().position(|it| Outcome::of_violation(record, &it.signature) == outcome);
     let (signature, summary) = match index.map(|index| &record.violations[index]) {
         Some(violation) => (violation.signature.clone(), violation.summary.clone()),
         None => (record.signature().unwrap_or_default(), record.reason.clone()),

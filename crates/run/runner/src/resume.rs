@@ -65,7 +65,7 @@ impl Freshness {
         let (path, mut installed) = (folder.join("installed.jsonl"), BTreeMap::new());
         let compare = |InstalledFiles { key, mut files }| {
             let variables = (key != installed_key(&files)).then(|| "a variable such as PATH".to_owned());
-            files.retain(|path, stamp| files::stamp(Path::new(path), SystemTime::now()).as_ref() != Some(&*stamp));
+            files.retain(|path, stamp| files::stamp(path, SystemTime::now()) != *stamp);
             installed.insert(key, files.into_keys().chain(variables).collect());
         };
         let file = path.exists().then(|| JsonLines::open(&path, compare)).transpose()?;

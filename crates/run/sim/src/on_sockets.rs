@@ -77,8 +77,13 @@ fn run_in_real_world(
         let (external, components) = (make_external(&world).map(|it| Box::new(it) as _), components(&owned_plan));
         let run = RunContext { progress, ..RunContext::new(world.into(), owned_plan) };
         Prepared::default().install(&run, None);
-        let setup =
-            Setup { components, external, extras: Extras::default(), mode: JudgeMode::Immediate, extension: None };
+        let setup = Setup {
+            components,
+            external,
+            extras: Extras::default(),
+            mode: JudgeMode::Immediate,
+            extensions: Vec::new(),
+        };
         Box::pin(run_phases(run, setup)) as _
     };
     let recording: Option<Recording> =

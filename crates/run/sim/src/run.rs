@@ -143,7 +143,7 @@ impl<'a> RunRequest<'a> {
         original: Option<&NewOriginal>,
         retries: &[Retry],
     ) -> Result<Attempt<Simulated>, RunError> {
-        let (mut plan, mut extension, mut warnings) = (self.plan.clone(), None, Vec::new());
+        let (mut plan, mut extensions, mut warnings) = (self.plan.clone(), Vec::new(), Vec::new());
         // Under madsim's executor a thread cannot be started, and the tracer needs one.
         let has_functions = !(self.user_services.services.is_empty() && self.user_services.checks.is_empty());
         let has_user_code = has_functions && !plan.has_processes();
@@ -151,10 +151,10 @@ impl<'a> RunRequest<'a> {
         for retry in retries {
             match retry {
                 Retry::FindingInBatch => is_batched = false,
-                Retry::LongerSettle(needed) => extension = Some(*needed),
+                Retry::LongerSettle(needed) => extensions.push(*needed),
                 Retry::ProvisionalQueue(queue) => {
                     plan.leave_queue_to_programs(queue);
-                    extension = None;
+                    extensions.clear();
                     warnings.insert(0, provisional_queue_warning(queue));
                 }
                 other => unreachable!("the caller handles {other:?}"),
@@ -177,7 +177,7 @@ impl<'a> RunRequest<'a> {
             let external = original.map(|new| Box::new(OriginalNodes(new(&run.plan))) as _);
             prepared.install(&run, cache);
             Box::pin(async move {
-                let setup = Setup { components: components.clone(), external, extras, mode, extension };
+                let setup = Setup { components: components.clone(), external, extras, mode, extensions };
                 let recording = run_phases(run.clone(), setup).await?;
                 warnings.splice(..0, conclude::warnings::find(&run.plan, components.subject(), &recording));
                 let (programs, consulted_flaws) = (ProgramResults::take(&run, &recording), plan::consulted_flaws());

@@ -1,9 +1,10 @@
-//! Folds the appends and commits of the topics that flows name, and turns their final read into items.
+//! Folds the appends and commits of the topics that flows name, or with programs of all topics, and turns their final read into items.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness::judge::flows::{
-    self, End, Envelope, IdReader, Item, Location, Progress, Sources, Stamp, StoredRecord, workers,
+    self, End, Envelope, IdReader, Item, Location, Message, MessageState, Progress, Sources, Stamp, StoredRecord,
+    workers,
 };
 use harness::services::failing::RecordId;
 use harness::topology::service_of;
@@ -37,7 +38,7 @@ struct PartitionHistory {
 impl TopicHistory {
     pub fn new(plan: &Plan) -> TopicHistory {
         TopicHistory {
-            topics: plan.learning.is_none().then(|| flows::ends(plan)),
+            topics: plan.programs.is_empty().then(|| flows::ends(plan)),
             partitions: Map::new(),
             is_verifying: false,
         }
@@ -69,20 +70,11 @@ impl TopicHistory {
         sorted::sort_by_key(&mut records, |(stored, ..)| *stored);
         let input_id = IdReader::new(flow.part(0));
         let mut seen = BTreeSet::new();
-        for (stored, partition, StoredRecord { offset, key, value, headers, origin, .. }) in records {
+        for (stored, partition, record @ StoredRecord { offset, key, value, origin, .. }) in records {
             // A processor gives a record a new number each time it writes it.
             let number = is_built_in_producer(sources.plan, origin.0)
                 .then(|| (origin.0, sources.contents.original_of(origin.0, origin.1)));
-            let (location, envelope) =
-                (Location::Record(partition, *offset), Envelope { headers: headers.clone(), url: None });
-            let mut item = Item {
-                key: key.clone(),
-                value: value.clone(),
-                envelope,
-                location,
-                stored,
-                progress: Progress::Optional,
-            };
+            let mut item = item_of(partition, record, stored);
             if seen.insert((number, key, value, input_id.envelope_ids(&item))) {
                 item.progress = dead_letter_of(RecordId::of(origin.0, origin.1).hash)
                     .unwrap_or_else(|| self.commit_of(sources.plan, partition, *offset, &workers));
@@ -90,6 +82,30 @@ impl TopicHistory {
             end.items.push(item);
         }
         end
+    }
+
+    /// The records of all topics.
+    pub fn all_messages(&self, sources: &Sources<'_>) -> Vec<Message> {
+        let mut all = Vec::new();
+        for (partition, read) in sources.contents.partitions.borrow().iter() {
+            let topic = self.partitions.iter().filter(|(it, _)| it.topic == partition.topic);
+            let mut readers = topic.flat_map(|(_, history)| history.served.keys());
+            let has_reader = readers.any(|service| sources.plan.program(service).is_some());
+            let commits = self.partitions.get(partition).into_iter().flat_map(|history| history.commits.values());
+            let committed = commits.filter_map(|commits| Some(commits.last()?.0)).max().unwrap_or(0);
+            // A dead letter stays in its topic although a listener has read it, as Spring's does by default.
+            let keeps_all = is_for_dead_letters(partition.topic.as_str());
+            for record in &read.records {
+                let state = match record.offset < committed {
+                    false if has_reader => MessageState::Waiting,
+                    true if !keeps_all => MessageState::Removed,
+                    _ => MessageState::Kept,
+                };
+                let item = item_of(*partition, record, self.append_of(*partition, record));
+                all.push(Message { item, writer: record.origin.0, state });
+            }
+        }
+        all
     }
 
     fn append_of(&self, partition: Partition, record: &StoredRecord) -> Stamp {
@@ -124,6 +140,23 @@ impl TopicHistory {
             None => Progress::Pending,
         }
     }
+}
+
+/// An item that needs no output.
+fn item_of(partition: Partition, record: &StoredRecord, stored: Stamp) -> Item {
+    Item {
+        key: record.key.clone(),
+        value: record.value.clone(),
+        envelope: Envelope { headers: record.headers.clone(), url: None },
+        location: Location::Record(partition, record.offset),
+        stored,
+        progress: Progress::Optional,
+    }
+}
+
+fn is_for_dead_letters(topic: &str) -> bool {
+    let mut words = topic.split(|it: char| !it.is_ascii_alphabetic());
+    words.any(|word| ["dlt", "dlq", "dead", "deadletter"].iter().any(|it| word.eq_ignore_ascii_case(it)))
 }
 
 fn is_built_in_producer(plan: &Plan, node: Name) -> bool {

@@ -1,6 +1,6 @@
 //! Keeps the history of a Kafka cluster that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
-use harness::judge::flows::{End, Side, Sources};
+use harness::judge::flows::{End, Message, Side, Sources};
 use harness::judge::{Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
 use oracle::Finding;
@@ -126,6 +126,10 @@ impl Fold for KafkaFold {
 
     fn flow_end(&self, sources: &Sources<'_>, topic: Name, flow: &Flow, _: Side) -> Option<End> {
         Some(self.flows.as_ref()?.end(sources, topic, flow))
+    }
+
+    fn messages(&self, sources: &Sources<'_>) -> Vec<Message> {
+        self.flows.as_ref().map(|flows| flows.all_messages(sources)).unwrap_or_default()
     }
 
     fn backlog(&self) -> Option<String> {

@@ -1,6 +1,6 @@
 //! Keeps the history of a queue broker that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
-use harness::judge::flows::{End, Side, Sources};
+use harness::judge::flows::{End, Message, Side, Sources};
 use harness::judge::{Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
 use plan::{Comparison, Flow, Function, Plan, Target};
@@ -79,6 +79,10 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
 
     fn flow_end(&self, sources: &Sources<'_>, queue: Name, flow: &Flow, side: Side) -> Option<End> {
         Some(self.flows.as_ref()?.end(sources, queue, flow, side))
+    }
+
+    fn messages(&self, sources: &Sources<'_>) -> Vec<Message> {
+        self.flows.as_ref().map(|flows| flows.all_messages(sources)).unwrap_or_default()
     }
 
     fn backlog(&self) -> Option<String> {

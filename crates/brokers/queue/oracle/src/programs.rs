@@ -87,6 +87,7 @@ impl Ledger {
         let keys = (0..MAX_PER_ID).map(|number| id | number << ID_BITS);
         let lives: Vec<(u64, &MessageLife)> = keys.map_while(|key| Some((key, self.messages.get(&key)?))).collect();
         let find = |matches: &dyn Fn(&MessageLife) -> bool| lives.iter().find(|it| matches(it.1)).map(|it| it.0);
+        let is_awaited = |queue| find(&|life| is_on_its_way(life, queue)).is_some();
         let latest = lives.last().map_or(id, |(key, _)| *key);
         match (&event.kind, step.queue) {
             (&EventKind::MessagePublished { exchange, routing_key, .. }, _) => {
@@ -105,7 +106,9 @@ impl Ledger {
                     .or_else(|| find(&|life| life.exchange == exchange && life.queues.is_empty()))
                     .unwrap_or(latest)
             }
-            (_, Some(queue)) => find(&|life| life.queues.contains(&queue) || life.steps_in(queue).next().is_some())
+            (_, Some(queue)) => find(&|life| expects(life, queue, step, is_awaited(queue)))
+                .or_else(|| find(&|life| step.kind != StepKind::Enqueued && holds_copy(life, queue)))
+                .or_else(|| find(&|life| life.queues.contains(&queue) || life.steps_in(queue).next().is_some()))
                 .or_else(|| find(&|life| life.exchange.as_str().is_empty() && life.routing_key == queue))
                 .or_else(|| find(&|life| life.steps.iter().rfind(|it| is_move(it)).is_some_and(is_dead_lettering)))
                 .or_else(|| find(&is_unrouted))
@@ -155,6 +158,41 @@ impl Ledger {
         };
         self.context.programs.keys().map(row).collect()
     }
+}
+
+/// Whether the step is the one that follows the message's last in this queue. Several messages with one id pass through a queue if a
+/// retry queue returns a program's copy.
+fn expects(life: &MessageLife, queue: Name, step: &MessageStep, has_pending_publish: bool) -> bool {
+    use StepKind::*;
+    let last_move = life.steps.iter().rfind(|it| is_move(it));
+    let last = life.steps_in(queue).next_back().map(|it| it.kind);
+    match (step.kind, last) {
+        // A publish that has not arrived anywhere yet comes before a dead letter, which may have been routed nowhere.
+        (Enqueued, _) => !has_pending_publish && last_move.is_some_and(is_dead_lettering),
+        (Assigned, Some(Enqueued | Requeued | Recovered))
+        | (Received { .. } | Drained, Some(Assigned))
+        | (Settled(_), Some(Received { .. }))
+        | (Requeued, Some(Assigned | Received { .. } | Settled(_)))
+        | (Removed(..), Some(Settled(_) | Drained)) => true,
+        _ => false,
+    }
+}
+
+/// Whether the message's latest publish may lead to the queue, and has had neither an outcome nor an arrival there.
+fn is_on_its_way(life: &MessageLife, queue: Name) -> bool {
+    let is_relevant =
+        |step: &&MessageStep| step.queue.is_none() || (step.queue, step.kind) == (Some(queue), StepKind::Enqueued);
+    (life.queues.is_empty() || life.queues.contains(&queue))
+        && life
+            .steps
+            .iter()
+            .rfind(is_relevant)
+            .is_some_and(|it| matches!(it.kind, StepKind::Published | StepKind::SentUnconfirmed))
+}
+
+fn holds_copy(life: &MessageLife, queue: Name) -> bool {
+    let removals = life.steps_in(queue).filter(|step| matches!(step.kind, StepKind::Removed(..))).count();
+    life.count(queue, StepKind::Enqueued) > removals
 }
 
 /// Whether neither the plan nor a broker has given the message a queue, and no broker has refused it.

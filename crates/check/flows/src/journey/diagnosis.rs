@@ -7,16 +7,16 @@ use std::ops::RangeInclusive;
 
 use steps::labels::Mode;
 use steps::{Role, Stream};
-use trace::Mistake;
 
 use super::activity::{Change, ProcessChange};
-use super::catalogue::Kind;
+use super::catalogue::{Kind, Proof};
 use super::lock::takes_lock;
 use super::target::Target;
 use super::trail::{Hop, Trail};
 use super::words::Statement;
 use super::{AFTERMATH, Evidence, has_word};
-use crate::compare::{Anomaly, Comparison};
+use crate::anomaly::Anomaly;
+use crate::compare::Comparison;
 use crate::item::{Item, Location, Progress};
 
 /// The time for which an automatically acknowledged message may wait in a client's buffer, in nanoseconds.
@@ -42,20 +42,23 @@ struct Work<'a> {
 }
 
 impl<'a> Diagnosis<'a> {
-    pub fn find(&self, anomaly: Anomaly) -> Option<Mistake> {
+    pub fn find(&self, anomaly: Anomaly) -> Option<Proof> {
         match anomaly {
-            Anomaly::Missing => self
+            Anomaly::Missing | Anomaly::Stuck => self
                 .publish_without_confirms()
                 .or_else(|| self.outbox_marked_before_confirm())
                 .or_else(|| self.reject_without_requeue())
                 .or_else(|| self.commit_without_outbox())
                 .or_else(|| self.publish_before_commit(false))
                 .or_else(|| self.lost_in_work(&self.last_work()?)),
-            Anomaly::Dropped | Anomaly::DeadLettered => self.reject_without_requeue(),
+            Anomaly::Dropped => self.reject_without_requeue(),
             Anomaly::Unfinished => self.no_resubscription(),
             Anomaly::Duplicate => self.repetition(),
+            Anomaly::Wrong => self.repetition().filter(|_| matches!(self.run.targets[..], [Target::Rows { .. }])),
             Anomaly::Unexpected => self.publish_before_commit(true),
             Anomaly::Skipped | Anomaly::Lost | Anomaly::Reordered => None,
+            // The service has taken another path on purpose.
+            Anomaly::DeadLettered | Anomaly::Parked | Anomaly::EndedOtherwise | Anomaly::Waiting => None,
         }
     }
 
@@ -196,7 +199,7 @@ impl<'a> Diagnosis<'a> {
 
     // ---- publishers
 
-    fn publish_without_confirms(&self) -> Option<Mistake> {
+    fn publish_without_confirms(&self) -> Option<Proof> {
         let publish = self.trail.hops().rfind(|hop| self.is_publish(hop))?;
         let is_proven = publish.has_mode(Mode::WithoutConfirms)
             && self.lacks_publish(publish.service())
@@ -206,7 +209,7 @@ impl<'a> Diagnosis<'a> {
         is_proven.then(|| Kind::PublishWithoutConfirms.with_text(text))
     }
 
-    fn outbox_marked_before_confirm(&self) -> Option<Mistake> {
+    fn outbox_marked_before_confirm(&self) -> Option<Proof> {
         let polled = self.trail.hops().find(|hop| hop.is_of_relay).and_then(Hop::statement).map(|it| it.table);
         let is_outbox = |table: &String| table.contains("outbox") || polled.as_ref() == Some(table);
         let is_mark = |hop: &&Hop<'a>| {
@@ -229,7 +232,7 @@ impl<'a> Diagnosis<'a> {
         is_proven.then(|| Kind::OutboxMarkedBeforeConfirm.with_text(text))
     }
 
-    fn commit_without_outbox(&self) -> Option<Mistake> {
+    fn commit_without_outbox(&self) -> Option<Proof> {
         let is_stored = |hop: &Hop<'a>| {
             self.trail.success(hop).is_some() || (self.input.location.is_row() && self.trail.may_be_permanent(hop))
         };
@@ -247,7 +250,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// `has_output` is true for an output without an input, which proves that the broker got the message.
-    fn publish_before_commit(&self, has_output: bool) -> Option<Mistake> {
+    fn publish_before_commit(&self, has_output: bool) -> Option<Proof> {
         let publish = self.trail.hops().find(|hop| self.is_publish(hop))?;
         let service = publish.service();
         let is_own = |hop: &&Hop| hop.service() == service;
@@ -262,7 +265,7 @@ impl<'a> Diagnosis<'a> {
 
     // ---- consumers
 
-    fn no_resubscription(&self) -> Option<Mistake> {
+    fn no_resubscription(&self) -> Option<Proof> {
         let Progress::Unsubscribed(reason, ended) = self.input.progress else { return None };
         let [service] = self.run.workers[..] else { return None };
         // A service that has begun to subscribe again has the code for it.
@@ -274,7 +277,7 @@ impl<'a> Diagnosis<'a> {
         Some(Kind::NoResubscription.with_text(text))
     }
 
-    fn reject_without_requeue(&self) -> Option<Mistake> {
+    fn reject_without_requeue(&self) -> Option<Proof> {
         let delivery = self.trail.hops().rfind(|hop| self.is_delivery(hop))?;
         let rejection = self.trail.cover(delivery, Role::Reject).filter(|hop| hop.has_mode(Mode::NoRequeue))?;
         // A rejection is right for a message that can never succeed.
@@ -305,7 +308,7 @@ impl<'a> Diagnosis<'a> {
         (output_name.is_some() || effects(service).next().is_none()).then_some(work)
     }
 
-    fn lost_in_work(&self, work: &Work<'a>) -> Option<Mistake> {
+    fn lost_in_work(&self, work: &Work<'a>) -> Option<Proof> {
         let (input, service, before) = (work.input, work.input.service(), self.before_output(work));
         let error = work.attempt.and_then(|attempt| self.trail.error(attempt));
         if input.has_mode(Mode::AutomaticallyAcknowledged) {
@@ -382,7 +385,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// A service that retries, or commits only a later record, has noticed the error. The clients of brokers retry by themselves.
-    fn skipped_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Mistake> {
+    fn skipped_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Proof> {
         let last = work.attempt.filter(|it| !self.is_publish(it) && self.has_failed_before(it, ack))?;
         let attempts =
             self.trail.hops().filter(|hop| hop.index > work.input.index && hop.name() == last.name()).count();
@@ -392,7 +395,7 @@ impl<'a> Diagnosis<'a> {
         (is_record && (attempts > 1 || self.is_overtaken(work, ack))).then(|| Kind::SkippedFailedRecord.with_text(text))
     }
 
-    fn key_before_work(&self, work: &Work<'a>) -> Option<Mistake> {
+    fn key_before_work(&self, work: &Work<'a>) -> Option<Proof> {
         let service = work.input.service();
         let own = self.trail.hops().filter(|hop| hop.service() == service);
         let first_input = own.clone().find(|hop| hop.role() == Role::Input)?;
@@ -416,7 +419,7 @@ impl<'a> Diagnosis<'a> {
         (is_checked && work.attempt.is_none() && Some(step) != work.output_name).then(|| kind.with_text(text))
     }
 
-    fn acknowledged_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Mistake> {
+    fn acknowledged_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Proof> {
         let attempt = work.attempt.filter(|attempt| attempt.index < ack.index)?;
         let last_request = self.trail.commit(attempt).filter(|commit| commit.index < ack.index).unwrap_or(attempt);
         let result = match self.trail.error(attempt) {
@@ -478,7 +481,7 @@ impl<'a> Diagnosis<'a> {
 
     // ---- duplicates
 
-    fn repetition(&self) -> Option<Mistake> {
+    fn repetition(&self) -> Option<Proof> {
         let mut outputs = self.trail.hops().filter(|hop| self.is_output(hop) && self.trail.may_be_permanent(hop));
         let second = outputs.next_back()?;
         let first = outputs.rfind(|hop| (hop.service(), hop.name()) == (second.service(), second.name()))?;

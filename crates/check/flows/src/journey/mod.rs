@@ -16,21 +16,26 @@ mod target;
 mod tests;
 mod trail;
 mod words;
+mod writes;
 
 use bytes::Bytes;
 use plan::matching::{Field, Part};
-use plan::{Flow, FlowKey, Plan};
+use plan::{Flow, FlowKey, Plan, Times};
 use sorted::Set;
 use steps::Log;
 use trace::{Journey, Name};
 
-pub use self::activity::Activity;
+pub use self::activity::{Activity, Change};
+use self::catalogue::Context;
 use self::diagnosis::Diagnosis;
 use self::target::Target;
 use self::trail::Trail;
-use self::words::{Id, has_word};
+use self::words::Id;
+pub use self::words::has_word;
+pub use self::writes::Write;
+use crate::anomaly::{Anomaly, Case};
 use crate::calls::Calls;
-use crate::compare::{Anomaly, Case, Comparison, Group};
+use crate::compare::{Comparison, Group};
 use crate::history::{FaultSpan, History};
 use crate::item::{Item, Stamp};
 
@@ -56,6 +61,7 @@ pub struct Evidence<'a> {
     workers: Vec<&'a str>,
     /// Never empty.
     targets: Vec<Target>,
+    times: Times,
 }
 
 /// One input with its steps.
@@ -90,6 +96,7 @@ impl<'a> Evidence<'a> {
             servers: plan.servers.iter().map(|server| Name::new(&server.name)).collect(),
             workers,
             targets: flow.destinations().map(|to| Target::of(plan, to)).collect(),
+            times: flow.times,
         })
     }
 
@@ -127,7 +134,8 @@ impl<'a> Evidence<'a> {
             let no_trail = Trail::default();
             let usual = succeeded.as_ref().map_or(&no_trail, |message| &message.trail);
             let diagnosis = Diagnosis { run: self, comparison, input: failed.item, trail: &failed.trail, usual };
-            journey.mistake = diagnosis.find(case.anomaly);
+            let context = Context { input: failed.item.location, target: &self.targets[0], times: self.times };
+            journey.mistake = diagnosis.find(case.anomaly).map(|it| it.into_mistake(context));
         }
         journey
     }
@@ -144,6 +152,12 @@ impl<'a> Evidence<'a> {
         let is_own = |input: &&Item| group.inputs.iter().any(|own| std::ptr::eq(*own, *input));
         let mut others = comparison.groups.values().flat_map(|group| &group.inputs).filter(|input| !is_own(input));
         Message { id, group, item, trail, is_unique: group.required().count() <= 1 && !others.any(has_id), until }
+    }
+
+    /// Whether an item's key, value or headers have the id.
+    pub fn has_id(&self, item: &Item, id: &[u8]) -> bool {
+        let headers = item.envelope.headers.iter().map(|(_, value)| value).filter(|_| !self.id(id).is_number());
+        [&item.key, &item.value].into_iter().flatten().chain(headers).any(|text| self.id(id).is_in(text))
     }
 
     fn id<'i>(&'i self, text: &'i [u8]) -> Id<'i> {

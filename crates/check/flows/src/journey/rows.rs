@@ -11,7 +11,8 @@ use super::activity::{Change, Line};
 use super::trail::Hop;
 use super::words::has_word;
 use super::{AFTERMATH, Evidence, Message};
-use crate::compare::{Anomaly, Comparison};
+use crate::anomaly::Anomaly;
+use crate::compare::Comparison;
 use crate::describe::removal_reason;
 use crate::item::{Item, Location, Progress, Stamp};
 
@@ -42,7 +43,8 @@ pub fn of_failure(
         Anomaly::Duplicate => format!("{noun} {} times", message.group.outputs.len()),
         Anomaly::Unexpected => format!("{noun} without an input"),
         Anomaly::Reordered => format!("{noun} out of order"),
-        Anomaly::Unfinished => format!("no {noun} yet"),
+        Anomaly::Unfinished | Anomaly::Stuck | Anomaly::Waiting => format!("no {noun} yet"),
+        Anomaly::Wrong => format!("{noun} with a wrong value"),
         _ => format!("no {noun}"),
     };
     let end = rows.rows.iter().map(|(_, row)| Stamp { event: row.event, at: row.at }).fold(run.verify, Stamp::max);

@@ -73,6 +73,7 @@ impl Run {
             contents: &self.contents,
             steps: &Default::default(),
             facts: &self.facts,
+            all_messages: Vec::new(),
             backlog: None,
             services_keep_running: true,
         })

@@ -1,6 +1,7 @@
 //! Tests alternatives, `where`, and the forms of `by`.
 
 use super::*;
+use crate::part::NoId;
 
 /// Judges a flow from `orders` with the given keys. Each item is its value, and each output list belongs to one destination.
 fn judged(keys: &str, inputs: &[&str], outputs: &[&[&str]]) -> FlowResult {

@@ -2,13 +2,15 @@
 
 mod applications;
 mod causes;
+mod fates;
 mod matching;
 mod model;
 mod order;
+mod values;
 
 use plan::{FlowEnd, FlowKey, Times};
 use scenario::Scenario;
-use trace::{DeadLetter, Name, Partition, RemovalReason, StopReason};
+use trace::{DeadLetter, EventId, Name, Partition, RemovalReason, StopReason};
 
 use crate::item::{Item, Location, Progress, Stamp};
 use crate::*;
@@ -250,13 +252,4 @@ fn a_fact_is_compared_as_it_is_unless_it_is_a_json_object() {
     let mut it = example(Times::ExactlyOnce, &[done("a", 10), done("b", 20)], &outputs);
     (it.flow.to, it.flow.by) = (FlowEnd::Facts("charged".into()), FlowKey::Field(vec!["order".into(), "id".into()]));
     it.assert_holds();
-}
-
-#[test]
-fn allow_knows_every_anomaly() {
-    use Anomaly as A;
-    let all =
-        [A::Missing, A::Skipped, A::Duplicate, A::Unexpected, A::DeadLettered, A::Dropped, A::Lost, A::Unfinished];
-    let known: Vec<&str> = Flow::ANOMALIES.iter().map(|it| it.slug).collect();
-    assert_eq!(known[..all.len()], all.map(|anomaly| format!("flow/{}", anomaly.slug())));
 }

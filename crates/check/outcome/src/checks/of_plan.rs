@@ -10,7 +10,7 @@ pub(super) const DEFAULT: &str = "default";
 /// The checks of a plan, each as held.
 pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
     // A new key of `[expect]` does not compile until it is listed here.
-    let Expect { always, never, sometimes, allow: _, eventually, violation } = &plan.expect;
+    let Expect { always, never, sometimes, allow: _, eventually, violation, unchecked: _ } = &plan.expect;
     let mut checks: Vec<_> = plan.flows.iter().map(|flow| CheckRecord::held(CheckKind::Flow, flow.name())).collect();
     let queries = plan.servers.iter().flat_map(|server| server.checks.keys());
     checks.extend(queries.map(|name| CheckRecord::held(CheckKind::Query, name)));

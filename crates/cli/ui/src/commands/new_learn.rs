@@ -52,7 +52,7 @@ pub(super) fn complete(path: &Path, text: Option<&str>, sample: Option<&Sample>)
         None => replace_unchanged(path, &original, &learned.text)?,
     }
     print(&learned, path)?;
-    Ok(Status::Good)
+    Ok(if learned.findings.is_empty() { Status::Good } else { Status::Failed })
 }
 
 /// Replaces a scenario, unless it no longer has the text `original`.
@@ -69,7 +69,10 @@ fn print(learned: &Learned, path: &Path) -> std::io::Result<()> {
     writeln!(out, "The services start within {} s. The way of one input:", learned.start_seconds.max(1))?;
     learned.ways.iter().try_for_each(|way| writeln!(out, "  {way}"))?;
     if !learned.uncovered.is_empty() {
-        writeln!(out, "No check covers these writes:\n  {}", learned.uncovered.join("\n  "))?;
+        writeln!(out, "No check covers these effects:\n  {}", learned.uncovered.join("\n  "))?;
+    }
+    for finding in &learned.findings {
+        writeln!(out, "finding: even without any fault, {finding}")?;
     }
     learned.warnings.iter().for_each(|warning| errln!("warning: {warning}"));
     writeln!(out, "\nwrote {path}")?;
@@ -111,6 +114,7 @@ fn result_of(Report { record, inventory, programs, .. }: Report) -> RunResult {
     let missed = record.checks.iter().filter(|check| check.required && check.result != CheckResult::Held);
     // A run that has ended early has one reason for all its checks.
     let has_ended_early = record.conclusion() == Conclusion::Error || runner::programs::fails_at_start(&record);
+    let violated = missed.clone().filter(|check| check.result == CheckResult::Failed && !has_ended_early);
     let failures =
         missed.map(|it| (it.subject.clone(), if has_ended_early { &record.reason } else { &it.reason }.clone()));
     let mut seen = BTreeSet::new();
@@ -121,6 +125,8 @@ fn result_of(Report { record, inventory, programs, .. }: Report) -> RunResult {
     RunResult {
         inventory: inventory.unwrap_or_default(),
         failures: failures.collect(),
+        violated: violated.map(|check| check.subject.clone()).collect(),
+        differing_fields: record.flows.iter().map(|it| (it.flow.clone(), it.differing_fields.clone())).collect(),
         warnings: warnings.collect(),
         errors: errors.collect(),
     }

@@ -1,4 +1,4 @@
-//! Models the parts by which a flow matches its items, and the filters that select its inputs.
+//! Models the parts by which a flow matches its items, the filters that select them, and the values that its outputs must have.
 
 use std::fmt;
 
@@ -42,6 +42,22 @@ pub struct Filter {
     pub min: Option<f64>,
     /// The highest permitted number.
     pub max: Option<f64>,
+}
+
+/// An entry of `values`: a condition on one field of each output.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum ValueCheck {
+    /// The field passes tests as in `where`.
+    Passes(Filter),
+    /// The field exists, and is not null.
+    Present(Field),
+    /// The first field, of the output, equals the second, of the input.
+    Copy(Field, Field),
+    /// The first field, of the output, has the text of the second, of the input.
+    Contains(Field, Field),
+    /// The field of a row differs by this amount from that of the row with the same id before the run.
+    Change(Field, f64),
 }
 
 /// A value in `where`.
@@ -114,10 +130,12 @@ impl Flow {
         self.parts.get(end).cloned().unwrap_or_else(|| self.by.clone().into())
     }
 
-    /// The flow's name, such as `orders to invoices or rejected`.
+    /// The flow's name, such as `orders to invoices or rejected`, followed by the values of `where_output`.
     #[doc(hidden)]
     pub fn name(&self) -> String {
-        format!("{} to {}", self.from, self.join_destinations(" or "))
+        let values = self.output_filters.iter().flat_map(|filter| &filter.one_of).cloned().collect::<Vec<_>>();
+        let kind = if values.is_empty() { String::new() } else { format!(" ({})", values.join(", ")) };
+        format!("{} to {}{kind}", self.from, self.join_destinations(" or "))
     }
 
     /// The end of the signatures of the flow's violations, such as `orders/invoices+rejected`.
@@ -145,8 +163,45 @@ impl Flow {
     /// The value of `where` in TOML, if the flow has one.
     #[doc(hidden)]
     pub fn where_to_toml(&self) -> Option<String> {
-        let filters: Vec<String> = self.filters.iter().map(Filter::to_toml).collect();
-        (!filters.is_empty()).then(|| inline_table(&filters))
+        table_of(self.filters.iter().map(Filter::to_toml))
+    }
+
+    /// The keys `where_output` and `values` in TOML, as far as the flow has them.
+    pub(crate) fn output_keys(&self) -> impl Iterator<Item = String> {
+        let filters = table_of(self.output_filters.iter().map(Filter::to_toml));
+        let values = table_of(self.values.iter().map(ValueCheck::to_toml));
+        [("where_output", filters), ("values", values)]
+            .into_iter()
+            .filter_map(|(key, it)| Some(format!("{key} = {}", it?)))
+    }
+}
+
+fn table_of(entries: impl Iterator<Item = String>) -> Option<String> {
+    Some(entries.collect::<Vec<_>>()).filter(|entries| !entries.is_empty()).map(|entries| inline_table(&entries))
+}
+
+impl ValueCheck {
+    /// The output's field.
+    pub fn field(&self) -> &Field {
+        match self {
+            ValueCheck::Passes(Filter { field, .. })
+            | ValueCheck::Present(field)
+            | ValueCheck::Copy(field, _)
+            | ValueCheck::Contains(field, _)
+            | ValueCheck::Change(field, _) => field,
+        }
+    }
+
+    /// The entry in TOML, as in `total = { copy = "amount" }`.
+    pub fn to_toml(&self) -> String {
+        let test = match self {
+            ValueCheck::Passes(filter) => return filter.to_toml(),
+            ValueCheck::Present(_) => "present = true".to_owned(),
+            ValueCheck::Copy(_, source) => format!("copy = {}", text(&source.to_string())),
+            ValueCheck::Contains(_, source) => format!("contains = {}", text(&source.to_string())),
+            ValueCheck::Change(_, amount) => format!("change = {amount:?}"),
+        };
+        format!("{} = {{ {test} }}", key(&self.field().to_string()))
     }
 }
 

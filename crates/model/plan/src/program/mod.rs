@@ -162,6 +162,12 @@ pub struct Flow {
     /// The entries of `where`.
     #[doc(hidden)]
     pub filters: Vec<matching::Filter>,
+    /// The entries of `where_output`.
+    #[doc(hidden)]
+    pub output_filters: Vec<matching::Filter>,
+    /// The entries of `values`.
+    #[doc(hidden)]
+    pub values: Vec<matching::ValueCheck>,
     /// The longest permitted time from an input to its first output.
     pub within: Option<Duration>,
     /// The part of an input within whose values the outputs must keep the order of their inputs.
@@ -280,6 +286,8 @@ impl Flow {
             alternatives: Vec::new(),
             parts: Vec::new(),
             filters: Vec::new(),
+            output_filters: Vec::new(),
+            values: Vec::new(),
             within: None,
             order: None,
         }
@@ -303,6 +311,11 @@ impl Flow {
         Allowance { slug: "flow/idle", meaning: "No input is known to have arrived after the last fault, so the run is incomplete. Allow this for a finite input." },
         Allowance { slug: "flow/late", meaning: "The first output of an input came later than `within` permits." },
         Allowance { slug: "flow/reordered", meaning: "The first output of an input came before that of an earlier input with the same value of `order`." },
+        Allowance { slug: "flow/wrong", meaning: "An output does not have the `values` that the flow requires." },
+        Allowance { slug: "flow/stuck", meaning: "An input has no output, and its row is still unfinished, or its message still waits for the next service." },
+        Allowance { slug: "flow/parked", meaning: "An input has no output, because a program copied it to a topic or queue from which nothing takes it." },
+        Allowance { slug: "flow/ended-otherwise", meaning: "An input has no output, because the service took another path, such as cancelling the order." },
+        Allowance { slug: "flow/waiting", meaning: "An input still waits for its retry in a topic or queue, so the run is incomplete." },
     ];
 }
 

@@ -119,7 +119,8 @@ fn flow(flow: &Flow) -> String {
     let within = flow.within.map(|within| format!(", within = {}", quoted(within))).unwrap_or_default();
     let order = flow.order.as_ref().map(|order| format!(", order = {}", text(&order.to_string()))).unwrap_or_default();
     let per = if flow.per == Per::Input { String::new() } else { format!(", per = {}", quoted(flow.per)) };
-    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{per}{order}{within}{filters} }}")
+    let outputs: String = flow.output_keys().map(|key| format!(", {key}")).collect();
+    format!("{{ from = {from}, to = {to}, by = {by}, times = {times}{per}{order}{within}{filters}{outputs} }}")
 }
 
 /// An array with one element on each line.

@@ -14,7 +14,8 @@ const ROOT_KEYS: &[&str] = &[
     "expect", "variant", "control", "chaos", "reseed", "caller", "server", "service",
 ];
 const SERVICE_KEYS: &[&str] = &["name", "count"];
-const EXPECT_KEYS: &[&str] = &["always", "never", "allow", "eventually", "violation", "flows", "crash_points"];
+const EXPECT_KEYS: &[&str] =
+    &["always", "never", "allow", "eventually", "violation", "flows", "unchecked", "crash_points"];
 const CHAOS_KEYS: &[&str] = &["kinds", "gap", "max_down", "weights", "vary", "at_events", "at_steps"];
 
 /// The placeholders for the addresses of brokers.

@@ -22,10 +22,12 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         allow: Vec::new(),
         eventually: Vec::new(),
         violation: Vec::new(),
+        unchecked: Vec::new(),
     };
     let Some(mut table) = root.table("expect", &mut reader.report) else { return (expect, Vec::new()) };
     let flows = crate::program::read::flows::flows(reader, &mut table);
     let has_flows = !flows.is_empty();
+    expect.unchecked = table.optional("unchecked", &mut reader.report).unwrap_or_default();
     reader.tests_crash_points = table.optional("crash_points", &mut reader.report).unwrap_or(false);
     if reader.tests_crash_points && (!table.has("flows") || reader.programs.is_empty()) {
         let problem = Problem::with_help(

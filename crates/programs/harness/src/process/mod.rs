@@ -128,7 +128,7 @@ pub fn record_inputs(programs: &Programs, node: &Node, folder: &Folder) {
     let (mut project, mut of_init) = (folder.project.borrow_mut(), programs.servers.inputs.borrow_mut());
     for (path, access) in folder.overlay.take_accesses().into_iter().filter(|_| node.original().is_none()) {
         let Some(input) = project.input(&path, access, of_init.is_some()) else {
-            programs.log.borrow_mut().installed.extend((access == tracer::Access::Content).then_some(path));
+            programs.log.borrow_mut().installed.extend(project.installed_name(&path, access));
             continue;
         };
         match &mut *of_init {

@@ -1,9 +1,9 @@
 //! Makes the checks that need the whole run: those of the user, the flows, the queries, the oracles, the recovery and the conditions.
 
-use flows::Contents;
 use flows::inventory::Inventory;
-use oracle::EndOfRun;
-use plan::{Condition, Plan};
+use flows::{Contents, FlowResult};
+use oracle::{EndOfRun, Finding};
+use plan::{Condition, Plan, Signature};
 use trace::Name;
 
 use super::recovery::{self, FinalContext};
@@ -25,13 +25,13 @@ pub(crate) struct FinalEvidence<'a> {
     pub inventory: &'a mut Inventory,
 }
 
-/// Adds the findings to `folds`. Returns the extension with which a longer run could decide more.
+/// Adds the findings to `folds`. Returns the extensions with which a longer run could decide more.
 pub(crate) fn check(
     plan: &Plan,
     cluster: Option<&dyn Topology>,
     folds: &mut Folds,
     evidence: FinalEvidence<'_>,
-) -> Option<Extension> {
+) -> Vec<Extension> {
     let FinalEvidence { end, contents, failing, steps, components, inventory } = evidence;
     let Folds { state, history, oracles, findings, facts, flows, .. } = folds;
     let first_new = findings.len();
@@ -64,12 +64,27 @@ pub(crate) fn check(
     obstacles::explain(findings, first_new, &view);
     let exemptions: Vec<_> = oracles.exemptions().collect();
     let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
-    let (unrecovered, extension) = recovery::judge(&context, flows, &folds.served_readers, &mut components.callers);
+    let has_failed_check = folds.queries.as_ref().is_some_and(|report| report.violations > 0);
+    let (unrecovered, extensions) =
+        recovery::judge(&context, flows, &folds.served_readers, &mut components.callers, has_failed_check);
     findings.splice(first_of_oracles..first_of_oracles, unrecovered);
     flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
     recovery::add_standstill(plan, flows, &mut findings[first_new..]);
     recovery::add_forgotten_consumer(plan, &mut findings[first_new..]);
+    name_allowances(plan, flows, findings);
     let is_excused = |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, plan, cluster));
     findings.extend(folds.expectations.finish(state.last, state.at, is_excused));
-    extension
+    extensions
+}
+
+/// Says how to accept the loss of a message that no flow has missed, such as a heartbeat or the reply to a caller that has left.
+fn name_allowances(plan: &Plan, flows: &[FlowResult], findings: &mut [Finding]) {
+    if plan.programs.is_empty() || flows.is_empty() || flows.iter().any(|flow| flow.success.is_none()) {
+        return;
+    }
+    for finding in findings.iter_mut().filter(|it| Signature(&it.signature).is_dropped_message()) {
+        let Finding { summary, signature, .. } = finding;
+        *summary =
+            format!("{summary}. All flows hold; if the loss is harmless, add to [expect]: allow = [\"{signature}\"]");
+    }
 }

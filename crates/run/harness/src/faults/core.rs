@@ -55,7 +55,7 @@ impl Injector {
         self.permanent.borrow_mut().insert(fault_index);
         let Some(active) = self.active.borrow_mut().remove(&fault_index) else { return };
         let (world, kind) = (&self.run.world, &self.fault(fault_index).kind);
-        self.effects.borrow_mut()[fault_index] = self.effect(kind, &active);
+        self.effects.borrow_mut()[fault_index] = self.effect(self.fault(fault_index), &active);
         let ActiveFault { begun, heal_action } = active;
         let remaining = match heal_action {
             HealAction::Resume(nodes) => {

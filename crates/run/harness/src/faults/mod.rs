@@ -282,7 +282,7 @@ impl Injector {
         let fault = self.fault(fault_index);
         let world = &self.run.world;
         self.run.state.has_active_fault.set(!self.active.borrow().is_empty());
-        let effect = self.effect(&fault.kind, &active);
+        let effect = self.effect(fault, &active);
         let ended = self.record_end(fault_index, active.begun, effect);
         match active.heal_action {
             HealAction::Start(nodes) => {
@@ -321,13 +321,16 @@ impl Injector {
         }
     }
 
-    fn effect(&self, kind: &FaultKind, active: &ActiveFault) -> Effect {
+    fn effect(&self, Fault { id, kind, .. }: &Fault, active: &ActiveFault) -> Effect {
         let world = &self.run.world;
+        let follows_stall = self.run.plan.fault_steps.get(id).is_some_and(|step| step.stall.is_some());
         let links = |cuts: &[EventId]| match cuts.iter().any(|cut| world.links_hit(*cut) > 0) {
             true => Effect::Hit,
             false => Effect::Nothing("nothing was sent over these links while it lasted".into()),
         };
         match &active.heal_action {
+            // The program was up at its step, so it has ended by itself during the stall. That counts as the kill.
+            HealAction::Start(_) if follows_stall => Effect::Hit,
             HealAction::Start(nodes) | HealAction::Resume(nodes) if nodes.is_empty() => {
                 Effect::Nothing("the node was down already".into())
             }

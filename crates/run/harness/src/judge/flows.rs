@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 pub use flows::{
-    Contents, End, Envelope, FlowResult, Headers, History, IdReader, Item, Location, PartitionContents, Progress,
-    Publish, Side, Stamp, StoredRecord, ends, inventory, workers,
+    Contents, End, Envelope, FlowResult, Headers, History, IdReader, Item, Location, Message, MessageState,
+    PartitionContents, Progress, Publish, Side, Stamp, StoredRecord, ends, inventory, workers,
 };
 use flows::{Fact, FinishedRun};
 use plan::{Flow, Plan};
@@ -53,7 +53,19 @@ impl Sources<'_> {
             end.expect("only a scenario with a cluster can name a topic or a queue")
         };
         let backlog = folds.iter().find_map(|fold| fold.backlog());
-        read(&FinishedRun { plan, history, contents, facts, messages, backlog, steps, services_keep_running })
+        let with_programs = folds.iter().filter(|_| !plan.programs.is_empty());
+        let all_messages = with_programs.flat_map(|fold| fold.messages(self)).collect();
+        read(&FinishedRun {
+            plan,
+            history,
+            contents,
+            facts,
+            messages,
+            all_messages,
+            backlog,
+            steps,
+            services_keep_running,
+        })
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use flows::{End, Side};
+use flows::{End, Message, Side};
 use oracle::Finding;
 use outcome::Warning;
 use plan::{Comparison, Flow, Function, Target};
@@ -49,6 +49,11 @@ pub trait Fold {
 
     /// The items of the topic or queue `name`, which is at one end of the flow.
     fn flow_end(&self, sources: &Sources<'_>, name: Name, flow: &Flow, side: Side) -> Option<End>;
+
+    /// The messages of all topics and queues, among which flows look for a service's copies of their inputs.
+    fn messages(&self, _sources: &Sources<'_>) -> Vec<Message> {
+        Vec::new()
+    }
 
     /// A clause about the largest number of messages or records that waited for a service when the final read began.
     fn backlog(&self) -> Option<String>;

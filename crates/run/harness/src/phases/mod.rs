@@ -5,7 +5,7 @@ pub mod sabotage;
 mod settle;
 mod supervisor;
 
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use oracle::{Context, FreshRead};
@@ -31,8 +31,8 @@ pub struct Setup {
     pub extras: Extras,
     /// The times at which the judge processes events.
     pub mode: JudgeMode,
-    /// The extension that an earlier run of the plan lacked.
-    pub extension: Option<Extension>,
+    /// The extensions that earlier runs of the plan lacked.
+    pub extensions: Vec<Extension>,
 }
 
 /// One run while it goes on.
@@ -42,19 +42,19 @@ struct Driver {
     external: Option<Box<dyn ExternalNodes>>,
     judge: Judge,
     injector: Rc<Injector>,
-    settle: Cell<SettleRecord>,
+    settle: RefCell<SettleRecord>,
 }
 
 /// Runs all phases. Returns `None` if a batched judge has made a finding, so that the run must be repeated.
 pub async fn run_phases(mut run: RunContext, setup: Setup) -> Option<Recording> {
-    let Setup { components, external, extras, mode, extension } = setup;
+    let Setup { components, external, extras, mode, extensions } = setup;
     run.listeners = components.iter().flat_map(|component| component.listeners(&run.plan)).collect();
     run.has_external_brokers = external.is_some();
     let folds = new_folds(&run, &components, extras);
     let judge = Judge::new(run.world.clone(), run.plan.clone(), folds, run.progress.clone(), mode);
     judge.start();
     let injector = Injector::new(&run, components.clone(), judge.clone());
-    let settle = Cell::new(SettleRecord { granted: extension, ..SettleRecord::default() });
+    let settle = RefCell::new(SettleRecord { granted: extensions, ..SettleRecord::default() });
     let driver = Driver { run, components, external, judge, injector, settle };
     let recording = tokio::select! {
         biased;

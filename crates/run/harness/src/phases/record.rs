@@ -21,7 +21,7 @@ impl Driver {
         let disks = external.as_ref().and_then(|external| external.scan_disks(run));
         let disks = disks.or_else(|| Some(cluster?.scan_disks(run))).unwrap_or_default();
         let (now, abort, setup_error) = (world.now_ns(), state.abort.get().cloned(), state.setup_error.take());
-        let (mut components, mut settle) = (ComponentRecords::default(), self.settle.get());
+        let (mut components, mut settle) = (ComponentRecords::default(), self.settle.take());
         self.components.iter().for_each(|component| component.record(run, &mut components));
 
         let is_judged = setup_error.is_none() || topology.is_some_and(|it| it.is_judged_after_failed_setup());

@@ -35,10 +35,11 @@ impl Driver {
                 && !judge.awaits_condition()
         };
         let is_early = self.wait(planned, has_evidence).await;
-        let is_granted = self.settle.get().granted == Some(Extension::BothHalves);
-        self.extend(|| is_granted || components.iter().any(|component| component.needs_more_time(plan, period))).await;
+        let is_granted = self.settle.borrow().granted.contains(&Extension::BothHalves);
+        let is_needed = || is_granted || components.iter().any(|component| component.needs_more_time(plan, period));
+        self.extend(plan.max_extension(), is_needed).await;
         components.iter().for_each(|component| component.note_recovery(period));
-        if is_early || self.settle.get().added_ns > 0 {
+        if is_early || self.settle.borrow().added_ns > 0 {
             judge.set_input_time(world.now_ns() - settle);
         }
     }
@@ -57,11 +58,12 @@ impl Driver {
             }
             world.now_ns() >= busy_at.max(state.steps.last_work.get()) + IDLE_TIME.nanos() && !judge.awaits_condition()
         };
-        self.wait(plan.phases.end().nanos() + self.settle.get().added_ns, is_idle).await;
-        self.extend(|| self.settle.get().granted.is_some()).await;
+        let SettleRecord { granted, added_ns, .. } = self.settle.borrow().clone();
+        self.wait(plan.phases.end().nanos() + added_ns, is_idle).await;
+        let limit = if granted.contains(&Extension::Wait) { plan.max_wait() } else { plan.max_extension() };
+        self.extend(limit, || !granted.is_empty()).await;
         let elapsed_seconds = (world.now_ns() - began).div_ceil(1_000_000_000).max(1);
-        let events_per_second = (world.last_event().0 - first_event) / elapsed_seconds;
-        self.settle.update(|settle| SettleRecord { events_per_second, ..settle });
+        self.settle.borrow_mut().events_per_second = (world.last_event().0 - first_event) / elapsed_seconds;
     }
 
     /// The number of acknowledged records of each node of the built-in producers.
@@ -87,14 +89,14 @@ impl Driver {
     }
 
     /// Waits while `is_needed` holds, within the limits of one extension.
-    async fn extend(&self, is_needed: impl Fn() -> bool) {
-        let RunContext { world, plan, .. } = &self.run;
+    async fn extend(&self, limit: Duration, is_needed: impl Fn() -> bool) {
+        let world = &self.run.world;
         let (began, last_event) = (world.now_ns(), world.last_event().0 + MAX_EXTENSION_EVENTS);
-        let (limit, mut added) = (plan.max_extension().nanos(), 0);
+        let (limit, mut added) = (limit.nanos(), 0);
         while added < limit && world.last_event().0 < last_event && is_needed() {
             added = limit.min(added + POLL_INTERVAL.nanos());
             world.sleep_until(began + added).await;
         }
-        self.settle.update(|settle| SettleRecord { added_ns: settle.added_ns + added, ..settle });
+        self.settle.borrow_mut().added_ns += added;
     }
 }

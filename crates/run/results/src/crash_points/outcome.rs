@@ -17,6 +17,12 @@ pub enum Outcome {
     NotReached,
     /// An output was repeated.
     Twice,
+    /// An input ended another way, as a cancelled order does.
+    Other,
+    /// An input is kept among dead letters.
+    Parked,
+    /// A broker lost or dropped a message that no flow has missed.
+    Dropped,
     /// Another check failed, such as a query.
     Wrong,
     /// A service did not resume its work.
@@ -28,11 +34,20 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    /// The outcomes that a failed cell can have, in the order of a verdict.
+    pub const FAILURES: [Outcome; 8] = {
+        use Outcome::*;
+        [Lost, Stuck, Twice, Wrong, Dropped, Parked, Other, Error]
+    };
+
     pub fn label(self) -> &'static str {
         match self {
             Outcome::Fine => "fine",
             Outcome::NotTried | Outcome::NotReached => "?",
             Outcome::Twice => "twice",
+            Outcome::Other => "other",
+            Outcome::Parked => "parked",
+            Outcome::Dropped => "dropped",
             Outcome::Wrong => "wrong",
             Outcome::Stuck => "stuck",
             Outcome::Lost => "lost",
@@ -47,9 +62,12 @@ impl Outcome {
             let had_none = |flow: &FlowRecord| before.iter().all(|it| it.flow != flow.flow || count(it) == 0);
             record.flows.iter().any(|flow| count(flow) > 0 && had_none(flow))
         };
-        let worst = record.violations.iter().map(|violation| Outcome::of_signature(&violation.signature)).max();
+        let worst = record.violations.iter().map(|violation| Outcome::of_violation(record, &violation.signature)).max();
         match record.conclusion() {
-            Conclusion::Pass if is_new(|flow| flow.without_output) => Outcome::Lost,
+            Conclusion::Pass if is_new(|flow| flow.lost + flow.waiting) => Outcome::Lost,
+            Conclusion::Pass if is_new(|flow| flow.wrong) => Outcome::Wrong,
+            Conclusion::Pass if is_new(|flow| flow.parked) => Outcome::Parked,
+            Conclusion::Pass if is_new(|flow| flow.ended_otherwise) => Outcome::Other,
             Conclusion::Pass if is_new(|flow| flow.duplicates) => Outcome::Twice,
             Conclusion::Pass => Outcome::Fine,
             Conclusion::Incomplete => Outcome::NotReached,
@@ -58,8 +76,13 @@ impl Outcome {
         }
     }
 
-    pub fn of_signature(signature: &str) -> Outcome {
+    /// Classifies one violation of a run. A message is not lost to the application unless a flow has missed an input.
+    pub fn of_violation(record: &RunRecord, signature: &str) -> Outcome {
+        let has_all_inputs = !record.flows.is_empty() && record.flows.iter().all(|flow| flow.lost == 0);
         match Signature(signature).consequence() {
+            _ if has_all_inputs && Signature(signature).is_dropped_message() => Outcome::Dropped,
+            Consequence::Parked => Outcome::Parked,
+            Consequence::EndedOtherwise => Outcome::Other,
             Consequence::Lost => Outcome::Lost,
             Consequence::Stuck => Outcome::Stuck,
             Consequence::Twice => Outcome::Twice,

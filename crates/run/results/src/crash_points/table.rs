@@ -7,6 +7,7 @@ use outcome::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion};
 use serde::{Deserialize, Serialize};
 
 use super::{Failure, Outcome};
+use crate::Key;
 use crate::programs::{Hashes, is_listing};
 
 /// The kind and the subject of the check of a table's cells.
@@ -24,8 +25,14 @@ pub struct Table {
     pub seed: u64,
     /// The fingerprint of the run without faults, which all shards share.
     pub fingerprint: String,
-    /// The hashes of the programs' files.
+    /// The hashes of the programs' files that any run has read or looked up.
     pub files: Hashes,
+    /// Only in a shard: a hash of the scenario's plan and the commit of Odradek.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<Key>,
+    /// Only in a shard: a hash of the contents of the runtimes and libraries that the run without faults has used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub installed: Option<Key>,
     /// The reason why no trial was run.
     pub obstacle: Option<Obstacle>,
     pub rows: Vec<Row>,
@@ -210,7 +217,7 @@ impl Table {
             let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.failed.is_some()).count();
             (count > 0).then(|| format!("{count} {}", outcome.label()))
         };
-        let failures = [Outcome::Lost, Outcome::Stuck, Outcome::Twice, Outcome::Wrong, Outcome::Error].map(failed);
+        let failures = Outcome::FAILURES.map(failed);
         let (failures, tried) = (failures.into_iter().flatten().collect::<Vec<_>>().join(", "), self.describe_tried());
         let in_first_round =
             |outcome| self.cells().filter(|(row, _, cell)| row.after.is_none() && cell.outcome == outcome).count();
@@ -254,9 +261,16 @@ impl Table {
             }
             return Ok(());
         }
-        let is_file = |(path, _): &(&String, &String)| !is_listing(path);
-        if self.files.iter().filter(is_file).ne(other.files.iter().filter(is_file)) {
+        // A file that only one shard has read cannot have changed the results of the other.
+        let differs =
+            |(path, hash)| self.files.get::<String>(path).is_some_and(|ours| ours != hash) && !is_listing(path);
+        if other.files.iter().any(differs) {
             return Err("the programs' files differ");
+        }
+        let conflicts =
+            |ours: Option<Key>, theirs: Option<Key>| ours.zip(theirs).is_some_and(|(ours, theirs)| ours != theirs);
+        if conflicts(self.installed, other.installed) {
+            return Err("the runtimes or libraries of the programs differ");
         }
         if self.fingerprint != other.fingerprint {
             return Err("the runs without faults differ, so the scenario, the build or the machine does");
@@ -264,6 +278,11 @@ impl Table {
         if self.filter != other.filter {
             return Err("--service, --step or --failure differ");
         }
+        if conflicts(self.plan, other.plan) {
+            return Err("the scenarios or the commits of Odradek differ");
+        }
+        (self.plan, self.installed) = (self.plan.or(other.plan), self.installed.or(other.installed));
+        self.files.extend(other.files);
         for row in other.rows {
             match self.rows.iter_mut().find(|it| it.is_same(&row)) {
                 Some(ours) => {

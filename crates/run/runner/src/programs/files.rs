@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::SystemTime;
 
+use results::Key;
 pub use results::programs::{Hashes, is_listing};
 use scenario::Plan;
 use sim::ProgramLog;
@@ -47,18 +48,42 @@ pub fn record(plan: &mut Plan, log: &ProgramLog, started: SystemTime) {
     }
 }
 
-/// The size and the time of each file of installed software that the run which began at `started` has read. These files are too
-/// many to hash. The run's own temporary files are gone by now.
+/// The state of each path of installed software that the run which began at `started` has read or looked up. These files are too
+/// many to hash after each run.
 pub fn installed(log: &ProgramLog, started: SystemTime) -> Hashes {
-    log.installed.iter().filter_map(|path| Some((path.display().to_string(), stamp(path, started)?))).collect()
+    // The run's own temporary folders are gone by now. Any other missing folder was looked up itself.
+    let is_temporary = |path: &Path| {
+        let is_own = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"odradek"));
+        !path.exists() && (is_own || path.parent().is_none_or(|parent| !parent.exists()))
+    };
+    let names = log.installed.iter().filter(|name| !is_temporary(Path::new(name)));
+    names.map(|name| (name.clone(), stamp(name, started))).collect()
 }
 
-/// The size and the time of a file, or a text that matches neither if it has changed `since`. `None` if it is missing.
-pub(crate) fn stamp(path: &Path, since: SystemTime) -> Option<String> {
-    let metadata = path.metadata().ok()?;
-    // Package managers set the time of modification, but cannot set that of the last change.
-    let stamp = format!("{} {}.{}", metadata.len(), metadata.ctime(), metadata.ctime_nsec());
-    Some(if (since..=SystemTime::now()).contains(&metadata.modified().ok()?) { UNKNOWN.into() } else { stamp })
+/// The size and the time of a file, or a text that matches neither if it has changed `since`. A folder's entries count only if it was listed.
+pub(crate) fn stamp(name: &str, since: SystemTime) -> String {
+    match Path::new(name).metadata() {
+        Err(_) => "absent".to_owned(),
+        Ok(metadata) if metadata.is_dir() => {
+            sim::path_state(Path::new(""), name).unwrap_or_else(|| "folder".to_owned())
+        }
+        Ok(metadata) if metadata.modified().is_ok_and(|time| (since..=SystemTime::now()).contains(&time)) => {
+            UNKNOWN.to_owned()
+        }
+        // Package managers set the time of modification, but cannot set that of the last change.
+        Ok(metadata) => format!("{} {}.{}", metadata.len(), metadata.ctime(), metadata.ctime_nsec()),
+    }
+}
+
+/// Identifies installed files by their contents alone, so that two machines can agree. Bytecode has the time of its source, and `/etc` has
+/// the machine's own settings, so both are left out.
+pub fn key_of_contents(installed: &Hashes) -> Key {
+    let paths = installed
+        .keys()
+        .map(Path::new)
+        .filter(|path| !path.starts_with("/etc") && path.extension().is_none_or(|it| it != "pyc"));
+    let hashes: BTreeSet<String> = paths.filter_map(hash_once).collect();
+    Key::hash([&hashes.into_iter().collect::<String>(), "", ""])
 }
 
 /// Returns the hashes that a plan has recorded.

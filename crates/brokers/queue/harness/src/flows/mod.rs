@@ -1,4 +1,4 @@
-//! Folds the copies of messages in the queues that flows name, and turns them into items.
+//! Folds the copies of messages in the queues that flows name, or with programs in all queues, and turns them into items.
 
 mod from_clients;
 #[cfg(test)]
@@ -7,7 +7,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness::judge::flows::{
-    self, End, Envelope, IdReader, Item, Location, Progress, Publish, Side, Sources, Stamp, workers,
+    self, End, Envelope, IdReader, Item, Location, Message, MessageState, Progress, Publish, Side, Sources, Stamp,
+    workers,
 };
 use plan::{Flow, FlowEnd, Plan};
 use sorted::{Map, Set};
@@ -36,6 +37,8 @@ pub(crate) struct QueueHistory {
     /// The queues to which each node is subscribed.
     subscriptions: BTreeSet<(Name, Name)>,
     is_verifying: bool,
+    /// The queues that had messages when the final read began, each with whether any had ever been delivered or dead-lettered.
+    remaining: Map<Name, bool>,
     /// The greatest depth at the beginning of the final read, among the queues that have had a consumer.
     pub backlog: Option<(u64, Name)>,
 }
@@ -61,12 +64,10 @@ struct Entry {
 impl QueueHistory {
     pub fn new(plan: &Plan) -> QueueHistory {
         let from_clients = plan.original.is_selected().then(|| FromClients::new(plan));
-        QueueHistory {
-            ends: flows::ends(plan),
-            has_all: plan.learning.is_some(),
-            from_clients,
-            ..QueueHistory::default()
-        }
+        let mut ends = flows::ends(plan);
+        // An original reports no queue, so a program's copies are found only in the declared ones.
+        ends.extend(plan.queueing.queues.iter().filter(|_| !plan.programs.is_empty()).map(|it| Name::new(&it.name)));
+        QueueHistory { ends, has_all: !plan.programs.is_empty(), from_clients, ..QueueHistory::default() }
     }
 
     /// Applies an event of a queue broker or its clients. `before` is the cluster state before that event.
@@ -75,6 +76,8 @@ impl QueueHistory {
             self.observe_subscriptions(event);
             if self.is_verifying {
                 self.backlog = largest_backlog(before);
+                let queues = before.queueing.queues.iter().filter(|(_, it)| !it.deleted && it.depth() > 0);
+                self.remaining = queues.map(|(name, it)| (*name, it.delivered > 0 || it.dead_letters > 0)).collect();
             }
         }
         match event.kind {
@@ -176,6 +179,9 @@ impl QueueHistory {
                     Progress::Pending if dead_letter_of(id).is_none() => {
                         self.unsubscribed.get(&queue).map_or(Progress::Pending, |it| Progress::Unsubscribed(it.0, it.1))
                     }
+                    Progress::Removed(reason, DeadLetter::AtMostOnce, at) if self.was_dropped(id, at) => {
+                        Progress::Removed(reason, DeadLetter::No, at)
+                    }
                     progress => dead_letter_of(id).unwrap_or(progress),
                 };
                 end.items.push(item(&entries[0], progress));
@@ -185,6 +191,50 @@ impl QueueHistory {
             }
         }
         end
+    }
+
+    /// Whether a dead letter is known to have reached no queue.
+    fn was_dropped(&self, id: u64, removal: Stamp) -> bool {
+        let copies = self.messages.iter().filter(|((_, it), _)| *it == id).flat_map(|(_, message)| &message.entries);
+        self.has_all && self.from_clients.is_none() && copies.map(|it| it.enqueued.at).all(|at| at < removal.at)
+    }
+
+    /// The messages of all queues.
+    pub fn all_messages(&self, sources: &Sources<'_>) -> Vec<Message> {
+        let (publishes, mut all) = (sources.contents.publishes.borrow(), Vec::new());
+        let of_queue = |queue: &Name| {
+            let messages = self.from_clients.as_ref().map(|it| it.messages(*queue)).unwrap_or_default();
+            messages.into_iter().map(|(id, message)| ((*queue, id), message)).collect::<Vec<_>>()
+        };
+        let inferred: Vec<_> = self.ends.iter().flat_map(of_queue).collect();
+        for (&(queue, id), message) in self.messages.iter().chain(inferred.iter().map(|(key, it)| (key, it))) {
+            let publishes = publishes.get(&id).map_or(&[][..], Vec::as_slice);
+            let routed = routed_to(sources.router, queue, publishes);
+            for (index, entry) in message.entries.iter().enumerate() {
+                // A copy that no publish has routed here is the dead letter of the latest one.
+                let Some(publish) = routed.get(index).copied().or(publishes.last()) else { continue };
+                let state = self.state_of(sources.plan, queue, message, entry);
+                all.push(Message {
+                    item: item_of(publish, queue, entry, Progress::Unknown),
+                    writer: publish.node,
+                    state,
+                });
+            }
+        }
+        all
+    }
+
+    fn state_of(&self, plan: &Plan, queue: Name, message: &MessageHistory, entry: &Entry) -> MessageState {
+        let remaining = self.remaining.get(&queue).copied();
+        let is_present = if self.drains.contains_key(&queue) { message.is_drained } else { remaining.is_some() };
+        let has_exit =
+            plan.queueing.queue(queue.as_str()).is_some_and(|it| it.text("x-dead-letter-exchange").is_some());
+        let has_reader = self.unsubscribed.contains_key(&queue) || self.subscriptions.iter().any(|it| it.1 == queue);
+        match is_present && entry.removal.is_none() {
+            true if has_exit || has_reader || remaining == Some(true) => MessageState::Waiting,
+            true => MessageState::Kept,
+            false => MessageState::Removed,
+        }
     }
 }
 

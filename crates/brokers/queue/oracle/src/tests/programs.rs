@@ -58,6 +58,22 @@ fn a_message_that_is_forwarded_with_its_id_is_accounted_for_in_both_queues() {
 }
 
 #[test]
+fn a_copy_with_the_same_id_that_a_retry_queue_returns_is_accounted_for_apart_from_its_original() {
+    let returned = || {
+        let retry_queue = r#"[[queue]]
+            name = "wait"
+            arguments = { x-message-ttl = "0s", x-dead-letter-exchange = "", x-dead-letter-routing-key = "mail" }"#;
+        let mut run = TestRun::with("", "", &format!("command = ['mailer']\n{retry_queue}"));
+        run.store(1).forward(1, "", "wait").acknowledge(1);
+        run.in_queue("wait").remove(1, RemovalReason::Expired, DeadLetter::AtMostOnce).in_queue("mail").enqueue(1);
+        run
+    };
+    returned().acknowledge(1).drain(&[]).assert_passes("lost-write");
+    let (_, findings) = returned().drain(&[]).judge(&returned().plan.oracles());
+    assert!(findings.iter().any(|it| it.oracle == "lost-write"), "{findings:?}");
+}
+
+#[test]
 fn a_killed_processs_publish_takes_no_confirm_of_the_same_body_in_another_queue() {
     let mut run = TestRun::with_program();
     run.send(1, "", "own-queue").crash(PROGRAM).forward(1, "", "own-queue").forward(1, "", "dead");

@@ -151,7 +151,7 @@ impl Run {
         self.evidence(&Calls::default()).trace(
             "it".into(),
             &comparison,
-            &Case { anomaly, id: "o-1".into(), item: &inputs[0] },
+            &Case::new(anomaly, &"o-1".into(), &inputs[0]),
             &[],
             true,
         )
@@ -169,6 +169,7 @@ impl Run {
             servers: [Name::new("db")].into_iter().collect(),
             workers: vec!["billing"],
             targets: vec![self.target.clone()],
+            times: Times::AtLeastOnce,
         }
     }
 

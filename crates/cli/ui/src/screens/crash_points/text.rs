@@ -115,7 +115,8 @@ fn add_grid(table: &Table, screen: &mut Screen) {
     let step_width = names.max().unwrap_or(0);
     let line = |name: &str, cells: [(Style, String); COLUMNS.len()]| {
         let padded = cells.into_iter().zip(&COLUMNS).enumerate().map(|(index, ((style, text), column))| {
-            let width = column.header.map(str::len).into_iter().max().unwrap_or(0).max("STUCK".len());
+            let labels = table.rows.iter().filter_map(|row| worst(row, column)).map(|cell| cell.outcome.label());
+            let width = labels.chain(column.header).chain(["STUCK"]).map(str::len).max().unwrap_or(0);
             (style, if index + 1 == COLUMNS.len() { format!("  {text}") } else { format!("  {text:width$}") })
         });
         let padding = " ".repeat(step_width.saturating_sub(width(name)));
@@ -145,6 +146,8 @@ fn add_legend(table: &Table, screen: &mut Screen) {
         if table.filter.is_empty() { "-: does not apply to this step." } else { "-: not selected, or does not apply." };
     let meanings = [
         (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
+        (is_permitted(Outcome::Other), "other: an input ended another way, which the scenario allows."),
+        (is_permitted(Outcome::Parked), "parked: an input is among the dead letters, which the scenario allows."),
         (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
         (shown().any(|cell| cell.is_none()), dash),
     ];

@@ -35,7 +35,9 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
         Some(by) => to.as_ref().and_then(|to| matching::parts(&by.item, to.len(), &mut reader.report)),
         None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
     };
-    let filters = table.entry("where").map(|it| matching::filters(&it.item, &mut reader.report)).unwrap_or_default();
+    let [filters, output_filters] = ["where", "where_output"]
+        .map(|key| table.entry(key).map(|it| matching::filters(&it.item, key, &mut reader.report)).unwrap_or_default());
+    let values = table.entry("values").map(|it| matching::value_checks(&it.item, &mut reader.report));
     let times = match table.entry("times") {
         Some(entry) => one_of(&entry.item, "value for `times`", &Times::NAMES, &mut reader.report),
         None => Some(Times::AtLeastOnce),
@@ -43,7 +45,8 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let within = table.optional("within", &mut reader.report);
     let order = table.optional("order", &mut reader.report);
     let per = table.entry("per").and_then(|it| one_of(&it.item, "value for `per`", &Per::NAMES, &mut reader.report));
-    if to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
+    // A flow from a caller's requests to themselves checks the values of the responses.
+    if values.is_none() && to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span("to"), problem);
     }
@@ -55,6 +58,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     flow.per = per.unwrap_or(flow.per);
     (flow.alternatives, flow.parts, flow.filters) = (to, if is_by_enough { Vec::new() } else { parts }, filters);
     (flow.within, flow.order) = (within, order);
+    (flow.output_filters, flow.values) = (output_filters, values.unwrap_or_default());
     Some(flow)
 }
 

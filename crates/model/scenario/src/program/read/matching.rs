@@ -1,6 +1,6 @@
-//! Reads a flow's `by` and `where`.
+//! Reads a flow's `by`, `where`, `where_output` and `values`.
 
-use plan::matching::{Field, Filter, Literal, Part};
+use plan::matching::{Field, Filter, Literal, Part, ValueCheck};
 
 use crate::document::{Entry, Item, Node};
 use crate::report::Report;
@@ -11,6 +11,8 @@ pub(super) const BY_HELP: &str =
     "name the part that an input and its output share: by = \"key\", \"value\" or a JSON field such as \"order.id\"";
 /// The keys of a table in `where` that tests a field. Any other table continues the field's path.
 const TESTS: [&str; 4] = ["not", "pattern", "min", "max"];
+/// The further keys that test a field in `values`.
+const VALUE_TESTS: [&str; 4] = ["copy", "contains", "change", "present"];
 
 /// Reads `by` as the part of the input, followed by one for each destination.
 pub(super) fn parts(by: &Item, destinations: usize, report: &mut Report) -> Option<Vec<Part>> {
@@ -95,29 +97,62 @@ fn compile(pattern: &str) -> Result<regex_lite::Regex, Problem> {
     regex_lite::Regex::new(pattern).map_err(|error| Problem::new(format!("the pattern is invalid: {error}")))
 }
 
-/// Reads `where`.
-pub(super) fn filters(item: &Item, report: &mut Report) -> Vec<Filter> {
-    let mut filters = Vec::new();
-    add_filters(item, "", &mut filters, report);
-    filters
+/// Reads `where` or `where_output`, as `key` says.
+pub(super) fn filters(item: &Item, key: &str, report: &mut Report) -> Vec<Filter> {
+    let mut fields = Vec::new();
+    add_fields(item, key, &TESTS, "", &mut fields, report);
+    fields.into_iter().filter_map(|(field, test)| filter(field, test, report)).collect()
 }
 
-fn add_filters(table: &Item, prefix: &str, filters: &mut Vec<Filter>, report: &mut Report) {
+/// Reads `values`.
+pub(super) fn value_checks(item: &Item, report: &mut Report) -> Vec<ValueCheck> {
+    let mut fields = Vec::new();
+    add_fields(item, "values", &[TESTS, VALUE_TESTS].concat(), "", &mut fields, report);
+    fields.into_iter().filter_map(|(field, test)| value_check(field, test, report)).collect()
+}
+
+/// Adds each field with its test. A table without one of the keys `tests` continues the field's path.
+fn add_fields<'a>(
+    table: &'a Item,
+    key: &str,
+    tests: &[&str],
+    prefix: &str,
+    fields: &mut Vec<(Field, &'a Item)>,
+    report: &mut Report,
+) {
     let Some(entries) = table.entries().filter(|entries| !entries.is_empty()) else {
-        let help = "write for example where = { type = \"order\", total = { min = 100 } }";
-        return report.error(table.span, Problem::with_help("`where` needs a table of fields and their values", help));
+        let help = format!("write for example {key} = {{ type = \"order\", total = {{ min = 100 }} }}");
+        let problem = Problem::with_help(format!("`{key}` needs a table of fields and their values"), help);
+        return report.error(table.span, problem);
     };
-    for Entry { key, span, item } in entries {
-        let name = format!("{prefix}{key}");
-        let is_test = |entries: &[Entry]| entries.iter().any(|entry| TESTS.contains(&entry.key.as_str()));
+    for Entry { key: last_name, span, item } in entries {
+        let name = format!("{prefix}{last_name}");
+        let is_test = |entries: &[Entry]| entries.iter().any(|entry| tests.contains(&entry.key.as_str()));
         if item.entries().is_some_and(|entries| !is_test(entries)) {
-            add_filters(item, &format!("{name}."), filters, report);
+            add_fields(item, key, tests, &format!("{name}."), fields, report);
         } else if let Some(field) = report.check(*span, field(&name)) {
-            if filters.iter().any(|filter| filter.field == field) {
-                report.error(*span, Problem::new(format!("`where` tests `{field}` twice")));
+            if fields.iter().any(|(known, _)| *known == field) {
+                report.error(*span, Problem::new(format!("`{key}` tests `{field}` twice")));
             }
-            filters.extend(filter(field, item, report));
+            fields.push((field, item));
         }
+    }
+}
+
+fn value_check(field: Field, item: &Item, report: &mut Report) -> Option<ValueCheck> {
+    let Some((name, test)) = VALUE_TESTS.into_iter().find_map(|name| Some((name, item.get(name)?))) else {
+        return filter(field, item, report).map(ValueCheck::Passes);
+    };
+    if item.entries().is_some_and(|entries| entries.len() > 1) {
+        let problem = Problem::with_help(format!("`{name}` must be the only test of `{field}`"), "remove the others");
+        return report.check(item.span, Err(problem));
+    }
+    match (name, &test.node) {
+        ("copy", _) => Some(ValueCheck::Copy(field, Field::read(test, report)?)),
+        ("contains", _) => Some(ValueCheck::Contains(field, Field::read(test, report)?)),
+        ("change", _) => Some(ValueCheck::Change(field, number(test, report)?)),
+        (_, Node::Boolean(true)) => Some(ValueCheck::Present(field)),
+        _ => report.check(test.span, Err(Problem::with_help("`present` must be true", "or remove this field"))),
     }
 }
 

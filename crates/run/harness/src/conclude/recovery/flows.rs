@@ -3,27 +3,32 @@
 use flows::{FlowResult, Passage, Timeline};
 use plan::Flow;
 
-use super::{Extension, FinalContext, Problem, finding, is_allowed, seconds};
+use super::{Extension, FinalContext, Problem, SECOND, finding, is_allowed, seconds};
 
-/// Adds the flow's problems and its longest delay to `result`. Returns the extension with which the result could be another.
-pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -> Option<Extension> {
-    let timeline = &result.timeline;
-    result.record.as_mut()?.longest_delay_ms =
-        timeline.passages.iter().filter_map(Passage::delay).max().map(|ns| ns / 1_000_000);
+/// Adds the flow's problems and its longest delay to `result`. Returns the extensions with which the result could be another.
+pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -> Vec<Extension> {
+    let (timeline, Some(record)) = (&result.timeline, &mut result.record) else { return Vec::new() };
+    record.longest_delay_ms = timeline.passages.iter().filter_map(Passage::delay).max().map(|ns| ns / 1_000_000);
     // Any other problem of the flow explains more than the lack of fresh outputs does.
-    let needs_evidence = result.success.is_some() && context.period.has_faults && context.plan.has_application();
-    let unrecovered = needs_evidence.then(|| check_fresh_input(context, flow, timeline)).flatten();
+    let unrecovered = match context.period.has_faults {
+        _ if result.success.is_none() || !context.plan.has_application() => None,
+        true => check_fresh_input(context, flow, timeline),
+        false => check_arrivals(context, flow, timeline),
+    };
     let extension = match unrecovered {
         Some(_) if context.plan.inputs_stop.is_none() => Some(Extension::BothHalves),
         _ => may_still_finish(context, flow, timeline).then_some(Extension::SecondHalf),
     };
+    let has_long_limit = extension == Some(Extension::SecondHalf) && flow.within > Some(context.plan.max_extension());
+    let wait =
+        ((timeline.has_stored || has_long_limit) && !context.plan.programs.is_empty()).then_some(Extension::Wait);
     for problem in [unrecovered, check_delays(context, flow, timeline)].into_iter().flatten() {
         match problem {
             Problem::Violation(finding) => result.add_violation(finding),
             Problem::Vacuity(reason) => result.add_vacuity(reason),
         }
     }
-    extension
+    extension.into_iter().chain(wait).collect()
 }
 
 /// The signature of an anomaly, unless the plan allows it.
@@ -40,6 +45,22 @@ fn may_still_finish(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline
             || flow.within.is_some_and(|within| arrival.saturating_add(within.nanos()) > context.end.at)
     };
     timeline.has_unfinished || timeline.last_missing.is_some_and(is_waiting)
+}
+
+/// Even without a fault, a flow is not judged by its first inputs if its producer has sent later ones in vain.
+fn check_arrivals(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) -> Option<Problem> {
+    let settle = context.plan.phases.settle_starts().nanos();
+    let (sent, last) = (timeline.last_sent?, timeline.passages.iter().filter_map(|it| it.input).max()?);
+    // A `where` may exclude all the later inputs.
+    let signature = forbidden(context, flow, "idle").filter(|_| flow.filters.is_empty())?;
+    (last.at < settle && sent > settle + SECOND).then(|| {
+        Problem::Vacuity(format!(
+            "no input has reached {} since {last}, although its producer kept sending until {}. It may have been deleted or \
+             unbound; if that is intended, add \"{signature}\" to `allow`",
+            flow.from,
+            seconds(sent)
+        ))
+    })
 }
 
 fn check_fresh_input(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) -> Option<Problem> {

@@ -70,25 +70,28 @@ impl<'a> FinalContext<'a> {
     }
 }
 
-/// Judges the callers, and the times of the flows whose matching is done. Also returns the extension with which
+/// Judges the callers, and the times of the flows whose matching is done. Also returns the extensions with which
 /// a longer run could decide more.
 pub(crate) fn judge(
     context: &FinalContext<'_>,
     results: &mut [FlowResult],
     readers: &ServedReaders,
     callers: &mut [CallerHistory],
-) -> (Vec<Finding>, Option<Extension>) {
-    let (plan, mut extension) = (context.plan, None);
+    has_failed_check: bool,
+) -> (Vec<Finding>, Vec<Extension>) {
+    // A row that fails a server's check may be under a lease or a schedule, as an input of a flow may.
+    let may_wait = has_failed_check && context.period.has_faults && !context.plan.programs.is_empty();
+    let (plan, mut extensions) = (context.plan, Vec::from_iter(may_wait.then_some(Extension::Wait)));
     let mut findings: Vec<Finding> = callers.iter_mut().filter_map(|caller| caller.judge(context)).collect();
     // A caller has had its extension already. A plan that ends early accepts that a slow service fails.
     let may_extend = findings.is_empty() && !plan.ends_early && plan.max_extension().nanos() > 0;
     for (flow, result) in plan.flows.iter().zip(results) {
-        extension = extension.max(flows::judge(context, flow, result));
+        extensions.extend(flows::judge(context, flow, result));
         let stall = stalls::find_stall(readers, plan, flow, &result.timeline);
         let stall = stall.filter(|stall| findings.iter().all(|it| it.signature != stall.signature));
         findings.extend(stall);
     }
-    (findings, extension.filter(|_| may_extend))
+    (findings, if may_extend { extensions } else { Vec::new() })
 }
 
 /// Describes the only program in the first violation, if that is about its progress and no flow has one.

@@ -27,7 +27,14 @@ pub fn find(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<War
         faults::ineffective_chaos(plan, recording),
         rate::check(plan, subject, recording),
         faults::unknown_steps(plan, recording),
+        unchecked_effects(plan),
         recording.components.warnings.clone(),
     ];
     warnings.concat()
+}
+
+fn unchecked_effects(plan: &Plan) -> Vec<Warning> {
+    let effects = Some(&plan.expect.unchecked).filter(|effects| !effects.is_empty());
+    let message = |effects: &Vec<String>| format!("no check covers these effects: {}.", effects.join("; "));
+    Vec::from_iter(effects.map(|effects| Warning::new("unchecked", "expect", message(effects))))
 }

@@ -1,21 +1,10 @@
-//! Finds the columns that end with one value, and the totals that each input moves by the same amount.
+//! Finds the totals that each input moves by the same amount.
 
 use flows::inventory::{Entry, Inventory, Place, PlaceKind};
 
-use crate::ids::{self, common_value, is_time};
-use crate::names::{has_any, is_id, leaf};
-use crate::way::{Stop, Way, exclusion, writes_rows};
-
-/// The words in the names of numbers that a fault may change without harm.
-const BOOKKEEPING: &str = "id seq sequence next last version v revision offset position attempt retry hit time at";
-
-/// A field that has the same value in the rows of all inputs.
-pub struct FinalValue<'a> {
-    pub field: &'a str,
-    pub value: &'a str,
-    /// The number of rows that belong to no input, and have another value.
-    pub exceptions: usize,
-}
+use crate::ids::{self, is_time};
+use crate::names::{BOOKKEEPING, has_any, is_id};
+use crate::way::{Way, exclusion};
 
 /// The sum of a field in a table that has no rows for single inputs.
 pub struct Total<'a> {
@@ -28,36 +17,8 @@ pub struct Total<'a> {
 }
 
 /// Whether a field is a column, or in Redis a field of a key's value.
-fn is_column(field: &str) -> bool {
+pub fn is_column(field: &str) -> bool {
     !field.trim_start_matches("value.").trim_start_matches('.').contains('.')
-}
-
-/// The states that the application gives its rows. A copy of the input's value is none, and neither is a count of attempts.
-pub fn final_values<'a>(way: &Way<'_>, stop: &Stop<'a>) -> Vec<FinalValue<'a>> {
-    let (rows, input) = (stop.entries.concat(), way.stops[0].entries[0][0]);
-    let is_update = |name: &str| has_any(name, "update modify");
-    let is_updated = |field| {
-        way.steps
-            .iter()
-            .any(|it| writes_rows(it, stop.place) && is_update(&it.name) && it.content.contains(leaf(field)))
-    };
-    let final_value = |field: &'a String| {
-        let value = common_value(&rows, field)
-            .filter(|it| !it.is_empty() && it.chars().all(|it| it.is_alphanumeric() || " _-".contains(it)))?;
-        let is_sent = input.fields.iter().any(|(name, values)| {
-            !name.starts_with("response") && values.contains(value) && (value != "1" || leaf(name) == leaf(field))
-        });
-        let is_flag = value == "1" && !has_any(field, &format!("{BOOKKEEPING} count try delivery"));
-        let is_state = has_any(field, "status state")
-            || (is_updated(field) && (is_flag || !value.contains(|it: char| it.is_ascii_digit())));
-        let exceptions = stop.place.entries.iter().filter(|row| common_value(&[row], field) != Some(value)).count();
-        (is_state && !is_sent && !is_time(value)).then_some(FinalValue { field, value, exceptions })
-    };
-    ids::fields(rows.iter().copied())
-        .into_iter()
-        .filter(|it| stop.has_rows() && is_column(it))
-        .filter_map(final_value)
-        .collect()
 }
 
 fn sum(rows: &[Entry], field: &str) -> Option<f64> {
@@ -66,7 +27,7 @@ fn sum(rows: &[Entry], field: &str) -> Option<f64> {
 }
 
 /// Removes the errors of adding fractions.
-fn rounded(number: f64) -> f64 {
+pub fn rounded(number: f64) -> f64 {
     (number * 1e6).round() / 1e6 + 0.0
 }
 
