@@ -240,7 +240,7 @@ impl<'a> Follower<'a> {
         });
         let unfinished = || {
             let (name, last) = (usual.lacking_write(effects)?, effects.iter().rfind(|it| it.table().is_some())?);
-            Some(last.with_clause(Anomaly::Stuck, format!("its row lacks the `{name}` that finished inputs have")))
+            Some(last.with_clause(Anomaly::Stuck, format!("it lacks the `{name}` that finished inputs have")))
         };
         other_path.or_else(unfinished).filter(|_| case.anomaly == Anomaly::Missing)
     }

@@ -26,7 +26,8 @@ pub fn unnoticed(plan: &Plan, checks: &Checks<'_>, before: &Inventory) -> Vec<St
             _ if link.is_to_responses() => "response",
             PlaceKind::Rows(..) => "row",
             PlaceKind::Messages => "message",
-            PlaceKind::Facts => "one",
+            // The label begins with the kind of fact, as in `request to payments`.
+            PlaceKind::Facts => ["request", "mail"].into_iter().find(|it| to.label.starts_with(it)).unwrap_or("fact"),
         };
         let mut changes = Vec::new();
         if !link.is_to_responses() {

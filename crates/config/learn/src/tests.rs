@@ -112,7 +112,7 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
             "db.orders: another value of id",
             "topic orders: a repeated message",
             "db.invoices: another value of id, number, attempts",
-            "mail: a repeated one"
+            "mail: a repeated mail"
         ]
     );
     assert_has(

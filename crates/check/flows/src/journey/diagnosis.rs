@@ -354,6 +354,11 @@ impl<'a> Diagnosis<'a> {
             true if work.attempt.is_none() && self.has_fault_on_output(work, ack) => return None,
             true => (Kind::CommitPastUnfinishedRecord, format!("{finished} of a later record {before}")),
             false if has_given_up && error.is_none() && self.usually_waits(work) => {
+                // After a fault on its database alone, no request for the output has failed. The service has skipped it.
+                let is_on_server = self.has_fault_on(self.run.servers.iter().copied(), work, ack);
+                if work.attempt.is_none() && is_on_server && !self.has_fault_on_output(work, ack) {
+                    return None;
+                }
                 (Kind::AcknowledgedAfterFailure, format!("{finished} {never}"))
             }
             false if is_terminated && error.is_none() && !self.usually_acknowledges_first(work) => {
@@ -373,7 +378,11 @@ impl<'a> Diagnosis<'a> {
 
     /// Whether a fault acted on the receiver of the output before the input was finished.
     fn has_fault_on_output(&self, work: &Work<'a>, ack: &Hop<'a>) -> bool {
-        let mut peers = self.known_hops().filter(|hop| Some(hop.name()) == work.output_name).filter_map(Hop::peer);
+        let peers = self.known_hops().filter(|hop| Some(hop.name()) == work.output_name).filter_map(Hop::peer);
+        self.has_fault_on(peers, work, ack)
+    }
+
+    fn has_fault_on(&self, mut peers: impl Iterator<Item = trace::Name>, work: &Work<'a>, ack: &Hop<'a>) -> bool {
         let faults = self.run.faults.iter().filter(|it| it.overlaps(&(work.input.logged.at..=ack.logged.at)));
         peers.any(|peer| faults.clone().any(|it| has_word(it.target.as_str().as_bytes(), peer.as_str().as_bytes())))
     }
@@ -399,16 +408,19 @@ impl<'a> Diagnosis<'a> {
         let service = work.input.service();
         let own = self.trail.hops().filter(|hop| hop.service() == service);
         let first_input = own.clone().find(|hop| hop.role() == Role::Input)?;
-        let key = own.clone().find(|hop| {
+        let mut keys = own.clone().filter(|hop| {
             hop.index > first_input.index && self.is_server_write(hop) && self.trail.may_be_permanent(hop)
+        });
+        let (key, occasion) = keys.find_map(|key| {
+            // After a lost response, the retry of the write finds the key just as a second delivery does.
+            let is_retry =
+                |hop: &Hop| hop.index > key.index && hop.name() == key.name() && self.trail.success(key).is_none();
+            let is_lookup = |hop: &Hop| hop.index > work.input.index && hop.peer() == key.peer();
+            match key.index < work.input.index {
+                true => own.clone().any(is_lookup).then_some((key, "it came again")),
+                false => own.clone().any(is_retry).then_some((key, "it repeated that request")),
+            }
         })?;
-        // After a lost response, the retry of the write finds the key just as a second delivery does.
-        let is_retry =
-            |hop: &Hop| hop.index > key.index && hop.name() == key.name() && self.trail.success(key).is_none();
-        let (is_checked, occasion) = match key.index < work.input.index {
-            true => (own.clone().any(|hop| hop.index > work.input.index && hop.peer() == key.peer()), "it came again"),
-            false => (own.clone().any(is_retry), "it repeated that request"),
-        };
         let (step, before) = (key.name(), self.before_output(work));
         // A row may be the service's data and no mere key, and no transaction of its database can include a publish.
         let is_dual_write = key.statement().is_some() && self.lacks_publish(service);
@@ -416,7 +428,7 @@ impl<'a> Diagnosis<'a> {
             if is_dual_write { (Kind::CommitWithoutOutbox, "row") } else { (Kind::KeyBeforeWork, "key") };
         let text =
             format!("{service} stored a {noun} with `{step}` {before}, and so skipped the message when {occasion}");
-        (is_checked && work.attempt.is_none() && Some(step) != work.output_name).then(|| kind.with_text(text))
+        (work.attempt.is_none() && Some(step) != work.output_name).then(|| kind.with_text(text))
     }
 
     fn acknowledged_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Proof> {

@@ -384,11 +384,11 @@ fn the_commit_of_a_later_finished_record_is_a_mistake_if_an_earlier_one_is_unfin
 
 #[test]
 fn a_process_that_outlives_a_fault_has_skipped_the_record_or_ignored_the_error() {
-    let slug = |is_later_record_committed: bool| {
+    let slug = |(is_later_record_committed, target): (bool, &str)| {
         let mut run = Run { target: Target::Requests("charged".into(), vec![Name::new("bank")]), ..Run::new() };
         let (input, later) = (run.fetch("o-1"), run.fetch("o-17"));
         let (name, began) = (Name::new("reset-connections"), run.tick());
-        run.faults.push(FaultSpan { id: name, kind: name, target: run.node, began, ended: None });
+        run.faults.push(FaultSpan { id: name, kind: name, target: Name::new(target), began, ended: None });
         if !is_later_record_committed {
             run.ack(input);
         }
@@ -397,7 +397,9 @@ fn a_process_that_outlives_a_fault_has_skipped_the_record_or_ignored_the_error()
         run.ack(later);
         run.slug(Anomaly::Missing)
     };
-    assert_eq!([true, false].map(slug), ["skipping-a-failed-record", "ignored-send-errors"]);
+    let on_node = [(true, "billing-0"), (false, "billing-0")];
+    assert_eq!(on_node.map(slug), ["skipping-a-failed-record", "ignored-send-errors"]);
+    assert_eq!(slug((false, "billing-0 to db")), "", "a fault on the database fails no request to the bank");
 }
 
 #[test]
