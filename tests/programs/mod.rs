@@ -10,6 +10,7 @@ mod counting;
 mod crash_points;
 mod declarations;
 mod disk;
+mod fates;
 mod faults;
 mod files;
 mod images;
