@@ -38,6 +38,8 @@ pub struct Timeline {
     pub has_unfinished: bool,
     /// Whether a reported input is stored somewhere, so that a retry, a lease or a schedule may still finish it.
     pub has_stored: bool,
+    /// Whether a reported input waits for its retry in a topic or queue.
+    pub has_waiting: bool,
     /// The time at which a built-in producer last sent an input, whether or not that arrived, in nanoseconds.
     pub last_sent: Option<u64>,
     /// The arrival of the latest input that is reported as missing, in nanoseconds.
@@ -54,6 +56,7 @@ impl Timeline {
     /// Notes the cases of a violation.
     pub(crate) fn add_violation(&mut self, cases: &[Case<'_>]) {
         self.has_unfinished |= cases.iter().any(|case| case.anomaly == Anomaly::Unfinished);
+        self.has_waiting |= cases.iter().any(|case| case.anomaly == Anomaly::Waiting);
         self.has_stored |= cases.iter().any(|case| case.is_stored);
         let missing = cases.iter().filter(|case| case.anomaly == Anomaly::Missing);
         self.last_missing = self.last_missing.max(missing.map(|case| case.item.stored.at).max());

@@ -41,9 +41,11 @@ pub(crate) fn list(
 }
 
 /// The check to which a violation belongs.
-fn violated_check(plan: &Plan, ViolationRecord { oracle, signature, .. }: &ViolationRecord) -> CheckRecord {
+fn violated_check(plan: &Plan, ViolationRecord { oracle, signature, summary, .. }: &ViolationRecord) -> CheckRecord {
     let signature = plan::Signature(signature);
-    match (oracle.as_str(), plan.flows.iter().find(|flow| flow.signature_suffix() == signature.subject())) {
+    // Flows that differ only in `where_output` share their signatures, and a summary begins with the name of its own.
+    let flows = plan.flows.iter().filter(|flow| flow.signature_suffix() == signature.subject());
+    match (oracle.as_str(), flows.min_by_key(|flow| !summary.starts_with(&format!("{}: ", flow.name())))) {
         (Flow::SLUG, Some(flow)) => CheckRecord::held(CheckKind::Flow, flow.name()),
         (Query::SLUG, _) => CheckRecord::held(CheckKind::Query, signature.detail()),
         ("never", _) => CheckRecord::held(CheckKind::Never, signature.detail()),

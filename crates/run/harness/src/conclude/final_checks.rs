@@ -3,7 +3,7 @@
 use flows::inventory::Inventory;
 use flows::{Contents, FlowResult};
 use oracle::{EndOfRun, Finding};
-use plan::{Condition, Plan, Signature};
+use plan::{Condition, Flow, Plan, Signature};
 use trace::Name;
 
 use super::recovery::{self, FinalContext};
@@ -64,9 +64,12 @@ pub(crate) fn check(
     obstacles::explain(findings, first_new, &view);
     let exemptions: Vec<_> = oracles.exemptions().collect();
     let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
-    let has_failed_check = folds.queries.as_ref().is_some_and(|report| report.violations > 0);
+    // A row that fails a server's check may be under a lease or a schedule, as an input of a flow may.
+    let has_failed_check = context.period.has_faults && folds.queries.as_ref().is_some_and(|it| it.violations > 0);
+    let may_wait =
+        !plan.programs.is_empty() && (has_retry_backlog(flows, findings, first_of_oracles) || has_failed_check);
     let (unrecovered, extensions) =
-        recovery::judge(&context, flows, &folds.served_readers, &mut components.callers, has_failed_check);
+        recovery::judge(&context, flows, &folds.served_readers, &mut components.callers, may_wait);
     findings.splice(first_of_oracles..first_of_oracles, unrecovered);
     flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
     recovery::add_standstill(plan, flows, &mut findings[first_new..]);
@@ -75,6 +78,24 @@ pub(crate) fn check(
     let is_excused = |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, plan, cluster));
     findings.extend(folds.expectations.finish(state.last, state.at, is_excused));
     extensions
+}
+
+/// Whether the oracles report unfinished messages although no flow is violated. Such messages may only wait for their retry, also if their
+/// inputs have got an output. If inputs are known to wait, their flows report that, and these findings are removed.
+fn has_retry_backlog(flows: &[FlowResult], findings: &mut Vec<Finding>, first_of_oracles: usize) -> bool {
+    let is_backlog = |finding: &Finding| {
+        ["unseen", "liveness/lag", "liveness/unsubscribed"]
+            .iter()
+            .any(|it| Signature(&finding.signature).begins_with(it))
+    };
+    if flows.is_empty() || findings.iter().any(|finding| finding.oracle == Flow::SLUG) {
+        return false;
+    }
+    let has_backlog = findings[first_of_oracles..].iter().any(is_backlog);
+    if flows.iter().any(|flow| flow.timeline.has_waiting) {
+        findings.extract_if(first_of_oracles.., |finding| is_backlog(finding)).for_each(drop);
+    }
+    has_backlog
 }
 
 /// Says how to accept the loss of a message that no flow has missed, such as a heartbeat or the reply to a caller that has left.

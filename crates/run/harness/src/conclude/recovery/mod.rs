@@ -71,16 +71,14 @@ impl<'a> FinalContext<'a> {
 }
 
 /// Judges the callers, and the times of the flows whose matching is done. Also returns the extensions with which
-/// a longer run could decide more.
+/// a longer run could decide more. `may_wait` says that another check may only have lacked time.
 pub(crate) fn judge(
     context: &FinalContext<'_>,
     results: &mut [FlowResult],
     readers: &ServedReaders,
     callers: &mut [CallerHistory],
-    has_failed_check: bool,
+    may_wait: bool,
 ) -> (Vec<Finding>, Vec<Extension>) {
-    // A row that fails a server's check may be under a lease or a schedule, as an input of a flow may.
-    let may_wait = has_failed_check && context.period.has_faults && !context.plan.programs.is_empty();
     let (plan, mut extensions) = (context.plan, Vec::from_iter(may_wait.then_some(Extension::Wait)));
     let mut findings: Vec<Finding> = callers.iter_mut().filter_map(|caller| caller.judge(context)).collect();
     // A caller has had its extension already. A plan that ends early accepts that a slow service fails.
