@@ -1,4 +1,7 @@
-"""compare.py OLD NEW [--signatures-only]: compares two folders of rustdoc's JSON, and fails if a public item is gone or has another signature."""
+"""compare.py OLD NEW [--signatures-only]: compares two folders of rustdoc's JSON, and fails if a public item is gone or has another signature.
+
+A crate is left out if its documentation said "This crate is internal" already in OLD.
+"""
 
 import json
 import re
@@ -39,6 +42,10 @@ def semver_failures(old: Json, new: Json) -> list[str]:
 
 def compare(old_file: Path, new_file: Path, signatures_only: bool) -> list[str]:
     """The breaking changes of one crate."""
+    crate = json.loads(old_file.read_text())
+    # The stable items of an internal crate are compared in the crates that export them.
+    if "This crate is internal" in (crate["index"][str(crate["root"])]["docs"] or ""):
+        return []
     if not new_file.exists():
         return [f"the crate {old_file.stem} is gone"]
     old, new = with_reexports(old_file), with_reexports(new_file)

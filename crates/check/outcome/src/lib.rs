@@ -4,6 +4,7 @@
 
 mod callers;
 mod checks;
+mod compat;
 mod flows;
 mod measures;
 mod run;

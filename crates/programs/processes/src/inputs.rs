@@ -90,18 +90,15 @@ impl Project {
         std::iter::repeat_n(Component::ParentDir, up).chain(down).collect()
     }
 
-    /// The name under which an access that is no [`Input`] counts as one to installed software. That of a listed folder ends with `/`.
-    pub fn installed_name(&self, path: &Path, access: Access) -> Option<String> {
+    /// Whether an access that is no [`Input`] counts as one to installed software.
+    pub fn is_to_installed(&self, path: &Path, access: Access) -> bool {
         // A lookup of a path that the project leaves out, such as bytecode or Odradek's results, must not keep results from being reused.
         let is_stable =
             || !self.find(path).is_some_and(|(_, is_own)| is_own) && !path.iter().any(|it| it == "__pycache__");
         match access {
-            Access::Content => Some(path.display().to_string()),
-            Access::Status if is_stable() => Some(path.display().to_string()),
-            Access::Listing if is_stable() && !self.dir.starts_with(path) => {
-                Some(format!("{}{LISTING}", path.display()))
-            }
-            _ => None,
+            Access::Content => true,
+            Access::Status | Access::Listing => !self.dir.starts_with(path) && is_stable(),
+            _ => false,
         }
     }
 

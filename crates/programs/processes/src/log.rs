@@ -92,10 +92,14 @@ pub struct ProgramLog {
     /// up, as `PATH?`.
     #[serde(default)]
     pub paths: BTreeMap<String, BTreeMap<String, String>>,
-    /// The other files that programs have read, such as those of their runtimes and libraries.
+    /// The other paths that programs have read or looked up, such as those of their runtimes and libraries.
     #[serde(skip)]
     #[doc(hidden)]
-    pub installed: BTreeSet<String>,
+    pub installed: BTreeSet<std::path::PathBuf>,
+    /// The folders of installed software that programs have listed.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub listed: BTreeSet<std::path::PathBuf>,
     /// The real files that programs have changed, which are no inputs.
     #[serde(skip)]
     outputs: BTreeSet<String>,

@@ -128,7 +128,10 @@ pub fn record_inputs(programs: &Programs, node: &Node, folder: &Folder) {
     let (mut project, mut of_init) = (folder.project.borrow_mut(), programs.servers.inputs.borrow_mut());
     for (path, access) in folder.overlay.take_accesses().into_iter().filter(|_| node.original().is_none()) {
         let Some(input) = project.input(&path, access, of_init.is_some()) else {
-            programs.log.borrow_mut().installed.extend(project.installed_name(&path, access));
+            if project.is_to_installed(&path, access) {
+                let mut log = programs.log.borrow_mut();
+                if access == tracer::Access::Listing { &mut log.listed } else { &mut log.installed }.insert(path);
+            }
             continue;
         };
         match &mut *of_init {

@@ -56,8 +56,9 @@ pub fn installed(log: &ProgramLog, started: SystemTime) -> Hashes {
         let is_own = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"odradek"));
         !path.exists() && (is_own || path.parent().is_none_or(|parent| !parent.exists()))
     };
-    let names = log.installed.iter().filter(|name| !is_temporary(Path::new(name)));
-    names.map(|name| (name.clone(), stamp(name, started))).collect()
+    let paths = log.installed.iter().map(|path| (path, "")).chain(log.listed.iter().map(|folder| (folder, "/")));
+    let names = paths.filter(|(path, _)| !is_temporary(path)).map(|(path, end)| format!("{}{end}", path.display()));
+    names.map(|name| (name.clone(), stamp(&name, started))).collect()
 }
 
 /// The size and the time of a file, or a text that matches neither if it has changed `since`. A folder's entries count only if it was listed.
