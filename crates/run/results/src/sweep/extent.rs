@@ -9,7 +9,7 @@ use crate::Key;
 /// The scenarios and seeds of a whole sweep, across all shards. Every scenario runs with every seed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 pub struct Extent {
-    /// Each scenario or variant, identified by [`key_of_scenario`] of its plan for seed 0.
+    /// Each scenario or variant, identified by `runner::resume::key_of_scenario` of its plan for seed 0.
     pub scenarios: Vec<Key>,
     /// The first seed, and the one after the last.
     pub seeds: (u64, u64),
