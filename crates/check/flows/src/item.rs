@@ -130,7 +130,7 @@ pub struct Message {
     pub item: Item,
     /// The node that published it.
     pub writer: Name,
-    /// Its state at the end of the run.
+    /// The message's state at the end of the run.
     pub state: MessageState,
 }
 

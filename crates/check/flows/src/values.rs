@@ -86,7 +86,8 @@ fn test(check: &ValueCheck, output: &Item, group: &Group<'_>, before: &[&Item]) 
             let is_found = |inputs| found.is_some_and(|found| (found - after(inputs)).abs() < TOLERANCE);
             ((least..=group.inputs.len()).any(is_found), Some(after(least).to_string().into()))
         }
-        _ => (!found.is_empty(), None),
+        ValueCheck::Present(_) => (!found.is_empty(), None),
+        _ => unreachable!("{check:?} has no test"),
     };
     if holds { Ok(()) } else { Err(expected) }
 }

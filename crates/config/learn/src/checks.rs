@@ -36,7 +36,7 @@ type Check<'a> = (Link<'a>, Vec<Value<'a>>);
 
 /// A check that has been added.
 struct Subject {
-    /// Its name in a run's result.
+    /// The check's name in a run's result.
     name: String,
     /// The label of its place or total.
     label: String,

@@ -42,7 +42,7 @@ pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Pl
 
 /// The places that the inputs reach only in the longer run.
 pub fn late_places(ways: &[Way<'_>], later: &[Way<'_>]) -> Vec<String> {
-    let pairs = later.iter().filter_map(|later| Some((ways.iter().find(|way| way.source == later.source)?, later)));
+    let pairs = later.iter().filter_map(|later| Some((later.among(ways)?, later)));
     let late = pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_like(stop).is_none()));
     late.map(|stop| format!("{}: the inputs arrive there only after a timer", stop.label)).collect()
 }

@@ -213,7 +213,7 @@ impl<'a> Way<'a> {
 
     /// Excludes the places that the inputs have left again at the end of a longer run.
     pub fn exclude_temporary(&mut self, later: &[Way<'_>]) {
-        let Some(later) = later.iter().find(|way| way.source == self.source) else { return };
+        let Some(later) = self.among(later) else { return };
         let has_left = |stop: &&mut Stop<'_>| stop.has_rows() && later.stop_like(stop).is_none();
         self.stops[1..].iter_mut().filter(has_left).for_each(|stop| _ = stop.exclusion.get_or_insert("temporary"));
     }
