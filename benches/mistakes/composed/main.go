@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/mistakes/internal/app"
+	brokers "example.org/mistakes/internal/broker"
 )
 
 // Order is the body of every message and request.
@@ -33,7 +34,7 @@ const (
 
 var (
 	design Design
-	broker Broker
+	broker brokers.Broker
 	store  Store
 )
 
@@ -266,7 +267,7 @@ func main() {
 		app.Check(json.NewEncoder(os.Stdout).Encode(design))
 		return
 	}
-	broker, store = NewBroker(design.Broker), NewStore(design.Store, design.Inbox)
+	broker, store = brokers.New(design.Broker), NewStore(design.Store, design.Inbox)
 	ctx := context.Background()
 	if design.Outbox {
 		go relayOutbox()

@@ -1,4 +1,5 @@
-package main
+// Package broker gives Kafka, RabbitMQ and ActiveMQ one interface.
+package broker
 
 import (
 	"context"
@@ -16,7 +17,7 @@ import (
 	"example.org/mistakes/internal/app"
 )
 
-const brokerTimeout = 15 * time.Second
+const timeout = 15 * time.Second
 
 // Handler gets a batch of messages, and the function that acknowledges them all.
 type Handler func(bodies [][]byte, acknowledge func() error) error
@@ -29,7 +30,8 @@ type Broker interface {
 	Consume(ctx context.Context, queue string, size int, handle Handler) error
 }
 
-func NewBroker(system string) Broker {
+// New returns the broker of a system: "kafka", "rabbitmq" or "activemq".
+func New(system string) Broker {
 	switch system {
 	case "kafka":
 		return kafka{app.Must(kgo.NewClient(seedBrokers(), kgo.AllowIdempotentProduceCancellation()))}
@@ -47,7 +49,7 @@ func seedBrokers() kgo.Opt {
 }
 
 func (k kafka) Send(topic string, body []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), brokerTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return k.producer.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: body}).FirstErr()
 }
@@ -99,7 +101,7 @@ func (r *rabbitMQ) Send(queue string, body []byte) (err error) {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), brokerTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	message := amqp091.Publishing{DeliveryMode: amqp091.Persistent, Body: body}
 	if confirm, err := r.channel.PublishWithDeferredConfirmWithContext(ctx, "", queue, false, false, message); err == nil {
