@@ -267,7 +267,7 @@ func main() {
 		app.Check(json.NewEncoder(os.Stdout).Encode(design))
 		return
 	}
-	broker, store = brokers.New(design.Broker), NewStore(design.Store, design.Inbox)
+	broker, store = brokers.New(design.Broker, brokers.Options{}), NewStore(design.Store, design.Inbox)
 	ctx := context.Background()
 	if design.Outbox {
 		go relayOutbox()

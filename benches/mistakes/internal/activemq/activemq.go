@@ -45,10 +45,12 @@ func Receiver(queue string) (receiver *amqp.Receiver) {
 
 // Publisher sends durable messages to a queue. After an error, the next message gets a new connection.
 type Publisher struct {
-	Queue      string
-	mutex      sync.Mutex
-	connection *amqp.Conn
-	sender     *amqp.Sender
+	Queue string
+	// IsPresettled lets Publish return without waiting for the broker.
+	IsPresettled bool
+	mutex        sync.Mutex
+	connection   *amqp.Conn
+	sender       *amqp.Sender
 }
 
 // Publish returns nil once the broker has accepted the message.
@@ -59,7 +61,11 @@ func (p *Publisher) Publish(body []byte) (err error) {
 	defer p.mutex.Unlock()
 	if p.connection == nil {
 		p.connection, err = Connect(ctx, func(ctx context.Context, session *amqp.Session) (err error) {
-			p.sender, err = session.NewSender(ctx, p.Queue, nil)
+			var options amqp.SenderOptions
+			if p.IsPresettled {
+				options.SettlementMode = amqp.SenderSettleModeSettled.Ptr()
+			}
+			p.sender, err = session.NewSender(ctx, p.Queue, &options)
 			return err
 		})
 		if err != nil {

@@ -19,6 +19,17 @@ import (
 
 const timeout = 15 * time.Second
 
+// ErrReject is the result with which a Handler rejects its messages without requeue. Kafka's consumer groups cannot reject.
+var ErrReject = errors.New("the messages are rejected")
+
+// Options give up guarantees. The zero value is safe.
+type Options struct {
+	// WithoutConfirms lets Send return without waiting for the broker.
+	WithoutConfirms bool
+	// AutoAcknowledge lets a queue remove each message when it is delivered. Kafka ignores it.
+	AutoAcknowledge bool
+}
+
 // Handler gets a batch of messages, and the function that acknowledges them all.
 type Handler func(bodies [][]byte, acknowledge func() error) error
 
@@ -31,21 +42,30 @@ type Broker interface {
 }
 
 // New returns the broker of a system: "kafka", "rabbitmq" or "activemq".
-func New(system string) Broker {
+func New(system string, options Options) Broker {
 	switch system {
 	case "kafka":
-		return kafka{app.Must(kgo.NewClient(seedBrokers(), kgo.AllowIdempotentProduceCancellation()))}
+		if options.WithoutConfirms {
+			return kafka{app.Must(kgo.NewClient(KafkaSeeds(), kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck())))}
+		}
+		return kafka{app.Must(kgo.NewClient(KafkaSeeds(), kgo.AllowIdempotentProduceCancellation()))}
 	case "rabbitmq":
-		return &rabbitMQ{}
+		return &rabbitMQ{options: options}
 	default:
-		return &activeMQ{}
+		return &activeMQ{options: options}
 	}
 }
 
 type kafka struct{ producer *kgo.Client }
 
-func seedBrokers() kgo.Opt {
+// KafkaSeeds names the brokers at KAFKA_BOOTSTRAP.
+func KafkaSeeds() kgo.Opt {
 	return kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP"), ",")...)
+}
+
+// KafkaGroup returns the options of a member of the group that reads the topic and has its name.
+func KafkaGroup(topic string, more ...kgo.Opt) []kgo.Opt {
+	return append(more, KafkaSeeds(), kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.SessionTimeout(10*time.Second))
 }
 
 func (k kafka) Send(topic string, body []byte) error {
@@ -55,8 +75,7 @@ func (k kafka) Send(topic string, body []byte) error {
 }
 
 func (kafka) Consume(ctx context.Context, topic string, size int, handle Handler) error {
-	client := app.Must(kgo.NewClient(seedBrokers(), kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic),
-		kgo.DisableAutoCommit(), kgo.SessionTimeout(10*time.Second)))
+	client := app.Must(kgo.NewClient(KafkaGroup(topic, kgo.DisableAutoCommit())...))
 	defer client.Close()
 	for {
 		fetches := client.PollRecords(ctx, size)
@@ -72,18 +91,19 @@ func (kafka) Consume(ctx context.Context, topic string, size int, handle Handler
 }
 
 type rabbitMQ struct {
+	options    Options
 	mutex      sync.Mutex
 	connection *amqp091.Connection
 	channel    *amqp091.Channel
 }
 
-func openChannel() (*amqp091.Connection, *amqp091.Channel, error) {
+func (r *rabbitMQ) openChannel() (*amqp091.Connection, *amqp091.Channel, error) {
 	connection, err := amqp091.Dial(os.Getenv("AMQP_URL"))
 	if err != nil {
 		return nil, nil, err
 	}
 	channel, err := connection.Channel()
-	if err == nil {
+	if err == nil && !r.options.WithoutConfirms {
 		err = channel.Confirm(false)
 	}
 	if err != nil {
@@ -97,7 +117,7 @@ func (r *rabbitMQ) Send(queue string, body []byte) (err error) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	if r.connection == nil {
-		if r.connection, r.channel, err = openChannel(); err != nil {
+		if r.connection, r.channel, err = r.openChannel(); err != nil {
 			return err
 		}
 	}
@@ -105,6 +125,9 @@ func (r *rabbitMQ) Send(queue string, body []byte) (err error) {
 	defer cancel()
 	message := amqp091.Publishing{DeliveryMode: amqp091.Persistent, Body: body}
 	if confirm, err := r.channel.PublishWithDeferredConfirmWithContext(ctx, "", queue, false, false, message); err == nil {
+		if r.options.WithoutConfirms {
+			return nil
+		}
 		if isConfirmed, _ := confirm.WaitContext(ctx); isConfirmed {
 			return nil
 		}
@@ -114,8 +137,8 @@ func (r *rabbitMQ) Send(queue string, body []byte) (err error) {
 	return errors.New("the message was not confirmed")
 }
 
-func (*rabbitMQ) Consume(ctx context.Context, queue string, size int, handle Handler) error {
-	connection, channel, err := openChannel()
+func (r *rabbitMQ) Consume(ctx context.Context, queue string, size int, handle Handler) error {
+	connection, channel, err := r.openChannel()
 	if err != nil {
 		return err
 	}
@@ -123,7 +146,7 @@ func (*rabbitMQ) Consume(ctx context.Context, queue string, size int, handle Han
 	if err := channel.Qos(10, 0, false); err != nil {
 		return err
 	}
-	deliveries, err := channel.ConsumeWithContext(ctx, queue, "", false, false, false, false, nil)
+	deliveries, err := channel.ConsumeWithContext(ctx, queue, "", r.options.AutoAcknowledge, false, false, false, nil)
 	if err != nil {
 		return err
 	}
@@ -139,24 +162,35 @@ func (*rabbitMQ) Consume(ctx context.Context, queue string, size int, handle Han
 				isReady = false
 			}
 		}
-		if err := handle(bodies, func() error { return last.Ack(true) }); err != nil {
+		err := handle(bodies, func() error { return last.Ack(true) })
+		if err == ErrReject {
+			err = last.Nack(true, false)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return errors.New("the subscription has ended")
 }
 
-type activeMQ struct{ publishers sync.Map }
+type activeMQ struct {
+	options    Options
+	publishers sync.Map
+}
 
 func (a *activeMQ) Send(queue string, body []byte) error {
-	publisher, _ := a.publishers.LoadOrStore(queue, &activemq.Publisher{Queue: queue})
+	publisher, _ := a.publishers.LoadOrStore(queue, &activemq.Publisher{Queue: queue, IsPresettled: a.options.WithoutConfirms})
 	return publisher.(*activemq.Publisher).Publish(body)
 }
 
-func (*activeMQ) Consume(ctx context.Context, queue string, size int, handle Handler) error {
+func (a *activeMQ) Consume(ctx context.Context, queue string, size int, handle Handler) error {
+	options := amqp.ReceiverOptions{Credit: 10}
+	if a.options.AutoAcknowledge {
+		options.RequestedSenderSettleMode = amqp.SenderSettleModeSettled.Ptr()
+	}
 	var receiver *amqp.Receiver
 	connection, err := activemq.Connect(ctx, func(ctx context.Context, session *amqp.Session) (err error) {
-		receiver, err = session.NewReceiver(ctx, queue, &amqp.ReceiverOptions{Credit: 10})
+		receiver, err = session.NewReceiver(ctx, queue, &options)
 		return err
 	})
 	if err != nil {
@@ -182,7 +216,13 @@ func (*activeMQ) Consume(ctx context.Context, queue string, size int, handle Han
 			}
 			return err
 		}
-		if err := handle(bodies, acknowledge); err != nil {
+		if err = handle(bodies, acknowledge); err == ErrReject {
+			err = nil
+			for index := 0; err == nil && index < len(messages); index++ {
+				err = receiver.RejectMessage(context.Background(), messages[index], nil)
+			}
+		}
+		if err != nil {
 			return err
 		}
 	}
