@@ -2052,6 +2052,18 @@ pub enum EventKind {
         /// The index of the change in the metadata log.
         index: u64,
     },
+    /// The age of a producer's batch that a leader has appended, by which the producer expires. Emitted only if
+    /// `producer.id.expiration.ms` is below its default, or the age is half of it.
+    BatchTimestamped {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The offset of the batch's first record.
+        base_offset: i64,
+        /// The batch's leader epoch.
+        leader_epoch: i32,
+        /// The leader's time minus the batch's largest timestamp, in milliseconds.
+        age_ms: i64,
+    },
 }
 
 impl EventKind {

@@ -172,6 +172,7 @@ define_kinds! {
         TopicIdDeleted:                     Controller,  Trace,     Nothing,  true;
         TransactionVerified:                Replica,     Trace,     Nothing,  true;
         ZabFlushed:                         Quorum,      Trace,     Nothing,  true;
+        BatchTimestamped(partition):        Replica,     Trace,     Nothing,  true;
         ProducersListed(partition):         Replica,     Trace,     Nothing,  true;
         RetentionApplied(partition):        Replica,     Trace,     Nothing,  true;
     }

@@ -52,6 +52,9 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::VoteGranted { candidate, epoch } => format!("votes for node {candidate} in metadata epoch {epoch}"),
         K::ZabFlushed { zxid, .. } => format!("transaction log flushed to zxid {zxid:#x}"),
         K::ProducersListed { partition, producers } => format!("{partition} has {} producers", producers.len()),
+        K::BatchTimestamped { partition, base_offset, age_ms, .. } => {
+            format!("{partition}: the batch at offset {base_offset} is {age_ms} ms old")
+        }
         K::MetadataFlushed { to } => format!("metadata log flushed to {to}"),
         K::MetadataSnapshotTaken { to, .. } => format!("takes a snapshot of the metadata log up to {to}"),
         K::RegistrationStored { broker, broker_epoch, .. } => {

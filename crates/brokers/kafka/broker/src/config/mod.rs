@@ -17,6 +17,7 @@ use std::time::Duration;
 use host::Address;
 
 pub use self::group::{GroupSettings, ShareOffsetReset};
+pub(crate) use self::settings::DAY_MS;
 pub use self::settings::{Settings, TopicSettings};
 pub use self::value::{ConfigError, milliseconds};
 use crate::Flaws;

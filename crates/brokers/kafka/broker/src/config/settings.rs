@@ -51,7 +51,7 @@ fn parse_into<T: Value>(field: &mut T, name: &str, value: &str) -> Result<(), Co
     Ok(())
 }
 
-const DAY_MS: i64 = 24 * 3600 * 1000;
+pub(crate) const DAY_MS: i64 = 24 * 3600 * 1000;
 const CREATE_TIME: &str = "CreateTime";
 const PRODUCER_COMPRESSION: &str = "producer";
 const UNCOMPRESSED: &str = "uncompressed";

@@ -12,6 +12,7 @@ use wire::kafka::ErrorCode;
 use super::replica::{Replica, Role};
 use super::table::Partitions;
 use crate::Flaw;
+use crate::config::DAY_MS;
 
 /// The result of an append on the leader, like Kafka's `LogAppendInfo`.
 #[derive(Clone, Copy, Debug)]
@@ -108,6 +109,15 @@ impl Partitions {
         self.local.settings.transaction_partition_verification_enable && !self.local.flaws.is_on(Flaw::HangingTxn)
     }
 
+    /// Traces the age of a batch whose producer can expire within a run.
+    fn emit_timestamp(&self, partition: Partition, batch: &AppendedBatch, leader_epoch: i32, cause: EventId) {
+        let (host, expiration_ms) = (&self.local.host, self.local.settings.producer_id_expiration_ms);
+        let (base_offset, age_ms) = (batch.base_offset, host.wall().saturating_sub(batch.max_timestamp));
+        if batch.producer_id >= 0 && (expiration_ms < DAY_MS || age_ms >= expiration_ms / 2) {
+            host.emit(cause, EventKind::BatchTimestamped { partition, base_offset, leader_epoch, age_ms });
+        }
+    }
+
     fn append_now(&self, replica: &Replica, entry: Entry, acks: i16, cause: EventId) -> Result<AppendInfo, ErrorCode> {
         let mut state = replica.state_mut();
         let Role::Leader(leader) = &state.role else { return Err(ErrorCode::NotLeaderOrFollower) };
@@ -200,6 +210,7 @@ impl Partitions {
         let event = match appended {
             AppendOutcome::New(batch) => {
                 let event = replica.emit_appended(&self.local.host, &batch, true, cause);
+                self.emit_timestamp(replica.partition, &batch, leader_epoch, event);
                 // Emitted before any reader can fetch the marker.
                 batch.marker.map_or(event, |it| emit_marker(&self.local.host, replica.partition, &batch, it, event))
             }

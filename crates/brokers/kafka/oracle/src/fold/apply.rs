@@ -209,6 +209,9 @@ impl World {
             EventKind::ReplicaStopped { deleted: true, .. } if self.partitions[index].was_moved_off(broker) => {
                 self.partitions[index].replicas.retain(|replica| Some(replica.broker) != broker);
             }
+            EventKind::BatchTimestamped { base_offset, leader_epoch, age_ms, .. } => {
+                self.partitions[index].note_timestamp(*base_offset, *leader_epoch, *age_ms, event.at);
+            }
             EventKind::LogCleaned { upto, .. } => {
                 let cleaned = &mut self.partitions[index].cleaned;
                 *cleaned = (*cleaned).max(*upto);

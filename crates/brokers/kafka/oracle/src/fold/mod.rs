@@ -5,6 +5,7 @@
 
 mod apply;
 mod compare;
+mod expiration;
 mod group;
 mod known_causes;
 mod log;

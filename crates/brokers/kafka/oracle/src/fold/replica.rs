@@ -184,6 +184,8 @@ pub(crate) struct PartitionFold {
     /// The first offset that no replica has compacted. Followers copy the compacted log, so any replica may lack
     /// records below it.
     pub cleaned: i64,
+    /// The traced timestamps of producers' batches, by base offset and leader epoch, in nanoseconds since the run's start.
+    pub(super) timestamps: sorted::Map<(i64, i32), i64>,
 }
 
 impl PartitionFold {
@@ -204,6 +206,7 @@ impl PartitionFold {
             unclean: None,
             rewritten: None,
             cleaned: 0,
+            timestamps: sorted::Map::new(),
         }
     }
 

@@ -97,8 +97,10 @@ fn explain(
     } else if is_first_in_log() {
         Some("it had no batch of the producer, as in a topic that was created again, and took a later one first")
     } else {
-        let may_have_expired = (1..rejected_at).contains(&context.producer_id_expiration_ns);
-        may_have_expired
+        let own = || leader.log.batches().iter().filter(|batch| batch.producer_id == producer_id);
+        let since = own().rfind(|batch| batch.base < first).into_iter().chain(own().filter(|it| it.base >= first));
+        world
+            .may_have_expired(context, fold, since, rejected_at)
             .then_some("it has taken a later batch, and forgets earlier ones after producer.id.expiration.ms")
     }
 }

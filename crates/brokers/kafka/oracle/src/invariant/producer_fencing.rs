@@ -92,14 +92,14 @@ impl Oracle for ProducerFencing {
     }
 }
 
-/// Whether the leader may have forgotten the producer (`ProducerStateManager.isProducerExpired`). A producer without an
-/// open transaction expires by the timestamp of its last batch, which is not traced and may be as old as the run.
+/// Whether the leader may have forgotten the producer. One with an open transaction does not expire.
 fn may_have_expired(ctx: &EventContext, index: usize, producer_id: i64) -> bool {
     let batches = ctx.world.replica(index, ctx.event.node).map_or(&[][..], |replica| replica.log.batches());
     let last = batches.iter().rfind(|batch| batch.producer_id == producer_id);
     let has_open_transaction =
         ctx.world.transactions.get(producer_id).is_some() && last.is_some_and(|batch| !batch.is_control());
-    !has_open_transaction && (1..=ctx.event.at).contains(&ctx.context.producer_id_expiration_ns)
+    let partition = &ctx.world.partitions[index];
+    !has_open_transaction && ctx.world.may_have_expired(ctx.context, partition, last.into_iter(), ctx.event.at)
 }
 
 #[cfg(test)]
@@ -126,6 +126,20 @@ mod tests {
         };
         append_after(5).assert_violations(&["older-epoch"]);
         append_after(10).assert_passes();
+    }
+
+    #[test]
+    fn older_epoch_of_a_busy_producer_is_reported_however_long_the_run_has_lasted() {
+        let mut run = new_run();
+        run.set_producer_id_expiration(10).produce_as(1, 1, 9, 1, 0).wait(60).produce_as(1, 1, 9, 1, 1).wait(5);
+        run.produce_as(1, 1, 9, 0, 5).assert_violations(&["older-epoch"]);
+    }
+
+    #[test]
+    fn producer_whose_last_batch_has_an_old_timestamp_may_expire_at_once() {
+        let mut run = new_run();
+        run.set_producer_id_expiration(10).produce_as(1, 1, 9, 1, 0).age_last_batch(1, 10_000);
+        run.produce_as(1, 1, 9, 0, 5).assert_passes();
     }
 
     #[test]

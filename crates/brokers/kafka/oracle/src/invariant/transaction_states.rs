@@ -37,7 +37,6 @@ struct Marker {
     batch: Batch,
     coordinator_epoch: i32,
     event: EventId,
-    at: u64,
 }
 
 #[derive(Default)]
@@ -127,14 +126,14 @@ impl TransactionStates {
         let Some(index) = ctx.partition_index else { return };
         let Some(log) = ctx.world.replica(index, event.node).map(|replica| &replica.log) else { return };
         let BatchLookup::Batch(batch) = log.at(offset) else { return };
-        let marker = Marker { batch: *batch, coordinator_epoch, event: event.id, at: event.at };
+        let marker = Marker { batch: *batch, coordinator_epoch, event: event.id };
         let Some(last) = self.markers.insert((index, producer_id), marker) else { return };
         let base = last.batch.base;
         let is_in_log = base >= log.start.max(ctx.world.partitions[index].cleaned)
             && matches!(log.at(base), BatchLookup::Batch(found) if *found == last.batch);
-        // A producer expires by the timestamp of its last batch, which may be older than the marker before it.
-        let may_have_expired =
-            ctx.world.has_wrong_clock || event.at - last.at >= ctx.context.producer_id_expiration_ns / 2;
+        let since = log.range(base, offset).iter().filter(|batch| batch.producer_id == producer_id);
+        let may_have_expired = ctx.world.has_wrong_clock
+            || ctx.world.may_have_expired(ctx.context, &ctx.world.partitions[index], since, event.at);
         if coordinator_epoch < last.coordinator_epoch && is_in_log && !may_have_expired {
             let summary = format!(
                 "{partition}: {} appended a marker of producer id {producer_id} from coordinator epoch \

@@ -353,7 +353,14 @@ impl TestRun {
             producer_epoch: batch.producer_epoch,
             leading,
         };
-        self.emit_on_broker(id, kind)
+        self.emit_on_broker(id, kind);
+        let can_expire = batch.producer_id >= 0 && self.context.producer_id_expiration_ns > 0;
+        if leading && can_expire { self.age_last_batch(id, 0) } else { self }
+    }
+
+    pub fn age_last_batch(&mut self, id: i32, age_ms: i64) -> &mut TestRun {
+        let Batch { base: base_offset, epoch: leader_epoch, .. } = *self.batches(id).last().unwrap();
+        self.emit_on_broker(id, EventKind::BatchTimestamped { partition: email(), base_offset, leader_epoch, age_ms })
     }
 
     pub fn append(&mut self, id: i32, base: i64, records: u32, epoch: i32, crc: u32) -> &mut TestRun {

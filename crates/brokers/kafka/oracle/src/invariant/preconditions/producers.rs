@@ -26,14 +26,21 @@ pub(super) fn check(ctx: &EventContext, findings: &mut Findings) {
     let start = log.start.max(ctx.world.partitions[index].cleaned);
     let replayed = replay(log.batches().iter().filter(|batch| batch.base >= start));
     let listed: Map<i64, ProducerState> = producers.iter().map(|(id, epoch, last)| (*id, (*epoch, *last))).collect();
-    let may_have_expired = ctx.world.has_wrong_clock || event.at >= ctx.context.producer_id_expiration_ns;
+    // The producer's state is judged by its batches from `offset` on, or by its last one.
+    let may_have_expired = |id: i64, offset: i64| {
+        let own = log.batches().iter().filter(|batch| batch.producer_id == id);
+        let since = own.clone().filter(|batch| batch.end() > offset).chain(own.clone().next_back());
+        ctx.world.has_wrong_clock
+            || ctx.world.may_have_expired(ctx.context, &ctx.world.partitions[index], since, event.at)
+    };
     let agrees = |id: &&i64| match (listed.get(id), replayed.get(id)) {
         (Some((epoch, last)), Some((replayed_epoch, replayed_last))) => {
-            let is_unknown = (*last < start && *replayed_last == -1) || (*last == -1 && may_have_expired);
+            let is_unknown =
+                (*last < start && *replayed_last == -1) || (*last == -1 && may_have_expired(**id, *replayed_last));
             epoch == replayed_epoch && (last == replayed_last || is_unknown)
         }
         (Some((_, last)), None) => *last < start,
-        (None, _) => may_have_expired,
+        (None, _) => may_have_expired(**id, i64::MAX),
     };
     if let Some(id) = listed.keys().chain(replayed.keys()).find(|id| !agrees(id)) {
         let summary = format!(
