@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kversion"
 
 	"example.org/mistakes/internal/app"
 	brokers "example.org/mistakes/internal/broker"
@@ -85,11 +84,7 @@ func publishInTransactions() {
 }
 
 func consumeInShareGroup(handle Handler) {
-	// The brokers refuse ApiVersions 5 with a list that lacks the APIs of share groups, and the client would go on with that list.
-	const apiVersionsKey = 18
-	versions := kversion.Stable()
-	versions.SetMaxKeyVersion(apiVersionsKey, 4)
-	client := app.Must(kgo.NewClient(brokers.KafkaSeeds(), kgo.MaxVersions(versions), kgo.ShareGroup("orders"), kgo.ConsumeTopics("orders")))
+	client := app.Must(kgo.NewClient(brokers.KafkaSeeds(), kgo.ShareGroup("orders"), kgo.ConsumeTopics("orders")))
 	for {
 		for _, record := range poll(client) {
 			if err := handle(record.Value, func() error { record.Ack(kgo.AckAccept); return nil }); err == brokers.ErrReject {

@@ -127,8 +127,7 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
         let (header, request) = match decode_request(frame.bytes) {
             Ok(decoded) => decoded,
             Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
-                let has_sasl = credentials.is_some_and(|it| it.users.advertises_sasl_to(connection.peer));
-                let encoded = apis::unsupported_api_versions(header.correlation_id, has_sasl);
+                let encoded = wire::kafka::unsupported_api_versions(header.correlation_id);
                 if connection.sender.send(frame.cause, encoded).await.is_err() {
                     break;
                 }

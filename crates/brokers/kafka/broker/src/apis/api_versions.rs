@@ -1,10 +1,9 @@
 //! ApiVersions: lists the supported APIs and versions, without the control APIs.
 
-use bytes::Bytes;
 use wire::kafka::messages::ApiVersionsResponse;
 use wire::kafka::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::kafka::versions::advertised;
-use wire::kafka::{Api, ErrorCode, StrBytes, encode_response, legacy};
+use wire::kafka::{Api, StrBytes, legacy};
 
 use crate::config::Settings;
 use crate::request::Context;
@@ -109,16 +108,6 @@ pub fn with_sasl(mut response: ApiVersionsResponse) -> ApiVersionsResponse {
     response.api_keys.extend([Api::SaslHandshake, Api::SaslAuthenticate].map(entry));
     sorted::sort_by_key(&mut response.api_keys, |version| version.api_key);
     response
-}
-
-/// The response frame for a version that is not supported. A client may go on with the APIs in it, and not retry.
-pub fn handle_unsupported(correlation_id: i32, has_sasl: bool) -> Bytes {
-    if !has_sasl {
-        return wire::kafka::unsupported_api_versions(correlation_id);
-    }
-    let response = ApiVersionsResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code());
-    let response = with_sasl(response.with_api_keys(advertised(false))).into();
-    encode_response(Api::ApiVersions.key(), 0, correlation_id, &response).expect("version 0 has these fields")
 }
 
 fn entry(api: Api) -> ApiVersion {

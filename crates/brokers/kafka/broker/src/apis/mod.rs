@@ -64,7 +64,6 @@ use std::time::Duration;
 
 use wire::kafka::{Api, Request, Response, legacy};
 
-pub use self::api_versions::handle_unsupported as unsupported_api_versions;
 use self::client_quota::{ClientQuotaManager, QuotaType};
 use self::fetch_sessions::FetchSessionCache;
 use self::init_producer_id::ProducerIds;

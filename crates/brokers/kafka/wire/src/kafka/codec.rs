@@ -155,12 +155,12 @@ pub fn encode_response(
     Ok(finish(writer))
 }
 
-/// Encodes the response to an ApiVersions request of an unsupported version: a **version 0** body with error 35 and the
-/// supported ranges, so that the client can decode it and retry (KIP-511).
+/// Encodes the response to an ApiVersions request of an unsupported version: a **version 0** body with error 35 and only the
+/// range of ApiVersions itself, so that the client can decode it and retry (KIP-511).
 pub fn unsupported_api_versions(correlation_id: i32) -> Bytes {
-    let response = ApiVersionsResponse::default()
-        .with_error_code(ErrorCode::UnsupportedVersion.code())
-        .with_api_keys(versions::advertised(false));
+    let response = ApiVersionsResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code()).with_api_keys(
+        versions::advertised(false).into_iter().filter(|it| it.api_key == Api::ApiVersions.key()).collect(),
+    );
     encode_response(Api::ApiVersions.key(), 0, correlation_id, &response.into()).expect("version 0 has these fields")
 }
 

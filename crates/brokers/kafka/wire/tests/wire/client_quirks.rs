@@ -78,14 +78,14 @@ fn an_unsupported_api_versions_request_gets_a_version_0_response() {
     assert_eq!(bytes.get_i32() as usize, reply.len() - 4);
     assert_eq!((bytes.get_i32(), bytes.get_i16()), (7, 35));
     let count = bytes.get_i32() as usize;
-    assert_eq!(count, versions::advertised(false).len());
+    assert_eq!(count, 1, "with a longer list, franz-go does not ask again and never learns the features");
     assert_eq!(bytes.len(), count * 6, "key, minimum and maximum each, and nothing else: no throttle time, no tags");
 
     // A client that sent version 4 can decode the response too.
     let (_, response) = decode_response(18, 4, reply).expect("readable");
     let Response::ApiVersions(response) = response else { panic!("{response:?}") };
     assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::UnsupportedVersion);
-    assert_eq!(response.api_keys, versions::advertised(false));
+    assert_eq!(response.api_keys[0].api_key, 18);
 }
 
 #[test]
