@@ -49,6 +49,22 @@ fn a_retry_after_five_minutes_passes_exactly_once_and_a_later_one_is_incomplete(
 
 #[test]
 #[ignore = "slow"]
+fn an_allowed_waiting_input_does_not_excuse_a_reader_of_another_queue_that_has_stopped() {
+    let scenario = SCENARIO.replace(
+        r#"command = ["bash", "app.sh"] }"#,
+        r#"command = ["bash", "app.sh"] }, { name = "mail", queues = ["invoices"], command = ["bash", "app.sh", "mail"] }"#,
+    );
+    let run_with = |name: &str, mail: &str| {
+        let reader = format!("[ \"$1\" ] && consume invoices '{mail}'\nconsume orders");
+        let script = service("send later; retry 3000").replace("consume orders", &reader);
+        run(name, &script, &format!("{scenario}expect.allow = ['flow/waiting']"))
+    };
+    run_with("fate-waiting-allowed", "true").assert_ends(0, &["1 waiting as `allow` permits"]);
+    run_with("fate-waiting-beside-harm", "sleep 100000").assert_ends(1, &["invoices"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_copy_that_nothing_reads_is_parked_and_passes_with_the_printed_line() {
     run_service("parked", "send later", "").assert_ends(1, &["1 of 10 inputs is parked", "allow = [\"flow/parked\"]"]);
     run_service("accepted", "send later", "expect.allow = ['flow/parked']")

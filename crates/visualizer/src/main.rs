@@ -170,6 +170,12 @@ fn render(
 ) -> Result<(), (u8, String)> {
     let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
     check_replaceable(out, is_gif)?;
+    let fail = |error: String| (BAD_INPUT, format!("{}: {error}", out.display()));
+    if let Some(folder) = view.trace.as_ref().filter(|path| !is_gif && visualizer::app::has_results(path)) {
+        let mut app = view.app(settings);
+        app.show_results(folder).map_err(|message| (BAD_INPUT, message))?;
+        return headless::save(&screen.draw(&mut app), out).map_err(|error| fail(error.to_string()));
+    }
     let read = |path: &PathBuf| {
         let loaded = load(&visualizer::app::trace_in(path)).wait();
         loaded.map(|loaded| loaded.model).map_err(|error| (BAD_INPUT, error.to_string()))
@@ -190,7 +196,6 @@ fn render(
     if let Some(second) = second {
         app.show_beside(second, view.beside.as_deref().map(visualizer::app::trace_in));
     }
-    let fail = |error: String| (BAD_INPUT, format!("{}: {error}", out.display()));
     match range {
         Some((from, to)) if is_gif => {
             let film = Film { from, to, seconds };

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge::service_of;
-use steps::Role;
 
 use crate::collect::FinishedRun;
 use crate::item::Item;
@@ -28,9 +27,7 @@ pub fn is_copy(item: &Item, earlier: &Item) -> bool {
 /// permit none.
 pub fn remove_from_inputs(run: &FinishedRun<'_>, inputs: &mut Vec<Item>, reader: &IdReader) {
     let Some(place) = inputs.first().and_then(|input| input.location.place()) else { return };
-    let delivery = format!(" from {place}");
-    let deliveries =
-        run.steps.steps.iter().filter(|it| it.step.role == Role::Input && it.step.name.ends_with(&delivery));
+    let deliveries = run.steps.steps.iter().filter(|it| it.step.source() == Some(place.as_str()));
     let mut first_reads = BTreeMap::new();
     deliveries.for_each(|it| _ = first_reads.entry(service_of(it.node)).or_insert(it.event));
     let by_readers = run.all_messages.iter().filter(|it| {

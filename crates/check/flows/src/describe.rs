@@ -278,7 +278,8 @@ impl Description<'_> {
             }
             (_, Progress::Removed(reason, dead_letter, removal)) => {
                 let removed = if dead_letter == DeadLetter::No { "dropped" } else { "dead-lettered" };
-                (format!("the queue {removed} it at {removal}, because {}", removal_reason(reason)), vec![removal])
+                let holder = if matches!(item.location, Location::Record(..)) { "share group" } else { "queue" };
+                (format!("the {holder} {removed} it at {removal}, because {}", removal_reason(reason)), vec![removal])
             }
             (_, Progress::DeadLettered(to, copy)) => {
                 (format!("{service} dead-lettered it to {to} at {copy}"), vec![copy])

@@ -8,6 +8,7 @@ use sorted::{Map, Set};
 use trace::{Abandonment, Event, EventKind, Name, Partition, Phase, RemovalReason, Settlement, StopReason};
 
 use crate::calls::Calls;
+use crate::connections::Connections;
 use crate::item::Stamp;
 use crate::journey::Activity;
 
@@ -32,8 +33,8 @@ pub struct History {
     pub(crate) servers: Set<Name>,
     /// The time of the last acknowledgement or new commit before the final read, in nanoseconds.
     pub(crate) last_consumed: Option<u64>,
-    /// The reason of the first request that a broker has refused, by the node that sent it.
-    pub(crate) refusals: Map<Name, Box<str>>,
+    /// The connections before the final read.
+    pub(crate) connections: Connections,
     /// The time at which each node last sent a message or a record, in nanoseconds.
     pub(crate) last_sent: Map<Name, u64>,
     /// Whether a process of an original broker has started.
@@ -80,15 +81,15 @@ impl History {
         let stamp = Stamp::of(event);
         self.calls.observe(event);
         self.activity.observe(event);
+        if self.verify.is_none() {
+            self.connections.observe(event);
+        }
         match event.kind {
             EventKind::FaultBegan { fault: id, kind, target } => {
                 self.faults.push(FaultSpan { id, kind, target, began: stamp, ended: None });
             }
             EventKind::FaultEnded { fault } => {
                 self.faults.iter_mut().filter(|it| it.id == fault).for_each(|it| _ = it.ended.get_or_insert(event.at));
-            }
-            EventKind::RequestRefused { peer, ref reason } => {
-                _ = self.refusals.entry(peer).or_insert_with(|| reason.clone())
             }
             EventKind::MessagePublished { .. } | EventKind::RecordSent { .. } => {
                 _ = self.last_sent.insert(event.node, event.at)

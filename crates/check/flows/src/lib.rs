@@ -12,6 +12,7 @@ mod calls;
 mod causes;
 mod collect;
 mod compare;
+mod connections;
 mod contents;
 mod copies;
 mod describe;
@@ -96,6 +97,8 @@ impl FlowResult {
                 .chain(&mut self.standstill),
         );
         secrets.hide_all(self.record.iter_mut().flat_map(|it| it.mistakes.values_mut()).map(|it| &mut it.text));
+        let causes = self.record.iter_mut().flat_map(|it| it.causes.values_mut()).flatten();
+        secrets.hide_all(causes.flat_map(|cause| cause.texts_mut()));
         self.journeys.iter_mut().for_each(|(_, journey)| hide_in_journey(secrets, journey));
         self
     }
@@ -160,8 +163,8 @@ fn circumstances<'a>(sources: &'a FinishedRun<'a>, flow: &'a Flow) -> Circumstan
         false => services.contains(&service),
     };
     let is_relevant = |stop: &&Stop| is_involved(service_of(stop.node)) || history.servers.contains(&stop.node);
-    let refusal = history.refusals.iter().find(|(node, _)| is_involved(service_of(**node)));
-    let refusal = refusal.map(|(node, reason)| format!("a broker refused a request of {node}: {reason}"));
+    let refusal = history.connections.refusals.iter().find(|(node, _)| is_involved(service_of(**node)));
+    let refusal = refusal.map(|(node, it)| format!("a broker refused a request of {node}: {}", it.reason));
     Circumstances {
         end: history.verify.map_or(0, |verify| verify.at),
         stops: history.stops.iter().filter(is_relevant).copied().collect(),

@@ -56,21 +56,14 @@ impl<'a> Matching<'a> {
         readers: &'a [IdReader],
         other_inputs: &BTreeSet<Bytes>,
     ) -> Matching<'a> {
-        let (selection, mut selected, mut excluded) = (Selection::new(&flow.filters), Vec::new(), Vec::new());
-        let mut unreadable = Vec::new();
-        for input in inputs.items.iter().map(|input| (input, &readers[0])) {
-            match selection.selects(input.0) {
-                Ok(true) => selected.push(input),
-                Ok(false) => excluded.push(input),
-                Err(reason) => unreadable.push((input, reason)),
-            }
-        }
+        let Split { selected, excluded, mut unreadable } =
+            split(&Selection::new(&flow.filters), inputs.items.iter().map(|input| (input, &readers[0])));
         let (ends, kind) = (|| outputs.iter().zip(&readers[1..]), Selection::new(&flow.output_filters));
         let of_kind = |items: fn(&'a End) -> &'a [Item]| {
-            let all = ends().flat_map(|(end, reader)| items(end).iter().map(move |item| (item, reader)));
-            all.filter(|(item, _)| kind.selects(item) == Ok(true)).collect::<Vec<Entry<'a>>>()
+            split(&kind, ends().flat_map(|(end, reader)| items(end).iter().map(move |item| (item, reader))))
         };
-        let (mut entries, initial) = (of_kind(|end| &end.items), Comparison::new(&[], &of_kind(|end| &end.initial)));
+        let Split { selected: mut entries, unreadable: mut unreadable_outputs, .. } = of_kind(|end| &end.items);
+        let initial = Comparison::new(&[], &of_kind(|end| &end.initial).selected);
         sorted::sort_by_key(&mut entries, |(output, _)| output.stored);
 
         let mut comparison = Comparison::new(&selected, &entries);
@@ -84,6 +77,7 @@ impl<'a> Matching<'a> {
         let is_initial = |input: &Item| input.location.is_row() && input.progress == Progress::Optional;
         comparison.inputs_without_id.retain(|((input, _), reason)| *reason != NoId::NoResponse && !is_initial(input));
         comparison.inputs_without_id.append(&mut unreadable);
+        comparison.outputs_without_id.append(&mut unreadable_outputs);
 
         let excluded_ids: BTreeSet<Bytes> = Comparison::new(&excluded, &[]).groups.into_keys().collect();
         let unknown = comparison.groups.iter().filter(|(id, it)| it.inputs.is_empty() && !excluded_ids.contains(*id));
@@ -93,6 +87,27 @@ impl<'a> Matching<'a> {
         let uncounted = Uncounted { repeats, initial_rows, refused: refused.collect(), unknown_ids, unmatched };
         Matching { selected, excluded, excluded_ids, outputs: entries, comparison, uncounted }
     }
+}
+
+/// Items by the result of a filter.
+#[derive(Default)]
+struct Split<'a> {
+    selected: Vec<Entry<'a>>,
+    excluded: Vec<Entry<'a>>,
+    /// The items that the filter cannot read.
+    unreadable: Vec<(Entry<'a>, NoId)>,
+}
+
+fn split<'a>(selection: &Selection<'_>, entries: impl Iterator<Item = Entry<'a>>) -> Split<'a> {
+    let mut split = Split::default();
+    for entry in entries {
+        match selection.selects(entry.0) {
+            Ok(true) => split.selected.push(entry),
+            Ok(false) => split.excluded.push(entry),
+            Err(reason) => split.unreadable.push((entry, reason)),
+        }
+    }
+    split
 }
 
 fn output_count(comparison: &Comparison<'_>) -> usize {

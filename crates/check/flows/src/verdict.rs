@@ -17,6 +17,9 @@ use crate::timeline::Timeline;
 use crate::unmatched::Unmatched;
 use crate::{Circumstances, FlowResult, SLUG, fates, order};
 
+/// The number of a violation's inputs whose causes are found. They are spread evenly over all.
+const MAX_DIAGNOSED: usize = 64;
+
 /// The reasons why a flow may have items that are not known.
 struct Gaps {
     inputs: Option<String>,
@@ -107,7 +110,7 @@ fn signature(flow: &Flow, anomaly: Anomaly) -> String {
 fn find_gaps(inputs: &End, outputs: &[End], description: &Description<'_>) -> Gaps {
     let Comparison { inputs_without_id, outputs_without_id, .. } = description.comparison;
     let no_input_id = description.no_id(inputs_without_id, inputs.items.len() - description.excluded.len(), "input");
-    let no_output_id = description.no_id(outputs_without_id, description.outputs.len(), "output");
+    let no_output_id = description.no_id(outputs_without_id, outputs.iter().map(|it| it.items.len()).sum(), "output");
     Gaps {
         has_outputs_without_id: no_output_id.is_some(),
         has_unreported_inputs: matches!(description.uncounted.unmatched, Unmatched::Permitted | Unmatched::Ambiguous),
@@ -134,10 +137,14 @@ fn report(result: &mut FlowResult, cases: &[Case<'_>], description: &Description
         return result.add_vacuity(summary.trim_start_matches(&format!("{}: ", flow.name())).to_owned());
     }
     if let Some(evidence) = evidence {
-        let journey = evidence.trace(flow.name(), comparison, example, &stamps, !description.has_buffered_facts());
-        if let Some((record, mistake)) = result.record.as_mut().zip(journey.mistake.clone()) {
-            record.mistakes.insert(signature.clone(), mistake);
-        }
+        let may_accuse = !description.has_buffered_facts();
+        let journey = evidence.trace(flow.name(), comparison, example, &stamps, may_accuse);
+        let record = result.record.as_mut().expect("a flow with a violation has its counts");
+        record.mistakes.extend(journey.mistake.clone().map(|mistake| (signature.clone(), mistake)));
+        let others = cases.iter().step_by(cases.len().div_ceil(MAX_DIAGNOSED));
+        record
+            .causes
+            .insert(signature.clone(), evidence.causes(comparison, [example].into_iter().chain(others), may_accuse));
         result.journeys.push((signature.clone(), journey));
     }
     let cause = *stamps.last().expect("a case has its item");

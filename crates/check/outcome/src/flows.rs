@@ -41,6 +41,10 @@ pub struct FlowRecord {
     /// The known mistakes that the steps of the programs prove, by the signature of their violation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub mistakes: BTreeMap<String, Mistake>,
+    /// The distinct causes of each violation, by its signature. Only a run with programs has any.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
+    pub causes: BTreeMap<String, Vec<crate::causes::Cause>>,
 }
 
 fn is_zero(count: &u64) -> bool {

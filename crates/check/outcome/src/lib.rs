@@ -3,6 +3,7 @@
 //! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 mod callers;
+pub mod causes;
 mod checks;
 mod compat;
 mod flows;

@@ -92,6 +92,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
             commands::crash_points::merge(&merge)
         }
         Command::Sweep(sweep) => commands::sweep::sweep(&sweep),
+        Command::Accept(accept) => commands::accept::accept(&accept),
         Command::Shrink(shrink) => commands::shrink::shrink(&shrink),
         Command::Likelihood(likelihood) => commands::likelihood::likelihood(&likelihood),
         Command::Merge(merge) => commands::sweep::merge(&merge),

@@ -41,6 +41,7 @@ impl Component for AllPrograms {
 
     fn stop<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
         Box::pin(async move {
+            crate::inspection::on_end(run).await;
             stop_all(run, cause).await;
             declarations::check_undeclared(run, judge, cause);
         })

@@ -11,6 +11,7 @@ mod component;
 mod declarations;
 mod disk;
 mod exec;
+mod inspection;
 mod launch;
 mod listeners;
 mod node;
@@ -76,6 +77,7 @@ pub(crate) struct Programs {
     pub disks: disk::Disks,
     secrets: OnceCell<plan::secrets::Secrets>,
     pub log: RefCell<ProgramLog>,
+    inspector: inspection::Inspector,
     /// The provisional queue whose declaration by a program has ended the run.
     pub conflicting_queue: RefCell<Option<String>>,
     /// The number of refused requests, by stub, fact and status.
@@ -217,6 +219,8 @@ pub struct ProgramResults {
     pub inventory: Option<Inventory>,
     /// The provisional queue that a program declared differently. The run must be repeated without it.
     pub conflicting_queue: Option<String>,
+    /// `None` unless the run has reached the moment of an inspection.
+    pub inspected: Option<stacks::Inspected>,
 }
 
 impl ProgramResults {
@@ -227,6 +231,7 @@ impl ProgramResults {
         log.steps.clone_from(&recording.steps);
         inventory.problems.extend(recording.abort.iter().map(|abort| (String::new(), abort.message())));
         let conflicting_queue = run.programs().conflicting_queue.take();
-        ProgramResults { log, inventory: plan.learning.map(|_| inventory), conflicting_queue }
+        let inspected = run.programs().inspector.result.take();
+        ProgramResults { log, inventory: plan.learning.map(|_| inventory), conflicting_queue, inspected }
     }
 }

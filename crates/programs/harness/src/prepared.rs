@@ -33,10 +33,12 @@ impl Prepared {
     }
 
     /// Passes everything to a run of the same plan, with the cache that its programs may use.
-    pub fn install(self, run: &RunContext, cache: Option<super::Cache>) {
+    pub fn install(self, run: &RunContext, cache: Option<super::Cache>, inspection: Option<stacks::Inspection>) {
         let programs = run.programs();
         _ = programs.secrets.set(run.plan.secrets());
         cache.into_iter().for_each(|cache| _ = programs.cache.set(cache));
+        inspection.into_iter().for_each(|it| _ = programs.inspector.request.set(it));
+        crate::inspection::watch_events(run);
         programs.containers.replace(self.containers);
         server::install(run, self.servers);
     }

@@ -144,6 +144,7 @@ impl<'a> ProcessSteps<'a> {
             if plan.keeps_contents() {
                 let (event, node, process) = (world.last_event(), self.node.name, self.host.started());
                 let connection = connection.map(|(id, peer)| (id.0, peer));
+                crate::inspection::on_step(self.run, (all.log.borrow().steps.len(), at));
                 all.log.borrow_mut().add(LoggedStep { step, at, event, node, process, connection, is_received });
             }
         }

@@ -113,6 +113,11 @@ impl Step {
         }
     }
 
+    /// The topic, the queue or the peer from which an input comes.
+    pub fn source(&self) -> Option<&str> {
+        Some(self.name.split_once(" from ").filter(|_| self.role == Role::Input)?.1)
+    }
+
     /// The name of the step that prints this fact.
     pub fn fact_name(fact: impl std::fmt::Display) -> String {
         format!("fact {fact}")

@@ -25,7 +25,7 @@ pub use file_server::{FileRequest, FileResponse, FileServer};
 pub use linux::{Cache, Overlay, Program};
 pub use types::{
     Access, Action, CacheUsage, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output,
-    SocketReport, SocketTimeouts, Step, Stream, Watcher,
+    Runtime, SocketReport, SocketTimeouts, StackDump, Step, Stream, Watcher,
 };
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 pub use unsupported::{Cache, Overlay, Program};

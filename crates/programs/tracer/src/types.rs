@@ -236,3 +236,27 @@ pub struct CacheUsage {
     /// The reason why the programs' runs must be discarded, and the cache must not be used again.
     pub mismatch: Option<String>,
 }
+
+/// A runtime that can list the stacks of its threads.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Runtime {
+    /// Go's tracebacks after SIGABRT.
+    Go,
+    /// The thread dump of a JVM after SIGQUIT.
+    Java,
+    /// The JavaScript that is running in Node.js, with the functions that await it.
+    Node,
+    /// The threads and tasks of CPython, as `linux/stacks/dump.py` prints them.
+    Python,
+}
+
+/// The text in which a process has listed its stacks.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StackDump {
+    /// The runtime, which decides the format.
+    pub runtime: Runtime,
+    /// All that the program printed meanwhile, so other lines may be among those of the stacks.
+    pub text: String,
+}

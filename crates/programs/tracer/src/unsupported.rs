@@ -204,6 +204,11 @@ impl Program {
     }
 
     /// Cannot be called, because no program exists.
+    pub fn into_stacks(self, _is_at_action: bool) -> Vec<crate::StackDump> {
+        match self.0 {}
+    }
+
+    /// Cannot be called, because no program exists.
     pub fn take_unsignalled_child(&mut self) -> Option<String> {
         match self.0 {}
     }

@@ -49,7 +49,9 @@ impl Recordings {
             ranked.sort_by_key(|(.., kind)| rank(failure, kind.map_or(StepRole::Control, |kind| kind.role)));
             let (mut likelier, mut peers) = (BTreeMap::<&str, usize>::new(), BTreeSet::new());
             for (index, row, kind) in ranked {
-                let Some(trials) = self.trials(index, row, failure) else { continue };
+                let Some(trials) = self.trials(index, row, failure).filter(|_| filter.has_cell(row, failure)) else {
+                    continue;
+                };
                 let peer = kind
                     .and_then(|it| it.occurrences[0].peer.as_ref())
                     .map(|it| group_of(&self.as_written[0].plan, it));

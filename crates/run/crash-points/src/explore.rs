@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use results::Key;
 use results::crash_points::{Cell, Failure, Obstacle, Row, Table, name_of};
+use runner::directory::source_of;
 use runner::error::CliError;
 use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
@@ -38,20 +40,21 @@ pub(super) struct Executor<'a> {
 
 impl<'a> Search<'a> {
     /// Prepares the search of a plan that [`crate::check`] has accepted.
-    pub fn new(file: &'a Path, scenario: &'a Scenario, plan: Plan, options: &'a Options<'a>) -> Search<'a> {
-        let runs = Runs { options, file, plan, variant: scenario.variant(), count: AtomicU64::new(0) };
-        let table = Table {
-            filter: options.filter.describe(),
-            ..Table::new(name_of(&runs.plan.name, runs.variant), runs.plan.seed)
-        };
-        Search {
-            scenario,
-            runs,
-            table,
-            warnings: AllWarnings::default(),
-            recovery_rows: Vec::new(),
-            cost: Cost::default(),
-        }
+    pub fn new(
+        file: &'a Path,
+        scenario: &'a Scenario,
+        plan: Plan,
+        options: &'a Options<'a>,
+    ) -> Result<Search<'a>, CliError> {
+        let (variant, accepted) = (scenario.variant(), crate::accepted::read(file)?);
+        let seeds = if plan.seed == 1 { String::new() } else { format!(" --seeds {0}..={0}", plan.seed) };
+        let mut table = Table::new(name_of(&plan.name, variant), plan.seed);
+        (table.file, table.again) = (source_of(file), (options.again)(file, variant) + &seeds);
+        (table.filter, table.accepted) = (options.filter.describe(), accepted.clone());
+        table.earlier_findings = options.filter.earlier_findings(&table);
+        let runs = Runs { options, file, plan, variant, count: AtomicU64::new(0), accepted };
+        let (warnings, recovery_rows, cost) = Default::default();
+        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost })
     }
 
     /// The result so far.
@@ -99,9 +102,11 @@ impl<'a> Search<'a> {
         let recordings = self.record(executor)?;
         self.table.wall_seconds += started.elapsed().as_secs_f64();
         let Some(recordings) = recordings else { return Ok(()) };
+        let of_whole_runs = std::mem::take(&mut self.table.rows);
         let (trials, (shard, shards)) = (self.add_rows(&recordings), self.runs.options.shard);
         let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
         self.table.left_to_other_shards = self.table.cells().count() - trials.len();
+        self.table.rows.extend(of_whole_runs);
         self.cost = recordings.cost;
         for (earlier, recovery) in self.fill(executor, journal, "failures at each step", &trials)? {
             for (kind, position) in recovery.rows() {
@@ -158,9 +163,12 @@ impl<'a> Search<'a> {
         let (started, mut passed) = (Instant::now(), Vec::new());
         for (trials, result) in trials.iter().zip(self.resume_or_run(executor, journal, title, trials)?) {
             let row = &mut self.table.rows[trials.row];
-            row.cells.insert(trials.failure, result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone()));
+            let mut cell = result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone());
+            cell.apply(&trials.name, &self.runs.accepted);
+            let has_new_failure = cell.has_new_failure();
+            row.cells.insert(trials.failure, cell);
             let Some(result) = result else { continue };
-            self.table.checks.extend(result.checks.iter().cloned());
+            self.table.checks.extend(result.checks.iter().filter(|_| has_new_failure).cloned());
             self.table.files.extend(result.files);
             self.warnings.merge(&result.warnings);
             passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows, .. }| {
@@ -183,12 +191,16 @@ impl<'a> Search<'a> {
         let Search { runs, table, cost, .. } = self;
         let keys: Vec<_> = trials.iter().map(|it| it.key(runs.variant, &table.fingerprint)).collect();
         let mut changed = Vec::new();
-        let mut results: Vec<_> =
-            keys.iter().map(|key| journal.take(*key).map_err(|files| changed.extend(files)).ok()).collect();
+        let mut reuse = |(key, trials): (&Key, &Trials<'_>)| {
+            let mut result = journal.take(*key).map_err(|files| changed.extend(files)).ok()?;
+            result.cell.trials_mut().for_each(|trial| trial.apply(&trials.name, &runs.accepted));
+            if result.cell.has_new_failure() {
+                runs.options.limits.on_failure();
+            }
+            (!result.is_partial || result.cell.has_new_failure() && runs.options.limits.is_reached()).then_some(result)
+        };
+        let mut results: Vec<_> = keys.iter().zip(trials).map(&mut reuse).collect();
         resume::note_changes(changed);
-        if results.iter().flatten().any(|result| result.cell.failed.is_some()) {
-            runs.options.limits.on_failure();
-        }
         let open: Vec<usize> = (0..trials.len()).filter(|index| results[*index].is_none()).collect();
         table.reused += (trials.len() - open.len()) as u64;
         if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
@@ -207,12 +219,8 @@ impl<'a> Search<'a> {
         let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {
             progress.step();
             let Trials { row, failure, .. } = trials[open[index]];
-            if let Some(trial) = result
-                .cell
-                .failed
-                .as_ref()
-                .filter(|it| runs.options.is_verbose && signatures.insert(it.signature.clone()))
-            {
+            let new = result.cell.trials().find(|trial| !trial.is_known());
+            if let Some(trial) = new.filter(|it| runs.options.is_verbose && signatures.insert(it.signature.clone())) {
                 let (label, title) = (result.cell.label(), table.rows[row].describe(failure));
                 progress.print(&format!("found: {label} {title}; the run is in {}", trial.directory.display()));
             }

@@ -1,6 +1,8 @@
-//! Selects the cells that `--service`, `--step` and `--failure` name.
+//! Selects the cells that `--service`, `--step` and `--failure` name, or that have failed before.
 
-use results::crash_points::{Failure, Row};
+use std::collections::BTreeSet;
+
+use results::crash_points::{Failure, Row, Table};
 
 /// The options that limit a table. An empty list selects everything.
 #[derive(Clone, Default, Debug)]
@@ -8,15 +10,47 @@ pub struct Filter {
     pub service: Vec<String>,
     pub step: Vec<String>,
     pub failure: Vec<Failure>,
+    /// With `--failed`: the tables of the earlier sweep.
+    pub earlier: Vec<Table>,
 }
 
 impl Filter {
+    /// Selects the cells that have failed in these tables.
+    pub fn of_failed_cells(earlier: Vec<Table>) -> Filter {
+        let failed = || earlier.iter().flat_map(Table::cells).filter(|(.., cell)| cell.failed.is_some());
+        let service: BTreeSet<String> = failed().map(|(row, ..)| row.service.clone()).collect();
+        // The runs with a restart and with a second instance are made for `late`.
+        let failure: BTreeSet<Failure> =
+            failed().map(|(row, it, _)| if row.is_whole_run { Failure::Late } else { it }).collect();
+        Filter { service: Vec::from_iter(service), step: Vec::new(), failure: Vec::from_iter(failure), earlier }
+    }
+
+    pub fn has_cell(&self, row: &Row, failure: Failure) -> bool {
+        // A recovery, a restart or a second instance that failed is tried only with the ordinary cells of its service.
+        let is_meant = |(earlier, it, _): (&Row, Failure, _)| {
+            earlier.is_same(row) && it == failure
+                || earlier.service == row.service && (earlier.is_whole_run || earlier.after.is_some())
+        };
+        let mut failed = self.earlier.iter().flat_map(Table::cells).filter(|(.., cell)| cell.failed.is_some());
+        self.has_failure(failure) && (self.earlier.is_empty() || failed.any(is_meant))
+    }
+
+    /// The names of a table's earlier findings that the first round can show again.
+    pub fn earlier_findings(&self, table: &Table) -> Vec<String> {
+        let earlier = self.earlier.iter().filter(|it| (&it.scenario, it.seed) == (&table.scenario, table.seed));
+        let findings =
+            earlier.flat_map(|table| table.findings.iter().filter(|it| table.member(it.places[0]).row.after.is_none()));
+        findings.map(|it| it.name.clone()).collect()
+    }
+
     pub fn has_service(&self, service: &str) -> bool {
         self.service.is_empty() || self.service.iter().any(|it| it == service)
     }
 
     pub fn has_row(&self, row: &Row) -> bool {
-        self.has_service(&row.service) && (self.step.is_empty() || self.step.iter().any(|text| contains(row, text)))
+        self.has_service(&row.service)
+            && (self.step.is_empty() || self.step.iter().any(|text| contains(row, text)))
+            && Failure::ALL.into_iter().any(|failure| self.has_cell(row, failure))
     }
 
     pub fn has_failure(&self, failure: Failure) -> bool {
@@ -30,6 +64,9 @@ impl Filter {
 
     /// The options as on a command line. Empty if there are none.
     pub fn describe(&self) -> String {
+        if !self.earlier.is_empty() {
+            return "--failed".to_owned();
+        }
         let failures: Vec<String> = self.failure.iter().map(|it| it.slug()).collect();
         let options = [("service", &self.service), ("step", &self.step), ("failure", &failures)];
         let words = options

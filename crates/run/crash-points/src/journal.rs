@@ -24,8 +24,14 @@ pub struct CellResult {
     pub cell: Cell,
     /// The checks that failed.
     pub checks: Checks,
-    /// The fingerprint of the trial that failed.
+    /// The fingerprint of the first trial that failed.
     pub fingerprint: String,
+    /// Those of the other trials that failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_fingerprints: Vec<String>,
+    /// Whether `--fail-fast` has left out some of the cell's trials.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
     pub warnings: AllWarnings,
     /// The files that the trials have read. A recovery may read more than a run without faults.
     pub files: Hashes,
@@ -87,7 +93,12 @@ impl Journal {
     /// The files that have changed, if that is the reason.
     pub(super) fn take(&mut self, key: Key) -> Result<CellResult, Vec<String>> {
         let is_saved = |result: &CellResult| {
-            result.cell.failed.iter().all(|it| directory::holds_run(&it.directory, &result.fingerprint))
+            let fingerprints = [&result.fingerprint].into_iter().chain(&result.further_fingerprints);
+            result
+                .cell
+                .trials()
+                .zip(fingerprints)
+                .all(|(it, fingerprint)| directory::holds_run(&it.directory, fingerprint))
         };
         let result = self.stored.remove(&key).filter(is_saved).ok_or_else(Vec::new)?;
         let (_, freshness) = self.files.as_mut().ok_or_else(Vec::new)?;

@@ -9,7 +9,9 @@
 #[macro_use(errln)]
 extern crate runner;
 
+pub mod accepted;
 mod cells;
+mod code;
 mod cost;
 mod explore;
 mod faults;
@@ -23,10 +25,10 @@ mod runs;
 pub mod store;
 mod trial;
 
+pub use self::code::find_code;
 pub use self::explore::Search;
 pub use self::filter::Filter;
 pub use self::journal::Journal;
 pub use self::plans::{check, without_faults};
-pub use self::recordings::single_instance_help;
 pub use self::rounds::sweep;
 pub use self::runs::Options;

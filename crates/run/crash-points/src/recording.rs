@@ -104,6 +104,7 @@ pub fn row_of(kind: &StepKind, Position { index, repeats }: Position, after: Opt
         position: index,
         repeats,
         after,
+        is_whole_run: false,
         cells: Default::default(),
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-use results::crash_points::{Failure, Load, Obstacle};
+use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
 use runner::programs::{CAUSES_OF_DIFFERENCE, files};
 use runner::progress::BatchProgress;
@@ -99,9 +99,17 @@ impl Search<'_> {
     ) -> Result<Option<Vec<Recording>>, CliError> {
         let jobs = with_loads(plan);
         let Some(runs) = self.run_all(executor, &jobs, &format!("no-fault-two-{service}"))? else { return Ok(None) };
-        let problem = format!("two instances of {service} do not pass even without a fault");
-        let has_passed =
-            self.require_pass(&runs, format!("two instances of {service}"), &problem, &single_instance_help(service));
+        let row = whole_run(service, "two instances without a fault");
+        let (problem, help) =
+            (format!("two instances of {service} do not pass even without a fault"), row.single_instance_help());
+        let has_passed = self.require_pass(
+            &jobs,
+            &runs,
+            (row, Failure::Rebalance),
+            format!("two instances of {service}"),
+            &problem,
+            &help,
+        );
         if self.table.checks.conclusion() >= Conclusion::Fail && !has_passed {
             self.runs.options.limits.on_failure();
         }
@@ -124,21 +132,41 @@ impl Search<'_> {
         let jobs = vec![(plans::with_restart(&base.plan, service, at), Load::Single)];
         let Some(runs) = self.run_all(executor, &jobs, &format!("restart-{service}"))? else { return Ok(None) };
         let problem = format!("{service} does not pass a restart between two inputs");
-        let has_passed = self.require_pass(
-            &runs,
-            format!("a restart of {service}"),
-            &problem,
-            "The steps of its start were not tried",
-        );
+        let cell = (whole_run(service, "a restart between two inputs"), Failure::Sigterm);
+        let help = "The steps of its start were not tried";
+        let has_passed = self.require_pass(&jobs, &runs, cell, format!("a restart of {service}"), &problem, help);
         Ok(recordings_of(jobs, runs).pop().filter(|_| has_passed))
     }
 
-    /// Returns whether all runs have passed, and otherwise adds a check with the result of the first that has not.
-    fn require_pass(&mut self, runs: &[Run], subject: String, problem: &str, help: &str) -> bool {
-        let Some((record, directory)) = runs.iter().find_map(|run| Some((&run.report.record, run.directory.as_ref()?)))
-        else {
-            return true;
-        };
+    /// Returns whether all runs have passed. The first that has not gives a check with its result, and if it has failed also a cell, so that
+    /// it is a finding.
+    fn require_pass(
+        &mut self,
+        jobs: &[(Plan, Load)],
+        runs: &[Run],
+        (mut row, failure): (Row, Failure),
+        subject: String,
+        problem: &str,
+        help: &str,
+    ) -> bool {
+        let saved = jobs
+            .iter()
+            .zip(runs)
+            .find_map(|((_, load), run)| Some((*load, &run.report.record, run.directory.as_ref()?)));
+        let Some((load, record, directory)) = saved else { return true };
+        if record.conclusion() == Conclusion::Fail {
+            let (outcome, mut cell) = (Outcome::of(record, &[]), Cell::default());
+            let trial = FailedTrial::new(record, outcome, &row.service, load, directory.clone());
+            cell.add_failure(outcome, FailedTrial { adds_instance: failure == Failure::Rebalance, ..trial });
+            cell.apply(&row.cell_name(failure), &self.runs.accepted);
+            let is_known = !cell.has_new_failure();
+            row.cells.insert(failure, cell);
+            self.table.rows.push(row);
+            if is_known {
+                self.table.not_tried.push(format!("the crash points that need {subject}, which has a known finding"));
+                return false;
+            }
+        }
         let cause = record.checks.decisive().expect("the run did not pass");
         let mut check = CheckRecord::held(CheckKind::Sweep, subject);
         check.result = cause.result;
@@ -178,9 +206,9 @@ impl Search<'_> {
     }
 }
 
-/// Says how to keep crash points from adding an instance.
-pub fn single_instance_help(service: &str) -> String {
-    format!("If only one instance of {service} ever runs, give it `count = 1`")
+fn whole_run(service: &str, description: &str) -> Row {
+    let (service, step) = (service.to_owned(), description.to_owned());
+    Row { service, step, position: 0, repeats: 0, after: None, is_whole_run: true, cells: BTreeMap::new() }
 }
 
 fn with_loads(plan: Plan) -> Vec<(Plan, Load)> {

@@ -30,7 +30,7 @@ pub fn sweep(
     // The tables of the first seed that does not finish stand for all later ones.
     'seeds: for seed in seeds {
         for (file, scenario) in scenarios {
-            searches.push(Search::new(file, scenario, scenario.resolve(seed, None)?, options));
+            searches.push(Search::new(file, scenario, scenario.resolve(seed, None)?, options)?);
         }
         for index in searches.len() - scenarios.len()..searches.len() {
             store(&searches)?;
@@ -38,6 +38,7 @@ pub fn sweep(
                 break 'seeds;
             }
             searches[index].first_round(pool, &mut journal)?;
+            searches[index].add_code(pool);
             let table = searches[index].table();
             if Status::of(table.checks.conclusion(), true) != Status::Good {
                 options.limits.on_failure();
@@ -51,6 +52,7 @@ pub fn sweep(
     if options.has_budget && options.limits.may_start() {
         store(&searches)?;
         searches.iter_mut().try_for_each(|search| search.second_round(pool, &mut journal))?;
+        searches.iter_mut().for_each(|search| search.add_code(pool));
     }
     let tables = store(&searches)?;
     tables[printed..searches.len()].iter().try_for_each(on_table)?;

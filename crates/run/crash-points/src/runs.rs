@@ -6,15 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use results::Key;
-use results::crash_points::{Cell, FailedTrial, Failure, Load, Outcome, Row};
+use results::crash_points::{Accepted, FailedTrial, Failure, Outcome, Row};
 use runner::directory::{Draft, Location, source_of};
 use runner::error::CliError;
 use runner::resume::{key_of, key_of_plan};
 use runner::warnings::AllWarnings;
 use runner::{Checkpoints, Job, Limits, Reached, Report, Worker, shell_quote};
 use scenario::Plan;
+use sim::Conclusion;
 use sim::retries::Retry;
-use sim::{Conclusion, RunRecord};
 use strings::fnv;
 
 use crate::filter::Filter;
@@ -38,6 +38,8 @@ pub struct Options<'a> {
     pub shard: (usize, usize),
     /// The folder for the directories of failing runs.
     pub out: &'a Path,
+    /// Returns the arguments of `odradek` that repeat the table of a file and a variant.
+    pub again: &'a (dyn Fn(&Path, Option<&str>) -> String + Sync),
 }
 
 /// The result of a plan.
@@ -56,6 +58,8 @@ pub struct Trials<'a> {
     pub plans: Vec<(Plan, &'a Recording)>,
     /// The service of the row.
     pub service: String,
+    /// See [`Row::cell_name`].
+    pub name: String,
 }
 
 impl<'a> Trials<'a> {
@@ -73,7 +77,7 @@ impl<'a> Trials<'a> {
                 .map(move |plan| (plan, base))
         };
         let (label, plans) = (folder_label(row, failure), bases.into_iter().flat_map(of_base).collect());
-        Some(Trials { row: index, failure, label, plans, service: row.service.clone() })
+        Some(Trials { row: index, failure, label, plans, service: row.service.clone(), name: row.cell_name(failure) })
             .filter(|it| !it.plans.is_empty())
     }
 
@@ -92,6 +96,7 @@ pub struct Runs<'a> {
     pub plan: Plan,
     pub variant: Option<&'a str>,
     pub count: AtomicU64,
+    pub accepted: Vec<Accepted>,
 }
 
 impl Runs<'_> {
@@ -134,7 +139,7 @@ impl Runs<'_> {
         Ok(Run { report, directory: Some(location.directory) })
     }
 
-    /// Runs the plans of a cell up to the first that fails.
+    /// Runs the plans of a cell. Another load may show another cause, so only `--fail-fast` ends the cell at a failure.
     pub fn run_cell(
         &self,
         worker: &mut Worker,
@@ -144,7 +149,18 @@ impl Runs<'_> {
     ) -> Result<CellResult, CliError> {
         let mut result = CellResult::new(key);
         for (trial, (plan, base)) in trials.plans.iter().enumerate() {
-            let Run { report, directory } = self.run(worker, plan, &trials.label, checkpoints, &mut drop)?;
+            if result.cell.has_new_failure()
+                && (result.cell.outcome == Outcome::Error || self.options.limits.is_reached())
+            {
+                result.is_partial = true;
+                break;
+            }
+            let label = if result.cell.failed.is_some() {
+                format!("{}-{}", trials.label, trial + 1)
+            } else {
+                trials.label.clone()
+            };
+            let Run { report, directory } = self.run(worker, plan, &label, checkpoints, &mut drop)?;
             result.rests_on_cache |= report.rests_on_cache;
             result.warnings.merge(&AllWarnings::of(&report));
             let Report { record, programs, .. } = report;
@@ -164,42 +180,38 @@ impl Runs<'_> {
                         steps,
                         flows: record.flows,
                     });
-                    if result.cell.was_tried() {
+                    if result.cell.was_tried() && result.cell.failed.is_none() {
                         result.cell.outcome = result.cell.outcome.max(outcome);
                     }
                 }
                 Some(_) if record.incomplete => {
                     let reason = record.checks.decisive().map(|check| format!("{}: {}", check.name(), check.reason));
-                    result.cell = Cell { outcome, failed: None, reason };
+                    result.cell.reason = reason;
+                    if result.cell.failed.is_none() {
+                        result.cell.outcome = outcome;
+                    }
                 }
                 Some(directory) => {
-                    self.options.limits.on_failure();
-                    let failed = FailedTrial {
-                        adds_instance: self.plan.first_nodes(&trials.service).len() == 1
-                            && plan.group(&trials.service).is_some_and(|nodes| nodes.len() > 1),
-                        ..failed_trial(&record, outcome, base.load, directory)
-                    };
-                    result.cell = Cell { outcome, failed: Some(failed), reason: None };
+                    let mut failed = FailedTrial::new(&record, outcome, &trials.service, base.load, directory);
+                    failed.adds_instance = self.plan.first_nodes(&trials.service).len() == 1
+                        && plan.group(&trials.service).is_some_and(|nodes| nodes.len() > 1);
+                    failed.apply(&trials.name, &self.accepted);
+                    if !failed.is_known() {
+                        self.options.limits.on_failure();
+                    }
                     result
                         .checks
                         .extend(record.checks.iter().filter(|it| it.conclusion() >= Conclusion::Fail).cloned());
-                    result.fingerprint = record.fingerprint;
-                    break;
+                    match result.cell.failed {
+                        None => result.fingerprint = record.fingerprint,
+                        Some(_) => result.further_fingerprints.push(record.fingerprint),
+                    }
+                    result.cell.add_failure(outcome, failed);
                 }
             }
         }
         Ok(result)
     }
-}
-
-fn failed_trial(record: &RunRecord, outcome: Outcome, load: Load, directory: PathBuf) -> FailedTrial {
-    let index = record.violations.iter().position(|it| Outcome::of_violation(record, &it.signature) == outcome);
-    let (signature, summary) = match index.map(|index| &record.violations[index]) {
-        Some(violation) => (violation.signature.clone(), violation.summary.clone()),
-        None => (record.signature().unwrap_or_default(), record.reason.clone()),
-    };
-    let (violation, mistake) = (index.map(|index| index + 1), record.mistake(&signature).cloned());
-    FailedTrial { load, signature, summary, violation, mistake, directory, adds_instance: false }
 }
 
 /// Names the folder of a cell's run, such as `billing-produce-to-invoices-1c0e-kill-before`. The hash keeps similar steps apart.

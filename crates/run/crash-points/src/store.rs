@@ -9,8 +9,10 @@ use runner::files::{input, output};
 pub const TABLES: output::Kind =
     output::Kind("a table of crash points", |file| output::start_of(file).starts_with(PREFIX));
 
+/// The default of `--out`.
+pub const FOLDER: &str = "runs/crash-points";
 /// The name of the file in a sweep's folder.
-pub const FILE: &str = "crash-points.jsonl";
+pub const FILE: &str = results::crash_points::TABLES;
 /// The text with which the file begins.
 pub const PREFIX: &str = "{\"type\":\"crash-points\"";
 
@@ -31,14 +33,32 @@ pub fn find(argument: &Path) -> Option<PathBuf> {
 }
 
 pub fn read(file: &Path) -> Result<Vec<Table>, CliError> {
+    parse(file, &input::text(file)?)
+}
+
+/// Parses the text of a file of tables.
+pub fn parse(file: &Path, text: &str) -> Result<Vec<Table>, CliError> {
     let parse = |(number, line): (usize, &str)| {
-        let problem = match serde_json::from_str::<Table>(line) {
-            Ok(table) if table.schema != Table::SCHEMA => format!("it has schema {}", table.schema),
-            Ok(table) if !(0.0..1e9).contains(&table.wall_seconds) => "`wall_seconds` is out of range".into(),
-            Ok(table) => return Ok(table),
-            Err(error) => error.to_string(),
-        };
-        Err(CliError::input(format!("error: {}:{number}: not a table of this version: {problem}", file.display())))
+        Table::parse(line).map_err(|problem| CliError::input(format!("error: {}:{number}: {problem}", file.display())))
     };
-    (1..).zip(input::text(file)?.lines()).filter(|(_, line)| !line.trim().is_empty()).map(parse).collect()
+    (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()).map(parse).collect()
+}
+
+/// Reads the tables of a sweep's folder, or joins those of its shards. The caller concludes them.
+pub fn read_all(arguments: &[PathBuf]) -> Result<Vec<Table>, CliError> {
+    let mut tables: Vec<Table> = Vec::new();
+    for argument in arguments {
+        let missing = format!("error: {} has no results of --crash-points; check the path", argument.display());
+        let file = find(argument).ok_or_else(|| CliError::input(missing))?;
+        let conflict =
+            |it| CliError::input(format!("error: {} is of another sweep: {it}; run all shards again", file.display()));
+        for table in read(&file)? {
+            match tables.iter_mut().find(|it| (&it.scenario, it.seed) == (&table.scenario, table.seed)) {
+                Some(first) => first.merge(table).map_err(conflict)?,
+                None => tables.push(table),
+            }
+        }
+    }
+    tables.iter_mut().for_each(Table::group);
+    Ok(tables)
 }

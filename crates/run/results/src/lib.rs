@@ -6,10 +6,13 @@
 
 pub mod crash_points;
 mod key;
+pub mod page;
 pub mod programs;
 mod rabbitmq;
+mod shell;
 pub mod sweep;
 pub mod system;
 pub mod variants;
 
 pub use self::key::Key;
+pub use self::shell::shell_quote;

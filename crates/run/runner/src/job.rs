@@ -38,6 +38,10 @@ pub struct Job<'a> {
     pub repeats_failure: bool,
     /// With this, a run that does not pass is repeated from the start with all of settle. Returns the file for that run's trace.
     pub full_settle_trace: Option<&'a (dyn Fn() -> Result<PathBuf, CliError> + Sync)>,
+    /// Ends the run at a moment, with [`Report::inspected`](crate::Report::inspected) in place of a verdict.
+    pub inspection: Option<stacks::Inspection>,
+    /// The reasons for which an earlier run of the plan was repeated. This run begins with its last attempt.
+    pub retries: Vec<sim::retries::Retry>,
 }
 
 impl<'a> Job<'a> {
@@ -58,6 +62,8 @@ impl<'a> Job<'a> {
             checkpoints,
             repeats_failure: false,
             full_settle_trace,
+            inspection: None,
+            retries: Vec::new(),
         }
     }
 

@@ -42,6 +42,8 @@ pub struct Report {
     pub programs: Option<ProgramReport>,
     /// `None` unless the plan has `learning`.
     pub inventory: Option<sim::Inventory>,
+    /// `None` unless the run has reached the moment of the job's inspection.
+    pub inspected: Option<stacks::Inspected>,
     /// The abstract states and transitions of the run, if the job asked for them.
     pub coverage: Option<Coverage>,
     /// The flaws whose switch the run has read, if the job asked for coverage.
@@ -76,6 +78,7 @@ impl Report {
             record,
             warnings: Vec::new(),
             inventory: None,
+            inspected: None,
             title: String::new(),
             story: Vec::new(),
             services: Vec::new(),

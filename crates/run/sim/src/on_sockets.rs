@@ -76,7 +76,7 @@ fn run_in_real_world(
     let run = move |world: RealWorld| {
         let (external, components) = (make_external(&world).map(|it| Box::new(it) as _), components(&owned_plan));
         let run = RunContext { progress, ..RunContext::new(world.into(), owned_plan) };
-        Prepared::default().install(&run, None);
+        Prepared::default().install(&run, None, None);
         let setup = Setup {
             components,
             external,

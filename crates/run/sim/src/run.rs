@@ -62,6 +62,9 @@ pub struct DetailedOutcome {
     /// `None` unless the plan has `learning`.
     #[doc(hidden)]
     pub inventory: Option<crate::Inventory>,
+    /// `None` unless the run has reached the moment of its request's inspection.
+    #[doc(hidden)]
+    pub inspected: Option<stacks::Inspected>,
 }
 
 /// A plan with all that its run needs. Each `run_plan` function sets some of these fields, and calls [`RunRequest::run`].
@@ -81,6 +84,9 @@ pub struct RunRequest<'a> {
     /// With a cache, the result is valid only unless its usage reports a mismatch.
     #[doc(hidden)]
     pub cache: Option<Cache>,
+    /// Ends the run early, without a verdict.
+    #[doc(hidden)]
+    pub inspection: Option<stacks::Inspection>,
 }
 
 /// The data of one simulation, before its conclusion.
@@ -94,8 +100,8 @@ pub(crate) struct Simulated {
 impl<'a> RunRequest<'a> {
     /// A request for the outcome alone.
     pub fn new(plan: &'a Plan, options: &'a RunOptions) -> RunRequest<'a> {
-        let (user_services, extras, sink, cache) = Default::default();
-        RunRequest { plan, options, user_services, extras, sink, cache }
+        let (user_services, extras, sink, cache, inspection) = Default::default();
+        RunRequest { plan, options, user_services, extras, sink, cache, inspection }
     }
 
     /// Runs the plan in a simulated world.
@@ -132,8 +138,18 @@ impl<'a> RunRequest<'a> {
                 warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
             }
             let (warnings, retries) = (warnings.into_iter().map(RunWarning::of).collect(), retries.to_vec());
-            let ProgramResults { log: programs, inventory, .. } = programs;
-            DetailedOutcome { outcome, measures, programs, coverage, consulted_flaws, warnings, retries, inventory }
+            let ProgramResults { log: programs, inventory, inspected, .. } = programs;
+            DetailedOutcome {
+                outcome,
+                measures,
+                programs,
+                coverage,
+                consulted_flaws,
+                warnings,
+                retries,
+                inventory,
+                inspected,
+            }
         }))
     }
 
@@ -167,7 +183,8 @@ impl<'a> RunRequest<'a> {
             if self.user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         // A run that may be repeated keeps its events until its end, so that the sink receives those of one run.
         let sink = self.sink.clone().filter(|_| plan.flows.is_empty() || plan.max_extension().nanos() == 0);
-        let (RunRequest { user_services, extras, cache, .. }, progress) = (self.clone(), self.options.progress.clone());
+        let (RunRequest { user_services, extras, cache, inspection, .. }, progress) =
+            (self.clone(), self.options.progress.clone());
         let (original, mode) = (original.cloned(), if is_batched { JudgeMode::Batched } else { JudgeMode::Immediate });
         let run = move |world: host::sim::World| {
             stream_events(&world, &plan, sink);
@@ -175,7 +192,7 @@ impl<'a> RunRequest<'a> {
             let run =
                 RunContext { user_services: user_services.into(), progress, ..RunContext::new(world.into(), plan) };
             let external = original.map(|new| Box::new(OriginalNodes(new(&run.plan))) as _);
-            prepared.install(&run, cache);
+            prepared.install(&run, cache, inspection);
             Box::pin(async move {
                 let setup = Setup { components: components.clone(), external, extras, mode, extensions };
                 let recording = run_phases(run.clone(), setup).await?;

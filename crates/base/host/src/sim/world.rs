@@ -81,8 +81,8 @@ pub(super) struct Inner {
     /// The last event that those tasks have been notified of.
     last_notified_event: Cell<EventId>,
     /// See [`World::after_each_task`].
-    task_watcher: Cell<Option<Box<dyn Fn() -> bool>>>,
-    /// The number of events at the watcher's last call.
+    task_watchers: RefCell<Vec<Box<dyn Fn() -> bool>>>,
+    /// The number of events at the watchers' last call.
     watched_events: Cell<u64>,
     pending_spawns: RefCell<VecDeque<LocalBoxFuture<()>>>,
     tasks: RefCell<Vec<TaskHandle>>,
@@ -106,7 +106,7 @@ impl Inner {
             event_waiters: RefCell::default(),
             has_event_waiters: Cell::new(false),
             last_notified_event: Cell::default(),
-            task_watcher: Cell::new(None),
+            task_watchers: RefCell::default(),
             watched_events: Cell::new(0),
             pending_spawns: RefCell::default(),
             tasks: RefCell::default(),
@@ -153,16 +153,17 @@ impl Inner {
         Poll::Pending
     }
 
-    /// Calls the task watcher if there is one, and events have been recorded since its last call.
+    /// Calls the task watchers, if events have been recorded since their last call.
     #[inline]
     pub fn on_task_yielded(&self) {
-        let Some(watcher) = self.task_watcher.take() else { return };
+        if self.task_watchers.borrow().is_empty() {
+            return;
+        }
         let count = self.recorder.borrow().count();
-        let has_events = self.watched_events.replace(count) < count;
-        match if has_events { catch(&watcher) } else { Ok(true) } {
-            Ok(true) => self.task_watcher.set(Some(watcher)),
-            Ok(false) => {}
-            Err(message) => self.failure.report(message),
+        if self.watched_events.replace(count) < count {
+            let mut watchers = self.task_watchers.take();
+            watchers.retain(|watcher| catch(watcher).map_err(|message| self.failure.report(message)) == Ok(true));
+            self.task_watchers.borrow_mut().splice(..0, watchers);
         }
     }
 
@@ -218,7 +219,7 @@ impl Inner {
         }
         self.heap.clear();
         self.net.clear();
-        drop(self.task_watcher.take());
+        drop(self.task_watchers.take());
         drop((self.pending_spawns.take(), self.event_waiters.take(), self.failure.waker.take()));
     }
 }
@@ -378,10 +379,9 @@ impl World {
     }
 
     /// Calls `callback` whenever a node's task yields after new events, before any other task runs, until it returns false.
-    /// The callback may stop or pause any node. It takes no time and does not change the order of tasks. A world has one such
-    /// callback.
+    /// The callback may stop or pause any node. It takes no time and does not change the order of tasks.
     pub fn after_each_task(&self, callback: impl Fn() -> bool + 'static) {
-        self.0.task_watcher.set(Some(Box::new(callback)));
+        self.0.task_watchers.borrow_mut().push(Box::new(callback));
     }
 
     /// Returns the id of the most recent event on any node.

@@ -10,7 +10,7 @@ use harness::services::failing::RecordId;
 use harness::topology::service_of;
 use plan::{Consumer, Flow, Plan};
 use sorted::{Map, Set};
-use trace::{Event, EventKind, Name, Partition, Phase};
+use trace::{DeadLetter, Event, EventKind, Name, Partition, Phase, RemovalReason, ShareOutcome};
 
 /// The history of the topics that flows name.
 pub(crate) struct TopicHistory {
@@ -29,6 +29,8 @@ struct PartitionHistory {
     commits: Map<Name, Vec<(i64, Stamp)>>,
     /// The batches that each service fetched: the end offset by the base offset.
     served: Map<&'static str, BTreeMap<i64, i64>>,
+    /// The records that a share group has finished before the final read.
+    shared: BTreeMap<i64, Progress>,
     /// The first reason why the log lacks records that consumers could read.
     gap: Option<String>,
     high_watermark: i64,
@@ -172,6 +174,9 @@ impl PartitionHistory {
         {
             return Progress::Unknown;
         }
+        if let Some(progress) = self.shared.get(&offset) {
+            return *progress;
+        }
         let consumers = plan.consumers.iter().map(|it| it.name.as_str()).filter(|it| plan.program(it).is_none());
         let programs = plan.programs.iter().map(|it| it.service.as_str());
         let is_served = programs.chain(consumers).any(|service| self.was_served(service, offset));
@@ -205,6 +210,15 @@ impl PartitionHistory {
                 if commits.last().is_none_or(|(highest, _)| offset > *highest) {
                     commits.push((offset, stamp));
                 }
+            }
+            EventKind::ShareRecordsSettled { first, last, outcome, is_finished: true, .. } if !is_verifying => {
+                let progress = match outcome {
+                    ShareOutcome::Gap => return,
+                    ShareOutcome::Accepted => Progress::Done(stamp),
+                    ShareOutcome::Rejected => Progress::Removed(RemovalReason::Rejected, DeadLetter::No, stamp),
+                    _ => Progress::Removed(RemovalReason::DeliveryLimit, DeadLetter::No, stamp),
+                };
+                self.shared.extend((first..=last).map(|offset| (offset, progress)));
             }
             EventKind::HighWatermarkMoved { to, leading: true, .. } => {
                 self.high_watermark = self.high_watermark.max(to)

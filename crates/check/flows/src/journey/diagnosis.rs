@@ -64,7 +64,7 @@ impl<'a> Diagnosis<'a> {
 
     // ---- the kinds of step
 
-    fn is_with_broker(&self, hop: &Hop<'_>) -> bool {
+    pub(super) fn is_with_broker(&self, hop: &Hop<'_>) -> bool {
         hop.peer().is_some_and(|peer| self.run.brokers.contains(&peer))
     }
 
@@ -72,20 +72,20 @@ impl<'a> Diagnosis<'a> {
         hop.role() == Role::Input && self.is_with_broker(hop)
     }
 
-    fn is_publish(&self, hop: &Hop<'_>) -> bool {
+    pub(super) fn is_publish(&self, hop: &Hop<'_>) -> bool {
         hop.role() == Role::Write && self.is_with_broker(hop)
     }
 
-    fn is_server_write(&self, hop: &Hop<'_>) -> bool {
+    pub(super) fn is_server_write(&self, hop: &Hop<'_>) -> bool {
         hop.role() == Role::Write && hop.peer().is_some_and(|peer| self.run.servers.contains(&peer))
     }
 
-    fn is_output(&self, hop: &Hop<'_>) -> bool {
+    pub(super) fn is_output(&self, hop: &Hop<'_>) -> bool {
         self.run.targets.iter().any(|target| target.is_written_by(hop, &self.run.brokers))
     }
 
     /// Whether the step writes an output, or passes the message on to a broker or to another program.
-    fn is_effect(&self, hop: &Hop<'_>) -> bool {
+    pub(super) fn is_effect(&self, hop: &Hop<'_>) -> bool {
         let is_program = |peer| self.run.log.steps.iter().any(|step| step.node == peer);
         self.is_output(hop) || self.is_publish(hop) || (hop.role() == Role::Write && hop.peer().is_some_and(is_program))
     }
@@ -117,7 +117,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// Whether the write is known to be permanent: by its response, or since the broker has passed its message on.
-    fn has_succeeded(&self, write: &Hop<'a>) -> bool {
+    pub(super) fn has_succeeded(&self, write: &Hop<'a>) -> bool {
         // A delivery that the message has had before the write is a redelivery of the input.
         let is_redelivery = |hop: &Hop| {
             self.trail
@@ -134,7 +134,7 @@ impl<'a> Diagnosis<'a> {
     // ---- faults
 
     /// The end of the step's process before the final read.
-    fn process_end(&self, hop: &Hop<'_>) -> Option<&'a ProcessChange> {
+    pub(super) fn process_end(&self, hop: &Hop<'_>) -> Option<&'a ProcessChange> {
         let is_end =
             |it: &&ProcessChange| it.is_end() && it.node == hop.logged.node && it.stamp.event > hop.logged.process;
         self.run.activity.changes.iter().find(is_end).filter(|end| end.stamp < self.run.verify)
@@ -204,9 +204,12 @@ impl<'a> Diagnosis<'a> {
         let is_proven = publish.has_mode(Mode::WithoutConfirms)
             && self.lacks_publish(publish.service())
             && self.is_disturbed(publish, publish.logged.at + AFTERMATH);
-        let (service, output) = (publish.service(), self.output(Some(publish.name())));
-        let text = format!("{service} sent {output} without confirms, so it did not notice the loss");
-        is_proven.then(|| Kind::PublishWithoutConfirms.with_text(text))
+        is_proven.then(|| self.without_confirms(publish.service(), Some(publish.name())))
+    }
+
+    fn without_confirms(&self, service: &str, step_name: Option<&str>) -> Proof {
+        let text = format!("{service} sent {} without confirms, so it did not notice the loss", self.output(step_name));
+        Kind::PublishWithoutConfirms.with_text(text)
     }
 
     fn outbox_marked_before_confirm(&self) -> Option<Proof> {
@@ -267,7 +270,10 @@ impl<'a> Diagnosis<'a> {
 
     fn no_resubscription(&self) -> Option<Proof> {
         let Progress::Unsubscribed(reason, ended) = self.input.progress else { return None };
-        let [service] = self.run.workers[..] else { return None };
+        let [service] = self.run.readers[..] else { return None };
+        if self.run.fails_to_connect(service, ended) {
+            return None;
+        }
         // A service that has begun to subscribe again has the code for it.
         let mut later = self.run.log.steps.iter().filter(|it| (ended.at..self.run.verify.at).contains(&it.at));
         if later.any(|it| it.step.role == Role::Control && !it.is_received && judge::service_of(it.node) == service) {
@@ -364,6 +370,10 @@ impl<'a> Diagnosis<'a> {
             false if is_terminated && error.is_none() && !self.usually_acknowledges_first(work) => {
                 (Kind::ExitWithoutFlush, format!("{finished}, and exited on SIGTERM {before}"))
             }
+            // A reset connection has lost the publish, so it is no step.
+            false if self.usually_lacks_confirms(work) && !self.usually_acknowledges_first(work) => {
+                return Some(self.without_confirms(service, work.output_name));
+            }
             false => (Kind::AcknowledgedBeforeOutput, format!("{finished} {before}")),
         };
         Some(kind.with_text(text))
@@ -451,6 +461,10 @@ impl<'a> Diagnosis<'a> {
         };
         let text = format!("{} although `{}` {result}", self.finished(work.input), attempt.name());
         Some(Kind::AcknowledgedAfterFailure.with_text(text))
+    }
+
+    fn usually_lacks_confirms(&self, work: &Work<'a>) -> bool {
+        self.usual.hops().any(|hop| Some(hop.name()) == work.output_name && hop.has_mode(Mode::WithoutConfirms))
     }
 
     /// Whether the service finished the message that succeeded before it began that one's output.

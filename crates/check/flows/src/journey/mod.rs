@@ -1,12 +1,15 @@
 //! Traces the first message of a flow's violation through the steps of the programs, and names the mistake that they prove.
 //!
 //! `trail` selects the steps of one message, `rows` puts them between the faults and the programs' output, and `diagnosis`
-//! compares their order with the mistakes of `catalogue`.
+//! compares their order with the mistakes of `catalogue`. `cause` finds the step that is missing or repeated, and `difference` aligns
+//! the steps with those of a message that succeeded.
 
 mod activity;
 mod catalogue;
 mod causality;
+mod cause;
 mod diagnosis;
+mod difference;
 mod lock;
 mod outbox;
 mod rows;
@@ -19,8 +22,10 @@ mod words;
 mod writes;
 
 use bytes::Bytes;
+use outcome::causes::Cause;
 use plan::matching::{Field, Part};
-use plan::{Flow, FlowKey, Plan, Times};
+use plan::secrets::Secrets;
+use plan::{Flow, FlowEnd, FlowKey, Plan, Times};
 use sorted::Set;
 use steps::Log;
 use trace::{Journey, Name};
@@ -36,6 +41,7 @@ pub use self::writes::Write;
 use crate::anomaly::{Anomaly, Case};
 use crate::calls::Calls;
 use crate::compare::{Comparison, Group};
+use crate::connections::Connections;
 use crate::history::{FaultSpan, History};
 use crate::item::{Item, Stamp};
 
@@ -53,12 +59,16 @@ pub struct Evidence<'a> {
     activity: &'a Activity,
     faults: &'a [FaultSpan],
     calls: &'a Calls,
+    connections: &'a Connections,
+    secrets: Secrets,
     /// The beginning of the final read.
     verify: Stamp,
     brokers: Set<Name>,
     servers: Set<Name>,
     /// The services that must write an output for each input that they get.
     workers: Vec<&'a str>,
+    /// The workers, or else the services whose steps show that they get the inputs.
+    readers: Vec<&'a str>,
     /// Never empty.
     targets: Vec<Target>,
     times: Times,
@@ -80,13 +90,17 @@ struct Message<'a> {
 impl<'a> Evidence<'a> {
     /// Returns `None` for a plan without programs, whose runs have no steps.
     pub fn new(plan: &'a Plan, flow: &Flow, history: &'a History, log: &'a Log) -> Option<Evidence<'a>> {
-        let workers = match plan.lasting_programs().as_slice() {
+        let workers: Vec<&str> = match plan.lasting_programs().as_slice() {
             [] => return None,
             [only] => vec![only.service.as_str()],
             _ => super::workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect(),
         };
+        let readers = if workers.is_empty() { readers_of(&flow.from, log) } else { workers.clone() };
         Some(Evidence {
             log,
+            readers,
+            connections: &history.connections,
+            secrets: plan.secrets(),
             id_fields: (0..flow.ends().count()).filter_map(|end| id_field(flow.part(end))).collect(),
             activity: &history.activity,
             faults: &history.faults,
@@ -109,14 +123,7 @@ impl<'a> Evidence<'a> {
         proof: &[Stamp],
         may_accuse: bool,
     ) -> Journey {
-        let group = &comparison.groups[&case.id];
-        let item = match case.anomaly {
-            Anomaly::Duplicate => group.required().filter(|input| input.stored <= case.item.stored).last(),
-            _ => None,
-        };
-        let failed = self.message(comparison, &case.id, item.unwrap_or(case.item));
-        let succeeded =
-            nearest_success(comparison, &failed, self.faults).map(|(id, input)| self.message(comparison, id, input));
+        let (failed, succeeded) = self.messages(comparison, case);
         let mut journey = Journey::default();
         journey.flow = flow;
         journey.messages.push(rows::of_failure(self, comparison, &failed, case.anomaly, proof));
@@ -124,20 +131,76 @@ impl<'a> Evidence<'a> {
         if !failed.is_unique {
             journey.caveats.push(SHARED_ID.to_owned());
         }
-        let is_cut_off = self.log.is_full() || failed.trail.is_cut_off();
-        if is_cut_off {
+        if self.is_cut_off(&failed) {
             journey.caveats.push("There are too many steps, and the later ones were not kept.".to_owned());
         } else if failed.trail.hops().next().is_none() {
             journey.caveats.push("No program sent or received a step with this id.".to_owned());
         }
-        if may_accuse && failed.is_unique && !is_cut_off {
-            let no_trail = Trail::default();
-            let usual = succeeded.as_ref().map_or(&no_trail, |message| &message.trail);
-            let diagnosis = Diagnosis { run: self, comparison, input: failed.item, trail: &failed.trail, usual };
-            let context = Context { input: failed.item.location, target: &self.targets[0], times: self.times };
-            journey.mistake = diagnosis.find(case.anomaly).map(|it| it.into_mistake(context));
-        }
+        journey.mistake = self.diagnose(comparison, case.anomaly, &failed, succeeded.as_ref(), may_accuse).mistake;
         journey
+    }
+
+    /// The distinct causes of these cases, in their order.
+    pub fn causes<'c>(
+        &self,
+        comparison: &Comparison<'_>,
+        cases: impl Iterator<Item = &'c Case<'c>>,
+        may_accuse: bool,
+    ) -> Vec<Cause> {
+        let mut causes: Vec<Cause> = Vec::new();
+        for case in cases {
+            let (failed, succeeded) = self.messages(comparison, case);
+            let cause = self.diagnose(comparison, case.anomaly, &failed, succeeded.as_ref(), may_accuse);
+            if causes.iter().all(|known| known.name != cause.name) {
+                causes.push(cause);
+            }
+        }
+        causes
+    }
+
+    fn diagnose(
+        &self,
+        comparison: &Comparison<'_>,
+        anomaly: Anomaly,
+        failed: &Message<'_>,
+        succeeded: Option<&Message<'_>>,
+        may_accuse: bool,
+    ) -> Cause {
+        let no_trail = Trail::default();
+        let usual = succeeded.map_or(&no_trail, |message| &message.trail);
+        let diagnosis = Diagnosis { run: self, comparison, input: failed.item, trail: &failed.trail, usual };
+        let proof = diagnosis.find(anomaly).filter(|_| may_accuse && failed.is_unique && !self.is_cut_off(failed));
+        let mut cause = diagnosis.cause(anomaly, proof.as_ref());
+        let context = Context {
+            input: failed.item.location,
+            target: &self.targets[0],
+            times: self.times,
+            is_wrong: anomaly == Anomaly::Wrong,
+        };
+        cause.mistake = proof.map(|it| it.into_mistake(context));
+        (cause.difference.failed, cause.difference.succeeded) = (rows::id_of(failed), succeeded.map(rows::id_of));
+        cause
+    }
+
+    fn is_cut_off(&self, message: &Message<'_>) -> bool {
+        self.log.is_full() || message.trail.is_cut_off()
+    }
+
+    /// The message of a case, and the nearest one that succeeded.
+    fn messages<'m>(
+        &'m self,
+        comparison: &'m Comparison<'m>,
+        case: &'m Case<'m>,
+    ) -> (Message<'m>, Option<Message<'m>>) {
+        let item = match case.anomaly {
+            Anomaly::Duplicate => {
+                comparison.groups[&case.id].required().filter(|it| it.stored <= case.item.stored).last()
+            }
+            _ => None,
+        };
+        let failed = self.message(comparison, &case.id, item.unwrap_or(case.item));
+        let succeeded = nearest_success(comparison, &failed, self.faults);
+        (failed, succeeded.map(|(id, input)| self.message(comparison, id, input)))
     }
 
     fn message<'m>(&'m self, comparison: &'m Comparison<'m>, id: &'m Bytes, item: &'m Item) -> Message<'m> {
@@ -184,6 +247,13 @@ impl<'a> Evidence<'a> {
             _ => "output".to_owned(),
         }
     }
+}
+
+/// The services that have got a message from a topic or queue.
+fn readers_of(place: &FlowEnd, log: &Log) -> Vec<&'static str> {
+    let FlowEnd::Messages(place) = place else { return Vec::new() };
+    let deliveries = log.steps.iter().filter(|it| it.step.source() == Some(place));
+    deliveries.map(|it| judge::service_of(it.node)).collect::<Set<_>>().into_iter().collect()
 }
 
 fn id_field(part: Part) -> Option<String> {

@@ -111,10 +111,7 @@ impl<'a> Rows<'a> {
     fn add_step(&mut self, hop: &Hop<'_>) {
         let (logged, trail) = (hop.logged, &self.message.trail);
         let is_request = matches!(hop.role(), Role::Read | Role::Write | Role::Commit);
-        let is_unanswered = is_request
-            && !hop.items.is_empty()
-            && !hop.has_mode(Mode::WithoutConfirms)
-            && [Role::Response, Role::Error, Role::Commit].iter().all(|role| trail.cover(hop, *role).is_none());
+        let is_unanswered = is_request && trail.is_unanswered(hop);
         let kind = match hop.role() {
             Role::Error | Role::Reject => Kind::Error,
             _ if is_unanswered => Kind::Error,
@@ -248,7 +245,7 @@ impl<'a> Rows<'a> {
     fn finish(mut self, result: String) -> JourneyMessage {
         sorted::sort_by_key(&mut self.rows, |(position, row)| (row.at, row.event, *position));
         let mut message = JourneyMessage::default();
-        (message.id, message.result) = (shorten(&String::from_utf8_lossy(self.message.id)), result);
+        (message.id, message.result) = (id_of(self.message), result);
         message.rows = self.rows.into_iter().map(|(_, row)| row).collect();
         let omitted = ROWS_AT_EACH_END..message.rows.len().saturating_sub(ROWS_AT_EACH_END);
         if omitted.len() > 1 {
@@ -258,6 +255,10 @@ impl<'a> Rows<'a> {
         }
         message
     }
+}
+
+pub fn id_of(message: &Message<'_>) -> String {
+    shorten(&String::from_utf8_lossy(message.id))
 }
 
 fn shorten(text: &str) -> String {

@@ -1,12 +1,15 @@
-//! Describes a program that has stopped working: its last request, what it waits for or repeats, and its first error.
+//! Describes a program that has stopped working: its last request, its last attempt to connect, and the error that it repeats.
 
 use judge::service_of;
 use steps::labels::Mode;
 use steps::{LoggedStep, Role};
+use trace::{ConnectFailure, Name};
 
 use super::Evidence;
+use super::activity::{Change, Line};
 use super::trail::covers;
 use crate::Stamp;
+use crate::connections::{Attempt, State};
 
 /// The time without a finished input or an output from which a program is not merely slow, in nanoseconds.
 const MIN_STANDSTILL: u64 = 30_000_000_000;
@@ -16,7 +19,7 @@ const MIN_REPEATS: usize = 3;
 impl Evidence<'_> {
     /// Returns sentences without the last full stop. `None` if the flow's programs were still at work at the end.
     pub fn describe_standstill(&self) -> Option<String> {
-        let is_own = |it: &&LoggedStep| it.at < self.verify.at && self.workers.contains(&service_of(it.node));
+        let is_own = |it: &&LoggedStep| it.at < self.verify.at && self.readers.contains(&service_of(it.node));
         let steps: Vec<&LoggedStep> = self.log.steps.iter().filter(is_own).collect();
         let finishes = |it: &&LoggedStep| {
             matches!(it.step.role, Role::Acknowledge | Role::Fact) || it.step.mode == Mode::AutomaticallyAcknowledged
@@ -26,17 +29,91 @@ impl Evidence<'_> {
         if self.log.is_full() || since + MIN_STANDSTILL > self.verify.at {
             return None;
         }
-        let is_error = |it: &&super::activity::Line| {
-            (since..self.verify.at).contains(&it.stamp.at)
-                && self.workers.contains(&service_of(it.node))
-                && state::is_error_line(&it.text)
-        };
-        let error = self.activity.lines.iter().find(is_error);
-        let error = error
-            .map(|line| format!("The first error since its last finished input, at {}: \"{}\"", line.stamp, line.text));
-        let sentences: Vec<String> =
-            self.describe_last_request(&steps[last_work.unwrap_or(0)..]).into_iter().chain(error).collect();
+        let healed = self.healed().max(since);
+        let steps = &steps[last_work.unwrap_or(0)..];
+        let sentences = [
+            self.describe_last_request(steps),
+            self.describe_connecting(steps, since),
+            self.describe_error(since, healed),
+        ];
+        let sentences: Vec<String> = sentences.into_iter().flatten().collect();
         (!sentences.is_empty()).then(|| sentences.join(". "))
+    }
+
+    /// The end of the last fault, in nanoseconds.
+    fn healed(&self) -> u64 {
+        self.faults.iter().map(|fault| fault.ended.unwrap_or(fault.began.at)).max().unwrap_or(0)
+    }
+
+    /// Quotes the error that is printed most often after the healing. The first error after a fault is usually the fault itself.
+    fn describe_error(&self, since: u64, healed: u64) -> Option<String> {
+        let is_own =
+            |it: &&Line| (since..self.verify.at).contains(&it.stamp.at) && self.readers.contains(&service_of(it.node));
+        let errors: Vec<&Line> =
+            self.activity.lines.iter().filter(is_own).filter(|it| state::is_error_line(&it.text)).collect();
+        let mut counts: sorted::Map<String, (usize, &Line)> = sorted::Map::new();
+        for line in errors.iter().filter(|line| line.stamp.at >= healed) {
+            let (count, last) = counts.entry(steps::without_ids(&line.text)).or_insert((0, line));
+            (*count, *last) = (*count + 1, line);
+        }
+        // Of the lines of one traceback, the last has the error.
+        Some(
+            match counts
+                .values()
+                .max_by_key(|(count, line)| (*count, line.stamp))
+                .filter(|(count, _)| *count >= MIN_REPEATS)
+            {
+                Some((count, line)) => {
+                    format!("It printed this error {count} times, last at {}: \"{}\"", line.stamp, line.text)
+                }
+                None => errors.first().map(|it| {
+                    format!("The first error since its last finished input, at {}: \"{}\"", it.stamp, it.text)
+                })?,
+            },
+        )
+    }
+
+    /// The latest attempt of these services to connect to a broker or a server, with the node and its peer.
+    fn last_attempt(&self, services: &[&str]) -> Option<(Name, Name, Attempt)> {
+        let attempts = self.connections.attempts.iter().map(|((node, peer), attempt)| (*node, *peer, *attempt));
+        let is_needed = |peer: Name| self.brokers.contains(&peer) || self.servers.contains(&peer);
+        let own = attempts.filter(|(node, peer, _)| services.contains(&service_of(*node)) && is_needed(*peer));
+        own.max_by_key(|(.., attempt)| attempt.stamp)
+    }
+
+    /// Describes a refused request, or else an attempt to connect that no step has followed.
+    fn describe_connecting(&self, steps: &[&LoggedStep], since: u64) -> Option<String> {
+        let refusals = self.connections.refusals.iter().filter(|(node, _)| self.readers.contains(&service_of(**node)));
+        if let Some((node, it)) =
+            refusals.filter(|(_, it)| it.stamp.at >= since.max(self.healed())).max_by_key(|(_, it)| it.stamp)
+        {
+            return Some(format!("A broker last refused a request of {node} at {}: {}", it.stamp, it.reason));
+        }
+        let (node, peer, Attempt { stamp, state }) = self.last_attempt(&self.readers)?;
+        let result = match state {
+            State::Failed(ConnectFailure::Refused) => "was refused",
+            State::Failed(ConnectFailure::TimedOut) => "timed out",
+            State::Failed(ConnectFailure::Unknown) => "found no such host",
+            State::Closed => "gave a connection that was closed before any step",
+            State::Open(_) => "gave a connection that is still open, and no step has followed",
+        };
+        let is_last = stamp.at > since && steps.last().is_none_or(|step| step.at < stamp.at);
+        is_last.then(|| format!("The last attempt of {node} to connect to {peer}, at {stamp}, {result}"))
+    }
+
+    /// Whether a service has tried in vain to get a connection after its subscription had ended, or was started anew.
+    pub(super) fn fails_to_connect(&self, service: &str, ended: Stamp) -> bool {
+        let is_own = |node: Name, stamp: Stamp| service_of(node) == service && stamp > ended;
+        let is_in_vain = |(_, _, it): (_, _, Attempt)| {
+            it.stamp.at > ended.at.max(self.healed()) && !matches!(it.state, State::Open(_))
+        };
+        self.connections.refusals.iter().any(|(node, it)| is_own(*node, it.stamp))
+            || self
+                .activity
+                .changes
+                .iter()
+                .any(|it| it.change == Change::Restarted && is_own(it.node, it.stamp) && it.stamp < self.verify)
+            || self.last_attempt(&[service]).is_some_and(is_in_vain)
     }
 
     fn describe_last_request(&self, steps: &[&LoggedStep]) -> Option<String> {

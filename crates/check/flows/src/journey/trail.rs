@@ -38,6 +38,11 @@ impl Hop<'_> {
         service_of(self.logged.node)
     }
 
+    /// The pair by which the steps of two messages are compared.
+    pub fn key(&self) -> (&'static str, &str) {
+        (self.service(), self.name())
+    }
+
     pub fn peer(&self) -> Option<trace::Name> {
         self.logged.connection.map(|(_, peer)| peer)
     }
@@ -132,6 +137,13 @@ impl<'a> Trail<'a> {
     /// The first later step with this role that covers the hop.
     pub fn cover(&self, hop: &Hop<'_>, role: Role) -> Option<&Hop<'a>> {
         hop.covered_by.iter().find(|(it, _)| *it == role).map(|(_, index)| &self.0[index])
+    }
+
+    /// Whether a request lacks the response that it should have.
+    pub fn is_unanswered(&self, request: &Hop<'_>) -> bool {
+        !request.items.is_empty()
+            && !request.has_mode(Mode::WithoutConfirms)
+            && [Role::Response, Role::Error, Role::Commit].iter().all(|role| self.cover(request, *role).is_none())
     }
 
     /// The request that makes a write permanent: the commit of its transaction, or else the write itself.

@@ -3,18 +3,28 @@
 use steps::Step;
 
 /// Whether `text` has `id` as a whole word. `o-1` is in `lock:o-1` and `mail-o-1`, but not in `o-17` or `o-1-2`. SQL's `$1` is no id.
+/// In binary data, an id is also whole after its length, as Protobuf and Avro write it.
 pub fn has_word(text: &[u8], id: &[u8]) -> bool {
     let Some(first) = id.first() else { return false };
     let is_joiner = |byte: &u8| matches!(byte, b'-' | b'_' | b'.');
+    let is_number = id.iter().all(u8::is_ascii_digit);
+    let is_length = |byte: &u8| {
+        [id.len(), 2 * id.len()].contains(&usize::from(*byte))
+            && !is_number
+            && !byte.is_ascii_whitespace()
+            && text.iter().any(|it| it.is_ascii_control() && !it.is_ascii_whitespace())
+    };
     let is_whole = |start: usize| {
-        let joins_before =
-            |byte: &u8| byte.is_ascii_alphanumeric() || ((is_joiner(byte) || *byte == b'$') && first.is_ascii_digit());
+        let joins_before = |byte: &u8| {
+            byte.is_ascii_alphanumeric() || is_joiner(byte) && first.is_ascii_digit() || *byte == b'$' && is_number
+        };
         let joins_after = match &text[start + id.len()..] {
             [next, ..] if next.is_ascii_alphanumeric() => true,
             [next, digit, ..] => is_joiner(next) && digit.is_ascii_digit(),
             _ => false,
         };
-        !joins_after && !text[..start].last().is_some_and(joins_before)
+        let before = text[..start].last();
+        before.is_some_and(is_length) || !joins_after && !before.is_some_and(joins_before)
     };
     text.windows(id.len()).enumerate().any(|(start, window)| window[0] == *first && window == id && is_whole(start))
 }

@@ -76,3 +76,27 @@ fn an_output_of_another_kind_neither_counts_nor_is_wrong() {
     assert_eq!(result.name, "orders to invoices (billed)");
     assert_eq!(result.findings[0].signature, "flow/missing/orders/invoices");
 }
+
+#[test]
+fn an_output_whose_kind_cannot_be_read_leaves_the_flow_unchecked() {
+    let outputs = [message(r#"{"type":"billed"}"#), message("billed again")];
+    let result = flow_with("where_output = { type = 'billed' }", &outputs).result();
+    assert!(result.success.is_none() && result.findings.is_empty());
+    assert!(result.vacuity.as_ref().unwrap().starts_with("1 of 2 outputs cannot be matched"), "{:?}", result.vacuity);
+}
+
+#[test]
+fn values_do_not_permit_a_flow_that_has_its_own_source_as_an_alternative() {
+    let error = |keys: &str| {
+        let text = format!(
+            "schema = 1\nname = 'it'\nintent = 'A flow.'\ncluster = {{ brokers = 1, controllers = 1 }}
+            topic = [{{ name = 'orders' }}, {{ name = 'invoices' }}]
+            producer = [{{ name = 'shop', topic = 'orders', rate = '1/s', value = '10B' }}]
+            expect = {{ flows = [{{ from = 'orders', by = 'key', {keys} }}] }}"
+        );
+        Scenario::parse("it.toml", &text).err().map(|error| error.to_string())
+    };
+    assert_eq!(error("to = 'orders', values = { v = 1 }"), None);
+    assert!(error("to = ['orders', 'invoices'], values = { v = 1 }").unwrap().contains("would check nothing"));
+    assert!(error("to = 'orders', values = {}").is_some());
+}

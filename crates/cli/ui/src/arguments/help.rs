@@ -9,7 +9,7 @@ use super::Arguments;
 const GROUPS: [(&str, &[&str]); 7] = [
     ("Check your configuration", &["assess"]),
     ("Write and run a scenario", &["new", "run", "test", "plan", "scenarios", "install", "images"]),
-    ("Search for failures", &["sweep", "merge", "check"]),
+    ("Search for failures", &["sweep", "merge", "accept", "check"]),
     ("Understand a failure", &["shrink", "show", "view", "likelihood", "diff", "replay", "confirm"]),
     ("Share a run", &["report", "export"]),
     ("Test your service on real sockets", &["serve", "fault", "state", "verdict"]),

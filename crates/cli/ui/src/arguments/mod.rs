@@ -20,7 +20,7 @@ pub use self::assess::{Assess, FailOn};
 pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
-pub use sweep::{Merge, Sweep};
+pub use sweep::{Accept, Merge, Sweep};
 pub use test::Test;
 use values::{duration, seed, seeds, time};
 
@@ -60,6 +60,8 @@ pub enum Command {
     Sweep(Sweep),
     /// Combine the results of several sweeps or shards.
     Merge(Merge),
+    /// Accept findings of crash points, so that only new ones fail.
+    Accept(Accept),
     /// Reduce a failing run to the smallest one that fails the same way.
     Shrink(Shrink),
     /// Find the time at which a failure became likely.
@@ -73,11 +75,11 @@ pub enum Command {
     /// Find the first difference between two traces.
     #[command(after_help = "Exit status: 0 if they are equal, 1 if not.")]
     Diff(Diff),
-    /// Write a run as one HTML file.
+    /// Write a run, a table of crash points or a sweep as an HTML page.
     Report(Report),
     /// Convert a trace for Perfetto, ShiViz, SVG or CSV.
     Export(Export),
-    /// Replay a run in the desktop app.
+    /// Open a run, a table of crash points or a sweep in the desktop app.
     View(View),
     /// Start the cluster on real sockets, for any client of Kafka, AMQP, OpenWire or STOMP.
     Serve(Serve),
@@ -281,6 +283,7 @@ pub struct Check {
 
 /// `odradek show`
 #[derive(Args)]
+#[command(group = clap::ArgGroup::new("moment").args(["at", "why"]).multiple(true))]
 pub struct Show {
     /// A trace file or a run directory.
     pub trace: PathBuf,
@@ -306,6 +309,13 @@ pub struct Show {
     /// --node select a part.
     #[arg(long, conflicts_with_all = ["at", "kind", "why"])]
     pub output: bool,
+    /// With --at: repeat the run up to there, and print the stacks of the program that --node names. With --why violation:N: print the
+    /// lines of code of its steps.
+    #[arg(long, requires = "moment", conflicts_with = "query")]
+    pub stacks: bool,
+    /// With --at: repeat the run up to there, and run this statement, or the scenario's query of this name, on the server that --node names.
+    #[arg(long, value_name = "TEXT", requires = "at", conflicts_with = "why")]
+    pub query: Option<String>,
 }
 
 /// `odradek diff`
@@ -332,12 +342,15 @@ pub struct Completions {
 /// `odradek report`
 #[derive(Args)]
 pub struct Report {
-    /// A run directory.
+    /// A run directory, or the folder of a sweep, such as runs/crash-points.
     #[arg(value_name = "DIR")]
     pub directory: PathBuf,
     /// Where to write it, instead of DIR/report.html.
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+    /// Also write the new findings of a sweep as SARIF, which code scanning shows at their lines.
+    #[arg(long, value_name = "FILE")]
+    pub sarif: Option<PathBuf>,
 }
 
 /// `odradek export`
@@ -376,7 +389,7 @@ pub enum Format {
 /// `odradek view`
 #[derive(Args)]
 pub struct View {
-    /// A trace file or a run directory; without one, the app opens its gallery of scenarios.
+    /// A trace file, a run directory or the folder of a sweep; without one, the app opens its gallery of scenarios.
     pub trace: Option<PathBuf>,
     /// Where to begin: violation:1, a time such as 12.5s, or event:N.
     #[arg(long, value_name = "PLACE")]

@@ -1,4 +1,4 @@
-//! The arguments of `odradek sweep` and `odradek merge`.
+//! The arguments of `odradek sweep`, `odradek merge` and `odradek accept`.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -33,6 +33,9 @@ pub struct Sweep {
     /// With --crash-points: try only this failure (repeatable).
     #[arg(long, value_name = "NAME", value_delimiter = ',', ignore_case = true, value_parser = failure(), requires = "crash_points")]
     pub failure: Vec<Failure>,
+    /// With --crash-points: try only the cells that failed in the table that --out has.
+    #[arg(long, requires = "crash_points", conflicts_with_all = ["service", "step", "failure", "shard"])]
+    pub failed: bool,
     /// Spend half of the runs on further faults at rare states; needs --seeds or --budget.
     #[arg(long)]
     pub guided: bool,
@@ -99,6 +102,23 @@ pub struct Merge {
     /// Print the summary as one JSON object.
     #[arg(long)]
     pub json: bool,
+}
+
+/// `odradek accept`
+#[derive(Args)]
+pub struct Accept {
+    /// The names of findings, as the table prints them.
+    #[arg(value_name = "NAME", required_unless_present = "all")]
+    pub names: Vec<String>,
+    /// Accept all new findings.
+    #[arg(long, conflicts_with = "names")]
+    pub all: bool,
+    /// Why they may stay, such as the address of a ticket.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: String,
+    /// The folder with the table, or with one of its shards (repeatable).
+    #[arg(long, value_name = "DIR", default_value = crash_points::store::FOLDER)]
+    pub from: Vec<PathBuf>,
 }
 
 fn failure() -> impl TypedValueParser<Value = Failure> {

@@ -8,12 +8,9 @@ use deployment::Location;
 use serde_json::{Value, json};
 
 use super::{Report, text};
-use crate::{deployment_files, output};
-
-pub const SARIF: output::Kind = output::Kind("a SARIF report", |file| {
-    serde_json::from_str::<serde_json::Value>(&output::text_of(file))
-        .is_ok_and(|report| report["runs"][0]["tool"]["driver"]["name"] == "Odradek")
-});
+use crate::deployment_files;
+pub use crate::report::sarif::SARIF;
+use crate::report::sarif::{self, plain_text};
 
 /// The number of edits of one change, and of ids, that a message lists.
 const MAX_EDITS: usize = 10;
@@ -70,13 +67,7 @@ pub fn render(report: &Report) -> String {
     let invocation = json!({ "executionSuccessful": true, "toolExecutionNotifications": notifications });
     let accepted = assessment.findings.iter().filter(|finding| gate.is_accepted(finding)).map(|finding| &finding.id);
     let properties = json!({ "assumed": assessment.assumed, "accepted": Vec::from_iter(accepted) });
-    let driver = json!({ "name": "Odradek", "semanticVersion": env!("CARGO_PKG_VERSION"), "rules": rules });
-    let document = json!({
-        "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
-        "version": "2.1.0",
-        "runs": [{ "tool": { "driver": driver }, "invocations": [invocation], "results": results, "properties": properties }],
-    });
-    state::printable(&format!("{document:#}\n"))
+    sarif::document(rules, json!({ "invocations": [invocation], "results": results, "properties": properties }))
 }
 
 /// Describes a rule without the names and figures of one finding, since all findings of the rule share the text.
@@ -117,30 +108,12 @@ fn message(report: &Report, finding: &Finding) -> String {
     lines.join("\n")
 }
 
-/// Keeps users' text from being read as a placeholder (section 3.11.5 of SARIF) or as a link (3.11.6).
-fn plain_text(text: &str) -> String {
-    text.replace('{', "{{").replace('}', "}}").replace("](", "] (")
-}
-
 fn location(Location { file, line }: Location) -> Value {
-    let artifact = json!({ "uri": uri(Path::new(&*file)) });
-    // GitHub requires all four bounds. The end column is exclusive.
-    let (line, end) = (line.max(1), line_length(&file, line) + 1);
-    let region = json!({ "startLine": line, "startColumn": 1, "endLine": line, "endColumn": end });
-    json!({ "physicalLocation": { "artifactLocation": artifact, "region": region } })
+    sarif::location(&file, line, line_length(&file, line))
 }
 
 /// The length of a line in UTF-16 code units, which SARIF counts by default; 0 if the file cannot be read again.
 fn line_length(file: &str, line: usize) -> usize {
     let text = Some(Path::new(file)).filter(|path| path.is_file()).and_then(|path| deployment_files::text(path).ok());
     text.and_then(|text| Some(text.lines().nth(line.checked_sub(1)?)?.encode_utf16().count())).unwrap_or(0)
-}
-
-/// Returns a URI that is relative to the current folder, or a `file:` URI for a path outside it.
-fn uri(path: &Path) -> String {
-    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let path = std::env::current_dir().ok().and_then(|current| path.strip_prefix(current).ok()).unwrap_or(&path);
-    let segments = path.as_os_str().as_encoded_bytes().split(|byte| *byte == b'/');
-    let encoded = segments.map(strings::percent_encode).collect::<Vec<_>>().join("/");
-    if path.is_absolute() { format!("file://{encoded}") } else { encoded }
 }

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use crash_points::store::TABLES;
 use crash_points::{Filter, Options, store};
-use results::crash_points::Table;
+use results::crash_points::{Table, name_of};
 use runner::error::CliError;
 use runner::{Limits, Pool, Status};
 use sim::Conclusion;
 
-use crate::arguments::command_line::program;
+use crate::arguments::command_line::{crash_points_command, program};
 use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};
 use crate::input::originals;
 use crate::screens::crash_points::text;
@@ -33,6 +33,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             }
             Err(problem) => return Err(CliError::invalid(file, problem)),
         }
+        crash_points::accepted::read(file)?;
         let plan = crash_points::without_faults(&plan);
         input::warn([&plan].into_iter().filter(|plan| !plan.programs.is_empty()));
         plans.push(plan);
@@ -47,30 +48,57 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             known.join(", ")
         )));
     }
-    let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("crash-points"));
+    let out = arguments.out.clone().unwrap_or_else(|| store::FOLDER.into());
     arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
     output::check(&out.join(store::FILE), TABLES)?;
     let invalid: Vec<Table> =
         loaded.invalid.iter().map(|it| Table::of_invalid_file(it.display().to_string())).collect();
     let (service, step, failure) = (arguments.service.clone(), arguments.step.clone(), arguments.failure.clone());
+    let mut filter = Filter { service, step, failure, earlier: Vec::new() };
+    if arguments.failed {
+        filter = Filter::of_failed_cells(failed_tables(&out)?);
+        let has_failed = |name: &str| filter.earlier.iter().any(|table| table.scenario == name);
+        scenarios.retain(|(_, scenario)| has_failed(&name_of(scenario.name(), scenario.variant())));
+        if scenarios.is_empty() {
+            return Err(CliError::input(format!(
+                "error: --failed: no cell of these scenarios has failed in {}",
+                out.display()
+            )));
+        }
+    }
     let options = Options {
         timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
         limits: Limits::new(arguments.budget, arguments.fail_fast),
         has_budget: arguments.budget.is_some(),
-        filter: Filter { service, step, failure },
+        filter,
         is_verbose: true,
         uses_checkpoints: !arguments.no_checkpoints,
         shard: arguments.shard.unwrap_or((0, 1)),
         out: &out,
+        again: &|file, variant| crash_points_command(file, &arguments.changes, variant),
     };
     let pool = &mut Pool::new(Some(originals::jobs(arguments.jobs, &plans)));
     let mut is_first = true;
-    let on_table = &mut |table: &Table| print(table, std::mem::take(&mut is_first), arguments.json);
+    let on_table = &mut |table: &Table| print(table, std::mem::take(&mut is_first), arguments.json, &[&out]);
     let tables =
         crash_points::sweep(&scenarios, arguments.seeds.clone().unwrap_or(1..2), &invalid, &options, pool, on_table)?;
     print_total(&tables, arguments.json)?;
     let status = report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)?;
     Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// The stored tables that have a failed cell.
+fn failed_tables(out: &Path) -> Result<Vec<Table>, CliError> {
+    let file = out.join(store::FILE);
+    if !file.exists() {
+        return Err(CliError::input(format!(
+            "error: --failed: {} has no earlier table; run the whole one first",
+            out.display()
+        )));
+    }
+    // The sweep replaces the file, so it must not count as an input.
+    let tables = store::parse(&file, &output::text_of(&file))?;
+    Ok(tables.into_iter().filter(|table| !table.findings.is_empty()).collect())
 }
 
 /// Joins the tables of shards. A cell of the first round that no shard has tried makes the result incomplete.
@@ -80,29 +108,11 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
             "error: these are results of --crash-points, which have no corpus; remove --corpus",
         ));
     }
-    let find = |argument: &PathBuf| {
-        let message =
-            format!("error: {} has no results of --crash-points, as the others do; check the path", argument.display());
-        store::find(argument).ok_or_else(|| CliError::input(message))
-    };
-    let mut tables: Vec<Table> = Vec::new();
-    for file in arguments.results.iter().map(find) {
-        let file = file?;
-        for table in store::read(&file)? {
-            match tables.iter_mut().find(|it| (&it.scenario, it.seed) == (&table.scenario, table.seed)) {
-                Some(first) => first.merge(table).map_err(|difference| {
-                    CliError::input(format!(
-                        "error: {} is of another sweep: {difference}; run all shards again",
-                        file.display()
-                    ))
-                })?,
-                None => tables.push(table),
-            }
-        }
-    }
+    let (mut tables, folders) =
+        (store::read_all(&arguments.results)?, Vec::from_iter(arguments.results.iter().map(PathBuf::as_path)));
     for (index, table) in tables.iter_mut().enumerate() {
         table.conclude("a shard is missing or unfinished");
-        print(table, index == 0, arguments.json)?;
+        print(table, index == 0, arguments.json, &folders)?;
     }
     print_total(&tables, arguments.json)?;
     report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)
@@ -127,8 +137,8 @@ fn print_total(tables: &[Table], is_json: bool) -> Result<(), CliError> {
     Ok(())
 }
 
-fn print(table: &Table, is_first: bool, is_json: bool) -> Result<(), CliError> {
-    let screen = text::screen(table, &program());
+fn print(table: &Table, is_first: bool, is_json: bool, folders: &[&Path]) -> Result<(), CliError> {
+    let screen = text::screen(table, &program(), folders);
     markdown::append(|| markdown::block(&screen.render(false)));
     if is_json {
         return Ok(output::stdout().write_all(store::to_lines(std::slice::from_ref(table))?.as_bytes())?);

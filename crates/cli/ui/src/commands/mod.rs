@@ -1,5 +1,6 @@
 //! Implements the subcommands.
 
+pub mod accept;
 pub mod assess;
 pub mod bench;
 pub mod check;
@@ -21,12 +22,14 @@ mod new_learn;
 pub mod plan;
 pub mod replay;
 pub mod report;
+mod report_sweep;
 pub mod run;
 pub mod scenarios;
 pub mod serve;
 pub mod serve_scenario;
 mod several;
 pub mod show;
+mod show_inside;
 mod show_output;
 pub mod shrink;
 pub mod sweep;

@@ -1,4 +1,4 @@
-//! `odradek report`: writes a run as one HTML file.
+//! `odradek report`: writes a run as one HTML file. `report_sweep` does so for the folder of a sweep.
 
 use std::io::Write;
 use std::path::Path;
@@ -16,9 +16,28 @@ use crate::brokers::{View, cluster_system};
 use crate::report::{HTML, Report, application, html, lanes};
 use crate::{input, output};
 
-/// Writes the report of a run directory.
+/// Writes the report of a run directory or of a sweep.
 pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let directory = arguments.directory.as_path();
+    let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
+    match super::report_sweep::pages(directory)? {
+        Some(pages) => super::report_sweep::write(directory, &pages, &report_path, arguments.sarif.as_deref())?,
+        None if arguments.sarif.is_some() => {
+            return Err(CliError::input(format!(
+                "error: --sarif needs the folder of a sweep, and {} has none",
+                directory.display()
+            )));
+        }
+        None => write_run(directory, &report_path)?,
+    }
+    // The stream may be standard output itself.
+    if !output::is_stream(&report_path) {
+        writeln!(output::listing(), "{}", report_path.display())?;
+    }
+    Ok(Status::Good)
+}
+
+pub(super) fn write_run(directory: &Path, report_path: &Path) -> Result<(), CliError> {
     let record = directory::read_record(directory)?.ok_or_else(|| {
         let name = directory.display();
         CliError::input(format!(
@@ -30,8 +49,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let plan = Plan::parse(&path.display().to_string(), &text)?;
     let digest = directory.join(DIGEST);
     let digest = if digest.exists() { input::text(&digest)? } else { String::new() };
-    let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
-    output::check(&report_path, HTML)?;
+    output::check(report_path, HTML)?;
     let Traced { build, events, journeys } = read_trace(directory)?;
     let has_trace = !events.is_empty();
     let violation = main_violation(&record).and_then(|(_, it)| violation_event(&events, &it.signature));
@@ -58,12 +76,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         hides_passwords,
         build: &build,
     });
-    output::write(&report_path, HTML, state::printable(&page))?;
-    // The stream may be standard output itself.
-    if !output::is_stream(&report_path) {
-        writeln!(output::listing(), "{}", report_path.display())?;
-    }
-    Ok(Status::Good)
+    output::write(report_path, HTML, state::printable(&page))
 }
 
 /// The parts of a report that come from the trace.

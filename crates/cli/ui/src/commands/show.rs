@@ -25,8 +25,20 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
     let has_event_filter =
         arguments.from.is_some() || arguments.to.is_some() || arguments.node.is_some() || arguments.kind.is_some();
     if let Some(selector) = &arguments.why {
+        let violation = selected_event(&events, selector).and_then(|id| events.iter().find(|event| event.id == id));
+        match violation.map(|event| &event.kind) {
+            Some(EventKind::Violation { signature, .. }) => {
+                super::show_inside::show_causes(arguments, signature.as_str())?
+            }
+            _ if arguments.stacks => {
+                return Err(CliError::input(format!("error: --stacks: {selector} is no violation of this run")));
+            }
+            _ => {}
+        }
         print_journey(&mut out, &events, selector)?;
         print_causes(&mut out, system, &events, selector)?;
+    } else if let Some(at) = arguments.at.filter(|_| arguments.stacks || arguments.query.is_some()) {
+        return super::show_inside::show_at(arguments, &events, at);
     } else if let Some(at) = arguments.at {
         let state = state_at(&header, &events, at)?;
         if let Some(node) = &arguments.node {
@@ -144,12 +156,16 @@ fn check_node(node: &str, events: &[Event]) -> Result<(), CliError> {
     )))
 }
 
-/// Prints the journey of the selected violation, if it has one.
-fn print_journey(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
-    let selected = match selector.strip_prefix("violation:") {
+fn selected_event(events: &[Event], selector: &str) -> Option<EventId> {
+    match selector.strip_prefix("violation:") {
         Some(number) => find_violation(events, number).ok(),
         None => selector.parse().ok().map(EventId),
-    };
+    }
+}
+
+/// Prints the journey of the selected violation, if it has one.
+fn print_journey(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
+    let selected = selected_event(events, selector);
     if let Some((_, journey)) = journeys(events).find(|(violation, _)| Some(*violation) == selected) {
         writeln!(out, "{}\nthe causes, the effect first:", crate::screens::journey::render(journey))?;
     }

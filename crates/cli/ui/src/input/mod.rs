@@ -5,6 +5,7 @@ pub mod embedded;
 #[cfg(test)]
 pub mod examples;
 mod folders;
+mod moved;
 pub mod originals;
 pub mod source;
 
@@ -85,7 +86,11 @@ pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64
     let seed = seed.or(scenario.seed).unwrap_or(1);
     // Keep a plan's schedule seed when its own seed is passed, as the suggested commands do.
     let plan_schedule_seed = scenario.schedule_seed.filter(|_| scenario.seed == Some(seed));
-    Ok(scenario.resolve(seed, schedule_seed.or(plan_schedule_seed))?)
+    let mut plan = scenario.resolve(seed, schedule_seed.or(plan_schedule_seed))?;
+    if scenario.is_plan() {
+        moved::relocate(&mut plan);
+    }
+    Ok(plan)
 }
 
 /// Loads a plan, or resolves a scenario without any option, and prints the plan's warnings.

@@ -2,14 +2,17 @@
 
 pub mod application;
 pub mod chart;
+pub mod findings;
 mod journey;
 pub mod lanes;
+pub mod sarif;
 pub mod story;
 pub mod timeline;
 
 use figures::colours::{BROKERS_ON_DARK, BROKERS_ON_LIGHT};
 use maud::{Markup, PreEscaped, html};
 
+pub use self::sarif::SARIF;
 use crate::output;
 pub use runner::directory::HTML_PREFIX;
 use scenario::System;
@@ -78,6 +81,8 @@ pub fn html(report: &Report<'_>) -> String {
         Verdict::Pass => ("PASS", "pass"),
         Verdict::Fail | Verdict::Error => (record.conclusion().label(), "fail"),
     };
+    let causes = record.flows.iter().flat_map(|flow| flow.causes.values().flatten());
+    let differences: Vec<_> = causes.map(|cause| &cause.difference).filter(|it| !it.rows.is_empty()).collect();
     let page = html! {
         (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
         style { (PreEscaped(STYLE)) (PreEscaped(broker_style())) (PreEscaped(report.cluster.style)) }
@@ -100,6 +105,9 @@ pub fn html(report: &Report<'_>) -> String {
                 }
             }
             @if !report.ways.is_empty() { (section("The way of an input", application::ways(&report.ways))) }
+            @if !differences.is_empty() {
+                (section("The first difference", html! { @for it in differences { (findings::difference(it)) } }))
+            }
             @for it in report.journeys { (section(&format!("One message of the flow {}", it.flow), journey::render(it))) }
             (section("What happened", story(report)))
             @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes, report.system.is_some()))) }

@@ -93,7 +93,9 @@ impl Process<'_> {
         }
         let (faults, connection) = (self.steps.due_faults(&found, false), found.connection);
         self.steps.record(found);
-        if faults.is_empty() {
+        if self.is_inspected() {
+            return ControlFlow::Break(());
+        } else if faults.is_empty() {
             return ControlFlow::Continue(());
         }
         self.interruptions.push(Interruption { faults, connection, held: None });

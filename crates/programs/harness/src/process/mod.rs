@@ -179,7 +179,7 @@ impl Process<'_> {
     /// kill before the end of the step would leave them ahead of its frames and facts.
     async fn drive(&mut self, mut program: tracer::Program) -> Result<Exit, tracer::Error> {
         let (mut offset_ms, mut has_inputs) = (None, true);
-        loop {
+        while !self.is_inspected() {
             self.folder.overlay.set_recording(self.boot.is_some() || is_shared_by_runs(self.run));
             if has_inputs {
                 self.pass_connections(&mut program);
@@ -198,6 +198,9 @@ impl Process<'_> {
             record_inputs(self.run.programs(), self.node, self.folder);
             let step = step.inspect_err(|_| self.apply_all(program.take_outputs()))?;
             self.interrupt().await;
+            if self.is_inspected() {
+                break;
+            }
             self.apply_all(step.outputs);
             if let Some(node) = self.node.original() {
                 let modified = self.folder.overlay.take_modified();
@@ -223,6 +226,12 @@ impl Process<'_> {
             let earliest = Time::from_nanos(step.until_ns);
             has_inputs = self.wait_for_step(earliest, deadline).await;
         }
+        crate::inspection::take_stacks(self.run, self.node, program);
+        std::future::pending().await
+    }
+
+    fn is_inspected(&self) -> bool {
+        self.run.programs().inspector.is_due(self.node)
     }
 
     fn pass_connections(&mut self, program: &mut tracer::Program) {

@@ -51,7 +51,7 @@ pub fn initial_data(
         let options = WorldOptions { trace: Mode::None, start_wall_ms: defaults.start_wall_ms - AGE_MS, ..defaults };
         let used = host::sim::run_on_scheduler(options, move |world| {
             let run = RunContext::new(world.into(), plan);
-            crate::Prepared::default().install(&run, None);
+            crate::Prepared::default().install(&run, None, None);
             install(&run, vec![Prepared { installation, initial: None, container, rows: Default::default() }]);
             Box::pin(create(run, data))
         });

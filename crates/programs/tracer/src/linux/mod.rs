@@ -26,6 +26,7 @@ mod scheduler;
 mod shared_fd;
 mod slack;
 mod spin;
+mod stacks;
 mod start;
 mod sys;
 mod thread;

@@ -168,6 +168,17 @@ impl Program {
         }
     }
 
+    /// Ends the program, after each of its processes with a known [runtime](crate::Runtime) has listed its stacks. With
+    /// `is_at_action`, only the process of the latest [`Action`](crate::Action) does, and that action's thread stays in its call.
+    ///
+    /// A program with a cache has no stacks.
+    pub fn into_stacks(self, is_at_action: bool) -> Vec<crate::StackDump> {
+        match self.0 {
+            Kind::Live(mut program) => program.dump_stacks(is_at_action),
+            Kind::Cached(_) => Vec::new(),
+        }
+    }
+
     /// For tests: saves a checkpoint in an empty file, kills the program and restores it. Returns the reason if the program could
     /// not be saved, and so goes on.
     #[doc(hidden)]

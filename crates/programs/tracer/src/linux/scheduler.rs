@@ -57,6 +57,7 @@ use super::calls::{Call, Response};
 use super::clock::{UPTIME_NS, call_time};
 use super::descriptors::poll_now;
 use super::inject::unexpected;
+use super::layout::{PAGE_SIZE, RETURN_STUB};
 use super::spin::Probe;
 use super::sys::wait::Stop;
 use super::thread::{Attempt, Id, State, Thread, Wait};
@@ -191,7 +192,9 @@ impl LiveProgram {
                 Stop::Call => {
                     let thread = self.thread(id);
                     (thread.registers, thread.attempt) = (tracee.registers()?, Attempt::default());
-                    thread.state = State::AtCall;
+                    // Only a function that the tracer has called returns into the stub.
+                    let has_returned = thread.registers.instruction_pointer() & !(PAGE_SIZE - 1) == RETURN_STUB;
+                    thread.state = if has_returned { State::Held } else { State::AtCall };
                     if was_interrupted {
                         // The injection discards the pending SIGSTOP, which would disturb the call.
                         self.inject(id, Sysno::sched_yield, &[])?;

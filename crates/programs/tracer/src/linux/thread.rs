@@ -73,6 +73,8 @@ pub enum State {
     Waiting(Wait),
     /// The thread sleeps in `vfork` until this process executes a program or ends.
     InVfork(Id),
+    /// The thread gets no turn, because its stack is being listed.
+    Held,
 }
 
 /// The progress of a call that may be attempted several times.

@@ -1,9 +1,19 @@
 //! Defines the table of a crash-point sweep: the steps of each service by the failures that were tried there.
 
+mod accepted;
+mod columns;
 mod failure;
+mod findings;
 mod outcome;
 mod table;
+#[cfg(test)]
+mod tests;
+mod trial;
 
+pub use self::accepted::Accepted;
+pub use self::columns::{COLUMNS, Column};
 pub use self::failure::Failure;
+pub use self::findings::{Finding, Member, Place};
 pub use self::outcome::Outcome;
-pub use self::table::{CELLS, Cell, FailedTrial, Load, Obstacle, Row, Table, name_of};
+pub use self::table::{CELLS, Cell, Obstacle, Row, TABLES, Table, name_of};
+pub use self::trial::{FailedTrial, Load, Violation};

@@ -6,10 +6,12 @@ use std::path::PathBuf;
 use outcome::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion};
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, Outcome};
+use super::{Accepted, FailedTrial, Failure, Finding, Outcome};
 use crate::Key;
 use crate::programs::{Hashes, is_listing};
 
+/// The file of a sweep's tables.
+pub const TABLES: &str = "crash-points.jsonl";
 /// The kind and the subject of the check of a table's cells.
 pub const CELLS: (CheckKind, &str) = (CheckKind::Sweep, "crash points");
 
@@ -59,6 +61,24 @@ pub struct Table {
     /// The worst result of each check, from which the verdict follows.
     #[serde(default)]
     pub checks: Checks,
+    /// The scenario's file. Older builds recorded none of the further fields.
+    #[serde(default)]
+    pub file: String,
+    /// The arguments of `odradek` that repeat the whole table.
+    #[serde(default)]
+    pub again: String,
+    /// The content of the scenario's file of accepted findings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub accepted: Vec<Accepted>,
+    /// With `--failed`: the names of the findings whose cells are repeated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_findings: Vec<String>,
+    /// The result of [`Table::group`].
+    #[serde(skip_deserializing)]
+    pub findings: Vec<Finding>,
+    /// The result of [`Table::fixed`].
+    #[serde(default)]
+    pub fixed: Vec<String>,
 }
 
 /// A fault of the scenario or its programs that shows before the trials.
@@ -87,6 +107,9 @@ pub struct Row {
     pub repeats: usize,
     /// For a step of a recovery, the earlier failure that leads to it.
     pub after: Option<String>,
+    /// Whether the row stands for a run without a fault at any step, such as one with a second instance.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_whole_run: bool,
     /// A failure that does not apply to the step has no cell.
     pub cells: BTreeMap<Failure, Cell>,
 }
@@ -95,38 +118,14 @@ pub struct Row {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Cell {
     pub outcome: Outcome,
-    /// `None` if the scenario permits the outcome.
+    /// The first trial that failed. `None` if the scenario permits the outcome.
     pub failed: Option<FailedTrial>,
+    /// The trials with other loads that failed too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_failed: Vec<FailedTrial>,
     /// The check that an incomplete trial did not make.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct FailedTrial {
-    pub load: Load,
-    pub signature: String,
-    pub summary: String,
-    /// The number of the violation in its run, from 1.
-    pub violation: Option<usize>,
-    /// The known mistake that the trial proves.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mistake: Option<trace::Mistake>,
-    /// The folder of the run.
-    pub directory: PathBuf,
-    /// Whether the trial has a second instance of the service, which the scenario lacks.
-    #[serde(default)]
-    pub adds_instance: bool,
-}
-
-/// The inputs that a service has when a failure hits it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Load {
-    Single,
-    Backlog,
-    /// A backlog that no input follows, so that nothing repairs the state before the checks of servers.
-    LastBacklog,
 }
 
 /// The value of [`Table::scenario`].
@@ -135,11 +134,48 @@ pub fn name_of(scenario: &str, variant: Option<&str>) -> String {
 }
 
 impl Cell {
-    pub const NOT_TRIED: Cell = Cell { outcome: Outcome::NotTried, failed: None, reason: None };
+    pub const NOT_TRIED: Cell =
+        Cell { outcome: Outcome::NotTried, failed: None, also_failed: Vec::new(), reason: None };
 
-    /// The outcome, in upper case if the trial failed.
+    /// The outcome, in upper case if a trial failed, or `known` if all its findings are accepted.
     pub fn label(&self) -> String {
-        if self.failed.is_some() { self.outcome.label().to_uppercase() } else { self.outcome.label().into() }
+        match &self.failed {
+            Some(_) if self.has_new_failure() => self.outcome.label().to_uppercase(),
+            Some(_) if self.was_tried() => "known".into(),
+            _ => self.outcome.label().into(),
+        }
+    }
+
+    /// The trials that failed.
+    pub fn trials(&self) -> impl Iterator<Item = &FailedTrial> {
+        self.failed.iter().chain(&self.also_failed)
+    }
+
+    pub fn trials_mut(&mut self) -> impl Iterator<Item = &mut FailedTrial> {
+        self.failed.iter_mut().chain(&mut self.also_failed)
+    }
+
+    /// Adds a trial that failed with this outcome.
+    pub fn add_failure(&mut self, outcome: Outcome, trial: FailedTrial) {
+        match self.failed {
+            None => (self.outcome, self.failed) = (outcome, Some(trial)),
+            Some(_) => {
+                self.outcome = self.outcome.max(outcome);
+                self.also_failed.push(trial);
+            }
+        }
+    }
+
+    /// Notes which violations are accepted. If all are, a trial without a result decides the cell.
+    pub fn apply(&mut self, name: &str, accepted: &[Accepted]) {
+        self.trials_mut().for_each(|trial| trial.apply(name, accepted));
+        if self.reason.is_some() && !self.has_new_failure() {
+            self.outcome = Outcome::NotReached;
+        }
+    }
+
+    pub fn has_new_failure(&self) -> bool {
+        self.trials().any(|trial| !trial.is_known())
     }
 
     pub fn was_tried(&self) -> bool {
@@ -160,13 +196,27 @@ impl Row {
         if self.position == 0 { self.step.clone() } else { format!("{} #{}", self.step, self.position + 1) }
     }
 
+    /// Says how to keep crash points from adding an instance.
+    pub fn single_instance_help(&self) -> String {
+        format!("If only one instance of {} ever runs, give it `count = 1`", self.service)
+    }
+
     pub fn is_same(&self, other: &Row) -> bool {
         (&self.service, &self.step, self.position, &self.after)
             == (&other.service, &other.step, other.position, &other.after)
     }
 
+    /// The name of a cell in a file of accepted findings, such as `billing: stall-kill at Produce to invoices`.
+    pub fn cell_name(&self, failure: Failure) -> String {
+        let recovery = if self.after.is_some() { ", in a recovery" } else { "" };
+        format!("{}: {} at {}{recovery}", self.service, failure.slug(), self.name())
+    }
+
     /// Describes the trial of one cell.
     pub fn describe(&self, failure: Failure) -> String {
+        if self.is_whole_run {
+            return format!("{}: {}", self.service, self.step);
+        }
         let earlier = self.after.as_ref().map(|earlier| format!("{earlier}, then ")).unwrap_or_default();
         format!("{earlier}{}: {}", self.service, failure.describe(&self.name()))
     }
@@ -178,6 +228,27 @@ impl Table {
 
     pub fn new(scenario: String, seed: u64) -> Table {
         Table { kind: Table::TYPE.into(), schema: Table::SCHEMA, scenario, seed, ..Table::default() }
+    }
+
+    /// Reads a stored line.
+    ///
+    /// # Errors
+    /// The reason why the line is no table.
+    pub fn parse(line: &str) -> Result<Table, String> {
+        let problem = match serde_json::from_str::<Table>(line) {
+            Ok(table) if table.schema != Table::SCHEMA => format!("it has schema {}", table.schema),
+            Ok(table) if !(0.0..1e9).contains(&table.wall_seconds) => "`wall_seconds` is out of range".into(),
+            Ok(mut table) if table.checks.is_empty() => {
+                table.conclude("the sweep is unfinished");
+                return Ok(table);
+            }
+            Ok(mut table) => {
+                table.group();
+                return Ok(table);
+            }
+            Err(error) => error.to_string(),
+        };
+        Err(format!("not a table of this version: {problem}"))
     }
 
     /// The table of a file that has an error, so that neither its sweep nor a merge passes.
@@ -204,8 +275,27 @@ impl Table {
         if tried < all { format!("{tried} of {total}") } else { total }
     }
 
+    /// The verdict with its reason.
+    pub fn verdict_line(&self) -> String {
+        let count = |is_known| self.findings.iter().filter(|it| it.accepted.is_some() == is_known).count() as u64;
+        let (new, known) = (figures::text::counted(count(false), "new finding"), count(true));
+        let others = [(known, "known"), (self.fixed.len() as u64, "fixed")].into_iter().filter(|(count, _)| *count > 0);
+        let others: String = others.map(|(count, label)| format!(", {count} {label}")).collect();
+        let shard = if self.left_to_other_shards > 0 { "this shard's " } else { "" };
+        let reason = match self.checks.decisive() {
+            Some(check) if count(false) > 0 => format!("{}; {new}{others}", check.reason),
+            Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
+            Some(check) => format!("{}: {}", check.name(), check.describe_result()),
+            None if known > 0 => format!("no new finding at {shard}{}{others}", self.describe_tried()),
+            None => format!("the flows hold at {shard}{}{others}", self.describe_tried()),
+        };
+        format!("{}: {reason}", self.checks.conclusion().label())
+    }
+
     /// Puts the check of the cells before those of the runs. `reason` says why cells may not have been tried.
     pub fn conclude(&mut self, reason: &str) {
+        self.group();
+        self.fixed = self.fixed();
         let of_runs = self.checks.iter().filter(|check| (check.kind, check.subject.as_str()) != CELLS).cloned();
         self.checks = std::iter::once(self.check_cells(reason)).chain(of_runs).collect();
         self.incomplete = self.checks.conclusion() == Conclusion::Incomplete;
@@ -214,7 +304,7 @@ impl Table {
     /// Checks that no cell failed, and that each of the first round has a result.
     fn check_cells(&self, reason: &str) -> CheckRecord {
         let failed = |outcome: Outcome| {
-            let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.failed.is_some()).count();
+            let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.has_new_failure()).count();
             (count > 0).then(|| format!("{count} {}", outcome.label()))
         };
         let failures = Outcome::FAILURES.map(failed);
@@ -277,6 +367,9 @@ impl Table {
         }
         if self.filter != other.filter {
             return Err("--service, --step or --failure differ");
+        }
+        if self.accepted != other.accepted {
+            return Err("the accepted findings differ");
         }
         if conflicts(self.plan, other.plan) {
             return Err("the scenarios or the commits of Odradek differ");

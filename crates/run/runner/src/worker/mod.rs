@@ -57,6 +57,8 @@ struct Request {
     /// The reasons that the worker has given for the same plan just before.
     #[serde(default)]
     retries: Vec<Retry>,
+    #[serde(default)]
+    inspection: Option<stacks::Inspection>,
 }
 
 /// The progress of a run.
@@ -198,7 +200,8 @@ impl Process {
             has_coverage,
             again,
             cache,
-            retries: retries.to_vec(),
+            retries: [&pass.job.retries, retries].concat(),
+            inspection: pass.job.inspection.clone(),
         };
         let line = serde_json::to_string(&request).map_err(|error| WorkerError::Runner(error.to_string()))? + "\n";
         let sent = self.input.write_all(line.as_bytes()).map_err(|_| RecvTimeoutError::Disconnected);

@@ -130,7 +130,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
     let on_progress = |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| end_with(SIGTERM));
     let mut request = RunRequest::new(&plan, &options);
     request.extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
-    (request.sink, request.cache) = (Some(sink), cache.cloned());
+    (request.sink, request.cache, request.inspection) = (Some(sink), cache.cloned(), job.inspection.clone());
     let result = with_progress(progress, PROGRESS_INTERVAL, on_progress, move || request.attempt(&job.retries));
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));
@@ -139,7 +139,15 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         other => WorkerError::Runner(other.to_string()),
     })?;
     let DetailedOutcome {
-        mut outcome, measures, programs: log, coverage, consulted_flaws, warnings, inventory, ..
+        mut outcome,
+        measures,
+        programs: log,
+        coverage,
+        consulted_flaws,
+        warnings,
+        inventory,
+        inspected,
+        ..
     } = match attempt {
         Attempt::Continue(retry) => return Ok(Attempt::Continue(retry)),
         Attempt::Break(outcome) => outcome,
@@ -157,6 +165,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         measures,
         coverage,
         inventory,
+        inspected,
         traced_violations,
         programs: ProgramReport::of(&plan, &outcome.record, &log, start_time),
         consulted_flaws: consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect(),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::app::trace_in;
+use crate::app::{has_results, trace_in};
 use crate::model::RunRecord;
 use crate::run::RUNS_DIR;
 
@@ -72,7 +72,7 @@ impl FileDialog {
     /// The path that Enter opens: the typed one if it is a trace or a run, or else the best match in the lists.
     pub(crate) fn best_match(&mut self) -> Option<PathBuf> {
         let typed = self.text.trim().to_owned();
-        if trace_in(Path::new(&typed)).is_file() {
+        if trace_in(Path::new(&typed)).is_file() || has_results(Path::new(&typed)) {
             return Some(typed.into());
         }
         let [_, (_, recent), (_, runs)] = self.lists();
@@ -138,6 +138,7 @@ fn list_folder(typed: &str) -> Vec<Entry> {
         .map(|inside| inside.path())
         .filter(|path| !is_hidden(path))
         .filter_map(|path| match path.is_dir() {
+            true if has_results(&path) => Some(Entry { path, detail: "the results of a sweep".into(), opens: true }),
             true if trace_in(&path) == path => Some(Entry { path, detail: String::new(), opens: false }),
             true => Some(entry(path)),
             false => is_trace(&path).then(|| entry(path)),

@@ -13,6 +13,7 @@ pub(crate) mod narrative;
 mod pace;
 mod playback;
 pub(crate) mod queue;
+mod results;
 pub mod runs;
 mod session;
 mod settings;
@@ -23,6 +24,7 @@ pub mod tour;
 pub mod view;
 mod welcome;
 
+pub use results::has_results;
 pub use settings::{Settings, ZOOMS};
 pub(crate) use system::Navigation;
 
@@ -88,6 +90,8 @@ impl Start {
 pub struct App {
     settings: Settings,
     session: Option<Session>,
+    /// The table or the sweep that is open, or from which the open trace comes.
+    results: Option<crate::model::results::Results>,
     /// A second trace to compare with.
     beside: Option<Box<Beside>>,
     opening: Option<Opening>,
@@ -124,6 +128,7 @@ impl App {
         App {
             settings,
             session: None,
+            results: None,
             beside: None,
             opening: None,
             pending_beside: None,
@@ -233,8 +238,12 @@ impl App {
         }
     }
 
-    /// Starts loading a trace file, or the trace in a run directory.
+    /// Starts loading a trace file, or the trace in a run directory. Shows the results in the folder of a sweep.
     pub fn open(&mut self, path: &Path) {
+        if has_results(path) {
+            return self.show_results(path).unwrap_or_else(|message| self.fail(message));
+        }
+        self.results.take_if(|results| !path.starts_with(&results.folder));
         self.load(path, false);
     }
 
@@ -305,7 +314,10 @@ impl App {
             Command::Run(job) => self.start_run(*job),
             Command::AskLikelihood => self.start_likelihood(),
             Command::Inject(fault) => self.inject(fault),
-            Command::Gallery => self.show_gallery(),
+            Command::Gallery => {
+                self.results = None;
+                self.show_gallery();
+            }
             Command::ShowWhy => {
                 self.run(Command::CloseBeside);
                 self.session.iter_mut().for_each(Session::show_why);
@@ -370,6 +382,7 @@ impl App {
         for file in ui.input(|input| input.raw.dropped_files.clone()) {
             commands.push(Command::Open(file.path().to_owned()));
         }
+        self.results_ui(ui, &mut commands);
         match &mut self.session {
             Some(session) => {
                 commands.extend(keys::commands(ui.ctx(), &session.view));
@@ -382,6 +395,7 @@ impl App {
                 };
                 session.ui(ui, app, &mut commands, &mut beside_commands);
             }
+            None if self.results.is_some() => {}
             None => self.show_welcome(ui, &mut commands),
         }
         commands.into_iter().for_each(|command| self.run(command));

@@ -25,6 +25,7 @@ pub(crate) mod rabbitmq;
 mod record;
 mod record_search;
 mod records;
+pub(crate) mod results;
 mod search;
 mod services;
 mod story;

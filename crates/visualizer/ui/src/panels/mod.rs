@@ -20,6 +20,7 @@ mod queue;
 pub(crate) mod rabbitmq;
 mod record;
 pub mod result;
+pub(crate) mod results;
 pub mod run;
 pub mod shell;
 pub mod start;

@@ -18,6 +18,7 @@ const MILLISECOND: u64 = 1_000_000;
 struct Run {
     log: Log,
     activity: Activity,
+    connections: Connections,
     faults: Vec<FaultSpan>,
     now: u64,
     node: Name,
@@ -37,6 +38,7 @@ impl Run {
         Run {
             log: Log::default(),
             activity: Activity::default(),
+            connections: Connections::default(),
             faults: Vec::new(),
             now: 10,
             node: Name::new("billing-0"),
@@ -168,6 +170,9 @@ impl Run {
             brokers: [Name::new("broker-1")].into_iter().collect(),
             servers: [Name::new("db")].into_iter().collect(),
             workers: vec!["billing"],
+            readers: vec!["billing"],
+            connections: &self.connections,
+            secrets: Secrets::default(),
             targets: vec![self.target.clone()],
             times: Times::AtLeastOnce,
         }

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crash_points::{Journal, Options, Search, without_faults};
+use crash_points::{Journal, Options, Search, store, without_faults};
+use results::crash_points::Table;
 use runner::{Limits, Pool};
 
 use super::case::{RUNS, compare};
@@ -13,8 +14,8 @@ use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::input::originals;
 use crate::screens::crash_points::text;
 
-/// Runs a test on all workers. An error ends only this test.
-pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
+/// Runs a test on all workers, and stores its table after the earlier `tables`. An error ends only this test.
+pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test, tables: &mut Vec<Table>) -> TestResult {
     let mut result = case.new_result(&crash_points_command(&case.file, &arguments.changes(), case.scenario.variant()));
     let timeout = originals::timeout(arguments.timeout, LONG_TIMEOUT, [&without_faults(&case.plan)]);
     let options = Options {
@@ -26,18 +27,26 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test) -> TestResult {
         uses_checkpoints: !arguments.no_checkpoints,
         shard: (0, 1),
         out: Path::new(RUNS),
+        again: &|file, variant| crash_points_command(file, &arguments.changes(), variant),
     };
-    let mut search = Search::new(&case.file, &case.scenario, case.plan.clone(), &options);
-    let judged = search.first_round(pool, &mut Journal::default()).and_then(|()| {
+    let judged = Search::new(&case.file, &case.scenario, case.plan.clone(), &options).and_then(|mut search| {
+        search.first_round(pool, &mut Journal::default())?;
+        search.add_code(pool);
         let table = search.table();
-        (result.reason, result.wall_seconds) = (text::verdict_line(&table), table.wall_seconds);
+        tables.push(table.clone());
+        store::write(options.out, tables)?;
+        (result.reason, result.wall_seconds) = (table.verdict_line(), table.wall_seconds);
         result.set_checks(&table.checks, arguments.allow_incomplete);
         match result.state {
             State::Pass => {
-                let not_tried = text::describe_not_tried(&table).into_iter().map(|it| format!("not tried: {it}"));
-                result.warnings.extend(not_tried.chain(table.warnings.clone()));
+                let not_tried = table.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
+                let fixed = table.fixed.iter().map(|name| format!("fixed: {name}"));
+                result.warnings.extend(fixed.chain(not_tried).chain(table.warnings.clone()));
             }
-            _ => result.table = text::screen(&table, &program()).render(false).lines().map(str::to_owned).collect(),
+            _ => {
+                result.table =
+                    text::screen(&table, &program(), &[options.out]).render(false).lines().map(str::to_owned).collect()
+            }
         }
         compare(case, || text::snapshot(&table), arguments.accept, &mut result)
     });

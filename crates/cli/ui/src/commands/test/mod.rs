@@ -33,9 +33,10 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     }
     let (of_crash_points, cases): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(|case| case.is_crash_points);
     tests.extend(run_cases(&cases, arguments)?);
+    let mut tables = Vec::new();
     for case in &of_crash_points {
         let jobs = originals::jobs(arguments.jobs, [&case.plan]);
-        let result = crash_points::run_case(&mut Pool::new(Some(jobs)), case, arguments);
+        let result = crash_points::run_case(&mut Pool::new(Some(jobs)), case, arguments, &mut tables);
         if !arguments.json {
             terminal::line(&result).print()?;
         }

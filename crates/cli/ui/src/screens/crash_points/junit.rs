@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use quick_junit::{Report, TestCase, TestCaseStatus, TestSuite};
 use results::crash_points::{Outcome, Table};
+use results::page::Page;
 use runner::error::CliError;
 use runner::junit;
 use sim::Conclusion;
 use state::one_line;
 
-use super::text::{commands, screen, verdict_line};
+use super::text::screen;
+use crate::output::Screen;
+use crate::screens::finding;
 use crate::screens::junit::write_report;
 
 pub fn write(path: &Path, tables: &[Table], allows_incomplete: bool) -> Result<(), CliError> {
@@ -26,17 +29,29 @@ fn suite(table: &Table, allows_incomplete: bool) -> TestSuite {
         case.set_classname(&name).set_time(Duration::ZERO);
         case
     };
-    let body = screen(table, "odradek").render(false);
-    let whole = junit::status(table.checks.conclusion(), allows_incomplete, &verdict_line(table), Table::TYPE, &body);
+    let body = screen(table, "odradek", &[]).render(false);
+    let whole = junit::status(table.checks.conclusion(), allows_incomplete, &table.verdict_line(), Table::TYPE, &body);
     let mut suite = TestSuite::new(&name);
     suite.add_properties(junit::properties(&table.checks));
     suite.set_time(Duration::from_secs_f64(table.wall_seconds)).add_test_case(case("all crash points", whole));
+    let entries = Page::of_table(table).entries;
     for (row, failure, cell) in table.cells() {
-        let status = match &cell.failed {
+        let of_cell = table.findings.iter().zip(&entries).filter(|(it, _)| it.cells.contains(&row.cell_name(failure)));
+        let status = match cell.trials().find(|trial| !trial.is_known()) {
             Some(trial) => {
                 let conclusion = if cell.outcome == Outcome::Error { Conclusion::Error } else { Conclusion::Fail };
-                let body = format!("{}\n{}", one_line(&trial.summary), commands(trial, "odradek").join("\n"));
+                let mut findings = Screen::default();
+                of_cell
+                    .filter(|(it, _)| it.accepted.is_none())
+                    .for_each(|(_, it)| finding::add(&mut findings, it, "odradek"));
+                let body = format!("{}\n{}", one_line(&trial.summary), findings.render(false));
                 junit::status(conclusion, allows_incomplete, &trial.summary, &trial.signature, &body)
+            }
+            None if cell.failed.is_some() => {
+                let names: Vec<&str> = of_cell.map(|(it, _)| it.name.as_str()).collect();
+                let mut status = TestCaseStatus::skipped();
+                status.set_message(one_line(&format!("known: {}", names.join(", "))));
+                status
             }
             None if cell.was_tried() => TestCaseStatus::success(),
             None => TestCaseStatus::skipped(),

@@ -46,7 +46,9 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let order = table.optional("order", &mut reader.report);
     let per = table.entry("per").and_then(|it| one_of(&it.item, "value for `per`", &Per::NAMES, &mut reader.report));
     // A flow from a caller's requests to themselves checks the values of the responses.
-    if values.is_none() && to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
+    let checks_responses =
+        values.as_ref().is_some_and(|it| !it.is_empty()) && to.as_ref().is_some_and(|it| it.len() == 1);
+    if !checks_responses && to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span("to"), problem);
     }

@@ -128,7 +128,7 @@ impl LiveProgram {
         Ok(*process == INIT_ID && tracee.signal_mask()? & bit(signal) == 0 && is_fatal(&tracee.status()?, signal))
     }
 
-    pub(super) fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
+    pub(in crate::linux) fn signal_thread(&mut self, id: Id, signal: i32) -> io::Result<()> {
         if self.is_ignored_by_init(id, signal)? {
             return Ok(());
         }

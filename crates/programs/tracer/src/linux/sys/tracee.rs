@@ -123,6 +123,11 @@ impl Tracee {
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
+    /// The text of `/proc/TID/maps`.
+    pub fn mappings(self) -> io::Result<String> {
+        Ok(String::from_utf8_lossy(&std::fs::read(format!("/proc/{}/maps", self.0))?).into_owned())
+    }
+
     /// Describes the signal at which the thread has stopped.
     pub fn signal_info(self) -> io::Result<SignalInfo> {
         self.get(libc::PTRACE_GETSIGINFO as _, 0)

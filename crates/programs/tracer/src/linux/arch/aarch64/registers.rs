@@ -89,6 +89,12 @@ impl Registers {
         self.set_call(number, arguments);
     }
 
+    /// Skips the call, and enters a function instead. `stack` is aligned to 16 bytes.
+    pub fn enter_function(&mut self, function: u64, arguments: [u64; 2], stack: u64, return_address: u64) {
+        self.skip_call(arguments[0] as i64);
+        (self.pc, self.sp, self.x[1], self.x[30]) = (function, stack, arguments[1], return_address);
+    }
+
     /// The result of an injected call, at the stop in the stub.
     pub fn injected_result(&self) -> i64 {
         self.x[1] as i64

@@ -65,6 +65,13 @@ impl Registers {
         self.0.rip = stub;
     }
 
+    /// Skips the call, and enters a function instead. `stack` is aligned to 16 bytes, and begins with the return address twice.
+    pub fn enter_function(&mut self, function: u64, arguments: [u64; 2], stack: u64, _return_address: u64) {
+        self.skip_call(0);
+        // The return address is the second word of an aligned pair, as after the instruction `call`.
+        (self.0.rip, self.0.rsp, [self.0.rdi, self.0.rsi]) = (function, stack + 8, arguments);
+    }
+
     /// The result of an injected call, at the stop in the stub.
     pub fn injected_result(&self) -> i64 {
         self.0.rdi as i64

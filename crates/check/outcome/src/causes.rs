@@ -1,0 +1,189 @@
+//! Defines the cause of a flow's violation: the first difference of an input's steps, and the lines of code that make them.
+
+use serde::{Deserialize, Serialize};
+use trace::Mistake;
+
+/// The reason why some inputs of one run have failed.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Cause {
+    /// The service, the mistake and the step, as in `billing/acknowledging-first/fetch-from-orders`. Equal causes have equal names.
+    pub name: String,
+    /// The service that has failed. Empty if no step shows it.
+    pub service: String,
+    /// The step that is missing or repeated. Empty if there is none, as for an input that was never delivered.
+    pub step: String,
+    /// The known mistake that the steps prove.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mistake: Option<Mistake>,
+    /// The steps of the first such input.
+    pub difference: Difference,
+    /// The steps that matter, in the order in which the service makes them.
+    pub marks: Vec<Mark>,
+}
+
+/// The steps of an input that failed, aligned with those of one that succeeded.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Difference {
+    /// The id of the input that failed.
+    pub failed: String,
+    /// The id of the input that succeeded, if any did.
+    pub succeeded: Option<String>,
+    /// In the order of time.
+    pub rows: Vec<DifferenceRow>,
+}
+
+/// A step, a fault, or several steps that are folded.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DifferenceRow {
+    /// The relation of the two inputs.
+    pub kind: DifferenceKind,
+    /// For example `billing: Produce to invoices`, or `3 equal steps`.
+    pub label: String,
+    /// For example `failed (status 503), 3 times`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub remark: String,
+    /// The beginning of the statement or the body, for the step that is missing or repeated.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub request: String,
+}
+
+/// The kind of a [`DifferenceRow`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum DifferenceKind {
+    /// The step that is missing or repeated.
+    Decisive,
+    /// A step that only the input that succeeded has.
+    Absent,
+    /// A step that only the input that failed has, or that has failed.
+    Added,
+    /// A fault, or the end of a process.
+    Fault,
+    /// A step that both inputs have.
+    #[default]
+    #[serde(other)]
+    Equal,
+}
+
+impl DifferenceKind {
+    /// The character that begins the row.
+    pub fn symbol(self) -> char {
+        match self {
+            DifferenceKind::Equal => '=',
+            DifferenceKind::Decisive => '!',
+            DifferenceKind::Absent => '-',
+            DifferenceKind::Added => '+',
+            DifferenceKind::Fault => '~',
+        }
+    }
+}
+
+impl Difference {
+    /// For example `the steps of o-7, beside those of o-6, which succeeded`.
+    pub fn title(&self) -> String {
+        match &self.succeeded {
+            Some(other) => format!("the steps of {}, against those of {other}, which succeeded", self.failed),
+            None => format!("the steps of {}; no input succeeded", self.failed),
+        }
+    }
+}
+
+/// A step whose line of code explains a failure.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Mark {
+    /// The service that makes the step.
+    pub service: String,
+    /// The step's name. Empty for [`Action::Wait`].
+    pub step: String,
+    /// The kind of step.
+    pub action: Action,
+    /// The step's result for the input that failed, such as `took effect` or `killed here`.
+    pub result: String,
+    /// The position of the step among all steps of the run, and its time in nanoseconds. It may be that of the input that succeeded.
+    pub position: (usize, u64),
+    /// `None` until a further run has looked at the program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<Code>,
+}
+
+/// The kind of call that makes a step.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Action {
+    /// An acknowledgement, a rejection or an offset commit.
+    Acknowledge,
+    /// A message to a broker.
+    Publish,
+    /// A statement or a commit.
+    Statement,
+    /// A request to a stub or another program.
+    Request,
+    /// No step: the service waits at the end of the run.
+    Wait,
+    /// A response, or a printed fact.
+    #[default]
+    #[serde(other)]
+    Other,
+}
+
+/// The user's code at a [`Mark`].
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Code {
+    /// The user's own frames of each thread that matters, the innermost first.
+    pub stacks: Vec<Vec<SourceLine>>,
+    /// Whether the lines only resemble the step.
+    pub is_guess: bool,
+    /// The reason why there is no line, or only a guess.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub note: String,
+}
+
+/// A line of the user's code.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SourceLine {
+    /// Relative to the current folder if the file is below it. If the file is not found, the path that the runtime gives.
+    pub file: String,
+    /// From 1.
+    pub line: u32,
+    /// Empty if it is unknown.
+    pub function: String,
+    /// Without its indentation. Empty if the file is not found.
+    pub text: String,
+}
+
+impl Mark {
+    /// The result of a step that was made once too often.
+    pub const REPEATED: &str = "repeated";
+
+    /// The place at which a service waits at the end of the run.
+    pub fn of_wait(service: &str) -> Mark {
+        Mark { service: service.to_owned(), action: Action::Wait, result: "waits here".to_owned(), ..Mark::default() }
+    }
+}
+
+impl Cause {
+    /// Joins the parts of a name, each in lower case and with hyphens.
+    pub fn name_of(parts: &[&str]) -> String {
+        let slug = |part: &&str| {
+            let words = part.split(|it: char| !it.is_alphanumeric()).filter(|word| !word.is_empty());
+            words.collect::<Vec<_>>().join("-").to_lowercase()
+        };
+        parts.iter().map(slug).filter(|it| !it.is_empty()).collect::<Vec<_>>().join("/")
+    }
+
+    /// All texts that quote the program or its data.
+    pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        let Difference { failed, succeeded, rows } = &mut self.difference;
+        let of_rows = rows.iter_mut().flat_map(|row| [&mut row.label, &mut row.remark, &mut row.request]);
+        let results = self.marks.iter_mut().map(|mark| &mut mark.result);
+        of_rows.chain([failed]).chain(succeeded).chain(results).chain(self.mistake.as_mut().map(|it| &mut it.text))
+    }
+}

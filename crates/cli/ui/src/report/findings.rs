@@ -1,0 +1,107 @@
+//! Renders the findings and the grids of a sweep's folder as one HTML page.
+
+use std::path::PathBuf;
+
+use maud::{Markup, PreEscaped, html};
+use outcome::causes::{Difference, DifferenceKind};
+use results::page::{Entry, GridCell, Page, Tone};
+
+use super::{HTML_PREFIX, STYLE, section, without_control_characters};
+
+/// Returns the address of the report of a stored run, if the run is there.
+type Link<'a> = &'a dyn Fn(&PathBuf) -> Option<String>;
+
+pub fn html(pages: &[Page], link: Link<'_>) -> String {
+    let title =
+        pages.iter().find(|page| !page.has_passed).or(pages.first()).map(|it| format!("{}: {}", it.title, it.verdict));
+    without_control_characters(html! {
+        (PreEscaped(HTML_PREFIX)) (title.unwrap_or_default()) (PreEscaped("</title>"))
+        style { (PreEscaped(STYLE)) }
+        (PreEscaped("</head>"))
+        body { @for page in pages { (article(page, link)) } }
+        (PreEscaped("</html>\n"))
+    })
+}
+
+fn article(page: &Page, link: Link<'_>) -> Markup {
+    html! {
+        article {
+            h1 { (page.title) }
+            div class={ "verdict " (if page.has_passed { "pass" } else { "fail" }) } { p.headline { (page.verdict) } }
+            @if !page.entries.is_empty() || !page.fixed.is_empty() {
+                (section("Findings", html! {
+                    @for it in &page.entries { (entry(it, link)) "\n" }
+                    @for name in &page.fixed { p.good { "Fixed: " code { (name) } } }
+                }))
+            }
+            (section("Table", html! { (grid(page, link)) @for note in &page.notes { p.quiet { (note) } } }))
+        }
+    }
+}
+
+fn entry(entry: &Entry, link: Link<'_>) -> Markup {
+    html! {
+        details.finding.known[entry.accepted.is_some()] open[entry.accepted.is_none()] {
+            summary { b { (entry.label()) } " " (entry.title) " " span.quiet { (entry.status()) } }
+            p.quiet { code { (entry.name) } @if let Some(reason) = &entry.accepted { " is accepted: " (reason) } }
+            @if !entry.code.is_empty() {
+                table.rows { @for row in &entry.code {
+                    tr.minor[row.is_caller] { td { code { (row.place()) } } td { code { (row.text) } } td { (row.remark) } }
+                } }
+            }
+            p { b { "Example: " } (entry.example) ". " (entry.summary) }
+            @if let Some(it) = &entry.difference { (difference(it)) }
+            @for text in &entry.advice { p { (text) } }
+            pre.chain { @for (label, arguments) in &entry.commands { (label) ": odradek " (arguments) "\n" } }
+            details {
+                summary.quiet { "Its runs" }
+                ul { @for (description, run) in &entry.runs { li { a href=[link(run)] { (description) } } } }
+            }
+        }
+    }
+}
+
+pub fn difference(difference: &Difference) -> Markup {
+    let class = |kind| match kind {
+        DifferenceKind::Decisive => "bad",
+        DifferenceKind::Fault => "faulty",
+        DifferenceKind::Equal => "minor",
+        _ => "",
+    };
+    html! {
+        table.rows {
+            caption.quiet { (difference.title()) }
+            @for row in &difference.rows {
+                tr class=(class(row.kind)) {
+                    td { code { (row.kind.symbol()) } }
+                    td { (row.label) @if !row.request.is_empty() { br; code { (row.request) } } }
+                    td { (row.remark) }
+                }
+            }
+        }
+    }
+}
+
+fn grid(page: &Page, link: Link<'_>) -> Markup {
+    let class = |cell: &GridCell| match cell.tone {
+        Tone::Quiet => "minor",
+        Tone::Good => "good",
+        Tone::Warning => "faulty",
+        Tone::Bad => "bad",
+    };
+    html! {
+        div.wide { table.numbers.grid {
+            tr { th {} @for column in &page.columns { th { (column) } } }
+            @for row in &page.rows {
+                @if let Some(heading) = &row.heading { tr { th colspan=(page.columns.len() + 1) { (heading) } } }
+                tr {
+                    td { (row.name) }
+                    @for cell in &row.cells {
+                        td class=(class(cell)) title=(cell.description) { a href=[cell.run.as_ref().and_then(link)] { (cell.label) } }
+                    }
+                }
+                "\n"
+            }
+        } }
+    }
+}

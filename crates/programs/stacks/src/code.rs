@@ -1,0 +1,120 @@
+//! Finds the thread that makes a step or waits for it, and returns the user's frames of its stack.
+
+use outcome::causes::{Action, Code, Mark, SourceLine};
+use tracer::Runtime;
+
+use crate::calls::{called_in, is_call_of, is_loop, resemblance};
+use crate::{Inspected, Process, Project, Thread};
+
+/// The number of the user's frames that are kept of a stack.
+const MAX_FRAMES: usize = 3;
+/// The number of threads that are kept.
+const MAX_THREADS: usize = 3;
+/// The number of a library's frames, from the one that the user's code has called, whose names say what the call is for.
+const CALL_DEPTH: usize = 3;
+
+/// A thread that is inside the user's code.
+struct Candidate<'a> {
+    runtime: Runtime,
+    is_acting: bool,
+    lines: Vec<SourceLine>,
+    /// The functions of libraries that the innermost line has called, the outermost first.
+    calls: Vec<&'a str>,
+}
+
+impl Candidate<'_> {
+    /// A function in C has no frame, so the line's text counts too. It may also have a call that returned the awaited future.
+    fn is_in_call_of(&self, action: Action) -> bool {
+        self.calls.iter().copied().chain(called_in(&self.lines[0].text)).any(|name| is_call_of(action, name))
+    }
+
+    fn makes_step(&self, action: Action) -> bool {
+        let first_call = self.calls.first().copied().or_else(|| called_in(&self.lines[0].text).next());
+        self.is_acting && (!first_call.is_some_and(is_loop) || self.is_in_call_of(action))
+    }
+}
+
+impl Project {
+    /// The code at a mark. `inspected` is `None` if the further run did not reach it.
+    pub fn code_at(&self, mark: &Mark, inspected: Option<&Inspected>) -> Code {
+        let processes: Vec<&Process> =
+            inspected.iter().flat_map(|it| &it.nodes).flat_map(|(_, processes)| processes).collect();
+        let threads =
+            processes.iter().flat_map(|process| process.threads.iter().map(|thread| (process.runtime, thread)));
+        let mut candidates: Vec<Candidate> =
+            threads.filter_map(|(runtime, thread)| self.candidate(runtime, thread)).collect();
+        if mark.action != Action::Wait {
+            let is_made_directly = candidates.iter().any(|it| it.makes_step(mark.action));
+            candidates
+                .retain(|it| if is_made_directly { it.makes_step(mark.action) } else { it.is_in_call_of(mark.action) });
+        }
+        let mut code = Code::default();
+        for Candidate { lines, runtime, .. } in candidates {
+            if code.stacks.len() < MAX_THREADS && code.stacks.iter().all(|known| known[0] != lines[0]) {
+                code.stacks.push(lines);
+            }
+            if runtime == Runtime::Java && !self.has_classes() {
+                (code.is_guess, code.note) = (true, "the service's folder has no source files".to_owned());
+            }
+        }
+        if code.stacks.len() > 1 && mark.action != Action::Wait {
+            (code.is_guess, code.note) = (true, "several threads are in such a call".to_owned());
+        } else if code.stacks.is_empty() {
+            code.note = reason_for_no_line(mark, inspected, &processes).to_owned();
+            code.stacks.extend(self.guess(mark).map(|line| vec![line]));
+            code.is_guess = !code.stacks.is_empty();
+        }
+        code
+    }
+
+    fn candidate<'a>(&self, runtime: Runtime, thread: &'a Thread) -> Option<Candidate<'a>> {
+        let first = thread.frames.iter().position(|frame| self.owns(runtime, frame))?;
+        let own = thread.frames[first..].iter().filter(|frame| self.owns(runtime, frame));
+        // The package or the class of a function says little about its purpose.
+        let name = |function: &'a str| {
+            if runtime == Runtime::Go { function.rsplit(['/', '(']).next() } else { function.rsplit('.').next() }
+        };
+        Some(Candidate {
+            runtime,
+            is_acting: thread.is_acting,
+            lines: own.take(MAX_FRAMES).map(|frame| self.source_line(frame)).collect(),
+            calls: thread.frames[..first]
+                .iter()
+                .rev()
+                .take(CALL_DEPTH)
+                .filter_map(|frame| name(&frame.function))
+                .collect(),
+        })
+    }
+
+    /// The line of the project that resembles the step more than any other does.
+    fn guess(&self, mark: &Mark) -> Option<SourceLine> {
+        let mut lines = self.search(|line| resemblance(mark, line) > 0);
+        let best = lines.iter().map(|line| resemblance(mark, &line.text)).max()?;
+        lines.retain(|line| resemblance(mark, &line.text) == best);
+        lines.pop().filter(|_| lines.is_empty())
+    }
+}
+
+fn reason_for_no_line(mark: &Mark, inspected: Option<&Inspected>, processes: &[&Process]) -> &'static str {
+    match inspected {
+        None => "a further run did not reach this step",
+        Some(inspected) if inspected.nodes.is_empty() => "the program was not running",
+        _ if processes.iter().all(|it| it.threads.is_empty() || it.runtime == Runtime::Node) => {
+            reason_for_no_stacks(processes)
+        }
+        _ if mark.action == Action::Wait => "no thread is inside your code",
+        _ => "a library sends this by itself, and no thread of your code waits in such a call",
+    }
+}
+
+/// Explains why these processes of a node have shown none of the user's code.
+pub fn reason_for_no_stacks(processes: &[&Process]) -> &'static str {
+    match processes {
+        [] => "stacks are read only from Python, Java, Go and Node.js",
+        _ if processes.iter().any(|it| it.runtime == Runtime::Node) => {
+            "Node.js keeps no stack for a pending callback or `await`"
+        }
+        _ => "the program printed no stacks; its output may be redirected",
+    }
+}

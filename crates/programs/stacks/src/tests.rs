@@ -1,0 +1,136 @@
+//! Tests the readers and the choice of lines on shortened dumps of real programs.
+
+use std::fs;
+
+use outcome::causes::{Action, Code, Mark};
+use proptest::prelude::*;
+use tracer::Runtime;
+
+use crate::{Inspected, Process, Project};
+
+const GO: &str = "SIGABRT: abort
+goroutine 1 gp=0xc000002380 m=nil [select]:
+runtime.selectgo(0xc0001, 0x0?)
+\t/usr/local/go/src/runtime/select.go:351 +0x837 fp=0xc1 sp=0xc2 pc=0x45
+github.com/segmentio/kafka-go.(*Reader).CommitMessages(0xc0, {0x8, 0x9})
+\t/go/pkg/mod/github.com/segmentio/kafka-go@v0.4.47/reader.go:902 +0x2f
+github.com/segmentio/kafka-go.(*Reader).ReadMessage(...)
+\t/go/pkg/mod/github.com/segmentio/kafka-go@v0.4.47/reader.go:801
+main.main()
+\t/build/cmd/main.go:2 +0x1d
+
+goroutine 9 [syscall]:
+syscall.write(0x5, {0xc0, 0x4})
+\t/usr/local/go/src/syscall/zsyscall_linux_amd64.go:964 +0x3b
+created by main.main in goroutine 1
+\t/build/cmd/main.go:1 +0x5
+";
+const JAVA: &str = r#""main" #1 prio=5 os_prio=0 cpu=1.0ms nid=0x4c4b41 waiting on condition
+	at jdk.internal.misc.Unsafe.park(java.base@17.0.15/Native Method)
+	at org.apache.kafka.clients.producer.internals.FutureRecordMetadata.get(FutureRecordMetadata.java:66)
+	at shop.Billing.lambda$run$0(Billing.java:1)
+	at shop.Billing$$SpringCGLIB$$0.run(<generated>)
+"#;
+
+fn code(runtime: Runtime, dump: &str, (action, step): (Action, &str), files: &[(&str, &str)]) -> Code {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        fs::create_dir_all(folder.path().join(name).parent().unwrap()).unwrap();
+        fs::write(folder.path().join(name), text).unwrap();
+    }
+    let mut mark = Mark::default();
+    (mark.action, mark.step) = (action, step.into());
+    let inspected =
+        Inspected { nodes: vec![("a-0".into(), vec![Process::parse(runtime, dump)])], ..Inspected::default() };
+    Project::new(folder.path().into(), false, Default::default()).code_at(&mark, Some(&inspected))
+}
+
+fn texts(code: &Code) -> (Vec<&str>, bool) {
+    (code.stacks.iter().flatten().map(|line| line.text.as_str()).collect(), code.is_guess)
+}
+
+/// A thread of Python with frames `FUNCTION FILE TEXT`.
+fn python(is_acting: bool, frames: &[&str]) -> String {
+    let row = |frame: &&str| {
+        let fields: Vec<&str> = frame.splitn(3, ' ').collect();
+        serde_json::json!([fields[0], fields[1], 1, fields[2]])
+    };
+    format!("odradek-stack {}\n", serde_json::json!(["thread", is_acting, Vec::from_iter(frames.iter().map(row))]))
+}
+
+#[test]
+fn a_goroutine_counts_only_for_the_kind_of_call_that_it_waits_in() {
+    let files = [("cmd/main.go", "go work()\r\n\torder := next(ctx)\r\n"), ("main.go", "\nanother program")];
+    let commit = code(Runtime::Go, GO, (Action::Acknowledge, "OffsetCommit"), &files);
+    assert_eq!(texts(&commit), (vec!["order := next(ctx)"], false));
+    let publish = code(Runtime::Go, GO, (Action::Publish, "Produce to invoices"), &files);
+    assert!(publish.stacks.is_empty() && publish.note.contains("no thread of your code waits"), "{publish:?}");
+}
+
+#[test]
+fn a_class_is_certain_with_its_source_and_a_guess_without() {
+    let (line, step) = ("producer.send(invoice).get();", (Action::Publish, "Produce to invoices"));
+    assert_eq!(
+        texts(&code(Runtime::Java, JAVA, step, &[("src/main/java/shop/Billing.java", line)])),
+        (vec![line], false)
+    );
+    let without = code(Runtime::Java, JAVA, (Action::Wait, ""), &[]);
+    assert_eq!(
+        (without.stacks[0][0].file.as_str(), without.stacks[0].len(), without.is_guess),
+        ("shop/Billing.java", 1, true)
+    );
+}
+
+#[test]
+fn the_line_that_runs_an_event_loop_is_not_the_line_of_its_steps() {
+    let acting = python(
+        true,
+        &[
+            "write /usr/lib/python3.11/asyncio/a.py x",
+            "run /usr/lib/python3.11/asyncio/runners.py x",
+            "<module> a.py asyncio.run(main())",
+        ],
+    );
+    let task = python(false, &["publish /v/site-packages/aio_pika/a.py x", "handle a.py await exchange.publish(it)"]);
+    let found = code(Runtime::Python, &(acting + &task), (Action::Publish, "basic.publish"), &[]);
+    assert_eq!(texts(&found), (vec!["await exchange.publish(it)"], false));
+}
+
+#[test]
+fn two_threads_in_different_calls_of_the_same_kind_are_a_guess() {
+    let dump = python(false, &["a a.py one.flush()"]) + &python(false, &["b a.py other.flush()"]);
+    assert_eq!(
+        texts(&code(Runtime::Python, &dump, (Action::Publish, "Produce"), &[])),
+        (vec!["one.flush()", "other.flush()"], true)
+    );
+}
+
+#[test]
+fn a_step_without_a_stack_is_guessed_only_if_one_line_resembles_it_most() {
+    let guess = |source| {
+        code(Runtime::Node, "write (node:net:1:2)", (Action::Publish, "basic.publish to invoices"), &[("a.js", source)])
+    };
+    let source = "// send(invoices)\nch.sendToQueue('audit', it)\nch.sendToQueue('invoices', it)";
+    assert_eq!(texts(&guess(source)), (vec!["ch.sendToQueue('invoices', it)"], true));
+    assert_eq!(texts(&guess("a.send(it)\nb.send(it)")), (vec![], false));
+}
+
+#[test]
+fn a_password_in_a_line_of_code_is_hidden() {
+    let dump = python(true, &["a a.py post(url, password='correct-horse')"]);
+    let text = &code(Runtime::Python, &dump, (Action::Request, "POST /"), &[]).stacks[0][0].text;
+    assert!(text.starts_with("post(url") && !text.contains("horse"), "{text}");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_damaged_dump_never_panics(start in 0..900_usize, length in 0..60_usize, noise in "[\t\n():\"./ é0-9]{0,6}") {
+        let all: Vec<char> = [GO, JAVA, "f (file:///a.js:1:2)\n", &python(true, &["a b c"])].concat().chars().collect();
+        let text: String = all.iter().take(start).copied().chain(noise.chars()).chain(all.iter().skip(start + length).copied()).collect();
+        for runtime in [Runtime::Go, Runtime::Java, Runtime::Node, Runtime::Python] {
+            Process::parse(runtime, &text);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Defines a trial that has failed, with each of its violations and their causes.
+
+use std::path::PathBuf;
+
+use outcome::RunRecord;
+use outcome::causes::{Cause, Mark};
+use plan::{Flow, Signature};
+use serde::{Deserialize, Serialize};
+
+use super::Outcome;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FailedTrial {
+    pub load: Load,
+    /// The signature of the worst violation.
+    pub signature: String,
+    pub summary: String,
+    /// The number of that violation in its run, from 1.
+    pub violation: Option<usize>,
+    /// The known mistake that the trial proves.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mistake: Option<trace::Mistake>,
+    /// The folder of the run.
+    pub directory: PathBuf,
+    /// Whether the trial has a second instance of the service, which the scenario lacks.
+    #[serde(default)]
+    pub adds_instance: bool,
+    /// All violations, once for each of their causes. Older builds did not record them.
+    #[serde(default)]
+    pub violations: Vec<Violation>,
+}
+
+/// The inputs that a service has when a failure hits it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Load {
+    Single,
+    Backlog,
+    /// A backlog that no input follows, so that nothing repairs the state before the checks of servers.
+    LastBacklog,
+}
+
+/// A violation with one of its causes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Violation {
+    pub signature: String,
+    pub summary: String,
+    /// The number in its run, from 1. `None` if the run has failed without a violation.
+    pub number: Option<usize>,
+    pub outcome: Outcome,
+    /// A violation that no input's steps explain has a cause with only a name and a service.
+    pub cause: Cause,
+    /// The name of the accepted finding that covers it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepted_as: Option<String>,
+}
+
+impl Violation {
+    /// The unexpected violations of a failed run. `service` is the one that the fault has hit, if there is one.
+    pub fn all_of(record: &RunRecord, service: &str) -> Vec<Violation> {
+        let mut all: Vec<Violation> = Vec::new();
+        for (number, it) in (1..).zip(&record.violations).filter(|(_, it)| !it.expected) {
+            if all.iter().any(|known| known.signature == it.signature) {
+                continue;
+            }
+            let outcome = Outcome::of_violation(record, &it.signature);
+            let plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
+            let causes = record.flows.iter().filter_map(|flow| flow.causes.get(&it.signature)).flatten();
+            let explained: Vec<_> = causes.map(|cause| Violation { cause: cause.clone(), ..plain.clone() }).collect();
+            all.extend(if explained.is_empty() { vec![plain] } else { explained });
+        }
+        if all.is_empty() {
+            let signature = record.signature().unwrap_or_default();
+            all.push(Violation::new(service, &signature, &record.reason, None, Outcome::of(record, &[])));
+        }
+        all
+    }
+
+    fn new(service: &str, signature: &str, summary: &str, number: Option<usize>, outcome: Outcome) -> Violation {
+        let mut cause = Cause::default();
+        cause.name = Cause::name_of(&Vec::from_iter([service].into_iter().chain(signature.split('/'))));
+        cause.service = service.to_owned();
+        cause.marks.extend((outcome == Outcome::Stuck && !service.is_empty()).then(|| Mark::of_wait(service)));
+        Violation { signature: signature.into(), summary: summary.into(), number, outcome, cause, accepted_as: None }
+    }
+
+    pub fn is_of_flow(&self) -> bool {
+        Signature(&self.signature).oracle() == Flow::SLUG
+    }
+
+    /// The violation of the same run that explains this one: itself if it has a known mistake, else the first of the same input.
+    /// A violation without an input follows from any. One with a mistake is preferred.
+    pub fn leader<'a>(&'a self, all: &'a [Violation]) -> &'a Violation {
+        let input = &self.cause.difference.failed;
+        let related = all.iter().filter(|it| input.is_empty() || it.cause.difference.failed == *input);
+        let rank = |it: &&Violation| (it.cause.mistake.is_none(), it.cause.difference.failed.is_empty());
+        related.min_by_key(rank).filter(|_| self.cause.mistake.is_none()).unwrap_or(self)
+    }
+
+    /// The mistake, or else the difference or the summary, in one sentence.
+    pub fn title(&self) -> String {
+        let Cause { service, step, mistake, marks, .. } = &self.cause;
+        match (mistake, self.outcome) {
+            (Some(mistake), _) => mistake.text.clone(),
+            _ if step.is_empty() => self.summary.split(". ").next().unwrap_or_default().to_owned(),
+            _ if marks.iter().any(|mark| mark.result == Mark::REPEATED) => format!("{service} repeats `{step}`"),
+            _ => format!("{service} leaves an input without its `{step}`"),
+        }
+    }
+}
+
+impl FailedTrial {
+    /// `outcome` is that of the whole run.
+    pub fn new(record: &RunRecord, outcome: Outcome, service: &str, load: Load, directory: PathBuf) -> FailedTrial {
+        let mut violations = Violation::all_of(record, service);
+        if outcome == Outcome::Error {
+            violations.iter_mut().for_each(|it| it.outcome = outcome);
+        }
+        let worst = violations.iter().find(|it| it.outcome == outcome).unwrap_or(&violations[0]);
+        let (signature, summary, violation) = (worst.signature.clone(), worst.summary.clone(), worst.number);
+        let (violation, mistake) =
+            (violation.filter(|_| outcome != Outcome::Error), record.mistake(&signature).cloned());
+        FailedTrial { load, signature, summary, violation, mistake, directory, adds_instance: false, violations }
+    }
+
+    /// Gives the trial of an older build its one violation.
+    pub(super) fn complete(&mut self, service: &str, outcome: Outcome) {
+        if self.violations.is_empty() {
+            let mut only = Violation::new(service, &self.signature, &self.summary, self.violation, outcome);
+            only.cause.name.extend(self.mistake.iter().map(|it| format!("/{}", it.slug)));
+            only.cause.mistake.clone_from(&self.mistake);
+            self.violations.push(only);
+        }
+    }
+
+    /// Whether accepted findings cover all its violations.
+    pub fn is_known(&self) -> bool {
+        !self.violations.is_empty() && self.violations.iter().all(|it| it.accepted_as.is_some())
+    }
+}

@@ -1,0 +1,167 @@
+//! Arranges a table or a sweep as its findings and its grid. The terminal, the HTML report and the app all show this data.
+
+mod of_sweep;
+mod of_table;
+
+use std::path::{Path, PathBuf};
+
+use outcome::causes::{Difference, Mark, SourceLine};
+
+use crate::crash_points::{Outcome, Violation};
+
+/// A table of crash points, or the runs of a sweep.
+#[derive(Clone, Debug, Default)]
+pub struct Page {
+    pub title: String,
+    /// The file of the scenario, or of the last one.
+    pub file: String,
+    pub verdict: String,
+    pub has_passed: bool,
+    pub entries: Vec<Entry>,
+    /// The names of the findings that are gone.
+    pub fixed: Vec<String>,
+    pub columns: Vec<String>,
+    pub rows: Vec<GridRow>,
+    /// The things that were not tried, and the warnings.
+    pub notes: Vec<String>,
+}
+
+/// A finding.
+#[derive(Clone, Debug, Default)]
+pub struct Entry {
+    pub name: String,
+    pub outcome: Outcome,
+    pub title: String,
+    /// For example `3 cells`.
+    pub count: String,
+    /// The reason for which the finding is accepted. `None` for a new one.
+    pub accepted: Option<String>,
+    pub code: Vec<CodeRow>,
+    /// The trial or the seed that the rest is about.
+    pub example: String,
+    pub summary: String,
+    pub difference: Option<Difference>,
+    /// The remedy and other advice, one paragraph each.
+    pub advice: Vec<String>,
+    /// The arguments of `odradek`, each with a label.
+    pub commands: Vec<(&'static str, String)>,
+    /// All its runs with a description, the example first.
+    pub runs: Vec<(String, PathBuf)>,
+}
+
+/// One line of the code at a finding's steps.
+#[derive(Clone, Debug, Default)]
+pub struct CodeRow {
+    /// `None` for a step without a line.
+    pub line: Option<SourceLine>,
+    /// The text of the line, or else its function or the step.
+    pub text: String,
+    /// The result of the step, or `called from here`.
+    pub remark: String,
+    /// Whether the line only leads to the one above.
+    pub is_caller: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct GridRow {
+    /// The service of this row and the next ones, if it begins here.
+    pub heading: Option<String>,
+    pub name: String,
+    pub cells: Vec<GridCell>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct GridCell {
+    pub label: String,
+    pub tone: Tone,
+    pub description: String,
+    /// The folder of a run that failed.
+    pub run: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Tone {
+    #[default]
+    Quiet,
+    Good,
+    Warning,
+    Bad,
+}
+
+impl Entry {
+    /// The parts that follow from one violation and the folder of its run.
+    fn of(violation: &Violation, directory: &Path) -> Entry {
+        let (cause, run) = (&violation.cause, crate::shell_quote(&directory.display().to_string()));
+        let commands = match violation.number.filter(|_| violation.outcome != Outcome::Error) {
+            Some(number) => {
+                vec![("why", format!("show {run} --why violation:{number}")), ("save", format!("shrink {run} --save"))]
+            }
+            None => vec![("replay", format!("replay {run}"))],
+        };
+        Entry {
+            name: cause.name.clone(),
+            outcome: violation.outcome,
+            title: violation.title(),
+            code: code_rows(&cause.marks),
+            summary: violation.summary.clone(),
+            difference: Some(cause.difference.clone()).filter(|it| !it.rows.is_empty()),
+            advice: cause.mistake.iter().map(|it| format!("remedy: {} See {}", it.remedy, it.guide())).collect(),
+            commands,
+            ..Entry::default()
+        }
+    }
+
+    pub fn label(&self) -> String {
+        self.outcome.label().to_uppercase()
+    }
+
+    /// For example `3 cells, new`.
+    pub fn status(&self) -> String {
+        format!("{}, {}", self.count, if self.accepted.is_some() { "known" } else { "new" })
+    }
+}
+
+impl CodeRow {
+    /// For example `billing.py:8`. Empty without a line.
+    pub fn place(&self) -> String {
+        self.line.as_ref().map(|it| format!("{}:{}", it.file, it.line)).unwrap_or_default()
+    }
+}
+
+/// The lines of the marks that a further run has looked at.
+pub fn code_rows(marks: &[Mark]) -> Vec<CodeRow> {
+    let mut rows: Vec<CodeRow> = Vec::new();
+    for (mark, code) in marks.iter().filter_map(|mark| Some((mark, mark.code.as_ref()?))) {
+        if code.stacks.is_empty() {
+            let text =
+                if mark.step.is_empty() { mark.service.clone() } else { format!("`{}` {}", mark.step, mark.result) };
+            rows.push(CodeRow { text, remark: format!("no line: {}", code.note), ..CodeRow::default() });
+        }
+        for (depth, line) in code.stacks.iter().flat_map(|stack| stack.iter().enumerate()) {
+            if depth > 0
+                && rows
+                    .iter()
+                    .any(|row| row.line.as_ref().is_some_and(|it| (&it.file, it.line) == (&line.file, line.line)))
+            {
+                continue;
+            }
+            let remark = match depth {
+                0 if code.is_guess => format!("{} (a guess: {})", mark.result, code.note),
+                0 => mark.result.clone(),
+                _ => "called from here".to_owned(),
+            };
+            let text = if line.text.is_empty() { format!("in {}", line.function) } else { line.text.clone() };
+            rows.push(CodeRow { line: Some(line.clone()), text, remark, is_caller: depth > 0 });
+        }
+    }
+    rows
+}
+
+/// The path of a stored run below the folder of its results, which may have been moved. `None` if it is not there.
+pub fn locate_run(folder: &Path, stored: &Path) -> Option<PathBuf> {
+    let parts: Vec<_> = stored.components().collect();
+    // A run is in `SCENARIO/RUN` or `SCENARIO/VARIANT/RUN`.
+    let endings = [3, 2].into_iter().filter_map(|count| parts.get(parts.len().checked_sub(count)?..));
+    let below = endings.filter(|it| it.iter().all(|part| matches!(part, std::path::Component::Normal(_))));
+    below.map(PathBuf::from_iter).find(|path| folder.join(path).join("verdict.json").is_file())
+}

@@ -1,0 +1,108 @@
+//! Builds the page of a table of crash points.
+
+use figures::text::counted;
+use outcome::Conclusion;
+
+use super::{Entry, GridCell, GridRow, Page, Tone};
+use crate::crash_points::{COLUMNS, Cell, Failure, Finding, Load, Member, Outcome, Row, Table};
+use crate::shell_quote;
+
+impl Page {
+    pub fn of_table(table: &Table) -> Page {
+        let obstacle = table.obstacle.iter().flat_map(|it| it.details.iter().cloned());
+        let not_tried = table.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
+        Page {
+            title: format!("{}, seed {}: crash points", table.scenario, table.seed),
+            file: table.file.clone(),
+            verdict: table.verdict_line(),
+            has_passed: table.checks.conclusion() == Conclusion::Pass,
+            entries: table.findings.iter().map(|finding| entry(table, finding)).collect(),
+            fixed: table.fixed.clone(),
+            columns: COLUMNS.iter().map(|column| column.header.join(" ").trim().to_owned()).collect(),
+            rows: (0..table.rows.len()).map(|index| grid_row(&table.rows[index], table.rows[..index].last())).collect(),
+            notes: obstacle.chain(not_tried).chain(table.warnings.iter().map(|it| format!("warning: {it}"))).collect(),
+        }
+    }
+}
+
+impl Table {
+    /// Describes the gaps of the table, one sentence each.
+    pub fn describe_not_tried(&self) -> Vec<String> {
+        let count = self.count(Outcome::NotTried) as u64;
+        let left = (count > 0).then(|| {
+            format!("{} with `?`: left to other shards, or out by an early end", counted(count, "crash point"))
+        });
+        let incomplete =
+            self.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
+                format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
+            });
+        let filtered = (!self.filter.is_empty()).then(|| format!("the crash points outside {}", self.filter));
+        left.into_iter().chain(filtered).chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
+    }
+}
+
+fn describe(Member { row, failure, trial, .. }: &Member<'_>) -> String {
+    let load = match trial.load {
+        Load::Single => "",
+        Load::Backlog => ", with a backlog",
+        Load::LastBacklog => ", with a backlog and no later input",
+    };
+    row.describe(*failure) + load
+}
+
+fn entry(table: &Table, finding: &Finding) -> Entry {
+    let members: Vec<Member> = finding.places.iter().map(|place| table.member(*place)).collect();
+    let Member { row, failure, trial, violation, .. } = members[0];
+    let mut entry = Entry::of(violation, &trial.directory);
+    (entry.name, entry.outcome, entry.accepted) = (finding.name.clone(), finding.outcome, finding.accepted.clone());
+    (entry.count, entry.example) = (counted(finding.cells.len() as u64, "cell"), describe(&members[0]));
+    let others: sorted::Set<&str> = members.iter().map(|it| it.violation.signature.as_str()).collect();
+    let others: Vec<&str> = others.into_iter().filter(|it| *it != violation.signature).collect();
+    entry.advice.extend((!others.is_empty()).then(|| format!("It also violates {}.", others.join(", "))));
+    entry.advice.extend(
+        trial.adds_instance.then(|| format!("This trial adds a second instance. {}.", row.single_instance_help())),
+    );
+    if !table.again.is_empty() {
+        entry.commands.insert(0, ("again", format!("{} {}", table.again, selection(row, failure))));
+    }
+    for member in &members {
+        if entry.runs.iter().all(|(_, directory)| *directory != member.trial.directory) {
+            entry.runs.push((describe(member), member.trial.directory.clone()));
+        }
+    }
+    entry
+}
+
+/// The options that select a cell. That of a recovery needs the cells that lead to it.
+fn selection(row: &Row, failure: Failure) -> String {
+    let (service, failure) = (shell_quote(&row.service), failure.slug());
+    match row.after {
+        Some(_) => "--budget 10m".to_owned(),
+        None if row.is_whole_run => format!("--service {service} --failure late"),
+        None => format!("--service {service} --step {} --failure {failure}", shell_quote(&row.name())),
+    }
+}
+
+fn grid_row(row: &Row, previous: Option<&Row>) -> GridRow {
+    let is_first = previous.is_none_or(|it| (&it.service, &it.after) != (&row.service, &row.after));
+    let after = row.after.as_ref().map(|earlier| format!(", recovering from {earlier}")).unwrap_or_default();
+    let no_cell = || GridCell { label: "-".into(), ..GridCell::default() };
+    GridRow {
+        heading: is_first.then(|| format!("{}{after}", row.service)),
+        name: row.name(),
+        cells: COLUMNS
+            .iter()
+            .map(|it| it.worst(row).map_or_else(no_cell, |(failure, cell)| grid_cell(row, failure, cell)))
+            .collect(),
+    }
+}
+
+fn grid_cell(row: &Row, failure: Failure, cell: &Cell) -> GridCell {
+    let tone = match cell.outcome {
+        _ if cell.has_new_failure() => Tone::Bad,
+        Outcome::Fine => Tone::Good,
+        _ => Tone::Warning,
+    };
+    let run = cell.trials().min_by_key(|trial| trial.is_known()).map(|trial| trial.directory.clone());
+    GridCell { label: cell.label(), tone, description: row.describe(failure), run }
+}
