@@ -2,8 +2,7 @@
 
 use kafka_protocol::messages::TopicName;
 
-use super::{Structure, body, get, put};
-use crate::codec::{Malformed, Reader, Writer};
+use super::{body, structure};
 
 /// A broker's request to hand over the partitions that it leads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -35,35 +34,6 @@ pub struct RemainingPartition {
 body!(ControlledShutdownRequest, version 3, header 2);
 body!(ControlledShutdownResponse, version 3, header 1);
 
-impl Structure for ControlledShutdownRequest {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.broker_id);
-        writer.i64(self.broker_epoch);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { broker_id: reader.i32()?, broker_epoch: reader.i64()? })
-    }
-}
-
-impl Structure for ControlledShutdownResponse {
-    fn put(&self, writer: &mut Writer) {
-        writer.i16(self.error_code);
-        writer.compact_array(&self.remaining_partitions, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { error_code: reader.i16()?, remaining_partitions: reader.compact_array(get)? })
-    }
-}
-
-impl Structure for RemainingPartition {
-    fn put(&self, writer: &mut Writer) {
-        writer.compact_string(&self.topic_name);
-        writer.i32(self.partition_index);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { topic_name: TopicName(reader.compact_string()?), partition_index: reader.i32()? })
-    }
-}
+structure!(ControlledShutdownRequest: broker_id, broker_epoch);
+structure!(ControlledShutdownResponse: error_code, remaining_partitions);
+structure!(RemainingPartition: topic_name, partition_index);

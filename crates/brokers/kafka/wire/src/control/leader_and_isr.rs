@@ -4,8 +4,7 @@ use kafka_protocol::messages::TopicName;
 use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
-use super::{Structure, body, get, get_integers, put, put_integers};
-use crate::codec::{Malformed, Reader, Writer};
+use super::{body, structure};
 
 /// The controller's request that a broker become leader or follower of some partitions.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -105,119 +104,13 @@ pub struct LeaderAndIsrPartitionError {
 body!(LeaderAndIsrRequest, version 7, header 2);
 body!(LeaderAndIsrResponse, version 7, header 1);
 
-impl Structure for LeaderAndIsrRequest {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.controller_id);
-        writer.bool(self.is_kraft_controller);
-        writer.i32(self.controller_epoch);
-        writer.i64(self.broker_epoch);
-        writer.i8(self.request_type);
-        writer.compact_array(&self.topic_states, put);
-        writer.compact_array(&self.live_leaders, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            controller_id: reader.i32()?,
-            is_kraft_controller: reader.bool()?,
-            controller_epoch: reader.i32()?,
-            broker_epoch: reader.i64()?,
-            request_type: reader.i8()?,
-            topic_states: reader.compact_array(get)?,
-            live_leaders: reader.compact_array(get)?,
-        })
-    }
-}
-
-impl Structure for LeaderAndIsrTopicState {
-    fn put(&self, writer: &mut Writer) {
-        writer.compact_string(&self.topic_name);
-        writer.uuid(self.topic_id);
-        writer.compact_array(&self.partition_states, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            topic_name: TopicName(reader.compact_string()?),
-            topic_id: reader.uuid()?,
-            partition_states: reader.compact_array(get)?,
-        })
-    }
-}
-
-impl Structure for LeaderAndIsrPartitionState {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.partition_index);
-        writer.i32(self.controller_epoch);
-        writer.i32(self.leader);
-        writer.i32(self.leader_epoch);
-        put_integers(writer, &self.isr);
-        writer.i32(self.partition_epoch);
-        put_integers(writer, &self.replicas);
-        put_integers(writer, &self.adding_replicas);
-        put_integers(writer, &self.removing_replicas);
-        writer.bool(self.is_new);
-        writer.i8(self.leader_recovery_state);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            partition_index: reader.i32()?,
-            controller_epoch: reader.i32()?,
-            leader: reader.i32()?,
-            leader_epoch: reader.i32()?,
-            isr: get_integers(reader)?,
-            partition_epoch: reader.i32()?,
-            replicas: get_integers(reader)?,
-            adding_replicas: get_integers(reader)?,
-            removing_replicas: get_integers(reader)?,
-            is_new: reader.bool()?,
-            leader_recovery_state: reader.i8()?,
-        })
-    }
-}
-
-impl Structure for LeaderAndIsrLiveLeader {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.broker_id);
-        writer.compact_string(&self.host_name);
-        writer.i32(self.port);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { broker_id: reader.i32()?, host_name: reader.compact_string()?, port: reader.i32()? })
-    }
-}
-
-impl Structure for LeaderAndIsrResponse {
-    fn put(&self, writer: &mut Writer) {
-        writer.i16(self.error_code);
-        writer.compact_array(&self.topics, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { error_code: reader.i16()?, topics: reader.compact_array(get)? })
-    }
-}
-
-impl Structure for LeaderAndIsrTopicError {
-    fn put(&self, writer: &mut Writer) {
-        writer.uuid(self.topic_id);
-        writer.compact_array(&self.partition_errors, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { topic_id: reader.uuid()?, partition_errors: reader.compact_array(get)? })
-    }
-}
-
-impl Structure for LeaderAndIsrPartitionError {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.partition_index);
-        writer.i16(self.error_code);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { partition_index: reader.i32()?, error_code: reader.i16()? })
-    }
-}
+structure!(LeaderAndIsrRequest:
+    controller_id, is_kraft_controller, controller_epoch, broker_epoch, request_type, topic_states, live_leaders);
+structure!(LeaderAndIsrTopicState: topic_name, topic_id, partition_states);
+structure!(LeaderAndIsrPartitionState:
+    partition_index, controller_epoch, leader, leader_epoch, isr, partition_epoch, replicas, adding_replicas,
+    removing_replicas, is_new, leader_recovery_state);
+structure!(LeaderAndIsrLiveLeader: broker_id, host_name, port);
+structure!(LeaderAndIsrResponse: error_code, topics);
+structure!(LeaderAndIsrTopicError: topic_id, partition_errors);
+structure!(LeaderAndIsrPartitionError: partition_index, error_code);

@@ -3,8 +3,7 @@
 
 use kafka_protocol::messages::TopicName;
 
-use super::{Structure, body, get, put};
-use crate::codec::{Malformed, Reader, Writer};
+use super::{body, structure};
 
 /// The controller's request to stop or delete replicas.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -65,72 +64,8 @@ pub struct StopReplicaPartitionError {
 body!(StopReplicaRequest, version 4, header 2);
 body!(StopReplicaResponse, version 4, header 1);
 
-impl Structure for StopReplicaRequest {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.controller_id);
-        writer.bool(self.is_kraft_controller);
-        writer.i32(self.controller_epoch);
-        writer.i64(self.broker_epoch);
-        writer.compact_array(&self.topic_states, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            controller_id: reader.i32()?,
-            is_kraft_controller: reader.bool()?,
-            controller_epoch: reader.i32()?,
-            broker_epoch: reader.i64()?,
-            topic_states: reader.compact_array(get)?,
-        })
-    }
-}
-
-impl Structure for StopReplicaTopicState {
-    fn put(&self, writer: &mut Writer) {
-        writer.compact_string(&self.topic_name);
-        writer.compact_array(&self.partition_states, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { topic_name: TopicName(reader.compact_string()?), partition_states: reader.compact_array(get)? })
-    }
-}
-
-impl Structure for StopReplicaPartitionState {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.partition_index);
-        writer.i32(self.leader_epoch);
-        writer.bool(self.delete_partition);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { partition_index: reader.i32()?, leader_epoch: reader.i32()?, delete_partition: reader.bool()? })
-    }
-}
-
-impl Structure for StopReplicaResponse {
-    fn put(&self, writer: &mut Writer) {
-        writer.i16(self.error_code);
-        writer.compact_array(&self.partition_errors, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { error_code: reader.i16()?, partition_errors: reader.compact_array(get)? })
-    }
-}
-
-impl Structure for StopReplicaPartitionError {
-    fn put(&self, writer: &mut Writer) {
-        writer.compact_string(&self.topic_name);
-        writer.i32(self.partition_index);
-        writer.i16(self.error_code);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            topic_name: TopicName(reader.compact_string()?),
-            partition_index: reader.i32()?,
-            error_code: reader.i16()?,
-        })
-    }
-}
+structure!(StopReplicaRequest: controller_id, is_kraft_controller, controller_epoch, broker_epoch, topic_states);
+structure!(StopReplicaTopicState: topic_name, partition_states);
+structure!(StopReplicaPartitionState: partition_index, leader_epoch, delete_partition);
+structure!(StopReplicaResponse: error_code, partition_errors);
+structure!(StopReplicaPartitionError: topic_name, partition_index, error_code);

@@ -4,8 +4,7 @@ use kafka_protocol::messages::TopicName;
 use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
-use super::{Structure, body, get, get_integers, put, put_integers};
-use crate::codec::{Malformed, Reader, Writer};
+use super::{body, structure};
 
 /// The controller's update to a broker's metadata cache.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -92,108 +91,11 @@ pub struct UpdateMetadataResponse {
 body!(UpdateMetadataRequest, version 8, header 2);
 body!(UpdateMetadataResponse, version 8, header 1);
 
-impl Structure for UpdateMetadataRequest {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.controller_id);
-        writer.bool(self.is_kraft_controller);
-        writer.i8(self.request_type);
-        writer.i32(self.controller_epoch);
-        writer.i64(self.broker_epoch);
-        writer.compact_array(&self.topic_states, put);
-        writer.compact_array(&self.live_brokers, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            controller_id: reader.i32()?,
-            is_kraft_controller: reader.bool()?,
-            request_type: reader.i8()?,
-            controller_epoch: reader.i32()?,
-            broker_epoch: reader.i64()?,
-            topic_states: reader.compact_array(get)?,
-            live_brokers: reader.compact_array(get)?,
-        })
-    }
-}
-
-impl Structure for UpdateMetadataTopicState {
-    fn put(&self, writer: &mut Writer) {
-        writer.compact_string(&self.topic_name);
-        writer.uuid(self.topic_id);
-        writer.compact_array(&self.partition_states, put);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            topic_name: TopicName(reader.compact_string()?),
-            topic_id: reader.uuid()?,
-            partition_states: reader.compact_array(get)?,
-        })
-    }
-}
-
-impl Structure for UpdateMetadataPartitionState {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.partition_index);
-        writer.i32(self.controller_epoch);
-        writer.i32(self.leader);
-        writer.i32(self.leader_epoch);
-        put_integers(writer, &self.isr);
-        writer.i32(self.zk_version);
-        put_integers(writer, &self.replicas);
-        put_integers(writer, &self.offline_replicas);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            partition_index: reader.i32()?,
-            controller_epoch: reader.i32()?,
-            leader: reader.i32()?,
-            leader_epoch: reader.i32()?,
-            isr: get_integers(reader)?,
-            zk_version: reader.i32()?,
-            replicas: get_integers(reader)?,
-            offline_replicas: get_integers(reader)?,
-        })
-    }
-}
-
-impl Structure for UpdateMetadataBroker {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.id);
-        writer.compact_array(&self.endpoints, put);
-        writer.compact_nullable_string(self.rack.as_deref());
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { id: reader.i32()?, endpoints: reader.compact_array(get)?, rack: reader.compact_nullable_string()? })
-    }
-}
-
-impl Structure for UpdateMetadataEndpoint {
-    fn put(&self, writer: &mut Writer) {
-        writer.i32(self.port);
-        writer.compact_string(&self.host);
-        writer.compact_string(&self.listener);
-        writer.i16(self.security_protocol);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self {
-            port: reader.i32()?,
-            host: reader.compact_string()?,
-            listener: reader.compact_string()?,
-            security_protocol: reader.i16()?,
-        })
-    }
-}
-
-impl Structure for UpdateMetadataResponse {
-    fn put(&self, writer: &mut Writer) {
-        writer.i16(self.error_code);
-    }
-
-    fn get(reader: &mut Reader) -> Result<Self, Malformed> {
-        Ok(Self { error_code: reader.i16()? })
-    }
-}
+structure!(UpdateMetadataRequest:
+    controller_id, is_kraft_controller, request_type, controller_epoch, broker_epoch, topic_states, live_brokers);
+structure!(UpdateMetadataTopicState: topic_name, topic_id, partition_states);
+structure!(UpdateMetadataPartitionState:
+    partition_index, controller_epoch, leader, leader_epoch, isr, zk_version, replicas, offline_replicas);
+structure!(UpdateMetadataBroker: id, endpoints, rack);
+structure!(UpdateMetadataEndpoint: port, host, listener, security_protocol);
+structure!(UpdateMetadataResponse: error_code);
