@@ -8,8 +8,14 @@ inputs:
   scenarios:
     description: Scenario files, folders, patterns or names of built-in scenarios, one per line.
     default: scenarios/*.toml
+  crash-points:
+    description: With true, the sweep tries each failure at each step of your programs, and fails only on findings that are not accepted.
+    default: "false"
+  sarif:
+    description: With true, new findings go to code scanning, which annotates their lines. The job needs the permission security-events write.
+    default: "false"
   seeds:
-    description: The seeds, such as 100 or 500..700. The default is 200 seeds derived from the commit.
+    description: The seeds, such as 100 or 500..700. The default is 200 seeds derived from the commit, and for crash points seed 1.
     default: ""
   budget:
     description: Start no run after this time. Empty for no limit.
@@ -44,7 +50,7 @@ outputs:
     description: The seeds of the sweep.
     value: ${{ steps.run.outputs.seeds }}
   results:
-    description: The uploaded folder with junit.xml, the failing runs and a sweep's results.jsonl.
+    description: The uploaded folder with junit.xml, the failing runs, and a sweep's results and report.html.
     value: ${{ steps.run.outputs.results }}
 
 # Inputs reach the scripts only through `env`, so the shell never reads them as code. The scripts also run in macOS's bash 3.2.
@@ -122,6 +128,7 @@ runs:
       env:
         TEST: ${{ inputs.test }}
         SCENARIOS: ${{ inputs.scenarios }}
+        CRASH_POINTS: ${{ inputs.crash-points }}
         SEEDS: ${{ inputs.seeds }}
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
@@ -134,12 +141,15 @@ runs:
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
       run: |
         fail() { echo "::error::$*"; exit 2; }
+        [[ $CRASH_POINTS =~ ^(true|false)$ ]] || fail "crash-points must be true or false"
         if [ -n "$TEST" ]; then
-          [[ -z $SEEDS$SHARD$SETTINGS$VARIANT && $SCENARIOS == 'scenarios/*.toml' ]] ||
-            fail "scenarios, seeds, shard, set and variant apply to a sweep; use the action once with test, and once with them"
+          [[ -z $SEEDS$SHARD$SETTINGS$VARIANT && $CRASH_POINTS == false && $SCENARIOS == 'scenarios/*.toml' ]] ||
+            fail "crash-points, scenarios, seeds, shard, set and variant apply to a sweep; use the action once with test, and once with them"
           SCENARIOS=$TEST
         fi
-        if [ -z "$SEEDS" ]; then
+        if [[ -z $SEEDS && $CRASH_POINTS == true ]]; then
+          SEEDS=1..2
+        elif [ -z "$SEEDS" ]; then
           first=$(( 0x${COMMIT:0:8} * 1000 ))
           SEEDS=$first..$(( first + 200 ))
         fi
@@ -173,14 +183,37 @@ runs:
         [ ${#scenarios[@]} -gt 0 ] || fail "scenarios is empty; name at least one file"
 
         if [ -n "$TEST" ]; then
-          printf '%s\n' "results=runs" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
+          printf '%s\n' "results=runs" "sweep=runs/test" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
           exec odradek test "${settings[@]}" "${verdict[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
         fi
         out=runs/$ARTIFACT
-        printf '%s\n' "seeds=$SEEDS" "results=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
-        odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
+        printf '%s\n' "seeds=$SEEDS" "results=$out" "sweep=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
+        if [ "$CRASH_POINTS" = true ]; then
+          options+=(--crash-points)
+        else
+          odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
+          options+=("--ledger=$out/ledger.jsonl")
+        fi
         mkdir -p "$out"
-        odradek sweep "${options[@]}" "${settings[@]}" "${verdict[@]}" --out "$out" --junit "$out/junit.xml" --ledger "$out/ledger.jsonl" -- "${scenarios[@]}"
+        odradek sweep "${options[@]}" "${settings[@]}" "${verdict[@]}" --out "$out" --junit "$out/junit.xml" -- "${scenarios[@]}"
+
+    - name: Write the page
+      id: page
+      if: ${{ !cancelled() && steps.run.outputs.sweep != '' }}
+      shell: bash
+      env:
+        SWEEP: ${{ steps.run.outputs.sweep }}
+      run: |
+        [[ -s $SWEEP/crash-points.jsonl || -s $SWEEP/results.jsonl ]] || exit 0
+        odradek report "$SWEEP" --sarif "$SWEEP/findings.sarif"
+        echo "sarif=$SWEEP/findings.sarif" >>"$GITHUB_OUTPUT"
+
+    - name: Annotate the lines of the findings
+      if: ${{ !cancelled() && inputs.sarif == 'true' && steps.page.outputs.sarif != '' }}
+      uses: github/codeql-action/upload-sarif@v4
+      with:
+        sarif_file: ${{ steps.page.outputs.sarif }}
+        category: ${{ steps.run.outputs.artifact }}
 
     - name: Upload the results
       if: ${{ !cancelled() && steps.run.outputs.results != '' }}

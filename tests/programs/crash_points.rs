@@ -171,10 +171,7 @@ fn a_test_keeps_the_table_as_a_snapshot_and_fails_when_a_cell_does() {
 fn a_stored_table_of_schema_1_is_merged_with_its_cells_and_mistakes() {
     let script = Script::new("points-stored", "", SCENARIO);
     let run = script.run_with(&["merge", file("tests/cases/crash-points").to_str().unwrap()]);
-    run.assert_ends(
-        1,
-        &["Produce to invoices LOST fine", "mistake: billing stored a key", "6 lost, at 37 crash points"],
-    );
+    run.assert_ends(1, &["Produce to invoices LOST fine", "LOST billing stored a key", "6 lost, at 37 crash points"]);
 }
 
 #[test]

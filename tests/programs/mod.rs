@@ -13,6 +13,7 @@ mod disk;
 mod fates;
 mod faults;
 mod files;
+mod findings;
 mod images;
 mod incomplete;
 mod isolation;

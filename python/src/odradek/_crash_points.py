@@ -19,7 +19,9 @@ def crash_points(
     allow_incomplete: bool = False,
     fail_fast: bool = False,
 ) -> None:
-    """Runs `odradek sweep --crash-points`, and raises `ScenarioFailed` with the table if a trial fails or is missing.
+    """Runs `odradek sweep --crash-points`, and raises `ScenarioFailed` with the table if it has a new finding or a trial is missing.
+
+    The findings that `odradek accept` has written beside the scenario do not fail it.
 
     `overrides` is `--set`, and the other arguments are the options of the same name. The table and the failing
     runs stay in `runs/crash-points`.

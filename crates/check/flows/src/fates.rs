@@ -207,7 +207,11 @@ impl<'a> Follower<'a> {
     fn find_copy(&self, input: &Item, effects: &[Effect<'a>], usual: &Usual<'a>) -> Option<(Anomaly, LastEffect)> {
         effects.iter().rev().find_map(|effect| {
             let (message, place) = (effect.message()?, FlowEnd::Messages(effect.name.to_owned()));
-            let is_on_way = usual.wordings.contains_key(effect.name);
+            let is_on_way = if usual.has_samples {
+                usual.wordings.contains_key(effect.name)
+            } else {
+                self.run.destinations.contains(&&place)
+            };
             let anomaly = match message.state {
                 _ if self.flow.destinations().any(|to| *to == place) => return None,
                 MessageState::Waiting if place == self.flow.from => Anomaly::Unfinished,

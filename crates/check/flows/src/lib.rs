@@ -123,6 +123,8 @@ struct Circumstances<'a> {
     faults: &'a [FaultSpan],
     /// The flow's ends that are queries.
     queries: Vec<&'a FlowEnd>,
+    /// The destinations of all flows.
+    destinations: Vec<&'a FlowEnd>,
     /// The time of the last commit or acknowledgement, if the outputs are rows, which do not show when they were written.
     last_work: Option<u64>,
     /// See [`FinishedRun::backlog`].
@@ -170,6 +172,7 @@ fn circumstances<'a>(sources: &'a FinishedRun<'a>, flow: &'a Flow) -> Circumstan
         stops: history.stops.iter().filter(is_relevant).copied().collect(),
         faults: &history.faults,
         queries: flow.ends().filter(|end| sources.is_query(end)).collect(),
+        destinations: plan.flows.iter().flat_map(Flow::destinations).collect(),
         last_work: history.last_consumed.filter(|_| flow.destinations().any(|to| sources.is_query(to))),
         refusal,
         backlog: sources.backlog.clone(),

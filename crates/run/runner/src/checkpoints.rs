@@ -43,6 +43,7 @@ struct State {
     mismatch: Option<String>,
     /// The files that the runs so far have read.
     files: Hashes,
+    installed: Hashes,
     /// The numbers of runs that have saved a checkpoint and that could not, and the latest reason for that.
     saved: u64,
     refused: u64,
@@ -161,9 +162,12 @@ impl Checkpoints {
 impl State {
     /// Returns the files that an earlier run has seen in another state.
     fn add_files(&mut self, report: &Report) -> Vec<String> {
-        let files = report.programs.iter().flat_map(|it| it.summary.files.iter().chain(&it.installed));
-        let changed =
-            files.filter(|(path, hash)| self.files.entry((*path).clone()).or_insert_with(|| (*hash).clone()) != *hash);
+        let Some(programs) = &report.programs else { return Vec::new() };
+        // The interpreter of a command may be in both lists, with a hash in one and its time in the other.
+        let lists = [(&mut self.files, &programs.summary.files), (&mut self.installed, &programs.installed)];
+        let changed = lists.into_iter().flat_map(|(known, files)| {
+            files.iter().filter(|(path, hash)| known.entry((*path).clone()).or_insert_with(|| (*hash).clone()) != *hash)
+        });
         changed.map(|(path, _)| path.trim_end_matches('?').to_owned()).collect()
     }
 

@@ -331,7 +331,7 @@ impl<'a> Diagnosis<'a> {
         if ack.has_mode(Mode::InTransaction) && !self.trail.may_be_permanent(ack) {
             return None;
         }
-        if self.may_have_passed_on(input, ack) {
+        if self.may_have_passed_on(input, ack) || self.has_handed_over(ack) {
             return None;
         }
         let after_failure =
@@ -377,6 +377,17 @@ impl<'a> Diagnosis<'a> {
             false => (Kind::AcknowledgedBeforeOutput, format!("{finished} {before}")),
         };
         Some(kind.with_text(text))
+    }
+
+    /// Whether the service stored the input in a table before it finished it, and usually takes it from there afterwards, as from a job queue.
+    fn has_handed_over(&self, ack: &Hop<'a>) -> bool {
+        let table = |hop: &Hop| hop.statement().filter(|_| hop.service() == ack.service()).map(|it| it.table);
+        let stored = self
+            .trail
+            .hops()
+            .filter(|hop| hop.index < ack.index && self.is_server_write(hop) && self.trail.success(hop).is_some());
+        let later = self.usual.hops().skip_while(|hop| hop.key() != ack.key());
+        stored.filter_map(table).any(|stored| later.clone().any(|hop| table(hop).as_ref() == Some(&stored)))
     }
 
     /// Whether the process passed on a message without an id that may have been this one.

@@ -1,5 +1,6 @@
 //! Tests journeys and mistakes on made-up logs. Each mistake has a correct order beside it, which must not be accused.
 
+mod causes;
 mod lookalikes;
 
 use plan::FlowKey;
@@ -135,6 +136,10 @@ impl Run {
     }
 
     fn journey(&self, anomaly: Anomaly) -> Journey {
+        self.with_case(anomaly, |evidence, comparison, case| evidence.trace("it".into(), comparison, case, &[], true))
+    }
+
+    fn with_case<T>(&self, anomaly: Anomaly, use_case: impl Fn(&Evidence, &Comparison, &Case) -> T) -> T {
         let item = |id: &'static str, location, event, progress| Item {
             key: Some(id.into()),
             value: None,
@@ -150,13 +155,7 @@ impl Run {
         let reader = IdReader::new(FlowKey::Key.into());
         let entries: Vec<Entry> = inputs.iter().map(|input| (input, &reader)).collect();
         let comparison = Comparison::new(&entries, &[(&output, &reader)]);
-        self.evidence(&Calls::default()).trace(
-            "it".into(),
-            &comparison,
-            &Case::new(anomaly, &"o-1".into(), &inputs[0]),
-            &[],
-            true,
-        )
+        use_case(&self.evidence(&Calls::default()), &comparison, &Case::new(anomaly, &"o-1".into(), &inputs[0]))
     }
 
     fn evidence<'a>(&'a self, calls: &'a Calls) -> Evidence<'a> {
