@@ -5,6 +5,10 @@ use trace::{ConnectFailure, Event, EventKind, Name};
 
 use crate::item::Stamp;
 
+/// The reply codes of AMQP 0-9-1 for a login or a virtual host that a broker refuses.
+const ACCESS_REFUSED: u16 = 403;
+const NOT_ALLOWED: u16 = 530;
+
 /// The latest attempt of a node to connect to another.
 #[derive(Clone, Copy)]
 pub struct Attempt {
@@ -45,7 +49,8 @@ impl Connections {
                 let attempt = self.attempts.get_mut(&(node, peer)).filter(|it| it.state == State::Open(connection));
                 attempt.into_iter().for_each(|it| it.state = State::Closed);
             }
-            EventKind::RequestRefused { peer, ref reason } => {
+            EventKind::RequestRefused { peer, ref reason }
+            | EventKind::AmqpException { peer, code: ACCESS_REFUSED | NOT_ALLOWED, text: ref reason, .. } => {
                 _ = self.refusals.insert(peer, Refusal { stamp, reason: reason.clone() });
             }
             _ => {}

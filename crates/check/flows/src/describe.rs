@@ -50,6 +50,8 @@ pub struct Description<'a> {
     pub refusal: Option<&'a str>,
     /// Sentences about a program that has stopped working.
     pub standstill: Option<&'a str>,
+    /// Whether that program's latest connection is open.
+    pub is_connected: bool,
     pub timeline: &'a Timeline,
     pub inversions: &'a [Inversion<'a>],
 }
@@ -355,7 +357,12 @@ impl Description<'_> {
         match &self.flow.to {
             _ if !self.outputs.is_empty() || !self.uncounted.refused.is_empty() => String::new(),
             _ if self.inputs.iter().all(|(input, _)| input.progress == Progress::Unread) => {
-                ". It read no input at all: check its output, and that its TLS and login match the scenario".to_owned()
+                let advice = if self.is_connected {
+                    ""
+                } else {
+                    ": check its output, and that its TLS and login match the scenario"
+                };
+                format!(". It read no input at all{advice}")
             }
             _ if !self.flow.alternatives.is_empty() => ". None of the alternatives has any output".to_owned(),
             to if self.queries.contains(&to) => format!(". The query of {to} returned no row"),

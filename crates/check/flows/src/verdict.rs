@@ -52,6 +52,7 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
     let description = Description {
         timeline: &timeline,
         standstill: standstill.as_deref(),
+        is_connected: standstill.is_some() && run.evidence.as_ref().is_some_and(Evidence::is_connected),
         inversions: inversions.as_deref().unwrap_or_default(),
         uncounted: &matching.uncounted,
         flow,

@@ -52,6 +52,7 @@ pub fn served_readers(View { plan, state, .. }: &View<'_>) -> Vec<(Name, Name)> 
 /// Adds the obstacle and its event to the liveness findings from index `first_new` on, since that oracle reports only
 /// an expired deadline. Findings of one internal topic with the same signature are merged into the first.
 pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
+    explain_missing_offsets_topic(&mut findings[first_new..], view);
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
@@ -92,15 +93,28 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
 
 /// Appends the replication factor setting if `needed` is an internal topic that is missing for lack of brokers.
 fn with_setting(obstacle: Obstacle, needed: &str, view: &View<'_>) -> Obstacle {
-    let Some((topic, setting)) = INTERNAL_TOPICS.iter().find(|(topic, _)| *topic == needed) else {
-        return obstacle;
-    };
+    match describe_lack_of_brokers(needed, view) {
+        Some(setting) => Obstacle { words: format!("{} ({setting})", obstacle.words), ..obstacle },
+        None => obstacle,
+    }
+}
+
+fn describe_lack_of_brokers(needed: &str, view: &View<'_>) -> Option<String> {
+    let (topic, setting) = INTERNAL_TOPICS.iter().find(|(topic, _)| *topic == needed)?;
     let (replicas, brokers) = (view.plan.cluster.broker_config(1).integer(setting), view.plan.cluster.brokers);
     let exists = view.state.partitions.keys().any(|partition| partition.topic.as_str() == *topic);
-    if exists || replicas <= i64::from(brokers) {
-        return obstacle;
+    (!exists && replicas > i64::from(brokers)).then(|| format!("{setting}={replicas}, brokers: {brokers}"))
+}
+
+/// A program may be in a group that the scenario does not declare, so its plan gets no warning.
+fn explain_missing_offsets_topic(findings: &mut [Finding], view: &View<'_>) {
+    let setting = describe_lack_of_brokers(plan::OFFSETS_TOPIC, view).filter(|_| !view.plan.programs.is_empty());
+    if let Some((finding, setting)) = findings.iter_mut().find(|it| flows::is_unfinished(it)).zip(setting) {
+        finding.summary += &format!(
+            ". No consumer group can work, because the brokers cannot create {} ({setting}); lower that setting in `cluster.config`",
+            plan::OFFSETS_TOPIC
+        );
     }
-    Obstacle { words: format!("{} ({setting}={replicas}, brokers: {brokers})", obstacle.words), ..obstacle }
 }
 
 /// Finds the obstacle that keeps a partition from working, given its topic's `min.insync.replicas`.

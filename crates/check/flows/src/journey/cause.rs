@@ -48,7 +48,11 @@ impl<'a> Diagnosis<'a> {
             }
         };
         let shown: Vec<usize> = cause.marks.iter().map(|mark| mark.position.0).collect();
-        cause.difference.rows = self.difference(decisive.as_ref().map(|(hop, result)| (*hop, result.as_str())), &shown);
+        // An input that was never delivered lacks all steps, which explains nothing.
+        if decisive.is_some() || last().is_some() {
+            cause.difference.rows =
+                self.difference(decisive.as_ref().map(|(hop, result)| (*hop, result.as_str())), &shown);
+        }
         cause
     }
 

@@ -81,6 +81,10 @@ impl Evidence<'_> {
         own.max_by_key(|(.., attempt)| attempt.stamp)
     }
 
+    pub fn is_connected(&self) -> bool {
+        self.last_attempt(&self.readers).is_some_and(|(.., attempt)| matches!(attempt.state, State::Open(_)))
+    }
+
     /// Describes a refused request, or else an attempt to connect that no step has followed.
     fn describe_connecting(&self, steps: &[&LoggedStep], since: u64) -> Option<String> {
         let refusals = self.connections.refusals.iter().filter(|(node, _)| self.readers.contains(&service_of(**node)));
