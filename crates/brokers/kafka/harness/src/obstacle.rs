@@ -109,7 +109,9 @@ fn describe_lack_of_brokers(needed: &str, view: &View<'_>) -> Option<String> {
 /// A program may be in a group that the scenario does not declare, so its plan gets no warning.
 fn explain_missing_offsets_topic(findings: &mut [Finding], view: &View<'_>) {
     let setting = describe_lack_of_brokers(plan::OFFSETS_TOPIC, view).filter(|_| !view.plan.programs.is_empty());
-    if let Some((finding, setting)) = findings.iter_mut().find(|it| flows::is_unfinished(it)).zip(setting) {
+    if let Some((finding, setting)) =
+        findings.iter_mut().find(|it| plan::Signature(&it.signature).begins_with("flow/unfinished")).zip(setting)
+    {
         finding.summary += &format!(
             ". No consumer group can work, because the brokers cannot create {} ({setting}); lower that setting in `cluster.config`",
             plan::OFFSETS_TOPIC

@@ -334,8 +334,10 @@ impl<'a> Diagnosis<'a> {
         if self.may_have_passed_on(input, ack) || self.has_handed_over(ack) {
             return None;
         }
-        let after_failure =
-            || self.skipped_after_failure(work, ack).or_else(|| self.acknowledged_after_failure(work, ack));
+        let after_failure = || {
+            let proof = self.skipped_after_failure(work, ack).or_else(|| self.acknowledged_after_failure(work, ack));
+            proof.filter(|_| !self.exits_on_failure(work))
+        };
         if let Some(mistake) = self.key_before_work(work).or_else(after_failure) {
             return Some(mistake);
         }
@@ -377,6 +379,19 @@ impl<'a> Diagnosis<'a> {
             false => (Kind::AcknowledgedBeforeOutput, format!("{finished} {before}")),
         };
         Some(kind.with_text(text))
+    }
+
+    /// Whether a Kafka consumer began no other output after the failed request, and then exited by itself. Such a service has
+    /// noticed the failure, and its client has committed the offset on a timer or on closing.
+    fn exits_on_failure(&self, work: &Work<'a>) -> bool {
+        let Some(attempt) = work.attempt.filter(|it| !self.is_publish(it)) else { return false };
+        let is_other = |index: &usize| self.trail.hops().all(|hop| hop.index != *index);
+        let mut later = (attempt.index..self.run.log.steps.len()).filter(is_other).map(|it| &self.run.log.steps[it]);
+        matches!(self.input.location, Location::Record(..))
+            && self
+                .process_end(attempt)
+                .is_some_and(|end| matches!(end.change, Change::Exited { was_requested: false, .. }))
+            && !later.any(|it| it.process == attempt.logged.process && it.step.name == attempt.name())
     }
 
     /// Whether the service stored the input in a table before it finished it, and usually takes it from there afterwards, as from a job queue.
@@ -433,10 +448,13 @@ impl<'a> Diagnosis<'a> {
             hop.index > first_input.index && self.is_server_write(hop) && self.trail.may_be_permanent(hop)
         });
         let (key, occasion) = keys.find_map(|key| {
-            // After a lost response, the retry of the write finds the key just as a second delivery does.
+            // A retry within the process finds the key just as a second delivery does.
+            let is_repeated = |hop: &Hop| hop.index > key.index && hop.name() == key.name();
+            let is_usual = self.usual.hops().filter(|hop| hop.key() == key.key()).count() > 1;
             let is_retry =
-                |hop: &Hop| hop.index > key.index && hop.name() == key.name() && self.trail.success(key).is_none();
-            let is_lookup = |hop: &Hop| hop.index > work.input.index && hop.peer() == key.peer();
+                |hop: &Hop| is_repeated(hop) && !is_usual && work.attempt.is_none_or(|it| it.index < hop.index);
+            let is_lookup =
+                |hop: &Hop| hop.index > work.input.index && hop.peer() == key.peer() && work.attempt.is_none();
             match key.index < work.input.index {
                 true => own.clone().any(is_lookup).then_some((key, "it came again")),
                 false => own.clone().any(is_retry).then_some((key, "it repeated that request")),
@@ -449,7 +467,7 @@ impl<'a> Diagnosis<'a> {
             if is_dual_write { (Kind::CommitWithoutOutbox, "row") } else { (Kind::KeyBeforeWork, "key") };
         let text =
             format!("{service} stored a {noun} with `{step}` {before}, and so skipped the message when {occasion}");
-        (work.attempt.is_none() && Some(step) != work.output_name).then(|| kind.with_text(text))
+        (Some(step) != work.output_name).then(|| kind.with_text(text))
     }
 
     fn acknowledged_after_failure(&self, work: &Work<'a>, ack: &Hop<'a>) -> Option<Proof> {

@@ -99,3 +99,37 @@ fn a_stuck_service_shows_its_repeated_error_and_its_last_attempt_to_connect() {
     assert!(run.standstill().contains("403 ACCESS_REFUSED"), "{}", run.standstill());
     assert_eq!(run.slug(Anomaly::Unfinished), "", "the service has tried to subscribe again");
 }
+
+/// `o-17` stores a key and then its mail. `o-1` stores the key, and fails to store the mail.
+fn failed_after_key() -> (Run, usize) {
+    let mut run = Run {
+        target: Target::Rows { server: Name::new("db"), query: "mails".into(), text: "select id from mails".into() },
+        ..Run::new()
+    };
+    let input = run.fetch("o-17");
+    run.store("INSERT keys", "o-17");
+    run.store("INSERT mails", "o-17");
+    run.ack(input);
+    let input = run.fetch("o-1");
+    run.store("INSERT keys", "o-1");
+    let write = run.add("db", "INSERT mails to db", Role::Write, "o-1");
+    run.cover(write, "error", Role::Error);
+    (run, input)
+}
+
+#[test]
+fn a_retry_that_finds_its_own_key_has_not_ignored_the_error() {
+    let (mut run, input) = failed_after_key();
+    run.store("INSERT keys", "o-1");
+    run.ack(input);
+    assert_eq!(run.slug(Anomaly::Missing), "a-deduplication-key-outside-the-transaction");
+}
+
+#[test]
+fn a_consumer_that_exits_after_a_failure_has_not_ignored_it() {
+    let (mut run, input) = failed_after_key();
+    run.ack(input);
+    assert_eq!(run.slug(Anomaly::Missing), "ignored-send-errors");
+    run.end(Change::Exited { status: Name::new("1"), was_requested: false });
+    assert_eq!(run.slug(Anomaly::Missing), "acknowledging-first");
+}
