@@ -104,6 +104,10 @@ fn an_accepted_finding_passes_a_new_one_fails_and_a_fixed_one_is_listed() {
     sweep(&script, &CELLS).assert_ends(0, &["known: app/acknowledging-first", "ticket 7", "no new finding"]);
     script.run_with(&["merge", "runs/crash-points"]).assert_ends(0, &["1 known"]);
 
+    // The accepted finding may remain in the cells that the stored table lacks.
+    edit(&script, CORRECT);
+    assert!(!sweep(&script, &["--failed"]).text.contains("fixed"));
+
     edit(&script, IGNORES_ERRORS);
     sweep(&script, &CELLS).assert_ends(1, &["name: app/ignored-send-errors/post-invoices-to-api", "1 new finding"]);
     edit(&script, CORRECT);

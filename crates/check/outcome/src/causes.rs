@@ -28,6 +28,9 @@ pub struct Cause {
 pub struct Difference {
     /// The id of the input that failed.
     pub failed: String,
+    /// The event that stored that input. Two flows may follow one input by different ids.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stored_by: Option<trace::EventId>,
     /// The id of the input that succeeded, if any did.
     pub succeeded: Option<String>,
     /// In the order of time.
@@ -83,6 +86,11 @@ impl DifferenceKind {
 }
 
 impl Difference {
+    /// Whether both concern the same input.
+    pub fn has_input_of(&self, other: &Difference) -> bool {
+        self.failed == other.failed || self.stored_by.is_some() && self.stored_by == other.stored_by
+    }
+
     /// For example `the steps of o-7, beside those of o-6, which succeeded`.
     pub fn title(&self) -> String {
         match &self.succeeded {
@@ -163,6 +171,9 @@ impl Mark {
     /// The result of a step that was made once too often.
     pub const REPEATED: &str = "repeated";
 
+    /// The beginning of the result of a step that got an error.
+    pub const FAILED: &str = "failed";
+
     /// The place at which a service waits at the end of the run.
     pub fn of_wait(service: &str) -> Mark {
         Mark { service: service.to_owned(), action: Action::Wait, result: "waits here".to_owned(), ..Mark::default() }
@@ -181,7 +192,7 @@ impl Cause {
 
     /// All texts that quote the program or its data.
     pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        let Difference { failed, succeeded, rows } = &mut self.difference;
+        let Difference { failed, succeeded, rows, .. } = &mut self.difference;
         let of_rows = rows.iter_mut().flat_map(|row| [&mut row.label, &mut row.remark, &mut row.request]);
         let results = self.marks.iter_mut().map(|mark| &mut mark.result);
         of_rows.chain([failed]).chain(succeeded).chain(results).chain(self.mistake.as_mut().map(|it| &mut it.text))

@@ -24,16 +24,19 @@ pub fn find_code(worker: &mut Worker, plan: &Plan, mark: &Mark, timeout: Duratio
     Ok(Some(Project::of(plan, program).code_at(mark, report.inspected.as_ref())))
 }
 
-fn saved_plan(directory: &Path) -> Option<Plan> {
+/// Reads a saved plan, with the programs' folders of `current`, since the project may have moved after a reused cell was stored.
+fn saved_plan(directory: &Path, current: &Plan) -> Option<Plan> {
     let text = input::peek(&directory.join(PLAN), input::TEXT_LIMIT)?;
-    Plan::parse(PLAN, str::from_utf8(&text).ok()?).ok()
+    let mut plan = Plan::parse(PLAN, str::from_utf8(&text).ok()?).ok()?;
+    plan.all_programs_mut().zip(current.all_programs()).for_each(|(saved, it)| saved.dir.clone_from(&it.dir));
+    Some(plan)
 }
 
 impl Search<'_> {
     /// Adds the code to the examples of the new findings. A run that fails leaves its mark without any.
     pub fn add_code(&mut self, pool: &mut Pool) {
         self.table.group();
-        let (table, timeout) = (&self.table, self.runs.options.timeout);
+        let (table, timeout, current) = (&self.table, self.runs.options.timeout, &self.runs.plan);
         let new = table.findings.iter().filter(|it| it.accepted.is_none() && it.outcome != Outcome::Error);
         let open = |place: Place| {
             let marks = table.member(place).violation.cause.marks.iter().take(MAX_RUNS).enumerate();
@@ -43,7 +46,7 @@ impl Search<'_> {
         let run = |worker: &mut Worker, &(place, index): &(Place, usize)| {
             let member = table.member(place);
             let find = |plan| find_code(worker, &plan, &member.violation.cause.marks[index], timeout).ok()?;
-            Ok::<_, CliError>((place, index, saved_plan(&member.trial.directory).and_then(find)))
+            Ok::<_, CliError>((place, index, saved_plan(&member.trial.directory, current).and_then(find)))
         };
         for (place, index, code) in pool.map(&marks, run, || ()).unwrap_or_default() {
             self.table.violation_mut(place).cause.marks[index].code = code;

@@ -35,11 +35,13 @@ impl Filter {
         self.has_failure(failure) && (self.earlier.is_empty() || failed.any(is_meant))
     }
 
-    /// The names of a table's earlier findings that the first round can show again.
+    /// The names of a table's earlier findings that the first round can show again. An accepted one may have cells that a partial table lacks.
     pub fn earlier_findings(&self, table: &Table) -> Vec<String> {
         let earlier = self.earlier.iter().filter(|it| (&it.scenario, it.seed) == (&table.scenario, table.seed));
-        let findings =
-            earlier.flat_map(|table| table.findings.iter().filter(|it| table.member(it.places[0]).row.after.is_none()));
+        let findings = earlier.flat_map(|table| {
+            let is_whole = |name: &String| table.filter.is_empty() || table.accepted.iter().all(|it| it.name != *name);
+            table.findings.iter().filter(move |it| table.member(it.places[0]).row.after.is_none() && is_whole(&it.name))
+        });
         findings.map(|it| it.name.clone()).collect()
     }
 

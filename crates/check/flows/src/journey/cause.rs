@@ -65,7 +65,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// The first write of the input that succeeded, or else of the failed one, that has not succeeded for the failed one. A write that
-    /// leads to the flow's output is preferred.
+    /// leads to the flow's output is preferred, and a read that has always failed explains all missing writes.
     fn missing_step(&self) -> Option<&'a Hop<'a>> {
         let successes =
             |hop: &Hop| self.trail.hops().filter(|it| it.key() == hop.key() && self.has_succeeded(it)).count();
@@ -75,7 +75,13 @@ impl<'a> Diagnosis<'a> {
         };
         let unsuccessful = self.trail.hops().filter(has_effect).filter(|hop| successes(hop) == 0);
         let mut missing = self.usual.hops().filter(has_effect).filter(is_missing).chain(unsuccessful);
-        missing.clone().find(|hop| self.is_effect(hop)).or_else(|| missing.next())
+        let has_always_failed = |hop: &&Hop| {
+            let mut attempts = self.trail.hops().filter(|it| it.key() == hop.key());
+            hop.role() == Role::Read && attempts.all(|it| self.trail.cover(it, Role::Error).is_some())
+        };
+        let read =
+            self.usual.hops().filter(|hop| self.trail.hops().any(|it| it.key() == hop.key())).find(has_always_failed);
+        read.or_else(|| missing.clone().find(|hop| self.is_effect(hop))).or_else(|| missing.next())
     }
 
     /// The failed input's last attempt at a missing step, or else the step of the other input; with the result.
@@ -114,6 +120,7 @@ impl<'a> Diagnosis<'a> {
         };
         let write =
             own().filter(comes_first).rfind(|hop| hop.role() == Role::Write && self.trail.may_be_permanent(hop));
+        let write = write.map(|hop| self.trail.commit(hop).filter(|_| self.is_server_write(hop)).unwrap_or(hop));
         let finish = own().rfind(finishes_input);
         let (early, late) = if finish.as_ref().is_some_and(comes_first) { (finish, None) } else { (None, finish) };
         let took_effect = |hop| self.mark(hop, "took effect");
@@ -133,8 +140,10 @@ impl<'a> Diagnosis<'a> {
         mark.action = match hop.role() {
             Role::Acknowledge | Role::Reject if self.is_with_broker(hop) => Action::Acknowledge,
             _ if self.is_publish(hop) => Action::Publish,
-            _ if self.is_server_write(hop) => Action::Statement,
-            Role::Write => Action::Request,
+            Role::Read | Role::Write | Role::Commit if hop.peer().is_some_and(|it| self.run.servers.contains(&it)) => {
+                Action::Statement
+            }
+            Role::Read | Role::Write if !self.is_with_broker(hop) => Action::Request,
             _ => Action::Other,
         };
         mark

@@ -1,6 +1,6 @@
 //! Aligns the steps of a failed input with those of one that succeeded, and folds the equal ones.
 
-use outcome::causes::{DifferenceKind as Kind, DifferenceRow};
+use outcome::causes::{DifferenceKind as Kind, DifferenceRow, Mark};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use steps::Role;
 
@@ -91,8 +91,8 @@ impl<'a> Diagnosis<'a> {
     pub fn failure_of(&self, hop: &Hop<'a>) -> Option<String> {
         let is_request = matches!(hop.role(), Role::Read | Role::Write | Role::Commit);
         match self.trail.cover(hop, Role::Error).map(|error| error.logged.step.detail.as_str()) {
-            Some("") => Some("failed".to_owned()),
-            Some(detail) => Some(format!("failed ({detail})")),
+            Some("") => Some(Mark::FAILED.to_owned()),
+            Some(detail) => Some(format!("{} ({detail})", Mark::FAILED)),
             None if self.trail.cover(hop, Role::Rollback).is_some() => Some("rolled back".to_owned()),
             None => (is_request && self.trail.is_unanswered(hop) && !self.has_succeeded(hop))
                 .then(|| "no response".to_owned()),

@@ -178,6 +178,7 @@ impl<'a> Evidence<'a> {
             is_wrong: anomaly == Anomaly::Wrong,
         };
         cause.mistake = proof.map(|it| it.into_mistake(context));
+        cause.difference.stored_by = Some(failed.item.stored.event);
         (cause.difference.failed, cause.difference.succeeded) = (rows::id_of(failed), succeeded.map(rows::id_of));
         cause
     }

@@ -47,6 +47,7 @@ pub fn add_code(screen: &mut Screen, rows: &[CodeRow]) {
     let place_width =
         rows.iter().map(|row| width(&row.place())).filter(|width| *width <= MAX_PADDED / 2).max().unwrap_or(0);
     let first = |row: &CodeRow| match row.line {
+        Some(_) if row.is_caller => format!("  {}    {}", padded(&row.place(), place_width), row.text),
         Some(_) => format!("  {}  {}", padded(&row.place(), place_width), row.text),
         None => format!("  {}", row.text),
     };

@@ -3,7 +3,7 @@
 use super::faults::find_named;
 use super::placeholders::{self, NAMES};
 use crate::warnings::Warnings;
-use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Terms, dialect};
+use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Selector, Terms, dialect};
 
 /// Warns of each placeholder in the programs' commands and variables for which `problem_of` has a problem.
 pub(crate) fn check_placeholders(
@@ -113,7 +113,9 @@ fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
 /// A stub has connections only to programs.
 fn unused_link(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let (from, Some(to)) = fault.kind.selectors() else { return None };
-    let is_caller = |name: &str| name == "clients" || plan.program(name).is_some() || plan.caller(name).is_some();
+    let is_caller = |name: &str| {
+        name == "clients" || Selector::is_emitter(name) || plan.program(name).is_some() || plan.caller(name).is_some()
+    };
     let is_stub = |name: &str| plan.stub(name).is_some();
     let stub = find_named(from, &is_stub).or_else(|| find_named(to, &is_stub))?;
     let has_caller = [from, to].into_iter().any(|side| find_named(side, &is_caller).is_some());

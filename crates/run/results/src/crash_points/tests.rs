@@ -103,3 +103,14 @@ fn an_accepted_finding_is_fixed_only_if_the_whole_table_lacks_it() {
     passing.rows[0].cells.insert(Failure::Error, Cell::NOT_TRIED);
     assert!(passing.fixed().is_empty());
 }
+
+#[test]
+fn one_input_that_two_flows_follow_by_different_ids_is_one_finding() {
+    let stored = |mut violation: Value| {
+        violation["cause"]["difference"]["stored_by"] = 7.into();
+        violation
+    };
+    let by_item = stored(violation("flow/missing/orders/stock", "", "lookup", "item-1"));
+    let table = table(&[(Failure::Error, vec![by_item, stored(early())])], &[]);
+    assert_eq!(new_findings(&table), ["billing/early/publish"]);
+}

@@ -89,11 +89,14 @@ impl Violation {
     }
 
     /// The violation of the same run that explains this one: itself if it has a known mistake, else the first of the same input.
-    /// A violation without an input follows from any. One with a mistake is preferred.
+    /// A violation without an input follows from any. One with a mistake is preferred, and then one that shows a failed request.
     pub fn leader<'a>(&'a self, all: &'a [Violation]) -> &'a Violation {
-        let input = &self.cause.difference.failed;
-        let related = all.iter().filter(|it| input.is_empty() || it.cause.difference.failed == *input);
-        let rank = |it: &&Violation| (it.cause.mistake.is_none(), it.cause.difference.failed.is_empty());
+        let own = &self.cause.difference;
+        let related = all.iter().filter(|it| own.failed.is_empty() || it.cause.difference.has_input_of(own));
+        let rank = |Violation { cause, .. }: &&Violation| {
+            let has_error = cause.marks.iter().any(|mark| mark.result.starts_with(Mark::FAILED));
+            (cause.mistake.is_none(), cause.difference.failed.is_empty(), !has_error)
+        };
         related.min_by_key(rank).filter(|_| self.cause.mistake.is_none()).unwrap_or(self)
     }
 

@@ -62,8 +62,12 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
     entry.advice.extend(
         trial.adds_instance.then(|| format!("This trial adds a second instance. {}.", row.single_instance_help())),
     );
+    if finding.accepted.is_none() && table.accepted.iter().any(|it| it.name == finding.name) {
+        entry.advice.push("A finding of this name is accepted, but not with this violation or in these cells.".into());
+    }
     if !table.again.is_empty() {
-        entry.commands.insert(0, ("again", format!("{} {}", table.again, selection(row, failure))));
+        // The folder of the whole table is kept for `--failed` and `accept`.
+        entry.commands.insert(0, ("again", format!("{} {} --out runs/again", table.again, selection(row, failure))));
     }
     for member in &members {
         if entry.runs.iter().all(|(_, directory)| *directory != member.trial.directory) {

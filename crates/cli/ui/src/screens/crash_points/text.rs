@@ -136,9 +136,11 @@ fn describe_recovery_steps(table: &Table) -> Option<String> {
 
 /// Adds the commands that concern all new findings.
 fn add_next_steps(table: &Table, screen: &mut Screen, program: &str, folders: &[&Path]) {
-    let Some(new) = table.findings.iter().find(|it| it.accepted.is_none() && it.outcome != Outcome::Error) else {
+    let new = table.findings.iter().filter(|it| it.accepted.is_none() && it.outcome != Outcome::Error);
+    let names: Vec<String> = new.map(|it| shell_quote(&it.name)).collect();
+    if names.is_empty() {
         return;
-    };
+    }
     let folders: Vec<String> = folders.iter().map(|it| shell_quote(&it.display().to_string())).collect();
     screen.blank();
     if let [folder] = folders.as_slice() {
@@ -147,7 +149,7 @@ fn add_next_steps(table: &Table, screen: &mut Screen, program: &str, folders: &[
     if !table.file.is_empty() {
         let from: String =
             folders.iter().filter(|it| *it != crash_points::store::FOLDER).map(|it| format!(" --from {it}")).collect();
-        screen.line(Style::new(), &format!("accept: {program} accept {}{from} --reason TEXT", shell_quote(&new.name)));
+        screen.line(Style::new(), &format!("accept: {program} accept {}{from} --reason TEXT", names.join(" ")));
     }
 }
 
