@@ -93,10 +93,14 @@ pub struct Plan {
     pub inputs_stop: Option<crate::Duration>,
     /// The time from the start of chaos at which built-in producers and callers begin. With `None` they begin in the warm-up.
     pub inputs_start: Option<crate::Duration>,
+    /// The times from the start of chaos between which built-in producers and callers send nothing at their rate.
+    pub inputs_pause: Option<(crate::Duration, crate::Duration)>,
     /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
     pub programs_start: Option<crate::Duration>,
     /// The period at whose multiples the programs that faults start begin, so that similar runs share their boots.
     pub restart_grid: Option<crate::Duration>,
+    /// The longest delay of the restart of a program that keeps exiting during a fault. With `None` the delay does not grow.
+    pub restart_backoff: Option<crate::Duration>,
     /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
     pub warmups: Option<u32>,
     /// The value of `phases.extension`; see [`Plan::max_extension`].
@@ -159,7 +163,7 @@ impl Plan {
         (self.faults, self.fault_steps, self.reseeds, self.notes, self.buggify) = Default::default();
         (self.programs_start, self.inputs_start, self.inputs_stop, self.warmups, self.bursts) = Default::default();
         (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
-        self.core = Core::All;
+        (self.core, self.inputs_pause) = (Core::All, None);
     }
 
     /// The time from the start of the run before which no built-in producer or caller sends.
@@ -169,6 +173,13 @@ impl Plan {
             return crate::limits::PHASE;
         }
         self.inputs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+    }
+
+    /// The times of `inputs_pause` from the start of the run, in nanoseconds. Empty without a pause.
+    #[doc(hidden)]
+    pub fn pause_of_inputs(&self) -> std::ops::Range<u64> {
+        let nanos = |at| self.phases.chaos_starts().plus(at).nanos();
+        self.inputs_pause.map_or(0..0, |(start, end)| nanos(start)..nanos(end))
     }
 
     /// The time from the start of the run before which no service's program starts.

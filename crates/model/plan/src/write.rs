@@ -55,8 +55,11 @@ pub(crate) fn plan(plan: &Plan) -> String {
     out.optional("ends_early", plan.ends_early.then_some(true));
     out.optional("programs_start", plan.programs_start.map(quoted));
     out.optional("inputs_start", plan.inputs_start.map(quoted));
+    out.optional("inputs_pause", plan.inputs_pause.map(|(start, _)| quoted(start)));
+    out.optional("inputs_resume", plan.inputs_pause.map(|(_, end)| quoted(end)));
     out.optional("inputs_stop", plan.inputs_stop.map(quoted));
     out.optional("restart_grid", plan.restart_grid.map(quoted));
+    out.optional("restart_backoff", plan.restart_backoff.map(quoted));
     out.optional("warmups", plan.warmups);
     out.optional("extension", plan.extension.filter(|_| plan.has_application()).map(quoted));
     plan.faults.iter().for_each(|fault| out.fault(plan, fault));

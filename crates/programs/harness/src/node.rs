@@ -69,8 +69,8 @@ pub struct Node {
     pub health_error: RefCell<String>,
     /// Whether all changes to the files become durable before the program's next step.
     pub needs_sync: Cell<bool>,
-    /// Whether the latest process has ended without a signal, so that its supervisor starts the next one.
-    pub has_exited_by_itself: Cell<bool>,
+    /// The number of processes that have ended without a signal since one last got an input.
+    pub exits_without_input: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
     /// Notified when SIGTERM is sent.
@@ -116,7 +116,7 @@ impl Node {
             has_been_ready: Cell::default(),
             health_error: "no check has ended".to_owned().into(),
             needs_sync: Cell::default(),
-            has_exited_by_itself: Cell::default(),
+            exits_without_input: Cell::default(),
             launched_at: Cell::default(),
             signalled: Notify::new(),
             host: RefCell::default(),
@@ -248,7 +248,7 @@ impl Node {
         if self.is_stopping() {
             return;
         }
-        self.has_exited_by_itself.set(true);
+        self.exits_without_input.update(|count| count + 1);
         if is_clean && (self.is_producer || self.program.is_job) {
             self.has_been_ready.set(true);
             self.note_start(run);
@@ -271,6 +271,12 @@ impl Node {
             return self.report_crash_loop(run, circumstance);
         }
         run.state.report_failure(host);
+    }
+
+    /// The time by which `restart_backoff` postpones the next start, in nanoseconds.
+    pub fn backoff(&self, plan: &Plan) -> u64 {
+        let (exits, usual) = (self.exits_without_input.get(), self.program.restart.nanos());
+        plan.restart_backoff.map_or(0, |limit| processes::restart_delay(exits, usual, limit.nanos()) - usual)
     }
 
     /// Ends the run if the program keeps printing this line's error. Only warns after a fault, whose healing may end the loop.

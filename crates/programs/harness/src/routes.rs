@@ -36,7 +36,7 @@ impl Directory {
         let aliases = plan.cluster_aliases.iter().chain(endpoints.iter().flat_map(|it| &it.aliases));
         let names = endpoints.iter().map(|it| it.name.clone()).chain(aliases.map(|it| it.host.clone()));
         let mut seen: Set<String> = [LOCALHOST.to_owned()].into_iter().collect();
-        let hosts = plan.nodes().into_iter().chain(names).map(|name| name.to_ascii_lowercase());
+        let hosts = with_spare_instances(plan).into_iter().chain(names).map(|name| name.to_ascii_lowercase());
         Directory {
             hosts: hosts.filter(|name| seen.insert(name.clone())).collect(),
             endpoints: endpoints.into_iter().map(|endpoint| (endpoint, Cell::new(0))).collect(),
@@ -250,4 +250,13 @@ fn balance(RunContext { world, state, .. }: &RunContext, listener: &Listener, tu
     let live: Vec<Name> = names.iter().copied().filter(|name| world.is_up(*name) && !world.is_paused(*name)).collect();
     let candidates = if live.is_empty() { &names[..1] } else { &live };
     candidates.iter().map(|name| state.address_at(*name, listener.port)).collect()
+}
+
+/// The plan's nodes. With `restart_grid`, each service's first instances are listed even if the plan lacks them. A program then
+/// reads the same hosts in a run that adds an instance, and shares its boot with the other runs.
+fn with_spare_instances(plan: &Plan) -> Vec<String> {
+    const LISTED_INSTANCES: usize = 4;
+    let services = plan.programs.iter().filter(|_| plan.restart_grid.is_some()).map(|program| &program.service);
+    let spare = services.flat_map(|service| (0..LISTED_INSTANCES).map(move |index| format!("{service}-{index}")));
+    spare.chain(plan.nodes()).collect()
 }

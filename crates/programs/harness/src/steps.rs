@@ -137,6 +137,10 @@ impl<'a> ProcessSteps<'a> {
             if matches!(step.role, Role::Input | Role::Write | Role::Fact) {
                 all.last_work.set(at);
             }
+            // Each delivery may count towards a limit, such as that of a quorum queue, so such restarts are never postponed.
+            if step.role == Role::Input {
+                self.node.exits_without_input.set(0);
+            }
             if let Some(time) = in_chaos {
                 let occurrence = (time, connection.map(|(_, peer)| peer));
                 all.counts.borrow_mut().add(&self.node.program.service, &step, is_received, timeout_ms, occurrence);

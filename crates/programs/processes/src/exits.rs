@@ -44,6 +44,11 @@ impl Exits {
     }
 }
 
+/// The time before a restart after so many exits in a row, in nanoseconds. `usual` doubles with each exit beyond the first few.
+pub fn restart_delay(exits: u32, usual: u64, limit: u64) -> u64 {
+    usual.saturating_mul(2u64.saturating_pow(exits.saturating_sub(FEW_EXITS as u32))).min(limit.max(usual))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -58,6 +63,11 @@ mod tests {
         let (three, five) = (exits(&[0, 3, 6]), exits(&[0, 3, 6, 9, 12]));
         assert!(three.is_loop(false, true) && five.is_loop(true, false));
         assert!(!three.is_loop(true, false) && !five.is_loop(true, true) && !exits(&[0, 3]).is_loop(false, false));
+    }
+
+    #[test]
+    fn the_delay_of_a_restart_doubles_from_the_fourth_exit_up_to_the_limit() {
+        assert_eq!([1, 3, 4, 5, 8, 99].map(|exits| restart_delay(exits, 2, 60)), [2, 2, 4, 8, 60, 60]);
     }
 
     #[test]

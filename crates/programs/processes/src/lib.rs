@@ -16,7 +16,7 @@ mod repeats;
 
 pub use self::bit_rot::BitRot;
 pub use self::connections::{CloseKind, Connections, Peer, is_arrival_on};
-pub use self::exits::Exits;
+pub use self::exits::{Exits, restart_delay};
 pub use self::failure::{Failure, ORACLE, Severity, describe_obstacles};
 pub use self::folder::{Folder, Root, TEMPORARY, cache_folder, remove_folders_and_exit, volume_error};
 pub use self::inputs::{Input, hash, path_state, settled_version};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use results::crash_points::{Failure, Load, Row};
 use sim::{StepKind, StepRole};
 
-use crate::faults::group_of;
+use crate::faults::{group_of, rank};
 use crate::filter::Filter;
 use crate::recording::{Recording, row_of};
 use crate::recordings::Recordings;
@@ -87,16 +87,4 @@ impl Recordings {
             _ => as_written(),
         }
     }
-}
-
-/// Ranks the steps of a service for a failure, from 0 for the likeliest.
-fn rank(failure: Failure, role: StepRole) -> usize {
-    use StepRole::*;
-    let likeliest: &[StepRole] = match failure {
-        Failure::KillAfter | Failure::Sigterm => &[Acknowledge, Commit, Write, Input],
-        Failure::LeaderMoves | Failure::Silence | Failure::FailsAgain => &[Input, Commit, Write, Acknowledge],
-        Failure::Late => &[Commit, Write, Control, Acknowledge],
-        _ => &[Commit, Write, Acknowledge, Control, Input],
-    };
-    likeliest.iter().position(|it| *it == role).unwrap_or(likeliest.len())
 }

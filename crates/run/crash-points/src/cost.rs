@@ -1,4 +1,6 @@
-//! Estimates the CPU time of trials from that of a run without faults.
+//! Estimates the CPU time of trials from that of a run without faults, and corrects the estimate by the cells that have run.
+
+use std::time::Duration;
 
 use figures::text::counted;
 use runner::Report;
@@ -11,36 +13,113 @@ const RECOVERY_SECONDS: f64 = 30.0;
 /// The cost of a trial's starts, as a multiple of the warm-up's. A third of the trials restart a program.
 const STARTS: f64 = 1.3;
 const STARTS_WITH_CHECKPOINTS: f64 = 0.15;
+/// A run is put off after so many times the wall time of a run from the start with all of settle, and not before `MIN_PATIENCE`.
+const PATIENCE_FACTOR: f64 = 4.0;
+const MIN_PATIENCE: Duration = Duration::from_secs(30);
+/// The CPU time of the first start from which the starts of a JVM are most of a table's cost.
+const SLOW_START_SECONDS: f64 = 6.0;
+/// The factor by which an estimate must change to be printed again.
+const NOTABLE_CHANGE: f64 = 1.5;
+/// The share of the estimated time that must have run before a correction.
+const MIN_SHARE: f64 = 0.1;
 
-/// The durations in a run, whose programs share a core.
+/// The CPU time of a run, in seconds.
 #[derive(Clone, Copy, Default)]
 pub struct Cost {
-    warmup_seconds: f64,
-    /// The seconds for each simulated second after the warm-up.
+    warmup: f64,
+    /// The time for each simulated second after the warm-up.
     rate: f64,
+    /// The wall time for each second of CPU time.
+    slowness: f64,
+}
+
+fn seconds(duration: scenario::Duration) -> f64 {
+    duration.millis() as f64 / 1e3
 }
 
 impl Cost {
     /// The cost of a run from the start.
     pub fn of(plan: &Plan, report: &Report) -> Cost {
-        let simulated = report.record.simulated_seconds - plan.phases.warmup.millis() as f64 / 1e3;
+        let simulated = report.record.simulated_seconds - seconds(plan.phases.warmup);
+        let slowness = (report.record.wall_seconds / report.total_cpu_seconds.max(0.01)).max(1.0);
         let rate = (report.record.wall_seconds - report.warmup_seconds) / simulated.max(1.0);
-        Cost { warmup_seconds: report.warmup_seconds, rate }
+        Cost { warmup: report.warmup_seconds / slowness, rate: rate / slowness, slowness }
     }
 
-    pub fn describe<'a>(self, cells: impl ExactSizeIterator<Item = &'a Trials<'a>>, has_checkpoints: bool) -> String {
-        let (points, need) =
-            (counted(cells.len() as u64, "crash point"), if cells.len() == 1 { "needs" } else { "need" });
-        let starts = self.warmup_seconds * if has_checkpoints { STARTS_WITH_CHECKPOINTS } else { STARTS };
-        let cost = |plan: &Plan| starts + self.rate * (plan.phases.chaos.millis() as f64 / 1e3 + RECOVERY_SECONDS);
-        let costs: Vec<f64> = cells.flat_map(|it| &it.plans).map(|(plan, _)| cost(plan)).collect();
-        let time = match costs.iter().sum::<f64>() {
-            seconds @ ..90.0 => format!("{} s", seconds.ceil()),
-            seconds => format!("{:.0} min", seconds / 60.0),
-        };
-        format!(
-            "{points} {need} {} and about {time} of CPU time; the likeliest come first",
-            counted(costs.len() as u64, "run")
-        )
+    pub fn of_cell(self, trials: &Trials<'_>, has_checkpoints: bool) -> f64 {
+        let starts = self.warmup * if has_checkpoints { STARTS_WITH_CHECKPOINTS } else { STARTS };
+        trials.plans.iter().map(|(plan, _)| starts + self.rate * (seconds(plan.phases.chaos) + RECOVERY_SECONDS)).sum()
+    }
+
+    /// The wall time after which a run has cost many times its estimate.
+    pub fn patience(self, plan: &Plan) -> Duration {
+        let most = 2.0 * self.warmup + self.rate * seconds(plan.phases.chaos.plus(plan.phases.settle));
+        MIN_PATIENCE.max(Duration::try_from_secs_f64(PATIENCE_FACTOR * self.slowness * most).unwrap_or(Duration::MAX))
+    }
+
+    /// Advises a class archive if a JVM starts slowly without one.
+    pub fn advice(self, plan: &Plan) -> Option<String> {
+        let has = |program: &scenario::Program, text| program.command.iter().any(|word| word.contains(text));
+        let program =
+            plan.programs.iter().find(|it| has(it, "-jar") && has(it, "java") && !has(it, "SharedArchiveFile"))?;
+        (self.warmup > SLOW_START_SECONDS * plan.programs.len() as f64).then(|| {
+            format!(
+                "note: the first start took {:.0} s of CPU time. An unpacked jar with a class archive can halve that for {}; see \
+                 docs/guides/faster-tables.md",
+                self.warmup, program.service
+            )
+        })
+    }
+}
+
+/// The expected CPU time of a round, in seconds.
+pub struct Estimate {
+    total: f64,
+    /// The estimated and the real time of the finished cells.
+    finished: f64,
+    used: f64,
+    /// The ratio of those two in the latest estimate that was printed.
+    printed_ratio: f64,
+}
+
+impl Estimate {
+    pub fn new(total: f64) -> Estimate {
+        Estimate { total, finished: 0.0, used: 0.0, printed_ratio: 1.0 }
+    }
+
+    pub fn describe(&self, cells: usize, runs: usize) -> String {
+        let (points, need) = (counted(cells as u64, "crash point"), if cells == 1 { "needs" } else { "need" });
+        let (runs, time) = (counted(runs as u64, "run"), time(self.total));
+        format!("{points} {need} {runs} and about {time} of CPU time; the likeliest come first")
+    }
+
+    /// Counts a finished cell. Returns a new estimate if it differs much from the latest one, and a notable time is left.
+    pub fn correct(&mut self, estimated: f64, used: f64) -> Option<String> {
+        (self.finished, self.used) = (self.finished + estimated, self.used + used);
+        let ratio = self.used / self.finished;
+        let (change, left) = (ratio / self.printed_ratio, (self.total - self.finished) * ratio);
+        let is_known = self.finished.max(self.used) >= MIN_SHARE * self.total;
+        (is_known && change.max(1.0 / change) >= NOTABLE_CHANGE && left >= RECOVERY_SECONDS).then(|| {
+            self.printed_ratio = ratio;
+            format!("the cells have used {} of CPU time, and the others need about {}", time(self.used), time(left))
+        })
+    }
+}
+
+fn time(seconds: f64) -> String {
+    if seconds < 90.0 { format!("{} s", seconds.ceil()) } else { format!("{:.0} min", seconds / 60.0) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_estimate_is_printed_again_only_after_it_has_changed_by_half() {
+        let mut estimate = Estimate::new(100.0);
+        assert_eq!([estimate.correct(2.0, 6.0), estimate.correct(8.0, 6.0)], [None, None]);
+        let corrected = estimate.correct(10.0, 48.0);
+        assert_eq!(corrected.unwrap(), "the cells have used 60 s of CPU time, and the others need about 4 min");
+        assert_eq!(estimate.correct(10.0, 40.0), None);
     }
 }

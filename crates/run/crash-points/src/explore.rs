@@ -1,22 +1,19 @@
 //! Fills the table of one scenario and seed: tries each failure at each step, and then at the steps of recoveries.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use results::Key;
 use results::crash_points::{Cell, Failure, Obstacle, Row, Table, name_of};
 use runner::directory::source_of;
 use runner::error::CliError;
-use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
-use runner::{Checkpoints, Pool, Worker, resume};
+use runner::{Checkpoints, Pool};
 use scenario::{Plan, Scenario};
 use sim::{Checks, Conclusion};
 
 use crate::cost::Cost;
-use crate::journal::{CellResult, Journal, Recovery};
+use crate::journal::{Journal, Recovery};
 use crate::recording::{Recording, row_of};
 use crate::recordings::Recordings;
 use crate::runs::{Options, Runs, Trials};
@@ -29,7 +26,9 @@ pub struct Search<'a> {
     pub(super) warnings: AllWarnings,
     /// The rows of the second round, each with the first trial that has shown its step.
     recovery_rows: Vec<(Row, Recording)>,
-    cost: Cost,
+    pub(super) cost: Cost,
+    /// The services whose files have changed since the latest stored cell.
+    pub(super) changed: Vec<String>,
 }
 
 /// The workers of a round, and their cache.
@@ -53,8 +52,8 @@ impl<'a> Search<'a> {
         (table.filter, table.accepted) = (options.filter.describe(), accepted.clone());
         table.earlier_findings = options.filter.earlier_findings(&table);
         let runs = Runs { options, file, plan, variant, count: AtomicU64::new(0), accepted };
-        let (warnings, recovery_rows, cost) = Default::default();
-        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost })
+        let (warnings, recovery_rows, cost, changed) = Default::default();
+        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost, changed })
     }
 
     /// The result so far.
@@ -107,7 +106,11 @@ impl<'a> Search<'a> {
         let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
         self.table.left_to_other_shards = self.table.cells().count() - trials.len();
         self.table.rows.extend(of_whole_runs);
-        self.cost = recordings.cost;
+        let changed = recordings.files.iter().filter(|(_, files)| journal.has_changed(files));
+        (self.cost, self.changed) = (recordings.cost, changed.map(|(service, _)| service.clone()).collect());
+        if let Some(advice) = self.cost.advice(&self.runs.plan).filter(|_| self.runs.options.is_verbose) {
+            errln!("{advice}");
+        }
         for (earlier, recovery) in self.fill(executor, journal, "failures at each step", &trials)? {
             for (kind, position) in recovery.rows() {
                 let label = format!("{}: {}", kind.service, kind.name);
@@ -178,55 +181,5 @@ impl<'a> Search<'a> {
         }
         self.table.wall_seconds += started.elapsed().as_secs_f64();
         Ok(passed)
-    }
-
-    /// Returns the result of each cell that is stored, or that the limits let start.
-    fn resume_or_run(
-        &mut self,
-        executor: &mut Executor<'_>,
-        journal: &mut Journal,
-        title: &str,
-        trials: &[Trials<'_>],
-    ) -> Result<Vec<Option<CellResult>>, CliError> {
-        let Search { runs, table, cost, .. } = self;
-        let keys: Vec<_> = trials.iter().map(|it| it.key(runs.variant, &table.fingerprint)).collect();
-        let mut changed = Vec::new();
-        let mut reuse = |(key, trials): (&Key, &Trials<'_>)| {
-            let mut result = journal.take(*key).map_err(|files| changed.extend(files)).ok()?;
-            result.cell.trials_mut().for_each(|trial| trial.apply(&trials.name, &runs.accepted));
-            if result.cell.has_new_failure() {
-                runs.options.limits.on_failure();
-            }
-            (!result.is_partial || result.cell.has_new_failure() && runs.options.limits.is_reached()).then_some(result)
-        };
-        let mut results: Vec<_> = keys.iter().zip(trials).map(&mut reuse).collect();
-        resume::note_changes(changed);
-        let open: Vec<usize> = (0..trials.len()).filter(|index| results[*index].is_none()).collect();
-        table.reused += (trials.len() - open.len()) as u64;
-        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
-            errln!(
-                "{}: {}",
-                table.scenario,
-                cost.describe(open.iter().map(|index| &trials[*index]), executor.checkpoints.is_some())
-            );
-        }
-        let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
-        progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
-        let Executor { pool, checkpoints } = executor;
-        let run = |worker: &mut Worker, index: usize| {
-            runs.run_cell(worker, &trials[open[index]], keys[open[index]], *checkpoints)
-        };
-        let ended = pool.for_each(open.len(), &runs.options.limits, run, |index, result| {
-            progress.step();
-            let Trials { row, failure, .. } = trials[open[index]];
-            let new = result.cell.trials().find(|trial| !trial.is_known());
-            if let Some(trial) = new.filter(|it| runs.options.is_verbose && signatures.insert(it.signature.clone())) {
-                let (label, title) = (result.cell.label(), table.rows[row].describe(failure));
-                progress.print(&format!("found: {label} {title}; the run is in {}", trial.directory.display()));
-            }
-            journal.add(results[open[index]].insert(result))
-        });
-        progress.finish();
-        ended.map(|()| results)
     }
 }

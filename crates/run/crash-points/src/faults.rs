@@ -53,7 +53,7 @@ pub fn trials(base: &Recording, kind: &StepKind, position: Position, failure: Fa
     }
     let points = occurrences.into_iter().filter_map(|index| Trial::new(base, step, index, failure)).map(|trial| {
         let group = trial.peer.map(|peer| group_of(&base.plan, peer)).unwrap_or_default();
-        Point { base, kind, has_response: response.is_some(), group, trial }
+        Point { base, kind, position, has_response: response.is_some(), group, trial }
     });
     points.flat_map(|point| point.trials(failure)).map(|trial| trial.plan).collect()
 }
@@ -62,6 +62,7 @@ pub fn trials(base: &Recording, kind: &StepKind, position: Position, failure: Fa
 struct Point<'a> {
     base: &'a Recording,
     kind: &'a StepKind,
+    position: Position,
     has_response: bool,
     /// The name of all nodes that can replace the peer. Empty for a step without a connection.
     group: String,
@@ -78,7 +79,7 @@ impl<'a> Point<'a> {
             Failure::KillAfter => {
                 let mut trial = self.trial.clone().after().with(kill);
                 // A timer that a restart sets may repeat an output much later.
-                trial.plan.ends_early = !is_single;
+                trial.plan.ends_early = !(is_single && self.is_likeliest(failure, |_| true));
                 vec![trial]
             }
             Failure::Sigterm => vec![self.with(FaultKind::Shutdown { node, down })],
@@ -90,7 +91,8 @@ impl<'a> Point<'a> {
                 let session = plan.has_cluster().then(|| plan.system.catalogue().long_outages.session);
                 let is_open_transaction = is_single && self.kind.role == StepRole::Commit && self.group == BROKERS;
                 let times = is_open_transaction.then_some(SHORT_PAUSE).into_iter().chain(session.max(Some(OUTAGE)));
-                times.map(|time| self.with(FaultKind::Pause { node: node.clone(), lasts: Some(time) })).collect()
+                let pause = |time| self.with(FaultKind::Pause { node: node.clone(), lasts: Some(time) });
+                times.map(pause).map(Trial::with_pause_of_inputs).collect()
             }
             _ if self.group.is_empty() => Vec::new(),
             Failure::RequestLost | Failure::ResponseLost => vec![self.with(self.reset(node))],
@@ -99,14 +101,27 @@ impl<'a> Point<'a> {
             _ if plan.caller(&self.group).is_some() => Vec::new(),
             Failure::Late if !self.kind.is_received => self.late(),
             Failure::Error => self.errors(),
-            Failure::PeerDown => vec![self.with(self.outage())],
-            Failure::Silence => self.silence(),
+            // All inputs of an outage may fill a buffer.
+            Failure::PeerDown if is_single && self.is_likeliest(failure, |group| group == self.group) => {
+                vec![self.with(self.outage())]
+            }
+            Failure::PeerDown => vec![self.with(self.outage()).with_pause_of_inputs()],
+            Failure::Silence => self.silence().into_iter().map(Trial::with_pause_of_inputs).collect(),
             Failure::LeaderMoves if self.group == BROKERS && plan.cluster.brokers > 1 => self.leader_moves(),
             Failure::DownAtStart if is_single => self.down_at_start(),
             Failure::FailsAgain => self.fails_again(),
             Failure::Rebalance if self.base.load == Load::Backlog => self.rebalance(),
             _ => Vec::new(),
         }
+    }
+
+    /// Whether a failure is tried at this step first, among the service's steps with the peers that `is_compared` selects.
+    fn is_likeliest(&self, failure: Failure, is_compared: impl Fn(&str) -> bool) -> bool {
+        let group = |kind: &StepKind| kind.occurrences[0].peer.as_ref().map(|peer| group_of(&self.base.plan, peer));
+        let own = self.base.steps.iter().filter(|it| it.service == self.kind.service && !it.role.is_response());
+        let first =
+            own.filter(|it| is_compared(&group(it).unwrap_or_default())).min_by_key(|it| rank(failure, it.role));
+        self.position.index == 0 && first.is_some_and(|it| it.name == self.kind.name)
     }
 
     fn with(&self, kind: FaultKind) -> Trial<'a> {
@@ -318,4 +333,16 @@ pub fn group_of(plan: &Plan, node: &str) -> String {
 pub fn is_delivery(plan: &Plan, kind: &StepKind) -> bool {
     kind.role == StepRole::Input
         && kind.occurrences[0].peer.as_ref().is_some_and(|peer| group_of(plan, peer) == BROKERS)
+}
+
+/// Ranks the steps of a service for a failure, from 0 for the likeliest.
+pub fn rank(failure: Failure, role: StepRole) -> usize {
+    use StepRole::*;
+    let likeliest: &[StepRole] = match failure {
+        Failure::KillAfter | Failure::Sigterm => &[Acknowledge, Commit, Write, Input],
+        Failure::LeaderMoves | Failure::Silence | Failure::FailsAgain => &[Input, Commit, Write, Acknowledge],
+        Failure::Late => &[Commit, Write, Control, Acknowledge],
+        _ => &[Commit, Write, Acknowledge, Control, Input],
+    };
+    likeliest.iter().position(|it| *it == role).unwrap_or(likeliest.len())
 }

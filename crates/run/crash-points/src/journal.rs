@@ -43,6 +43,8 @@ pub struct CellResult {
     /// See [`runner::Report::rests_on_cache`].
     #[serde(skip)]
     pub rests_on_cache: bool,
+    #[serde(skip)]
+    pub cpu_seconds: f64,
 }
 
 /// A trial that passed.
@@ -67,15 +69,25 @@ impl CellResult {
 pub struct Journal {
     files: Option<(JsonLines<CellResult>, Freshness)>,
     stored: BTreeMap<Key, CellResult>,
+    /// The state of each file when a stored cell last read it.
+    latest_files: Hashes,
     /// The cells of the current round that rest on the cache.
     unconfirmed: Vec<Key>,
 }
 
 impl Journal {
     pub fn open(folder: &Path) -> Result<Journal, CliError> {
-        let mut stored = BTreeMap::new();
-        let file = JsonLines::open(&folder.join(FILE), |result: CellResult| drop(stored.insert(result.key, result)))?;
-        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored, unconfirmed: Vec::new() })
+        let (mut stored, mut latest_files) = (BTreeMap::new(), Hashes::new());
+        let file = JsonLines::open(&folder.join(FILE), |result: CellResult| {
+            latest_files.extend(result.files.clone());
+            stored.insert(result.key, result);
+        })?;
+        Ok(Journal { files: Some((file, Freshness::open(folder)?)), stored, latest_files, unconfirmed: Vec::new() })
+    }
+
+    /// Whether one of these files was different when a stored cell last read it.
+    pub(super) fn has_changed(&self, files: &Hashes) -> bool {
+        files.iter().any(|(path, hash)| self.latest_files.get(path).is_some_and(|latest| latest != hash))
     }
 
     /// Ends a round. With `is_rejected`, withdraws its cells that rest on the cache, and offers the others for reuse.

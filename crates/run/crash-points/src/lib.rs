@@ -15,6 +15,7 @@ mod code;
 mod cost;
 mod explore;
 mod faults;
+mod fill;
 mod filter;
 mod journal;
 mod plans;
@@ -22,6 +23,7 @@ mod recording;
 mod recordings;
 mod rounds;
 mod runs;
+mod schedule;
 pub mod store;
 mod trial;
 

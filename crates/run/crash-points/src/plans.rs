@@ -13,6 +13,8 @@ const RECORDING: Duration = Duration::from_secs(35);
 pub const RESTART: Duration = Duration::from_secs(1);
 /// The period of the times at which services start again, so that trials share their boots.
 const RESTART_GRID: Duration = Duration::from_secs(2);
+/// The longest delay of a restart in a crash loop. Kubernetes waits for up to five minutes.
+const RESTART_BACKOFF: Duration = Duration::from_secs(60);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
 /// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
@@ -48,6 +50,7 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     plan.remove_faults();
     (plan.restart_grid, plan.ends_early) = (plan.restart_grid.or(Some(RESTART_GRID)), true);
+    plan.restart_backoff = plan.restart_backoff.or(Some(RESTART_BACKOFF));
     plan.expect
         .never
         .retain(|condition| condition.comparisons().iter().all(|it| it.function.argument != Argument::Fault));

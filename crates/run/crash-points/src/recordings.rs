@@ -5,7 +5,8 @@ use std::sync::Mutex;
 
 use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
-use runner::programs::{CAUSES_OF_DIFFERENCE, files};
+use runner::programs::CAUSES_OF_DIFFERENCE;
+use runner::programs::files::{self, Hashes};
 use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
 use runner::{Reached, Worker, resume};
@@ -30,6 +31,8 @@ pub struct Recordings {
     /// For each service that reads from a broker, a run in which it restarts.
     pub with_restart: BTreeMap<String, Recording>,
     pub cost: Cost,
+    /// The project's files that each service has read.
+    pub files: BTreeMap<String, Hashes>,
 }
 
 impl Search<'_> {
@@ -61,9 +64,10 @@ impl Search<'_> {
             .not_tried
             .extend(limits.map(|it| format!("never {it} under the failures that last long, such as `peer-down`")));
         let cost = Cost::of(&single, &repeated.report);
+        let files = repeated.report.programs.map(|it| it.files_by_service).unwrap_or_default();
         let (with_second_instance, with_restart) = Default::default();
         let mut recordings =
-            Recordings { as_written: recordings_of(jobs, runs), with_second_instance, with_restart, cost };
+            Recordings { as_written: recordings_of(jobs, runs), with_second_instance, with_restart, cost, files };
         let filter = &self.runs.options.filter;
         let is_needed =
             |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
@@ -197,7 +201,7 @@ impl Search<'_> {
             // With the cache, a repeated run would be compared with its own tape.
             let checkpoints = checkpoints.filter(|_| *load != Load::Single || *index == 0);
             let on_progress = &mut |reached: Reached| progress().show(reached.starting);
-            self.runs.run(worker, plan, &format!("{name}{label}"), checkpoints, on_progress)
+            self.runs.run(worker, plan, &format!("{name}{label}"), checkpoints, None, on_progress)
         };
         let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress().step());
         progress().finish();

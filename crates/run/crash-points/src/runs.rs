@@ -17,6 +17,7 @@ use sim::Conclusion;
 use sim::retries::Retry;
 use strings::fnv;
 
+use crate::cost::Cost;
 use crate::filter::Filter;
 use crate::journal::{CellResult, Recovery};
 use crate::recording::{Position, Recording};
@@ -102,12 +103,15 @@ pub struct Runs<'a> {
 impl Runs<'_> {
     /// Runs a plan that may end early. A failure counts only if it also shows with all of settle, since a service may have been
     /// waiting before a retry. That second run begins at the start, and is saved in a folder whose name ends with `label`.
+    ///
+    /// A run that exceeds `patience` is neither counted nor saved.
     pub fn run(
         &self,
         worker: &mut Worker,
         plan: &Plan,
         label: &str,
         checkpoints: Option<&Checkpoints>,
+        patience: Option<Duration>,
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Run, CliError> {
         let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
@@ -122,9 +126,13 @@ impl Runs<'_> {
             again,
             checkpoints,
             full_settle_trace: Some(&trace_file),
-            ..Job::new(plan, self.options.timeout)
+            is_tentative: patience.is_some(),
+            ..Job::new(plan, patience.unwrap_or(self.options.timeout))
         };
         let report = worker.run_with_progress(&job, on_progress)?;
+        if job.is_tentative && report.has_timed_out() {
+            return Ok(Run { report, directory: None });
+        }
         let draft = draft.into_inner().expect("the lock is not poisoned");
         // Only these retries are runs of another plan. Confirmations depend on the cache, which must not change a table.
         let repetitions = report.retries.iter().filter(|retry| **retry == Retry::FullSettle).count();
@@ -140,13 +148,16 @@ impl Runs<'_> {
     }
 
     /// Runs the plans of a cell. Another load may show another cause, so only `--fail-fast` ends the cell at a failure.
+    ///
+    /// With a `cost`, returns `None` if a run takes many times as long.
     pub fn run_cell(
         &self,
         worker: &mut Worker,
         trials: &Trials<'_>,
         key: Key,
         checkpoints: Option<&Checkpoints>,
-    ) -> Result<CellResult, CliError> {
+        cost: Option<Cost>,
+    ) -> Result<Option<CellResult>, CliError> {
         let mut result = CellResult::new(key);
         for (trial, (plan, base)) in trials.plans.iter().enumerate() {
             if result.cell.has_new_failure()
@@ -160,7 +171,14 @@ impl Runs<'_> {
             } else {
                 trials.label.clone()
             };
-            let Run { report, directory } = self.run(worker, plan, &label, checkpoints, &mut drop)?;
+            // A cell that has failed is never put off, since the sweep may end before its second turn.
+            let patience = cost.filter(|_| result.cell.failed.is_none()).map(|cost| cost.patience(plan));
+            let patience = patience.filter(|it| *it < self.options.timeout);
+            let Run { report, directory } = self.run(worker, plan, &label, checkpoints, patience, &mut drop)?;
+            if patience.is_some() && report.has_timed_out() {
+                return Ok(None);
+            }
+            result.cpu_seconds += report.total_cpu_seconds;
             result.rests_on_cache |= report.rests_on_cache;
             result.warnings.merge(&AllWarnings::of(&report));
             let Report { record, programs, .. } = report;
@@ -210,7 +228,7 @@ impl Runs<'_> {
                 }
             }
         }
-        Ok(result)
+        Ok(Some(result))
     }
 }
 

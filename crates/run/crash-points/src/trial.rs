@@ -7,8 +7,13 @@ use sim::StepKind;
 use crate::plans::{RESTART, limits_delay};
 use crate::recording::Recording;
 
-/// The time by which chaos outlasts the faults, so that a saved trial still reaches its step after the program has changed.
-const MARGIN: Duration = Duration::from_secs(5);
+/// The time by which chaos outlasts the faults.
+const MARGIN: Duration = Duration::from_millis(500);
+/// The time for which a later fault waits for its step. Inputs arrive every 2 s.
+const WAIT_FOR_STEP: Duration = Duration::from_secs(5);
+/// The times at the start and at the end of a long outage in which inputs arrive.
+const INPUTS_AT_START: Duration = Duration::from_secs(10);
+const INPUTS_AT_END: Duration = Duration::from_secs(5);
 
 /// A plan that is being built.
 #[derive(Clone)]
@@ -66,7 +71,7 @@ impl<'a> Trial<'a> {
     /// Adds a fault before the service's first step with this name that comes at least `delay` after the step.
     pub fn then_at(self, delay: Duration, name: &str, kind: FaultKind) -> Self {
         let (at, step) = (self.at.plus(delay), AtStep::new(self.step.service.clone(), name.into(), true, 1));
-        self.add(at, Some(step), delay, kind)
+        self.add(at, Some(step), delay.plus(WAIT_FOR_STEP), kind)
     }
 
     /// Adds a fault at the start of chaos, after which the programs first start. The inputs begin after `inputs_delay`.
@@ -79,6 +84,15 @@ impl<'a> Trial<'a> {
     /// Lets chaos last at least so long after the step.
     pub fn lasting(mut self, duration: Duration) -> Self {
         self.plan.phases.chaos = self.plan.phases.chaos.max(self.at.plus(duration).plus(MARGIN));
+        self
+    }
+
+    /// Leaves out the inputs in the middle of the outage that begins at the step and lasts until settle.
+    pub fn with_pause_of_inputs(mut self) -> Self {
+        let end =
+            Duration::from_millis(self.plan.phases.chaos.millis().saturating_sub(INPUTS_AT_END.plus(MARGIN).millis()));
+        let pause = (self.at.plus(INPUTS_AT_START), end);
+        self.plan.inputs_pause = Some(pause).filter(|(start, end)| start < end && self.plan.inputs_stop.is_none());
         self
     }
 

@@ -19,10 +19,10 @@ use crate::error::CliError;
 use crate::programs::files::{self, Hashes};
 
 /// The space that the checkpoints may take for each service with a program, and in all, in bytes.
-const BYTES_PER_PROGRAM: u64 = 1 << 30;
-const MAX_BYTES: u64 = 4 << 30;
-/// The first run that passes with the cache is repeated from the start, and then one in so many.
-const SAMPLE_EVERY: u64 = 50;
+const BYTES_PER_PROGRAM: u64 = 3 << 30;
+const MAX_BYTES: u64 = 8 << 30;
+/// Of each thousand runs that pass with the cache, those with these numbers are repeated from the start.
+const SAMPLES: [u64; 2] = [1, 32];
 /// Removes the folder `$0` when standard input ends, and so even after SIGKILL. A worker may still be writing at the first attempt.
 const JANITOR: &str = r#"trap '' HUP INT TERM; read -r _; rm -rf -- "$0" 2>/dev/null || { sleep 2; rm -rf -- "$0"; }"#;
 
@@ -180,7 +180,7 @@ impl State {
         }
         self.passes += u64::from(has_passed == Some(true));
         let may_stand = match has_passed {
-            Some(true) => self.passes % SAMPLE_EVERY != 1,
+            Some(true) => !SAMPLES.contains(&(self.passes % 1000)),
             Some(false) => is_repeated_by_caller,
             None => false,
         };
@@ -210,10 +210,10 @@ mod tests {
     }
 
     #[test]
-    fn the_first_pass_and_each_fiftieth_after_it_are_repeated() {
+    fn two_of_a_thousand_passes_are_repeated() {
         let mut state = State::default();
-        let repeated = (1..=120).filter(|_| state.decide(replayed(1), Some(true), false) == Decision::Repeat);
-        assert_eq!(Vec::from_iter(repeated), [1, 51, 101]);
+        let repeated = (1..=1020).filter(|_| state.decide(replayed(1), Some(true), false) == Decision::Repeat);
+        assert_eq!(Vec::from_iter(repeated), [1, 32, 1001]);
     }
 
     #[test]

@@ -18,6 +18,8 @@ pub struct Job<'a> {
     pub plan: &'a Plan,
     /// The wall time after which the run counts as hung.
     pub timeout: Duration,
+    /// Whether the caller repeats a run that exceeds `timeout` later, so that it needs no confirmation now.
+    pub is_tentative: bool,
     /// The part of the trace to keep.
     pub trace: Mode,
     /// The file to write the trace to.
@@ -52,6 +54,7 @@ impl<'a> Job<'a> {
         Job {
             plan,
             timeout,
+            is_tentative: false,
             trace: Mode::None,
             trace_file,
             variant,

@@ -50,6 +50,8 @@ pub struct Report {
     pub consulted_flaws: Vec<String>,
     /// The CPU time that the worker spent on the job, without that of the plan's programs.
     pub cpu_seconds: f64,
+    /// The CPU time of all attempts of the job, with that of the programs.
+    pub total_cpu_seconds: f64,
     /// The wall time of the warm-up, in which the programs start. 0 for a plan without programs.
     pub warmup_seconds: f64,
     /// The reason why the run has no result of its own.
@@ -72,6 +74,11 @@ impl Report {
         System::parse(&self.system)
     }
 
+    /// Whether the run took longer than the job's timeout.
+    pub fn has_timed_out(&self) -> bool {
+        matches!(self.error, Some(WorkerError::Hung(_)))
+    }
+
     /// A report that has only a record.
     pub fn new(plan: &Plan, record: RunRecord) -> Report {
         Report {
@@ -92,6 +99,7 @@ impl Report {
             coverage: None,
             consulted_flaws: Vec::new(),
             cpu_seconds: 0.0,
+            total_cpu_seconds: 0.0,
             warmup_seconds: 0.0,
             error: None,
             same: None,

@@ -41,12 +41,44 @@ fn relocatable_toml(mut plan: Plan) -> String {
 #[derive(Serialize, Deserialize)]
 struct InstalledFiles {
     key: Key,
+    /// The size and the time of each, by its path. One below the current folder is relative, so that another checkout finds it.
     files: Hashes,
+    /// The content of each, which decides if the time differs, as on another machine.
+    #[serde(default)]
+    contents: Hashes,
+}
+
+impl InstalledFiles {
+    fn new(key: Key, files: Hashes) -> InstalledFiles {
+        // A file that has changed since the run gets no content, and so counts as changed.
+        let unchanged = files.iter().filter(|(path, stamp)| files::stamp(path, SystemTime::now()) == **stamp);
+        let contents = unchanged.map(|(path, stamp)| (path.clone(), files::content(path, stamp))).collect();
+        InstalledFiles { key, files, contents }
+    }
+
+    fn changed(self) -> impl Iterator<Item = String> {
+        let variables = (self.key != installed_key(&self.files)).then(|| "a variable such as PATH".to_owned());
+        let has_changed = move |(path, stored): &(String, String)| {
+            let stamp = files::stamp(path, SystemTime::now());
+            stamp != *stored && self.contents.get(path) != Some(&files::content(path, &stamp))
+        };
+        self.files.into_iter().filter(has_changed).map(|(path, _)| path).chain(variables)
+    }
+}
+
+/// Begins a path with `./` if it is below the current folder.
+fn relocatable(path: &str) -> String {
+    let current = format!("{}/", std::env::current_dir().unwrap_or_default().display());
+    path.strip_prefix(&current)
+        .filter(|_| current.len() > 1)
+        .map_or_else(|| path.to_owned(), |rest| format!("./{rest}"))
 }
 
 /// Identifies installed files together with the variables that have led to them, since another `PATH` leads to others.
 fn installed_key(files: &Hashes) -> Key {
-    key_of(&format!("{files:?} {:?}", Vec::from_iter(sim::inherited_variables())), None)
+    let variables = sim::inherited_variables()
+        .map(|(name, value)| (name, Vec::from_iter(value.to_string_lossy().split(':').map(relocatable))));
+    key_of(&format!("{files:?} {:?}", Vec::from_iter(variables)), None)
 }
 
 /// Compares the files of the results in a sweep's folder with the current ones.
@@ -63,21 +95,18 @@ impl Freshness {
     /// Reads the lists of installed files in a sweep's folder.
     pub fn open(folder: &Path) -> Result<Freshness, CliError> {
         let (path, mut installed) = (folder.join("installed.jsonl"), BTreeMap::new());
-        let compare = |InstalledFiles { key, mut files }| {
-            let variables = (key != installed_key(&files)).then(|| "a variable such as PATH".to_owned());
-            files.retain(|path, stamp| files::stamp(path, SystemTime::now()) != *stamp);
-            installed.insert(key, files.into_keys().chain(variables).collect());
-        };
+        let compare = |files: InstalledFiles| drop(installed.insert(files.key, files.changed().collect()));
         let file = path.exists().then(|| JsonLines::open(&path, compare)).transpose()?;
         Ok(Freshness { current: CurrentHashes::default(), path, file, installed })
     }
 
     /// Stores the installed files of a result, and returns the key under which [`Freshness::check`] finds them.
     pub fn add(&mut self, files: Hashes) -> Result<Key, CliError> {
+        let files: Hashes = files.into_iter().map(|(path, stamp)| (relocatable(&path), stamp)).collect();
         let key = installed_key(&files);
         if let Entry::Vacant(entry) = self.installed.entry(key) {
             let file = self.file.take().map_or_else(|| JsonLines::open(&self.path, drop), Ok)?;
-            self.file.insert(file).append(&InstalledFiles { key, files })?;
+            self.file.insert(file).append(&InstalledFiles::new(key, files))?;
             entry.insert(Vec::new());
         }
         Ok(key)

@@ -125,10 +125,24 @@ fn require_programs(reader: &mut Reader, table: &Table<'_>, key: &'static str) {
     }
 }
 
-/// Reads the keys with which runs share the starts of their programs.
+fn inputs_pause(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Option<(Duration, Duration)> {
+    let (key, message) =
+        match ["inputs_pause", "inputs_resume"].map(|key| time_with_programs(reader, table, key, phases)) {
+            [None, None] => return None,
+            [Some(start), Some(end)] if start < end => return Some((start, end)),
+            [Some(_), None] => ("inputs_pause", "the inputs never resume"),
+            [_, Some(_)] => ("inputs_resume", "the inputs have not paused by then"),
+        };
+    let help = "write both `inputs_pause` and a later `inputs_resume`";
+    reader.report.error(table.value_span(key), Problem::with_help(message, help));
+    None
+}
+
+/// Reads the keys with which runs save starts of their programs.
 fn shared_starts(reader: &mut Reader, table: &mut Table<'_>) {
     const MAX_GRID: Duration = Duration::from_secs(60);
     reader.restart_grid = table.optional("restart_grid", &mut reader.report);
+    reader.restart_backoff = table.optional("restart_backoff", &mut reader.report);
     reader.warmups = table.optional("warmups", &mut reader.report);
     let values = [
         (
@@ -136,6 +150,7 @@ fn shared_starts(reader: &mut Reader, table: &mut Table<'_>) {
             reader.restart_grid.map(|it| it > Duration::ZERO && it <= MAX_GRID),
             "above 0s and at most 60s",
         ),
+        ("restart_backoff", reader.restart_backoff.map(|it| it > Duration::ZERO), "above 0s"),
         ("warmups", reader.warmups.map(|count| count > 0), "at least 1"),
     ];
     for (key, is_valid, range) in values {
@@ -183,6 +198,7 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
                 Problem::with_help("the inputs stop before they start", "make `inputs_stop` later than `inputs_start`");
             reader.report.error(table.value_span("inputs_stop"), problem);
         }
+        reader.inputs_pause = inputs_pause(reader, &mut table, &phases);
         shared_starts(reader, &mut table);
         reader.extension = table.optional("extension", &mut reader.report);
         if let Some(extension) = reader.extension {

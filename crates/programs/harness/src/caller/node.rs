@@ -44,7 +44,9 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance
         if process.run.state.stop_producing.get() {
             return std::future::pending().await;
         }
-        process.begin_call();
+        if !process.run.plan.pause_of_inputs().contains(&process.run.world.now_ns()) {
+            process.begin_call();
+        }
         // The requests that were due during a pause are left out.
         due = if due + interval < host.now() { host.now() } else { due } + interval;
     }

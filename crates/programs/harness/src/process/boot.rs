@@ -1,6 +1,6 @@
 //! Makes the boots of a program equal in runs that differ by a little, so that they share a tape and its checkpoints.
 //!
-//! With `phases.restart_grid`, a program that a fault starts waits for the next multiple of the grid. For two periods it then reads
+//! With `phases.restart_grid`, a program that starts after a fault waits for the next multiple of the grid. For two periods it then reads
 //! exactly the times at which its steps were due, and gets its inputs at times that do not depend on the network's jitter. To the
 //! program this is a late start on a slow network. All times are those of the node's monotonic clock, in nanoseconds.
 

@@ -32,13 +32,17 @@ const START_NS: u64 = 2_000_000_000;
 /// The main function of a program's node.
 pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     node.on_started(&run, &host);
-    let is_due =
-        || run.state.topics_ready.get().is_some() && run.world.now_ns() >= run.plan.start_of_programs().nanos();
+    let backoff_ends = run.world.now_ns() + node.backoff(&run.plan);
+    let is_due = || {
+        let backs_off = run.state.has_active_fault.get() && run.world.now_ns() < backoff_ends;
+        run.state.topics_ready.get().is_some()
+            && run.world.now_ns() >= run.plan.start_of_programs().nanos()
+            && !backs_off
+    };
     while !(node.is_stopping() || (is_due() && readiness::may_start(&run, &node))) {
         host.sleep(SETUP_POLL_INTERVAL).await;
     }
-    let is_started_by_fault = !node.has_exited_by_itself.take() && run.state.has_had_faults.get();
-    let grid = run.plan.restart_grid.filter(|_| is_started_by_fault);
+    let grid = run.plan.restart_grid.filter(|_| run.state.has_had_faults.get());
     let boot = grid.map(|grid| Boot::new(host.now().as_nanos(), grid.nanos()));
     if let Some(boot) = &boot {
         host.sleep_until(Time::from_nanos(boot.now())).await;

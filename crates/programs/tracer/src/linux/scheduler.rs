@@ -42,7 +42,7 @@
 //!   between two such points does not show.
 //! - No timer preempts a thread. One whose state repeats exactly yields (`spin.rs`). If one spins in another way, or
 //!   blocks in the kernel, `watchdog.rs` kills the program after `Options::spin_limit`.
-//! - An idle event loop that keeps waking up every millisecond sleeps for 10 ms instead (`slack.rs`).
+//! - An idle event loop that keeps waking up every millisecond sleeps for up to 64 ms instead (`slack.rs`).
 
 use std::io;
 use std::ops::ControlFlow;

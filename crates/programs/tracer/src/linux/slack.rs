@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 /// The longest timeout that counts as short.
 const SHORT_NS: i64 = 1_000_000;
 /// The number of consecutive short timeouts after which they are lengthened.
-const THRESHOLD: u32 = 1000;
-/// The length of a lengthened timeout.
-const LENGTHENED_NS: i64 = 10_000_000;
+const THRESHOLD: u32 = 100;
+/// The lengths of such timeouts in an idle loop. The last one repeats. They grow, so that a short timer of the program is only a little late.
+const LENGTHENED_NS: [i64; 3] = [4_000_000, 16_000_000, 64_000_000];
 /// The longest timeout that gets no slack. The slack of a shorter one would be below a millisecond.
 const EXACT_NS: i64 = 1_000_000_000;
 /// The most slack that Linux adds.
@@ -26,6 +26,8 @@ pub struct TimerSlack {
     short_waits: u32,
     /// Whether the latest wait timed out, and the thread has written nothing since.
     is_idle: bool,
+    /// The number of consecutive waits that were lengthened.
+    lengthened: usize,
 }
 
 impl TimerSlack {
@@ -37,7 +39,9 @@ impl TimerSlack {
         let is_short = timeout_ns.is_some_and(|timeout| timeout <= SHORT_NS);
         self.short_waits = if is_short { self.short_waits.saturating_add(1) } else { 0 };
         let was_idle = std::mem::take(&mut self.is_idle);
-        if was_idle && self.short_waits > THRESHOLD { Some(LENGTHENED_NS) } else { timeout_ns.map(with_slack) }
+        let is_lengthened = was_idle && self.short_waits > THRESHOLD;
+        self.lengthened = if is_lengthened { LENGTHENED_NS.len().min(self.lengthened + 1) } else { 0 };
+        self.lengthened.checked_sub(1).map(|index| LENGTHENED_NS[index]).or(timeout_ns.map(with_slack))
     }
 
     pub fn on_timeout(&mut self) {
@@ -75,10 +79,13 @@ mod tests {
     }
 
     #[test]
-    fn a_short_timeout_is_lengthened_after_a_thousand_idle_ones() {
+    fn a_short_timeout_grows_after_a_hundred_idle_ones() {
         let mut slack = after_timeouts(THRESHOLD);
         assert_eq!(slack.begin_wait(Some(0)), Some(0));
-        assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(LENGTHENED_NS));
+        for milliseconds in [4, 16, 64, 64] {
+            assert_eq!(slack.begin_wait(Some(SHORT_NS)), Some(milliseconds * SHORT_NS));
+            slack.on_timeout();
+        }
     }
 
     #[test]

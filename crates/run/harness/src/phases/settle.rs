@@ -10,6 +10,7 @@ use super::Driver;
 use crate::conclude::recovery::fault_period;
 use crate::conclude::{Extension, SettleRecord};
 use crate::context::RunContext;
+use crate::topology::nodes_of;
 
 /// The least time for which producers send after the healing.
 const MIN_INPUT_TIME: Duration = Duration::from_secs(5);
@@ -52,6 +53,7 @@ impl Driver {
         let is_idle = || {
             judge.catch_up();
             if components.iter().any(|component| component.is_busy())
+                || self.awaits_cluster()
                 || judge.view(|view| view.folds().any(|fold| fold.has_backlog(view)))
             {
                 busy_at = world.now_ns();
@@ -64,6 +66,13 @@ impl Driver {
         self.extend(limit, || !granted.is_empty()).await;
         let elapsed_seconds = (world.now_ns() - began).div_ceil(1_000_000_000).max(1);
         self.settle.borrow_mut().events_per_second = (world.last_event().0 - first_event) / elapsed_seconds;
+    }
+
+    /// Whether a node of the cluster has not rejoined it yet.
+    fn awaits_cluster(&self) -> bool {
+        let (plan, Some(cluster)) = (&self.run.plan, self.components.cluster()) else { return false };
+        let mut nodes = cluster.node_groups(plan).into_iter().flat_map(|group| nodes_of(plan, group));
+        self.judge.view(|view| nodes.any(|node| cluster.is_recovering(view.state, node)))
     }
 
     /// The number of acknowledged records of each node of the built-in producers.

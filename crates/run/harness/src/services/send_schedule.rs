@@ -1,6 +1,7 @@
 //! Decides when a built-in producer sends its next record, from its `rate` and its `bursts`, on any kind of broker.
 
 use std::cell::{Cell, RefCell};
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use trace::Name;
 /// The progress of all bursts. A restarted producer sends the rest of a burst, and repeats none.
 #[derive(Default)]
 pub struct BurstProgress {
-    /// The source of the run's time, which a node's clock does not show. `None` in a run without bursts or `inputs_start`.
+    /// The source of the run's time, which a node's clock does not show. `None` in a run that needs none.
     world: Option<World>,
     sent: RefCell<Map<Name, Rc<Cell<u64>>>>,
 }
@@ -20,7 +21,8 @@ pub struct BurstProgress {
 impl BurstProgress {
     pub(crate) fn new(world: &World, plan: &Plan) -> BurstProgress {
         BurstProgress {
-            world: (!plan.bursts.is_empty() || plan.inputs_start.is_some()).then(|| world.clone()),
+            world: (!plan.bursts.is_empty() || plan.inputs_start.is_some() || plan.inputs_pause.is_some())
+                .then(|| world.clone()),
             sent: RefCell::default(),
         }
     }
@@ -39,6 +41,8 @@ pub struct SendSchedule {
     /// The start of each burst, and the number of records in the bursts up to and including it.
     bursts: Vec<(Time, u64)>,
     sent_in_bursts: Rc<Cell<u64>>,
+    /// The times of `inputs_pause`.
+    pause: Range<Time>,
 }
 
 impl SendSchedule {
@@ -57,7 +61,10 @@ impl SendSchedule {
             let wait = plan.phases.chaos_starts().plus(burst.at).nanos().saturating_sub(elapsed);
             Some((now + Duration::from_nanos(wait).max(delay), *total))
         });
+        let (pause, time_of) =
+            (plan.pause_of_inputs(), |at: u64| now + Duration::from_nanos(at.saturating_sub(elapsed)));
         SendSchedule {
+            pause: time_of(pause.start)..time_of(pause.end),
             interval: Duration::from(producer.rate.interval()),
             due: now + delay,
             bursts: bursts.collect(),
@@ -79,6 +86,9 @@ impl SendSchedule {
             self.sent_in_bursts.set(self.sent_in_bursts.get() + 1);
         } else {
             self.due += self.interval;
+            if self.pause.contains(&self.due) {
+                self.due = self.pause.end;
+            }
         }
     }
 

@@ -25,6 +25,10 @@ pub const COLUMNS: [Column; 9] = {
 };
 
 impl Column {
+    pub fn has(&self, failure: Failure) -> bool {
+        self.failures.contains(&failure)
+    }
+
     /// The cell that the column shows: one that failed anew, else one without a result, else one with known findings, else the worst.
     pub fn worst<'a>(&self, row: &'a Row) -> Option<(Failure, &'a Cell)> {
         let cells = self.failures.iter().filter_map(|failure| Some((*failure, row.cells.get(failure)?)));

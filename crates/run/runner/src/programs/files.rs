@@ -76,6 +76,15 @@ pub(crate) fn stamp(name: &str, since: SystemTime) -> String {
     }
 }
 
+/// The state of an installed path that is the same on another machine. `stamp` is the result of [`stamp`].
+pub(crate) fn content(name: &str, stamp: &str) -> String {
+    // Python's bytecode has the time of its source, which is among the files too.
+    if Path::new(name).components().any(|part| part.as_os_str() == "__pycache__") {
+        return String::new();
+    }
+    hash_once(Path::new(name)).unwrap_or_else(|| stamp.to_owned())
+}
+
 /// Identifies installed files by their contents alone, so that two machines can agree. Bytecode has the time of its source, and `/etc` has
 /// the machine's own settings, so both are left out.
 pub fn key_of_contents(installed: &Hashes) -> Key {
@@ -89,16 +98,17 @@ pub fn key_of_contents(installed: &Hashes) -> Key {
 
 /// Returns the hashes that a plan has recorded.
 pub fn recorded(plan: &Plan) -> Hashes {
-    let mut hashes = Hashes::new();
-    for program in plan.all_programs() {
-        let path = |name: &str| match shorten(&Path::new(&program.dir).join(name)) {
-            path if path.is_empty() => "./".to_owned(),
-            path if is_listing(name) && !is_listing(&path) => path + "/",
-            path => path,
-        };
-        hashes.extend(program.hashes.iter().map(|(name, hash)| (path(name), hash.clone())));
-    }
-    hashes
+    plan.all_programs().flat_map(recorded_by).collect()
+}
+
+/// Returns the hashes that one program of a plan has recorded.
+pub fn recorded_by(program: &scenario::Program) -> Hashes {
+    let path = |name: &str| match shorten(&Path::new(&program.dir).join(name)) {
+        path if path.is_empty() => "./".to_owned(),
+        path if is_listing(name) && !is_listing(&path) => path + "/",
+        path => path,
+    };
+    program.hashes.iter().map(|(name, hash)| (path(name), hash.clone())).collect()
 }
 
 /// Returns the hashes that a plan has recorded, and the current ones of its original.

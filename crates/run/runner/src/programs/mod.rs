@@ -3,6 +3,7 @@
 pub mod files;
 pub mod output;
 
+use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 use results::programs::{ProgramSummary, Warnings};
@@ -46,6 +47,8 @@ pub struct ProgramReport {
     pub output: String,
     /// The part that a sweep stores.
     pub summary: ProgramSummary,
+    /// The project's files that each service has read.
+    pub files_by_service: BTreeMap<String, Hashes>,
     /// See [`files::installed`].
     pub installed: Hashes,
     /// The kinds of step that the programs made from the start of chaos on.
@@ -70,6 +73,7 @@ impl ProgramReport {
             plan: plan.to_toml(),
             output: output::file_content(log),
             summary,
+            files_by_service: plan.programs.iter().map(|it| (it.service.clone(), files::recorded_by(it))).collect(),
             installed: files::installed(log, started),
             steps: log.steps.clone(),
         })

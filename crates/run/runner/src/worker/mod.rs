@@ -105,7 +105,7 @@ impl Worker {
         job: &Job<'_>,
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Report, CliError> {
-        let mut pass = Pass::first(job)?;
+        let (mut pass, mut total_cpu_seconds) = (Pass::first(job)?, 0.0);
         let (report, retries) = repeat(|retries| {
             if let Some(retry) = retries.last().filter(|retry| !retry.is_of_simulation()) {
                 pass.follow(retry)?;
@@ -113,11 +113,14 @@ impl Worker {
             let of_simulation = retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
             match self.attempt(&mut pass, of_simulation, on_progress) {
                 Ok(Attempt::Continue(retry)) => Ok(Attempt::Continue(retry)),
-                Ok(Attempt::Break(report)) => pass.finish(Ok(report)),
+                Ok(Attempt::Break(report)) => {
+                    total_cpu_seconds += report.total_cpu_seconds;
+                    pass.finish(Ok(report))
+                }
                 Err(error) => pass.finish(Err(error)),
             }
         })?;
-        Ok(Report { retries, ..report })
+        Ok(Report { retries, total_cpu_seconds, ..report })
     }
 
     /// Like [`Worker::run`], and shows the run's progress on standard error after `label`.

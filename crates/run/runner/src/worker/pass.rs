@@ -43,6 +43,9 @@ impl<'a> Pass<'a> {
 
     /// Ends the pass with its result, unless another must follow.
     pub fn finish(&mut self, result: Result<Report, CliError>) -> Result<Attempt<Report>, CliError> {
+        if self.job.is_tentative && result.as_ref().is_ok_and(Report::has_timed_out) {
+            return result.map(Attempt::Break);
+        }
         let cache = self.consult_cache(result.as_ref().ok())?;
         let worked = result.as_ref().ok().filter(|report| report.error.is_none() && !report.fails_at_start());
         match decide(cache, worked.map(|report| report.record.conclusion()), self.job.full_settle_trace.is_some()) {

@@ -27,6 +27,7 @@ struct Start {
     instant: Instant,
     time: SystemTime,
     cpu_seconds: f64,
+    children_seconds: f64,
     progress: Progress,
 }
 
@@ -36,6 +37,7 @@ impl Start {
             instant: Instant::now(),
             time: SystemTime::now(),
             cpu_seconds: cpu::process_seconds(),
+            children_seconds: cpu::children_seconds(),
             progress: Progress::default(),
         }
     }
@@ -111,7 +113,7 @@ fn with_progress<T>(
 }
 
 fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attempt<Report>, WorkerError> {
-    let Start { instant: started, time: start_time, cpu_seconds: cpu_before, ref progress } = *start;
+    let Start { instant: started, time: start_time, cpu_seconds: cpu_before, children_seconds, ref progress } = *start;
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     plan.learning = job.learning;
     if let Some(message) = crate::memory::refusal(&plan) {
@@ -160,7 +162,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
     }
-    let report = Report::of(&plan, &outcome);
+    let (report, cpu_seconds) = (Report::of(&plan, &outcome), cpu::process_seconds() - cpu_before);
     Ok(Attempt::Break(Report {
         measures,
         coverage,
@@ -172,7 +174,8 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         warnings: warnings.into_iter().map(Into::into).collect(),
         lacks_confirms: report.lacks_confirms || log.lacks_confirms,
         warmup_seconds: progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64()),
-        cpu_seconds: cpu::process_seconds() - cpu_before,
+        cpu_seconds,
+        total_cpu_seconds: cpu_seconds + cpu::children_seconds() - children_seconds,
         ..report
     }))
 }

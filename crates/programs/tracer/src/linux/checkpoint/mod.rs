@@ -92,16 +92,12 @@ pub fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> io::Result<T> {
 impl LiveProgram {
     /// Estimates the size of a checkpoint in bytes, and the time that saving it takes.
     pub(super) fn checkpoint_cost(&self) -> (u64, Duration) {
-        const COMPRESSION_RATIO: u64 = 2;
         /// The times for the files, for each process, and for each byte of memory.
         const NANOSECONDS: [u64; 3] = [5_000_000, 5_000_000, 2];
         let size = |process: &Process| number_after(&process.leader.status().ok()?, "RssAnon:", 10).ok();
         let sizes: Vec<u64> = self.processes.values().filter_map(size).collect();
         let bytes = sizes.iter().sum::<u64>() << 10;
-        (
-            bytes / COMPRESSION_RATIO,
-            Duration::from_nanos(NANOSECONDS[0] + NANOSECONDS[1] * sizes.len() as u64 + NANOSECONDS[2] * bytes),
-        )
+        (bytes, Duration::from_nanos(NANOSECONDS[0] + NANOSECONDS[1] * sizes.len() as u64 + NANOSECONDS[2] * bytes))
     }
 
     /// Writes a checkpoint of this program, which must be the only one of its overlay. An error does not change the program.

@@ -1,12 +1,11 @@
-//! Writes and reads the bulk of a checkpoint: the pages of memory and of files that are not zero, compressed with LZ4.
+//! Writes and reads the bulk of a checkpoint: the pages of memory and of files that are not zero.
 //!
-//! Compression makes a JVM's checkpoint a third as large, so that the boots of a whole table fit into the cache.
+//! The pages are not compressed. LZ4 would save two thirds of the space, and take more time than all other work on a checkpoint.
 
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 
-use lz4::block::{CompressionMode, compress_bound, compress_to_buffer, decompress_to_buffer};
 use rustix::fs::SeekFrom;
 use serde::{Deserialize, Serialize};
 
@@ -14,8 +13,6 @@ use crate::linux::layout::PAGE_SIZE;
 
 /// The size of the pieces in which bytes are copied. It fits into the processor's cache.
 pub const CHUNK: u64 = 256 << 10;
-/// Trades a little of LZ4's ratio for speed.
-const ACCELERATION: i32 = 4;
 
 /// Some bytes of a file or an address space, whose blocks follow each other in the checkpoint.
 #[derive(Default, Serialize, Deserialize)]
@@ -30,28 +27,21 @@ struct Block {
     /// The offset or address of the first byte.
     offset: u64,
     length: usize,
-    compressed_length: usize,
 }
 
 impl Pages {
-    /// The number of bytes before compression.
     pub fn bytes(&self) -> u64 {
         self.blocks.iter().map(|block| block.length as u64).sum()
     }
 
     /// Passes each block to `write`, with its offset.
     pub fn read(&self, checkpoint: &File, write: &dyn Fn(u64, &[u8]) -> io::Result<()>) -> io::Result<()> {
-        let longest = |length: fn(&Block) -> usize| vec![0; self.blocks.iter().map(length).max().unwrap_or(0)];
-        let (mut position, mut compressed, mut bytes) =
-            (self.position, longest(|it| it.compressed_length), longest(|it| it.length));
+        let (mut position, mut buffer) =
+            (self.position, vec![0; self.blocks.iter().map(|it| it.length).max().unwrap_or(0)]);
         for block in &self.blocks {
-            let compressed = &mut compressed[..block.compressed_length];
-            checkpoint.read_exact_at(compressed, position)?;
-            if decompress_to_buffer(compressed, Some(block.length as i32), &mut bytes)? != block.length {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-            write(block.offset, &bytes[..block.length])?;
-            position += compressed.len() as u64;
+            checkpoint.read_exact_at(&mut buffer[..block.length], position)?;
+            write(block.offset, &buffer[..block.length])?;
+            position += block.length as u64;
         }
         Ok(())
     }
@@ -67,13 +57,11 @@ pub struct PageWriter<'a> {
     output: &'a mut dyn Write,
     position: u64,
     buffer: Vec<u8>,
-    compressed: Vec<u8>,
 }
 
 impl<'a> PageWriter<'a> {
     pub fn new(output: &'a mut dyn Write) -> PageWriter<'a> {
-        let compressed = vec![0; compress_bound(CHUNK as usize).expect("a chunk is small")];
-        PageWriter { output, position: 0, buffer: vec![0; CHUNK as usize], compressed }
+        PageWriter { output, position: 0, buffer: vec![0; CHUNK as usize] }
     }
 
     /// The number of bytes so far.
@@ -105,11 +93,9 @@ impl<'a> PageWriter<'a> {
                     (start + done as u64, &chunk[done..chunk.len().min(done + run.len() * ZEROS.len())]);
                 done += bytes.len();
                 if run[0] {
-                    let mode = Some(CompressionMode::FAST(ACCELERATION));
-                    let compressed_length = compress_to_buffer(bytes, mode, false, &mut self.compressed)?;
-                    self.output.write_all(&self.compressed[..compressed_length])?;
-                    self.position += compressed_length as u64;
-                    pages.blocks.push(Block { offset, length: bytes.len(), compressed_length });
+                    self.output.write_all(bytes)?;
+                    self.position += bytes.len() as u64;
+                    pages.blocks.push(Block { offset, length: bytes.len() });
                 }
             }
         }

@@ -40,7 +40,9 @@ fn shortfall(
         let bursts = plan.bursts_of(name).iter();
         let begun = bursts.filter(|it| plan.phases.chaos_starts().plus(it.at).nanos().max(start) < time);
         let in_bursts: u64 = begun.map(|it| u64::from(it.count)).sum();
-        (time.saturating_sub(start) / rate.interval().nanos().max(1) + in_bursts) * u64::from(*count)
+        let pause = plan.pause_of_inputs();
+        let paused = pause.end.min(time).saturating_sub(pause.start.max(start));
+        (time.saturating_sub(start + paused) / rate.interval().nanos().max(1) + in_bursts) * u64::from(*count)
     };
     let slack = if producer.transactions.is_some() { TRANSACTIONAL_START_NS } else { START_NS };
     let is_behind = |sent: u64, time: u64| sent * 100 < due_by(time.saturating_sub(slack)) * MIN_PERCENT;

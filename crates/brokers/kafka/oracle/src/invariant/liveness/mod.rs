@@ -318,7 +318,9 @@ impl Liveness {
                 continue;
             }
             if let Some((kind, detail)) = problem {
-                let seconds = context.bounds.liveness() / 1_000_000_000;
+                // A run with `ends_early` may end before the deadline.
+                let elapsed = event.at.saturating_sub(world.settle_at.unwrap_or(0));
+                let seconds = context.bounds.liveness().min(elapsed) / 1_000_000_000;
                 let summary = format!("{partition} {detail}, {seconds} s after {} was healed", context.healed_label());
                 findings.raise(ViolationDraft::at(event, Some(partition), kind, summary));
             } else {

@@ -1,0 +1,96 @@
+//! Gets the results of a round's cells: from the journal, or else from the workers.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
+use results::Key;
+use runner::error::CliError;
+use runner::progress::BatchProgress;
+use runner::{Worker, resume};
+
+use crate::cost::Estimate;
+use crate::explore::{Executor, Search};
+use crate::journal::{CellResult, Journal};
+use crate::runs::Trials;
+use crate::schedule::{OpenCell, Schedule};
+
+impl Search<'_> {
+    /// Returns the result of each cell that is stored, or that the limits let start.
+    pub(super) fn resume_or_run(
+        &mut self,
+        executor: &mut Executor<'_>,
+        journal: &mut Journal,
+        title: &str,
+        trials: &[Trials<'_>],
+    ) -> Result<Vec<Option<CellResult>>, CliError> {
+        let keys: Vec<_> = trials.iter().map(|it| it.key(self.runs.variant, &self.table.fingerprint)).collect();
+        let mut results = self.resume(journal, &keys, trials);
+        let open = trials.iter().enumerate().filter(|(index, _)| results[*index].is_none());
+        let mut open: Vec<_> =
+            open.map(|(index, it)| OpenCell { index, service: &it.service, failure: it.failure }).collect();
+        self.table.reused += (trials.len() - open.len()) as u64;
+
+        let (Search { runs, table, cost, changed, .. }, Executor { pool, checkpoints }) = (&*self, executor);
+        let cost_of = |cell: &OpenCell| cost.of_cell(&trials[cell.index], checkpoints.is_some());
+        let mut estimate = Estimate::new(open.iter().map(cost_of).sum());
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
+            let count = open.iter().map(|cell| trials[cell.index].plans.len()).sum();
+            errln!("{}: {}", table.scenario, estimate.describe(open.len(), count));
+        }
+        let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
+        progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
+        // The second pass has the cells that the first one has put off, and no limit but `--timeout`.
+        for limit in [Some(*cost), None] {
+            let schedule = Mutex::new(Schedule::new(std::mem::take(&mut open), changed));
+            let schedule = || schedule.lock().expect("the lock is not poisoned");
+            let run = |worker: &mut Worker, _| {
+                let cell = schedule().pop().expect("the pool makes one call for each cell");
+                let result = runs.run_cell(worker, &trials[cell.index], keys[cell.index], *checkpoints, limit)?;
+                result.iter().filter(|it| it.cell.has_new_failure()).for_each(|_| schedule().on_failure(&cell));
+                Ok((cell, result))
+            };
+            let count = schedule().len();
+            let ended = pool.for_each(count, &runs.options.limits, run, |_, (cell, result)| {
+                let title = table.rows[trials[cell.index].row].describe(cell.failure);
+                let print = |line: String| runs.options.is_verbose.then(|| progress.print(&line));
+                let Some(result) = result else {
+                    print(format!("put off to the end, since it takes many times its estimate: {title}"));
+                    open.push(cell);
+                    return Ok(());
+                };
+                let new = result.cell.trials().find(|trial| !trial.is_known());
+                if let Some(trial) = new.filter(|it| signatures.insert(it.signature.clone())) {
+                    print(format!(
+                        "found: {} {title}; the run is in {}",
+                        result.cell.label(),
+                        trial.directory.display()
+                    ));
+                }
+                if let Some(corrected) = estimate.correct(cost_of(&cell), result.cpu_seconds) {
+                    print(format!("{}: {corrected}", table.scenario));
+                }
+                progress.step();
+                journal.add(results[cell.index].insert(result))
+            });
+            ended.inspect_err(|_| progress.finish())?;
+        }
+        progress.finish();
+        Ok(results)
+    }
+
+    /// Takes the stored results that are still valid.
+    fn resume(&self, journal: &mut Journal, keys: &[Key], trials: &[Trials<'_>]) -> Vec<Option<CellResult>> {
+        let (limits, mut changed) = (&self.runs.options.limits, Vec::new());
+        let reuse = |(key, trials): (&Key, &Trials<'_>)| {
+            let mut result = journal.take(*key).map_err(|files| changed.extend(files)).ok()?;
+            result.cell.trials_mut().for_each(|trial| trial.apply(&trials.name, &self.runs.accepted));
+            if result.cell.has_new_failure() {
+                limits.on_failure();
+            }
+            (!result.is_partial || result.cell.has_new_failure() && limits.is_reached()).then_some(result)
+        };
+        let results = keys.iter().zip(trials).map(reuse).collect();
+        resume::note_changes(changed);
+        results
+    }
+}
