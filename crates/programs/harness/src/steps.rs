@@ -9,6 +9,7 @@ use plan::{AtStep, Program};
 use processes::frames::FrameBuffer;
 use processes::{Connections, Failure, Peer};
 use sorted::Map;
+use steps::protocols::deadlock;
 use steps::{ErrorSeries, Item, LoggedStep, Role, Step, StepReader, Stream, protocols, without_ids};
 use trace::{Name, Protocol};
 use tracer::ConnectionId;
@@ -29,6 +30,10 @@ struct ConnectionSteps {
     reader: Box<dyn StepReader>,
     /// The written bytes of a connection to a broker, until they are a whole frame.
     frames: Option<FrameBuffer>,
+    /// Whether the latest write ends with a statement that PostgreSQL can abort.
+    may_deadlock: bool,
+    /// Whether the server has got a substitute, and not responded to it yet.
+    awaits_deadlock: bool,
 }
 
 /// The readers of one process's connections. A server and its clients have no steps.
@@ -54,23 +59,44 @@ impl<'a> ProcessSteps<'a> {
                 Some(new) => (new(name), (framing.protocol != Protocol::Tcp).then(|| FrameBuffer::new(framing))),
                 None => (protocols::reader(plan, name, is_accepted), None),
             };
-            self.readers.insert(id, ConnectionSteps { peer, reader, frames });
+            self.readers
+                .insert(id, ConnectionSteps { peer, reader, frames, may_deadlock: false, awaits_deadlock: false });
         }
         self.readers.get_mut(&id)
     }
 
     pub fn in_write(&mut self, id: ConnectionId, bytes: &[u8], connections: &Connections) -> Found {
-        let Some(ConnectionSteps { peer, reader, frames }) = self.connection(id, connections) else {
+        let plan = &self.run.plan;
+        let Some(ConnectionSteps { peer, reader, frames, may_deadlock, .. }) = self.connection(id, connections) else {
             return Found::default();
         };
-        let steps = match frames {
+        let steps: Vec<Step> = match frames {
             Some(frames) => {
                 frames.push(bytes);
                 std::iter::from_fn(|| frames.next_frame().ok()?).flat_map(|frame| reader.on_sent(&frame)).collect()
             }
             None => reader.on_sent(&Bytes::copy_from_slice(bytes)),
         };
+        *may_deadlock = steps.last().is_some_and(|step| step.is_refusable) && plan.server(peer.as_str()).is_some();
         Found { steps, connection: Some((id, *peer)), is_received: false }
+    }
+
+    /// Lets the fault `error-response` act on the write that [`ProcessSteps::in_write`] has just read. Returns the bytes that replace it.
+    pub fn intercept_write(&mut self, id: ConnectionId, bytes: &[u8]) -> Option<Vec<u8>> {
+        let faults = &self.run.state.request_faults;
+        let connection = self.readers.get_mut(&id).filter(|it| it.may_deadlock && !faults.is_empty())?;
+        let substitute = deadlock::substitute(bytes)?;
+        faults.refuse((self.host.name(), connection.peer), "statement", &[0])?;
+        connection.awaits_deadlock = true;
+        Some(substitute)
+    }
+
+    /// Puts the error of a deadlock into the response to a replaced write.
+    pub fn intercept_arrival(&mut self, id: ConnectionId, bytes: &mut Vec<u8>) {
+        let Some(connection) = self.readers.get_mut(&id).filter(|it| it.awaits_deadlock) else { return };
+        if let Some(replaced) = deadlock::replace_error(bytes) {
+            (*bytes, connection.awaits_deadlock) = (replaced, false);
+        }
     }
 
     pub fn in_arrival(&mut self, id: ConnectionId, bytes: &[u8], connections: &Connections) -> Found {

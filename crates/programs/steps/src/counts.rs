@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use sorted::Map;
 use trace::Name;
 
+use crate::labels::Mode;
 use crate::{Role, Step};
 
 /// The number of a kind's occurrences that are kept.
@@ -26,6 +27,9 @@ pub struct StepKind {
     /// See [`Step::is_refusable`].
     #[serde(default)]
     pub is_refusable: bool,
+    /// Whether the first is a write to which the broker sends no response.
+    #[serde(default)]
+    pub is_unconfirmed: bool,
     /// The longest [`StepReader::timeout_ms`](crate::StepReader::timeout_ms) of the steps' connections.
     #[serde(default)]
     pub timeout_ms: u64,
@@ -41,6 +45,9 @@ pub struct Occurrence {
     pub at_ns: u64,
     /// The node at the other end of the connection. `None` for a sync or a fact.
     pub peer: Option<String>,
+    /// The name of the service's latest input, write, commit or acknowledgement before this step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows: Option<String>,
 }
 
 impl StepKind {
@@ -56,6 +63,8 @@ pub struct Counts {
     /// In the order of their first steps.
     kinds: Vec<StepKind>,
     indexes: Map<(String, String), usize>,
+    /// For each service, the index of the kind that its next step [follows](Occurrence::follows).
+    latest: Map<String, usize>,
 }
 
 impl Counts {
@@ -78,6 +87,7 @@ impl Counts {
                 role: step.role,
                 is_received,
                 is_refusable: step.is_refusable,
+                is_unconfirmed: step.mode == Mode::WithoutConfirms,
                 timeout_ms,
                 occurrences: Vec::new(),
             });
@@ -85,7 +95,11 @@ impl Counts {
         let Some(index) = self.indexes.get(&key) else { return };
         self.kinds[*index].timeout_ms = timeout_ms.max(self.kinds[*index].timeout_ms);
         if self.kinds[*index].occurrences.len() < MAX_OCCURRENCES {
-            self.kinds[*index].occurrences.push(Occurrence { at_ns, peer: peer.map(|peer| peer.to_string()) });
+            let follows = self.latest.get(&key.0).map(|latest| self.kinds[*latest].name.clone());
+            self.kinds[*index].occurrences.push(Occurrence { at_ns, peer: peer.map(|peer| peer.to_string()), follows });
+        }
+        if matches!(step.role, Role::Input | Role::Write | Role::Commit | Role::Acknowledge | Role::Reject) {
+            self.latest.insert(key.0, *index);
         }
     }
 

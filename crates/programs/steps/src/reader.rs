@@ -95,7 +95,7 @@ pub struct Step {
     pub items: Vec<Item>,
     /// The earlier items that the step refers to.
     pub covers: Vec<Cover>,
-    /// Whether the fault `error-response` can make a broker refuse this request.
+    /// Whether the fault `error-response` can make a broker or PostgreSQL refuse this request.
     pub is_refusable: bool,
 }
 

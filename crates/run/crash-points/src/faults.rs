@@ -37,10 +37,15 @@ const MANY_ERRORS: u32 = 12;
 const BROKERS: &str = "brokers";
 
 /// The plans with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
-pub fn trials(base: &Recording, kind: &StepKind, position: Position, failure: Failure) -> Vec<Plan> {
+pub fn trials(base: &Recording, kind: &StepKind, position: Position<'_>, failure: Failure) -> Vec<Plan> {
+    // In a backlog, the steps of different inputs are mixed.
+    if position.follows.is_some() && base.load != Load::Single {
+        return Vec::new();
+    }
     let response = base.steps.iter().find(|it| it.responds_to(kind));
     let Some(step) = (if failure == Failure::ResponseLost { response } else { Some(kind) }) else { return Vec::new() };
-    let mut occurrences = BTreeSet::from([base.chosen(step, position)]);
+    // A response follows its request, so that of another kind of input has the request's index.
+    let mut occurrences = BTreeSet::from([base.chosen(if position.follows.is_some() { kind } else { step }, position)]);
     if matches!(failure, Failure::RequestLost | Failure::Error)
         && base.plan.flows.iter().any(|flow| flow.order.is_some())
     {
@@ -62,7 +67,7 @@ pub fn trials(base: &Recording, kind: &StepKind, position: Position, failure: Fa
 struct Point<'a> {
     base: &'a Recording,
     kind: &'a StepKind,
-    position: Position,
+    position: Position<'a>,
     has_response: bool,
     /// The name of all nodes that can replace the peer. Empty for a step without a connection.
     group: String,
@@ -108,6 +113,9 @@ impl<'a> Point<'a> {
             Failure::PeerDown => vec![self.with(self.outage()).with_pause_of_inputs()],
             Failure::Silence => self.silence().into_iter().map(Trial::with_pause_of_inputs).collect(),
             Failure::LeaderMoves if self.group == BROKERS && plan.cluster.brokers > 1 => self.leader_moves(),
+            Failure::Restart if self.base.load != Load::LastBacklog => self.restart(),
+            Failure::Handover if self.group == BROKERS && self.base.load != Load::LastBacklog => self.handover(),
+            Failure::Alarm if self.group == BROKERS && self.base.load != Load::LastBacklog => self.alarm(),
             Failure::DownAtStart if is_single => self.down_at_start(),
             Failure::FailsAgain => self.fails_again(),
             Failure::Rebalance if self.base.load == Load::Backlog => self.rebalance(),
@@ -121,7 +129,7 @@ impl<'a> Point<'a> {
         let own = self.base.steps.iter().filter(|it| it.service == self.kind.service && !it.role.is_response());
         let first =
             own.filter(|it| is_compared(&group(it).unwrap_or_default())).min_by_key(|it| rank(failure, it.role));
-        self.position.index == 0 && first.is_some_and(|it| it.name == self.kind.name)
+        (self.position.index, self.position.follows) == (0, None) && first.is_some_and(|it| it.name == self.kind.name)
     }
 
     fn with(&self, kind: FaultKind) -> Trial<'a> {
@@ -169,7 +177,8 @@ impl<'a> Point<'a> {
         const TOO_MANY_REQUESTS: u32 = 429;
         let stub = self.base.plan.stub(&self.group);
         let (times, lasts, code) = match self.base.load {
-            Load::Single => (MANY_ERRORS, SHORT_OUTAGE, None),
+            // The retry of a deadlock's victim succeeds.
+            Load::Single if self.base.plan.server(&self.group).is_none() => (MANY_ERRORS, SHORT_OUTAGE, None),
             // If a library writes a publish in pieces, only the next one can be refused.
             _ => (1, LATENESS, stub.filter(|stub| stub.preset.is_none()).map(|_| TOO_MANY_REQUESTS)),
         };
@@ -212,8 +221,13 @@ impl<'a> Point<'a> {
         let crash = |node| self.with(FaultKind::Crash { node, down: Some(LEADER_OUTAGE) });
         let is_peer_leader = plan.system.catalogue().faults().any(|it| it == FaultType::ElectPreferred);
         match self.base.load {
-            Load::Single if is_peer_leader => vec![crash(self.peer())],
-            Load::Single => self.destinations().map(|queue| crash(Selector::QueueLeader(queue.clone()))).collect(),
+            Load::Single => {
+                let of_queues = self.destinations().map(|queue| Selector::QueueLeader(queue.clone()));
+                let leaders = if is_peer_leader { vec![self.peer()] } else { of_queues.collect() };
+                let losses =
+                    leaders.iter().filter(|_| self.kind.is_unconfirmed).map(|it| self.loss_in_cluster(it.clone()));
+                leaders.iter().cloned().map(crash).chain(losses).collect()
+            }
             Load::Backlog if is_peer_leader => {
                 // The leader moves back while the client's first request to the new one is on its way.
                 let moved = self.with(FaultKind::Shutdown { node: self.peer(), down: Some(LATENESS) });
@@ -228,6 +242,39 @@ impl<'a> Point<'a> {
             }
             Load::LastBacklog => Vec::new(),
         }
+    }
+
+    /// Loses a publish without a confirm while the connection works: its leader is cut off, and the broker that has taken it is killed.
+    fn loss_in_cluster(&self, leader: Selector) -> Trial<'a> {
+        let (except, lasts) = (Some(Selector::Group("clients".into())), Some(LONG_STALL.plus(SHORT_STALL)));
+        let cut_off = self.with(FaultKind::Isolate { node: leader, except, lasts });
+        cut_off.then(LONG_STALL, FaultKind::Crash { node: self.peer(), down: Some(SHORT_OUTAGE) })
+    }
+
+    /// Shuts a broker or a server down in order, as for an upgrade. `leader-moves` does so in a cluster that has a backlog.
+    fn restart(&self) -> Vec<Trial<'a>> {
+        let plan = &self.base.plan;
+        let is_new = self.base.load == Load::Single || plan.cluster.brokers == 1;
+        let applies = plan.server(&self.group).is_some() || self.group == BROKERS && is_new;
+        Vec::from_iter(applies.then(|| self.with(FaultKind::Shutdown { node: self.peer(), down: Some(LATENESS) })))
+    }
+
+    /// Moves all leaderships off a broker that stays up, while the step is on its way.
+    fn handover(&self) -> Vec<Trial<'a>> {
+        let plan = &self.base.plan;
+        let applies = plan.system.catalogue().faults().any(|it| it == FaultType::Demote)
+            && plan.topics.iter().all(|topic| topic.replication > 1)
+            && plan.cluster.brokers > 1;
+        let trial =
+            || self.with(self.stall(SHORT_STALL)).with(FaultKind::Demote { node: self.peer() }).lasting(LATENESS);
+        Vec::from_iter(applies.then(trial))
+    }
+
+    /// Fills a broker's disk, so that its alarm blocks all publishers.
+    fn alarm(&self) -> Vec<Trial<'a>> {
+        let has_alarms = self.base.plan.system.catalogue().marks.iter().any(|mark| mark.slug == "alarm");
+        let trial = || self.with(FaultKind::FullDisk { node: self.peer(), lasts: Some(OUTAGE) }).with_pause_of_inputs();
+        Vec::from_iter((has_alarms && self.kind.role == StepRole::Write).then(trial))
     }
 
     /// The declared topics or queues of the flows that the step may write, or else read.

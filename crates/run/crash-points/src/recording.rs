@@ -12,6 +12,8 @@ const PAUSE_NS: u64 = 500_000_000;
 const COMPARED_INPUTS: usize = 3;
 /// The number of rows of one kind of step. Further occurrences are those of a loop.
 const MAX_POSITIONS: usize = 4;
+/// The number of further rows of a step for other kinds of input.
+const MAX_OTHER_WAYS: usize = 2;
 
 /// A plan that has passed, with the steps and the flows of its run.
 #[derive(Clone)]
@@ -24,11 +26,13 @@ pub struct Recording {
 
 /// The place of a step among those of its kind for one input.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Position {
+pub struct Position<'a> {
     /// From 0.
     pub index: usize,
     /// The number of occurrences for one input, after the first.
     pub repeats: usize,
+    /// See [`Row::follows`].
+    pub follows: Option<&'a str>,
 }
 
 impl Recording {
@@ -37,15 +41,34 @@ impl Recording {
     }
 
     /// The rows of the table, in the order in which a service works on an input.
-    pub fn rows(&self) -> Vec<(&StepKind, Position)> {
+    pub fn rows(&self) -> Vec<(&StepKind, Position<'_>)> {
         let kinds = self.steps.iter().filter(|kind| !kind.role.is_response());
         let rows = kinds.flat_map(|kind| {
             let count = self.count_for_each_input(kind).unwrap_or(1);
-            (0..count.min(MAX_POSITIONS)).map(move |index| (kind, Position { index, repeats: count - 1 }))
+            let usual =
+                (0..count.min(MAX_POSITIONS)).map(move |index| Position { index, repeats: count - 1, follows: None });
+            let others = self.other_predecessors(kind).into_iter().filter(move |_| count == 1);
+            usual
+                .chain(others.map(|it| Position { follows: Some(it), ..Position::default() }))
+                .map(move |it| (kind, it))
         });
         let mut rows: Vec<_> = rows.collect();
         rows.sort_by_key(|(kind, position)| kind.occurrences[self.first(kind, *position)].at_ns);
         rows
+    }
+
+    /// The steps that precede this one for some inputs, but not for the first. Each shows another kind of input.
+    fn other_predecessors<'k>(&self, kind: &'k StepKind) -> Vec<&'k str> {
+        let is_work = matches!(kind.role, StepRole::Write | StepRole::Commit | StepRole::Acknowledge);
+        if !is_work || self.load != Load::Single || !self.plan.faults.is_empty() {
+            return Vec::new();
+        }
+        let occurrences = &kind.occurrences[self.first_after_input(kind)..];
+        let all: Vec<&str> = occurrences.iter().filter_map(|it| it.follows.as_deref()).collect();
+        // A timer's step precedes another only by chance, and so hardly twice.
+        let is_second = |index: usize| all[..index].iter().filter(|it| **it == all[index]).count() == 1;
+        let repeated = (0..all.len()).filter(|index| is_second(*index)).map(|index| all[index]);
+        repeated.filter(|name| *name != all[0] && *name != kind.name).take(MAX_OTHER_WAYS).collect()
     }
 
     /// The kind of the service's first input.
@@ -74,7 +97,7 @@ impl Recording {
     }
 
     /// The index of the occurrence that a trial hits: with a backlog, one that has work before it and after it.
-    pub fn chosen(&self, kind: &StepKind, position: Position) -> usize {
+    pub fn chosen(&self, kind: &StepKind, position: Position<'_>) -> usize {
         if !self.plan.faults.is_empty() {
             // The last control request of a recovery is the one on whose response the work depends.
             return if kind.role == StepRole::Control { kind.occurrences.len() - 1 } else { 0 };
@@ -91,18 +114,23 @@ impl Recording {
     }
 
     /// The index of the occurrence for the first input.
-    pub fn first(&self, kind: &StepKind, position: Position) -> usize {
-        self.first_after_input(kind) + position.index
+    pub fn first(&self, kind: &StepKind, position: Position<'_>) -> usize {
+        let first = self.first_after_input(kind);
+        let of_other_inputs = kind.occurrences[first..].iter().map(|it| it.follows.as_deref());
+        first
+            + position.index
+            + of_other_inputs.take_while(|it| position.follows.is_some() && *it != position.follows).count()
     }
 }
 
 /// The empty row of a step. `after` is the earlier failure that leads to a step of a recovery.
-pub fn row_of(kind: &StepKind, Position { index, repeats }: Position, after: Option<String>) -> Row {
+pub fn row_of(kind: &StepKind, Position { index, repeats, follows }: Position<'_>, after: Option<String>) -> Row {
     Row {
         service: kind.service.clone(),
         step: kind.name.clone(),
         position: index,
         repeats,
+        follows: follows.map(str::to_owned),
         after,
         is_whole_run: false,
         cells: Default::default(),

@@ -212,7 +212,16 @@ impl Search<'_> {
 
 fn whole_run(service: &str, description: &str) -> Row {
     let (service, step) = (service.to_owned(), description.to_owned());
-    Row { service, step, position: 0, repeats: 0, after: None, is_whole_run: true, cells: BTreeMap::new() }
+    Row {
+        service,
+        step,
+        position: 0,
+        repeats: 0,
+        follows: None,
+        after: None,
+        is_whole_run: true,
+        cells: BTreeMap::new(),
+    }
 }
 
 fn with_loads(plan: Plan) -> Vec<(Plan, Load)> {

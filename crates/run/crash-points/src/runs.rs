@@ -71,7 +71,7 @@ impl<'a> Trials<'a> {
         failure: Failure,
         bases: impl IntoIterator<Item = &'a Recording>,
     ) -> Option<Trials<'a>> {
-        let position = Position { index: row.position, repeats: row.repeats };
+        let position = Position { index: row.position, repeats: row.repeats, follows: row.follows.as_deref() };
         let of_base = |base: &'a Recording| {
             let kind = base.kind(&row.service, &row.step).into_iter();
             kind.flat_map(move |kind| crate::faults::trials(base, kind, position, failure))

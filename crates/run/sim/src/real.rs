@@ -110,6 +110,7 @@ fn unsupported_reason(kind: &FaultKind) -> Option<&'static str> {
         | FaultKind::AddPartitions { .. }
         | FaultKind::SetConfig { .. }
         | FaultKind::ElectPreferred { .. }
+        | FaultKind::Demote { .. }
         | FaultKind::Reassign { .. } => None,
     }
 }

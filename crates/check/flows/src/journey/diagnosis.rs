@@ -361,7 +361,8 @@ impl<'a> Diagnosis<'a> {
             // A request that found its peer down is no step, so the record may have failed or may still have waited.
             true if work.attempt.is_none() && self.has_fault_on_output(work, ack) => return None,
             true => (Kind::CommitPastUnfinishedRecord, format!("{finished} of a later record {before}")),
-            false if has_given_up && error.is_none() && self.usually_waits(work) => {
+            // No timer sends a response, so a handler that usually waits has ignored its timeout.
+            false if (has_given_up || !self.is_with_broker(input)) && error.is_none() && self.usually_waits(work) => {
                 // After a fault on its database alone, no request for the output has failed. The service has skipped it.
                 let is_on_server = self.has_fault_on(self.run.servers.iter().copied(), work, ack);
                 if work.attempt.is_none() && is_on_server && !self.has_fault_on_output(work, ack) {

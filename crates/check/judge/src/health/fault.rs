@@ -41,7 +41,7 @@ impl FaultEffect {
             F::LogDirError => FaultEffect::FailsDirectory,
             // Each step of a swizzle is an `isolate` fault of its own.
             F::Crash | F::PowerLoss | F::Pause | F::KillClient | F::Swizzle => FaultEffect::Reported,
-            F::ReplaceDisk | F::NewAddress | F::AddMember | F::RemoveMember => FaultEffect::Reconfigures,
+            F::ReplaceDisk | F::NewAddress | F::Demote | F::AddMember | F::RemoveMember => FaultEffect::Reconfigures,
             F::Reassign | F::ElectPreferred | F::AddPartitions | F::DeleteTopic | F::CreateTopic | F::SetConfig => {
                 FaultEffect::Reconfigures
             }

@@ -180,9 +180,9 @@ declare_faults! {
             to: Selector => "to", Selector, "The nodes at the other end.";
             lasts: Option<Duration> => "for", Duration, "How long the fault lasts; default: until settle.";
         }
-        ErrorResponse("error-response", "orange", "A stub or a broker refuses the requests of a program with a temporary error, and does not carry them out. Heals after `for`.", lasts) {
+        ErrorResponse("error-response", "orange", "A stub, a broker or PostgreSQL refuses the requests of a program with a temporary error, and does not carry them out. Heals after `for`.", lasts) {
             from: Selector => "from", Selector, "The program's nodes.";
-            to: Selector => "to", Selector, "The stubs or brokers.";
+            to: Selector => "to", Selector, "The stubs, brokers or servers.";
             api: Option<String> => "api", Api, "The API of a broker that fails; default: all that can, and with `step` that of the first refused request.";
             code: Option<u32> => "code", Count, "The HTTP status, SMTP reply or Kafka error code. A request that cannot get it succeeds; default: 503, 451, or a retriable error.";
             times: Option<u32> => "times", Count, "The number of requests that are refused; default: all.";
@@ -191,6 +191,11 @@ declare_faults! {
         RepeatInput("repeat-input", "lime", "A caller or a built-in producer sends each request or message twice at once, with the same content. Heals after `for`.", lasts) {
             node: Selector => "node", Selector, "The callers or producers.";
             lasts: Option<Duration> => "for", Duration, "How long the fault lasts; default: until settle.";
+        }
+    }
+    Operator {
+        Demote("demote", "navy", "An operator moves all leaderships off a broker that stays up, and so its groups and transactions too. The broker becomes the last replica of each partition that it leads, and a preferred leader election follows.") {
+            node: Selector => "node", Selector, "The brokers that hand their leaderships over.";
         }
     }
 }

@@ -40,6 +40,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         FaultType::DeleteTopic,
         FaultType::CreateTopic,
         FaultType::SetConfig,
+        FaultType::Demote,
     ],
     refused_faults: &[],
     apis: apis::NAMES,

@@ -43,10 +43,11 @@ impl Process<'_> {
     /// Passes the queued inputs to the program. A fault after an arrival fires once the program has run with it.
     pub(super) async fn pass_inputs(&mut self, program: &mut tracer::Program) {
         let mut inputs = VecDeque::from(self.connections.take_inputs());
-        while let Some(input) = inputs.pop_front() {
-            if let Input::Received(id, bytes) = &input
+        while let Some(mut input) = inputs.pop_front() {
+            if let Input::Received(id, bytes) = &mut input
                 && !bytes.is_empty()
             {
+                self.steps.intercept_arrival(*id, bytes);
                 let found = self.steps.in_arrival(*id, bytes, &self.connections);
                 if self.fire(self.steps.due_faults(&found, true), found.connection).await {
                     inputs.retain(|later| !is_arrival_on(*id, later));

@@ -67,7 +67,8 @@ impl Process<'_> {
             }
             None => (data.len(), None),
         };
-        if let Err(description) = self.connections.write(id, data, written) {
+        let substitute = self.steps.intercept_write(id, data);
+        if let Err(description) = self.connections.write(id, substitute.as_deref().unwrap_or(data), written) {
             self.warn("bad-protocol", description);
         }
         close.into_iter().for_each(|close| self.connections.end(id, close));

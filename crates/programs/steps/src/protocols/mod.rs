@@ -1,5 +1,6 @@
 //! Reads the steps on connections to servers, stubs, callers and other programs.
 
+pub mod deadlock;
 mod http;
 mod http2;
 mod mongodb;

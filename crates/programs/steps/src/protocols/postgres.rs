@@ -31,7 +31,7 @@ pub struct Postgres {
 }
 
 /// The type, the body and the whole length of the message at the start of `bytes`.
-fn message(bytes: &[u8]) -> Option<(u8, &[u8], usize)> {
+pub(super) fn message(bytes: &[u8]) -> Option<(u8, &[u8], usize)> {
     let (kind, rest) = bytes.split_first()?;
     let end = (u32::from_be_bytes(*rest.first_chunk()?) as usize).max(4);
     Some((*kind, rest.get(4..end)?, end + 1))
@@ -77,7 +77,7 @@ impl Postgres {
         let step = statement.and_then(|it| it.step(&mut self.requests, parameters));
         let is_commit = step.as_ref().is_some_and(|step| step.role == Role::Commit);
         expect(&mut self.expected, Expected::Completion { response: step.as_ref().map(Step::response), is_commit });
-        steps.extend(step);
+        steps.extend(step.map(|step| Step { is_refusable: step.role == Role::Write, ..step }));
     }
 
     fn on_request(&mut self, kind: u8, mut body: &[u8], steps: &mut Vec<Step>) -> Option<()> {

@@ -92,7 +92,7 @@ pub(crate) fn effects<'a>(plan: &'a Plan, recording: &'a Recording) -> impl Iter
 
 /// Whether the fault changes the cluster or its clients for the rest of the run.
 pub(crate) fn is_permanent(kind: &FaultKind) -> bool {
-    kind.operated_topic().is_some()
+    kind.fault_type().group() == plan::FaultGroup::Operator
         || matches!(kind, FaultKind::AddMember { .. } | FaultKind::RemoveMember { .. } | FaultKind::NewAddress { .. })
 }
 

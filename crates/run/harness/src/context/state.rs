@@ -179,6 +179,8 @@ impl RunState {
 pub struct AdminTask {
     /// The fault's `FaultBegan` event.
     pub cause: EventId,
+    /// The nodes that the fault's selector has resolved to.
+    pub nodes: Vec<Name>,
     /// Whether the cluster has carried out the operation.
     pub succeeded: Cell<bool>,
     /// Set when the fault ends. Failed requests are then no longer retried, except for topic creation.

@@ -102,7 +102,8 @@ impl Injector {
             | FaultKind::AddPartitions { .. }
             | FaultKind::SetConfig { .. }
             | FaultKind::ElectPreferred { .. }
-            | FaultKind::Reassign { .. } => self.start_admin_task(fault_index, begun),
+            | FaultKind::Demote { .. }
+            | FaultKind::Reassign { .. } => self.start_admin_task(fault_index, begun, first),
         };
         self.active.borrow_mut().insert(fault_index, ActiveFault { begun, heal_action });
         match &fault.kind {
@@ -154,8 +155,8 @@ impl Injector {
     }
 
     /// Creates the fault's admin task and starts its operator node.
-    fn start_admin_task(&self, fault_index: usize, begun: EventId) -> HealAction {
-        let task = Rc::new(AdminTask { cause: begun, ..AdminTask::default() });
+    fn start_admin_task(&self, fault_index: usize, begun: EventId, nodes: &[Name]) -> HealAction {
+        let task = Rc::new(AdminTask { cause: begun, nodes: nodes.to_vec(), ..AdminTask::default() });
         self.run.state.admin_tasks.borrow_mut().insert(fault_index, task.clone());
         self.cluster().start_operator(&self.run, fault_index, begun);
         HealAction::Operator(task)

@@ -354,7 +354,7 @@ impl Injector {
                     FaultKind::AddPartitions { .. } => "enlarged",
                     FaultKind::SetConfig { .. } => "changed",
                     FaultKind::ElectPreferred { .. } => "elected",
-                    FaultKind::Reassign { .. } => "moved",
+                    FaultKind::Reassign { .. } | FaultKind::Demote { .. } => "moved",
                     _ => "deleted",
                 };
                 let failure = task.last_error.borrow();

@@ -17,9 +17,9 @@ pub const COLUMNS: [Column; 9] = {
         Column { header: ["", "SIGTERM"], failures: &[Sigterm] },
         Column { header: ["", "reset"], failures: &[RequestLost, ResponseLost, FailsAgain] },
         Column { header: ["", "late"], failures: &[Late] },
-        Column { header: ["", "silent"], failures: &[Silence, Pause] },
-        Column { header: ["", "error"], failures: &[Error] },
-        Column { header: ["peer", "down"], failures: &[PeerDown, LeaderMoves, DownAtStart] },
+        Column { header: ["", "silent"], failures: &[Silence, Pause, Alarm] },
+        Column { header: ["", "error"], failures: &[Error, Handover] },
+        Column { header: ["peer", "down"], failures: &[PeerDown, LeaderMoves, DownAtStart, Restart] },
         Column { header: ["two at", "once"], failures: &[Rebalance, InputTwice] },
     ]
 };

@@ -22,11 +22,14 @@ pub enum Failure {
     FailsAgain,
     Rebalance,
     InputTwice,
+    Restart,
+    Handover,
+    Alarm,
 }
 
 impl Failure {
     /// All failures, those first that find the most bugs of `benches/mistakes` and `benches/real-bugs` for their cost.
-    pub const ALL: [Failure; 16] = {
+    pub const ALL: [Failure; 19] = {
         use Failure::*;
         [
             StallKill,
@@ -35,14 +38,17 @@ impl Failure {
             Error,
             KillBefore,
             Late,
+            Handover,
             LeaderMoves,
             RequestLost,
+            Restart,
             FailsAgain,
             PeerDown,
             Rebalance,
             DownAtStart,
             Silence,
             KillAfter,
+            Alarm,
             InputTwice,
             Pause,
         ]
@@ -70,6 +76,9 @@ impl Failure {
             Failure::DownAtStart => format!("the service starts while the peer of `{step}` is down"),
             Failure::FailsAgain => format!("a reset connection at `{step}`, and more failures after the reconnect"),
             Failure::Rebalance => format!("another instance joins or this one leaves at `{step}`"),
+            Failure::Restart => format!("the peer is restarted in order at `{step}`"),
+            Failure::Handover => format!("the broker hands its leaderships over at `{step}`, and stays up"),
+            Failure::Alarm => format!("a disk alarm blocks publishers at `{step}`"),
             Failure::InputTwice => format!("the same input twice at once at `{step}`"),
         }
     }
@@ -81,7 +90,10 @@ impl Failure {
 
     /// Whether the failure is tried at the steps with which a service joins or subscribes after a restart.
     pub fn applies_to_start(self) -> bool {
-        matches!(self, Failure::Late | Failure::Error | Failure::ResponseLost | Failure::LeaderMoves)
+        matches!(
+            self,
+            Failure::Late | Failure::Error | Failure::ResponseLost | Failure::LeaderMoves | Failure::Handover
+        )
     }
 
     /// Whether the failure is tried with two instances of a service that has no `count`.
@@ -92,6 +104,9 @@ impl Failure {
     /// Whether the outage may last minutes, so that no service can keep a limit on its delay.
     pub fn is_long(self) -> bool {
         use Failure::*;
-        matches!(self, PeerDown | Pause | Error | Silence | LeaderMoves | DownAtStart | FailsAgain | Rebalance)
+        matches!(
+            self,
+            PeerDown | Pause | Error | Silence | LeaderMoves | DownAtStart | FailsAgain | Rebalance | Restart | Alarm
+        )
     }
 }

@@ -105,6 +105,9 @@ pub struct Row {
     /// The number of occurrences for one input, after the first.
     #[serde(skip)]
     pub repeats: usize,
+    /// The step before this one, if the row is for inputs that take another way through the service than the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows: Option<String>,
     /// For a step of a recovery, the earlier failure that leads to it.
     pub after: Option<String>,
     /// Whether the row stands for a run without a fault at any step, such as one with a second instance.
@@ -191,9 +194,13 @@ impl Obstacle {
 }
 
 impl Row {
-    /// The step, with its number if the same step came before for the same input.
+    /// The step, with its number if the same step came before for the same input, or with the step that it follows.
     pub fn name(&self) -> String {
-        if self.position == 0 { self.step.clone() } else { format!("{} #{}", self.step, self.position + 1) }
+        match (&self.follows, self.position) {
+            (Some(earlier), _) => format!("{} after {earlier}", self.step),
+            (None, 0) => self.step.clone(),
+            (None, position) => format!("{} #{}", self.step, position + 1),
+        }
     }
 
     /// Says how to keep crash points from adding an instance.
@@ -202,8 +209,8 @@ impl Row {
     }
 
     pub fn is_same(&self, other: &Row) -> bool {
-        (&self.service, &self.step, self.position, &self.after)
-            == (&other.service, &other.step, other.position, &other.after)
+        (&self.service, &self.step, self.position, &self.follows, &self.after)
+            == (&other.service, &other.step, other.position, &other.follows, &other.after)
     }
 
     /// The name of a cell in a file of accepted findings, such as `billing: stall-kill at Produce to invoices`.

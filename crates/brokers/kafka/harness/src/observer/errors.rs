@@ -123,11 +123,17 @@ impl PendingErrors {
         &mut self,
         connection: u32,
         frame: &Bytes,
+        min_insync: impl Fn(&str) -> i64,
         refuse: impl FnOnce(Api, &[u16]) -> Option<u16>,
     ) -> Option<Bytes> {
         let (RequestHeader { api_key, api_version, correlation_id, client_id }, request) =
             decode_request(frame.clone()).ok()?;
-        let codes: Vec<u16> = possible_errors(&request).iter().map(|error| error.code() as u16).collect();
+        // The leader itself is always in sync, so `Partition.appendRecordsToLeader` refuses only if more replicas are required.
+        let needs_followers =
+            matches!(&request, Request::Produce(it) if it.topic_data.iter().all(|topic| min_insync(&topic.name) > 1));
+        let errors =
+            possible_errors(&request).iter().filter(|it| needs_followers || **it != ErrorCode::NotEnoughReplicas);
+        let codes: Vec<u16> = errors.map(|error| error.code() as u16).collect();
         let response = error_response(&request, api_version, refuse(request.api(), &codes)? as i16);
         let response = encode_response(api_key, api_version, correlation_id, &response);
         self.0.insert((connection, correlation_id), response.expect("each version has the fields of an error"));
@@ -149,6 +155,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_topic_that_requires_one_replica_never_lacks_replicas() {
+        let request =
+            Request::Produce(ProduceRequest::default().with_acks(-1).with_topic_data(vec![Default::default()]));
+        let frame = encode_request(&RequestHeader::new(Api::Produce, 9, 7, None), &request).unwrap();
+        for (min_insync, expected) in [(1, &[6][..]), (2, &[19, 6])] {
+            let mut possible = Vec::new();
+            PendingErrors::default().on_request(
+                1,
+                &frame,
+                |_| min_insync,
+                |_, codes| {
+                    possible = codes.to_vec();
+                    None
+                },
+            );
+            assert_eq!(possible, expected);
+        }
+    }
+
+    #[test]
     fn a_refused_request_of_each_version_becomes_api_versions_and_gets_one_response_of_its_own_api() {
         for request in [
             Request::Produce(ProduceRequest::default().with_acks(-1)),
@@ -168,7 +194,7 @@ mod tests {
             let frames: Vec<_> = (0..20).filter_map(encode).collect();
             assert!(frames.len() > 1, "{api:?}");
             for (version, frame) in frames {
-                let substitute = errors.on_request(1, &frame, |_, codes| codes.first().copied()).unwrap();
+                let substitute = errors.on_request(1, &frame, |_| 2, |_, codes| codes.first().copied()).unwrap();
                 assert_eq!(decode_request(substitute).unwrap().1.api(), Api::ApiVersions);
                 let of_broker = Bytes::from_static(&[0, 0, 0, 4, 0, 0, 0, 7]);
                 let response = errors.on_response(1, &of_broker).unwrap();

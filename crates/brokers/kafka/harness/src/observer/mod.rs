@@ -69,7 +69,15 @@ impl Observer for KafkaObserver {
 
     fn intercept_sent(&mut self, connection: u32, broker: Name, frame: &Bytes) -> Option<Bytes> {
         let (faults, link) = (&self.run.state.request_faults, (self.host.name(), broker));
-        let refuse = || self.errors.on_request(connection, frame, |api, codes| faults.refuse(link, api.name(), codes));
+        let Plan { topics, cluster, .. } = &*self.run.plan;
+        let min_insync = |name: &str| match topics.iter().find(|it| it.name == name) {
+            Some(topic) => topic.effective_config(cluster).integer("min.insync.replicas"),
+            // A program has created the topic, with any setting.
+            None => 1,
+        };
+        let refuse = || {
+            self.errors.on_request(connection, frame, min_insync, |api, codes| faults.refuse(link, api.name(), codes))
+        };
         Some((!faults.is_empty()).then(refuse).flatten().unwrap_or_else(|| frame.clone()))
     }
 

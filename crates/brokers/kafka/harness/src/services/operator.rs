@@ -1,4 +1,4 @@
-//! Carries out the admin operations that faults request: creating, deleting and altering topics.
+//! Carries out the admin operations that faults request: creating, deleting and altering topics, and moving leaderships.
 
 use std::time::Duration;
 
@@ -63,6 +63,16 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
                 set_throttle(None).await;
             }
         }
+        (FaultKind::Demote { .. }, _) => loop {
+            match demote(&admin, &task).await {
+                Ok(()) => break,
+                Err(error) => *task.last_error.borrow_mut() = Some(error.to_string()),
+            }
+            if task.expired.get() {
+                break;
+            }
+            host.sleep(RETRY_BACKOFF).await;
+        },
         (FaultKind::DeleteTopic { topic: name, recreate }, topic) => {
             let names = [Name::new(name)];
             let request = || admin.delete_topics(task.cause, &names, REQUEST_TIMEOUT);
@@ -76,6 +86,30 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
         _ => unreachable!("{} needs no operator", kind.name()),
     }
     task.done.notify_one();
+}
+
+/// Moves the leaderships off the task's brokers, as Cruise Control's `demote_broker` does. The task succeeds if any has moved.
+async fn demote(admin: &Admin, task: &AdminTask) -> Result<(), ClientError> {
+    let is_demoted = |id: i32| task.nodes.contains(&trace::broker_name(id));
+    task.last_error.borrow_mut().get_or_insert("no partition that it leads has another replica in sync".into());
+    for (topic, partitions) in admin.describe_all(task.cause, REQUEST_TIMEOUT).await?.topics {
+        let mut has_changed = false;
+        for (index, description) in partitions.into_iter().filter(|(_, it)| it.leader.is_some_and(is_demoted)) {
+            let mut replicas = description.replicas;
+            replicas.sort_by_key(|id| (!description.isr.contains(id), is_demoted(*id)));
+            if !is_demoted(replicas[0]) {
+                let partition = Partition::new(topic.as_str(), index);
+                admin.reassign(task.cause, partition, &replicas, REQUEST_TIMEOUT).await?;
+                admin.wait_for_reassignment(task.cause, partition, REQUEST_TIMEOUT).await?;
+                has_changed = true;
+            }
+        }
+        if has_changed {
+            admin.elect_preferred_leaders(task.cause, topic, REQUEST_TIMEOUT).await?;
+            task.succeeded.set(true);
+        }
+    }
+    Ok(())
 }
 
 /// Creates a topic, and retries until a broker describes it.

@@ -41,7 +41,7 @@ pub struct Tools {
 impl Component for Tools {
     fn add_nodes(&self, run: &RunContext) {
         for (index, fault) in run.plan.faults.iter().enumerate() {
-            if fault.kind.operated_topic().is_some() {
+            if fault.kind.fault_type().group() == plan::FaultGroup::Operator {
                 add_service(run, operator_name(fault).as_str(), move |host, plan, state| {
                     Box::pin(async move { operate(host, &plan, index, state).await })
                 });
