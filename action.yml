@@ -121,6 +121,15 @@ runs:
         path: ${{ steps.source.outputs.root }}
         key: ${{ steps.source.outputs.key }}
 
+    # Odradek reuses a cell only if its plan, the program and all files that it has read have the same content.
+    - name: Restore the cells of earlier tables
+      if: inputs.install-only == 'false' && inputs.crash-points == 'true'
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/odradek-cells
+        key: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-
+
     - name: Test or sweep
       id: run
       if: inputs.install-only == 'false'
@@ -190,12 +199,34 @@ runs:
         printf '%s\n' "seeds=$SEEDS" "results=$out" "sweep=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
         if [ "$CRASH_POINTS" = true ]; then
           options+=(--crash-points)
+          [[ -e $out || ! -d $RUNNER_TEMP/odradek-cells ]] || { mkdir -p runs && mv "$RUNNER_TEMP/odradek-cells" "$out"; }
         else
           odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
           options+=("--ledger=$out/ledger.jsonl")
         fi
         mkdir -p "$out"
         odradek sweep "${options[@]}" "${settings[@]}" "${verdict[@]}" --out "$out" --junit "$out/junit.xml" -- "${scenarios[@]}"
+
+    - name: Collect the cells
+      id: collect
+      if: ${{ !cancelled() && inputs.crash-points == 'true' && steps.run.outputs.sweep != '' }}
+      shell: bash
+      env:
+        SWEEP: ${{ steps.run.outputs.sweep }}
+      run: |
+        [[ -s $SWEEP/cells.jsonl ]] || exit 0
+        rm -rf "$RUNNER_TEMP/odradek-cells"
+        cp -R "$SWEEP" "$RUNNER_TEMP/odradek-cells"
+        # A later job that fails early must not show this job's results.
+        rm -f "$RUNNER_TEMP"/odradek-cells/{crash-points.jsonl,junit.xml}
+        echo "cells=true" >>"$GITHUB_OUTPUT"
+
+    - name: Save the cells
+      if: ${{ !cancelled() && steps.collect.outputs.cells != '' }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/odradek-cells
+        key: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Write the page
       id: page
