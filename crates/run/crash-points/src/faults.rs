@@ -225,7 +225,7 @@ impl<'a> Point<'a> {
                 let of_queues = self.destinations().map(|queue| Selector::QueueLeader(queue.clone()));
                 let leaders = if is_peer_leader { vec![self.peer()] } else { of_queues.collect() };
                 let losses =
-                    leaders.iter().filter(|_| self.kind.is_unconfirmed).map(|it| self.loss_in_cluster(it.clone()));
+                    leaders.iter().filter(|_| self.kind.is_unconfirmed).flat_map(|it| self.losses_in_cluster(it));
                 leaders.iter().cloned().map(crash).chain(losses).collect()
             }
             Load::Backlog if is_peer_leader => {
@@ -245,10 +245,13 @@ impl<'a> Point<'a> {
     }
 
     /// Loses a publish without a confirm while the connection works: its leader is cut off, and the broker that has taken it is killed.
-    fn loss_in_cluster(&self, leader: Selector) -> Trial<'a> {
-        let (except, lasts) = (Some(Selector::Group("clients".into())), Some(LONG_STALL.plus(SHORT_STALL)));
-        let cut_off = self.with(FaultKind::Isolate { node: leader, except, lasts });
-        cut_off.then(LONG_STALL, FaultKind::Crash { node: self.peer(), down: Some(SHORT_OUTAGE) })
+    /// That must happen before another leader gets the publish, and after the input is acknowledged.
+    fn losses_in_cluster(&self, leader: &Selector) -> [Trial<'a>; 2] {
+        [SHORT_STALL, LONG_STALL].map(|delay| {
+            let (except, lasts) = (Some(Selector::Group("clients".into())), Some(delay.plus(SHORT_STALL)));
+            let cut_off = self.with(FaultKind::Isolate { node: leader.clone(), except, lasts });
+            cut_off.then(delay, FaultKind::Crash { node: self.peer(), down: Some(SHORT_OUTAGE) })
+        })
     }
 
     /// Shuts a broker or a server down in order, as for an upgrade. `leader-moves` does so in a cluster that has a backlog.

@@ -21,6 +21,9 @@ const FILE: &str = "cells.jsonl";
 #[derive(Default, Serialize, Deserialize)]
 pub struct CellResult {
     pub key: Key,
+    /// See [`Row::cell_name`](results::crash_points::Row::cell_name). Only people read it.
+    #[serde(default)]
+    pub name: String,
     pub cell: Cell,
     /// The checks that failed.
     pub checks: Checks,
@@ -43,7 +46,8 @@ pub struct CellResult {
     /// See [`runner::Report::rests_on_cache`].
     #[serde(skip)]
     pub rests_on_cache: bool,
-    #[serde(skip)]
+    /// The CPU time of all its runs.
+    #[serde(default)]
     pub cpu_seconds: f64,
 }
 

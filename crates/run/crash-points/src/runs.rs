@@ -159,6 +159,7 @@ impl Runs<'_> {
         cost: Option<Cost>,
     ) -> Result<Option<CellResult>, CliError> {
         let mut result = CellResult::new(key);
+        result.name.clone_from(&trials.name);
         for (trial, (plan, base)) in trials.plans.iter().enumerate() {
             if result.cell.has_new_failure()
                 && (result.cell.outcome == Outcome::Error || self.options.limits.is_reached())

@@ -200,8 +200,14 @@ impl<'a> Evidence<'a> {
             _ => None,
         };
         let failed = self.message(comparison, &case.id, item.unwrap_or(case.item));
-        let succeeded = nearest_success(comparison, &failed, self.faults);
-        (failed, succeeded.map(|(id, input)| self.message(comparison, id, input)))
+        let nearest = nearest_successes(comparison, &failed, self.faults).into_iter();
+        let mut others = nearest.map(|(id, input)| self.message(comparison, id, input));
+        let first = others.next();
+        // Inputs of another kind may take another way through the service, on which the acknowledgement comes at another place.
+        let is_alike = |other: &Message| failed.trail.until_acknowledgement() == other.trail.until_acknowledgement();
+        let differs = failed.trail.until_acknowledgement().is_some() && !first.as_ref().is_some_and(is_alike);
+        let succeeded = differs.then(|| others.find(is_alike)).flatten().or(first);
+        (failed, succeeded)
     }
 
     fn message<'m>(&'m self, comparison: &'m Comparison<'m>, id: &'m Bytes, item: &'m Item) -> Message<'m> {
@@ -265,22 +271,24 @@ fn id_field(part: Part) -> Option<String> {
 const SHARED_ID: &str = "Other inputs have this id too, so some rows may be theirs. Set `by` to an id of its own for each \
                          input, and known mistakes are named.";
 
-/// Finds the latest earlier input with as many outputs as inputs, or else the first later one. One that met no fault is preferred,
-/// since it shows the usual steps.
-fn nearest_success<'a>(
+/// Finds a few inputs with as many outputs as inputs: the latest earlier ones, and then the first later ones. Those that met no fault
+/// come first, since they show the usual steps.
+fn nearest_successes<'a>(
     comparison: &'a Comparison<'a>,
     failed: &Message<'_>,
     faults: &[FaultSpan],
-) -> Option<(&'a Bytes, &'a Item)> {
+) -> Vec<(&'a Bytes, &'a Item)> {
+    const COUNT: usize = 8;
     let complete =
         comparison.groups.iter().filter(|(id, it)| *id != failed.id && it.outputs.len() == it.required().count());
     let inputs = complete.flat_map(|(id, group)| group.required().map(move |input| (id, group, input)));
     let own = failed.item.stored;
-    let nearest = inputs.min_by_key(|(_, group, input)| {
+    let mut inputs = Vec::from_iter(inputs);
+    inputs.sort_by_cached_key(|(_, group, input)| {
         let output = group.outputs.iter().find(|output| !output.location.is_row() && output.stored >= input.stored);
         let times = input.stored.at..=output.unwrap_or(input).stored.at;
         let has_fault = faults.iter().any(|fault| fault.overlaps(&times));
         (has_fault, input.stored > own, input.stored.event.0.abs_diff(own.event.0))
     });
-    nearest.map(|(id, _, input)| (id, input))
+    inputs.into_iter().take(COUNT).map(|(id, _, input)| (id, input)).collect()
 }

@@ -139,6 +139,12 @@ impl<'a> Trail<'a> {
         hop.covered_by.iter().find(|(it, _)| *it == role).map(|(_, index)| &self.0[index])
     }
 
+    /// The names of the requests before the first acknowledgement. `None` without one.
+    pub fn until_acknowledgement(&self) -> Option<Vec<&str>> {
+        let end = self.hops().position(|hop| hop.role() == Role::Acknowledge)?;
+        Some(self.hops().take(end).filter(|hop| !hop.role().is_response()).map(|hop| hop.name()).collect())
+    }
+
     /// Whether a request lacks the response that it should have.
     pub fn is_unanswered(&self, request: &Hop<'_>) -> bool {
         !request.items.is_empty()

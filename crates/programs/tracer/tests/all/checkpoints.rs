@@ -48,6 +48,12 @@ fn shared_private_and_protected_memory_keep_their_content_and_behaviour() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn named_semaphores_and_a_removed_mapped_file_stay_shared_between_processes() {
+    assert_always_restored("process_pool");
+}
+
+#[test]
 fn threads_keep_their_registers_names_stacks_and_pending_signals() {
     assert_always_restored("threads_and_signals");
 }

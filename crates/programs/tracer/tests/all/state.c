@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,6 +120,23 @@ static void address_space(void) {
     wait(0), SHOW(shared[1]), madvise(hidden, 4096, MADV_DONTNEED), SHOW(*hidden);
 }
 
+/* Python's multiprocessing removes the names of its semaphores if it forks, and keeps its shared values in a removed file. */
+static void process_pool(void) {
+    char name[32];
+    sprintf(name, "/odradek-test-%d", getpid());
+    sem_t *removed = sem_open(name, O_CREAT, 0600, 0);
+    sem_unlink(name);
+    sem_t *named = sem_open(name, O_CREAT, 0600, 2);
+    int arena = open("arena", O_CREAT | O_RDWR, 0600);
+    unlink("arena"), ftruncate(arena, 4096);
+    char *value = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, arena, 0);
+    if (!fork()) sem_wait(removed), sem_post(sem_open(name, 0)), *value += 1, exit(0);
+    *value = 4, puts("forked"), sem_post(removed), wait(0);
+    int count, file = open(strcat(strcpy(text, "/dev/shm/sem."), name + 1), O_RDONLY);
+    SHOW(*value), SHOW(pread(arena, text, 1, 0)), SHOW(*text), sem_getvalue(named, &count), SHOW(count);
+    SHOW(read(file, &count, sizeof count)), SHOW(count), sem_unlink(name);
+}
+
 static void on_signal(int signal) {
     stack_t stack;
     sigaltstack(0, &stack), SHOW(signal), SHOW(stack.ss_flags), sigaltstack(0, &stack), SHOW(stack.ss_flags);
@@ -186,6 +204,6 @@ int main(int count, char **arguments) {
     setbuf(stdout, 0);
 #define CASE(name) if (count == 2 && !strcmp(arguments[1], #name)) return name(), 0;
     CASE(edges) CASE(event_order) CASE(pipes_and_pairs) CASE(open_files) CASE(address_space) CASE(threads_and_signals) CASE(family)
-    CASE(parent_death_signal) CASE(unsaved_option) CASE(server)
+    CASE(parent_death_signal) CASE(unsaved_option) CASE(server) CASE(process_pool)
     return 9;
 }

@@ -154,7 +154,17 @@ impl LiveProgram {
                 }
                 true if is_anonymous(area.path) => Source::Memory(area.inode),
                 _ if memfd_name(area.path).is_some() && files.has(area.inode, &offsets) => Source::Memory(area.inode),
-                true if is_removed => return refuse("a shared mapping of a removed file"),
+                true if is_removed && files.has(area.inode, &offsets) => Source::Memory(area.inode),
+                true if is_removed => match self.overlay.tree().locate_by_inode(area.path.as_ref(), area.inode)? {
+                    Some(location) => Source::File { location, is_writable: area.has_flag("sh") },
+                    None => {
+                        let (mut pages, read) =
+                            (writer.begin(), |offset, buffer: &mut [u8]| read(offset - area.offset + start, buffer));
+                        writer.add(&mut pages, offsets.clone(), false, &read)?;
+                        files.add_part(area.inode, offsets, pages);
+                        Source::Memory(area.inode)
+                    }
+                },
                 _ if area.inode == 0 || is_removed => Source::Anonymous,
                 _ => Source::File {
                     location: self.overlay.tree().locate(area.path.as_ref())?,

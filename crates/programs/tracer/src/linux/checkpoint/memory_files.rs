@@ -1,4 +1,5 @@
-//! Saves the memory that has no name in any folder: files of `memfd_create`, and anonymous shared mappings.
+//! Saves the memory that has no name in any folder: files of `memfd_create`, anonymous shared mappings, and removed files that
+//! are mapped. Python's `multiprocessing` keeps its semaphores and its shared values in the latter.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -43,7 +44,7 @@ impl MemoryFiles {
     /// Saves a whole file unless it has been saved, and returns its inode number.
     pub fn add_file(&mut self, name: &str, file: &File, writer: &mut PageWriter<'_>) -> io::Result<u64> {
         let status = file.metadata()?;
-        if fcntl_get_seals(file)? != SealFlags::SEAL {
+        if fcntl_get_seals(file).is_ok_and(|seals| seals != SealFlags::SEAL) {
             return refuse("a file in memory that allows seals");
         }
         if let Entry::Vacant(entry) = self.0.entry(status.ino()) {

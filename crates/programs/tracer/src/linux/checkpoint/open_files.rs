@@ -141,6 +141,16 @@ impl OpenFiles {
                 _ if let Some(name) = memfd_name(&text) => {
                     Kind::Memory(memory.add_file(name, &File::open(path_of(copy))?, writer)?)
                 }
+                _ if let Ok(status) = fs::metadata(path_of(copy))
+                    && text.ends_with(" (deleted)")
+                    && program.overlay.tree().is_mapped(&status)
+                    && !info.contains("lock:") =>
+                {
+                    match program.overlay.tree().locate_by_inode(link, *inode)? {
+                        Some(location) => Kind::File { location, is_exclusive: None },
+                        None => Kind::Memory(memory.add_file("removed", &File::open(path_of(copy))?, writer)?),
+                    }
+                }
                 _ if !link.is_absolute() || !DEVICES.contains(&&*text) && crate::linux::overlay::is_virtual(link) => {
                     return refuse(format!("a descriptor of {text}"));
                 }

@@ -90,6 +90,24 @@ impl Tree {
         Ok(self.strip_storage(real).map_or_else(|| Location::Host(real.into()), |path| Location::Stored(path.into())))
     }
 
+    /// Finds another name of a copy whose name `removed` is gone, as `sem_open` leaves one. Refuses a file outside the storage folder.
+    pub fn locate_by_inode(&self, removed: &Path, inode: u64) -> io::Result<Option<Location>> {
+        let Some(storage) = self.storage.as_ref().filter(|it| removed.starts_with(it)) else {
+            return refuse("a shared mapping of a removed file");
+        };
+        let mut found = None;
+        walk(storage, &mut |real, status| {
+            found = found.take().or((status.is_file() && status.ino() == inode).then(|| real.to_owned()));
+            Ok(found.is_none())
+        })?;
+        found.map(|real| self.locate(&real)).transpose()
+    }
+
+    /// Whether a program has mapped this copy into its memory.
+    pub fn is_mapped(&self, status: &Metadata) -> bool {
+        self.disk.assigned_number(status).is_some_and(|it| self.disk.mapping(it) != Mapping::None)
+    }
+
     pub fn real_path(&self, location: &Location) -> PathBuf {
         match location {
             Location::Host(path) => path.into(),
@@ -100,8 +118,7 @@ impl Tree {
     /// The file of an image of which this is a copy, unless a program may have changed it.
     fn imported_from(&self, status: &Metadata) -> Option<&PathBuf> {
         // Not every file system sets the time of a file that is written through a mapping.
-        let is_mapped = || self.disk.assigned_number(status).is_some_and(|it| self.disk.mapping(it) != Mapping::None);
-        let is_unchanged = |_: &_| status.modified().is_ok_and(|time| time == *IMPORT_TIME) && !is_mapped();
+        let is_unchanged = |_: &_| status.modified().is_ok_and(|time| time == *IMPORT_TIME) && !self.is_mapped(status);
         self.imported.get(&status.ino()).filter(is_unchanged)
     }
 
