@@ -156,7 +156,7 @@ static KEYS: &[Key] = &[
     key("phases", "inputs_resume", "\"55s\"", "With `inputs_pause`: the time from the start of chaos at which they go on."),
     key("phases", "inputs_stop", "\"10s\"", "With programs: the time from the start of chaos at which producers and callers stop, so that no later input repairs the state before the final queries; default: the middle of settle."),
     key("phases", "restart_grid", "\"2s\"", "With programs: one that starts after a fault waits for the next multiple of this time, and for twice as long gets each response after at least 30ms, so that similar runs share its boot. Crash points set it; default: none."),
-    key("phases", "restart_backoff", "\"60s\"", "With programs: if one exits more than three times during a fault and gets no input in between, the delay of each restart doubles up to this time. It restarts at once when all faults are healed. Crash points set it; default: none."),
+    key("phases", "restart_backoff", "\"60s\"", "With programs: if one exits more than three times during a fault and gets no request or message of a queue in between, the delay of each restart doubles up to this time. It restarts at once when all faults are healed. Crash points set it; default: none."),
     key("phases", "warmups", "4", "With programs: the number of warm-ups that all seeds share, so that a sweep starts the programs only that often. A seed's own randomness begins with chaos; default: one for each seed."),
     key("phases", "extension", "\"5m\"", "With programs or callers: the most by which each half of settle gets longer, if a caller or a flow has not recovered by its end. With \"0s\" they must recover within `settle`; default: 120s."),
     key("phases.settle", "for", "\"60s\"", "The duration of settle."),

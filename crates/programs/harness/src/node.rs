@@ -69,7 +69,7 @@ pub struct Node {
     pub health_error: RefCell<String>,
     /// Whether all changes to the files become durable before the program's next step.
     pub needs_sync: Cell<bool>,
-    /// The number of processes that have ended without a signal since one last got an input.
+    /// The number of processes that have ended without a signal since one last got a delivery or a request.
     pub exits_without_input: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,

@@ -163,8 +163,8 @@ impl<'a> ProcessSteps<'a> {
             if matches!(step.role, Role::Input | Role::Write | Role::Fact) {
                 all.last_work.set(at);
             }
-            // Each delivery may count towards a limit, such as that of a quorum queue, so such restarts are never postponed.
-            if step.role == Role::Input {
+            // A delivery may count towards a limit, such as that of a quorum queue. A fetch from an offset does not.
+            if step.role == Role::Input && !step.items.iter().any(|item| matches!(item.stream, Stream::Process(_))) {
                 self.node.exits_without_input.set(0);
             }
             if let Some(time) = in_chaos {

@@ -244,13 +244,13 @@ impl<'a> Point<'a> {
         }
     }
 
-    /// Loses a publish without a confirm while the connection works: its leader is cut off, and the broker that has taken it is killed.
+    /// Loses a publish without a confirm while the connection works: its leader is cut off, and the broker that has taken it loses power.
     /// That must happen before another leader gets the publish, and after the input is acknowledged.
     fn losses_in_cluster(&self, leader: &Selector) -> [Trial<'a>; 2] {
         [SHORT_STALL, LONG_STALL].map(|delay| {
             let (except, lasts) = (Some(Selector::Group("clients".into())), Some(delay.plus(SHORT_STALL)));
             let cut_off = self.with(FaultKind::Isolate { node: leader.clone(), except, lasts });
-            cut_off.then(delay, FaultKind::Crash { node: self.peer(), down: Some(SHORT_OUTAGE) })
+            self.then_power_loss(cut_off, delay)
         })
     }
 
