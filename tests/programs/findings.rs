@@ -135,3 +135,39 @@ fn a_run_repeats_at_another_path_and_shows_its_stacks_at_any_time() {
     edit(&script, CORRECT);
     stacks("6s").assert_ends(2, &["the program has changed"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_mistake_that_only_one_kind_of_input_meets_has_its_own_row_and_one_finding() {
+    let scenario = SCENARIO.replace(r#"rate = "1/s","#, r#"rate = "1/s", samples = "kinds.jsonl","#);
+    let script = Script::new("kinds", "", &scenario);
+    fs::write(script.path("service/kinds.jsonl"), "{\"type\":\"sale\"}\n".repeat(4) + "{\"type\":\"refund\"}\n")
+        .unwrap();
+    edit(&script, "if b'refund' in body: ack(head); insist(body)\n    else: insist(body); ack(head)");
+    let texts = ["POST /invoices to api after ACK", EARLY, "1 new finding"];
+    sweep(&script, &["--step", "POST", "--failure", "kill-before,sigterm"]).assert_ends(1, &texts);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_producer_sends_nothing_during_a_pause_of_the_inputs() {
+    let script = project("pause", CORRECT);
+    let inputs = |settings: &[&str]| {
+        let run = script.run_with(&[&["run", "s.toml", "--set", "phases.chaos=30s"], settings].concat());
+        run.assert_ends(0, &["PASS"]);
+        assert!(!run.text.contains("did not reach its rate"), "{}", run.text);
+        run.text.split(" inputs,").next().and_then(|it| it.rsplit('(').next()?.parse::<u32>().ok()).unwrap()
+    };
+    let paused = inputs(&["--set", "phases.inputs_pause=5s", "--set", "phases.inputs_resume=25s"]);
+    assert!((19..=21).contains(&(inputs(&[]) - paused)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_copy_of_the_project_reuses_its_cells() {
+    let script = project("copied", CORRECT);
+    sweep(&script, &CELLS).assert_ends(0, &[]);
+    let copy = project("copy", CORRECT);
+    fs::rename(script.path("service/runs"), copy.path("service/runs")).unwrap();
+    sweep(&copy, &CELLS).assert_ends(0, &["reused: 2 cells"]);
+}

@@ -138,6 +138,13 @@ fn a_program_and_a_caller_that_start_late_do_nothing_before_their_times() {
 }
 
 #[test]
+fn a_pause_of_the_inputs_needs_a_later_end() {
+    for (keys, text) in [("inputs_pause = '1s'", "never resume"), ("inputs_resume = '1s'", "have not paused")] {
+        run("pause-refused", "", &CALLER.replace("settle =", &format!("{keys}, settle ="))).assert_ends(2, &[text]);
+    }
+}
+
+#[test]
 fn inputs_that_stop_before_they_start_are_refused() {
     let scenario = CALLER.replace("settle =", "inputs_start = '1s', inputs_stop = '1s', settle =");
     run("inputs-reversed", "", &scenario).assert_ends(2, &["the inputs stop before they start"]);

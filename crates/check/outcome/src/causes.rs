@@ -16,6 +16,9 @@ pub struct Cause {
     /// The known mistake that the steps prove.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistake: Option<Mistake>,
+    /// The name of another cause of which this one is only an effect, if a table has that one too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub explained_by: Option<String>,
     /// The steps of the first such input.
     pub difference: Difference,
     /// The steps that matter, in the order in which the service makes them.

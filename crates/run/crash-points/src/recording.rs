@@ -60,7 +60,10 @@ impl Recording {
     /// The steps that precede this one for some inputs, but not for the first. Each shows another kind of input.
     fn other_predecessors<'k>(&self, kind: &'k StepKind) -> Vec<&'k str> {
         let is_work = matches!(kind.role, StepRole::Write | StepRole::Commit | StepRole::Acknowledge);
-        if !is_work || self.load != Load::Single || !self.plan.faults.is_empty() {
+        // Equal inputs differ in their order of steps only by a race between threads.
+        let has_kinds =
+            self.plan.input_sources().count() != 1 || self.plan.inputs.values().any(|it| it.samples.len() > 1);
+        if !is_work || !has_kinds || self.load != Load::Single || !self.plan.faults.is_empty() {
             return Vec::new();
         }
         let occurrences = &kind.occurrences[self.first_after_input(kind)..];

@@ -10,7 +10,8 @@ pub fn process_seconds() -> f64 {
 /// The CPU time of the children that this process has awaited, in seconds. 0 on a system without `/proc`, which runs no programs.
 pub fn children_seconds() -> f64 {
     const TICKS_PER_SECOND: f64 = 100.0;
-    let status = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
+    let status = crate::files::input::peek("/proc/self/stat".as_ref(), 4096).unwrap_or_default();
+    let status = String::from_utf8_lossy(&status);
     // `cutime` and `cstime` are the fields 16 and 17 of proc_pid_stat(5). The name in field 2 may have spaces.
     let fields = status.rsplit(')').next().unwrap_or_default().split_whitespace().skip(13).take(2);
     fields.filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() / TICKS_PER_SECOND

@@ -86,6 +86,11 @@ impl Proof {
         }
     }
 
+    /// The family of a mistake that would cause this one too. A service that finishes its inputs last needs no flush.
+    pub fn explained_by(&self) -> Option<&'static str> {
+        matches!(self.0, Kind::ExitWithoutFlush).then(|| Kind::AcknowledgedBeforeOutput.slug())
+    }
+
     /// Whether the mistake is in the way that the input is finished, and so is the same whichever output is lost.
     pub fn is_about_input(&self) -> bool {
         use Kind::*;

@@ -39,6 +39,8 @@ impl<'a> Diagnosis<'a> {
             _ => &cause.step,
         };
         cause.name = Cause::name_of(&[service, proof.map_or(anomaly.slug(), Proof::family), subject]);
+        let name_at_input = |family| Cause::name_of(&[service, family, input.map_or("", Hop::name)]);
+        cause.explained_by = proof.and_then(Proof::explained_by).map(name_at_input);
         cause.marks = match &decisive {
             Some((hop, result)) if repeated.is_some() => vec![self.mark(hop, result)],
             Some((hop, result)) => self.marks_around(hop, result),
@@ -124,13 +126,11 @@ impl<'a> Diagnosis<'a> {
         let finish = own().rfind(finishes_input);
         let (early, late) = if finish.as_ref().is_some_and(comes_first) { (finish, None) } else { (None, finish) };
         let took_effect = |hop| self.mark(hop, "took effect");
-        early
-            .or(write)
-            .map(took_effect)
-            .into_iter()
-            .chain([self.mark(missing, result)])
-            .chain(late.map(took_effect))
-            .collect()
+        let mut before = Vec::from_iter(early.into_iter().chain(write));
+        before.sort_by_key(|hop| hop.index);
+        // A write before an early acknowledgement has no part in the loss.
+        let before = before.into_iter().skip_while(|hop| early.is_some_and(|early| hop.index < early.index));
+        before.map(took_effect).chain([self.mark(missing, result)]).chain(late.map(took_effect)).collect()
     }
 
     fn mark(&self, hop: &Hop<'_>, result: &str) -> Mark {

@@ -47,6 +47,7 @@ fn the_seed_decides_the_order_of_threads() {
 }
 
 #[test]
-fn an_idle_event_loop_sleeps_for_10_ms_after_a_thousand_timeouts_of_1_ms() {
-    assert_eq!(printed_by("idle_loop", 1), "11\n");
+fn an_idle_event_loop_sleeps_for_64_ms_after_a_hundred_timeouts_of_1_ms() {
+    // 100 waits of 1 ms, one of 4 ms, one of 16 ms, and 1,898 of 64 ms.
+    assert_eq!(printed_by("idle_loop", 1), "121\n");
 }

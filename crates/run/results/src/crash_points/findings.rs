@@ -47,19 +47,30 @@ impl<'a> Member<'a> {
         self.row.cell_name(self.failure)
     }
 
-    /// The name of the member's finding. A cause without a mistake joins one with a mistake that lacks the same step.
-    fn finding(&self, all: &[Member<'a>]) -> &'a str {
+    /// The violation of the member's trial that explains it, unless that one is accepted.
+    fn leader(&self) -> &'a Violation {
         let own = self.violation;
-        let leader = Some(own.leader(&self.trial.violations)).filter(|it| it.accepted_as.is_none()).unwrap_or(own);
-        let is_alike = |other: &&Violation| {
-            let (ours, theirs) = (&leader.cause, &other.cause);
-            theirs.mistake.is_some()
-                && other.accepted_as.is_none()
-                && ours.service == theirs.service
-                && if ours.step.is_empty() { leader.signature == other.signature } else { ours.step == theirs.step }
+        Some(own.leader(&self.trial.violations)).filter(|it| it.accepted_as.is_none()).unwrap_or(own)
+    }
+
+    /// The name of the member's finding. A cause without a mistake joins one with a mistake that lacks the same step, or that
+    /// explains an equal cause in another trial.
+    fn finding(&self, all: &[Member<'a>]) -> &'a str {
+        let (leader, ours) = (self.leader(), &self.leader().cause);
+        let is_explanation = |member: &&Member<'a>| {
+            let (other, theirs) = (member.leader(), &member.leader().cause);
+            let is_alike = match ours.step.is_empty() {
+                true => leader.signature == member.violation.signature,
+                false => ours.step == theirs.step,
+            };
+            theirs.mistake.is_some() && other.accepted_as.is_none() && ours.service == theirs.service && is_alike
         };
-        let named = all.iter().map(|it| it.violation).find(is_alike).filter(|_| leader.cause.mistake.is_none());
-        own.accepted_as.as_ref().unwrap_or(&named.unwrap_or(leader).cause.name)
+        let named = all.iter().find(is_explanation).filter(|_| ours.mistake.is_none()).map_or(leader, Member::leader);
+        let is_found = |name: &&String| {
+            all.iter().any(|it| it.violation.accepted_as.is_none() && it.violation.cause.name == **name)
+        };
+        let name = named.cause.explained_by.as_ref().filter(is_found).unwrap_or(&named.cause.name);
+        self.violation.accepted_as.as_ref().unwrap_or(name)
     }
 
     /// The lower, the easier the trial is to understand. A fault at the step that is missing shows the bug most directly.

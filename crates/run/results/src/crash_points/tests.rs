@@ -114,3 +114,19 @@ fn one_input_that_two_flows_follow_by_different_ids_is_one_finding() {
     let table = table(&[(Failure::Error, vec![by_item, stored(early())])], &[]);
     assert_eq!(new_findings(&table), ["billing/early/publish"]);
 }
+
+#[test]
+fn an_effect_of_another_finding_joins_it_and_is_accepted_only_in_its_own_cell() {
+    let mut effect = violation(FLOW, "no-flush", "publish", "o-4");
+    effect["cause"]["explained_by"] = "billing/early/publish".into();
+    let mut cells = one_bug();
+    cells.extend([
+        (Failure::Sigterm, vec![effect.clone()]),
+        (Failure::Late, vec![violation("unseen/acked", "", "", "")]),
+    ]);
+    assert_eq!(new_findings(&table(&cells, &[])), ["billing/early/publish"]);
+    let accepted = accept_all(&table(&cells, &[]));
+    assert!(new_findings(&table(&cells, &accepted)).is_empty());
+    cells.push((Failure::Pause, vec![effect]));
+    assert_eq!(new_findings(&table(&cells, &accepted)), ["billing/no-flush/publish"]);
+}
