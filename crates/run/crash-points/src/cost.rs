@@ -20,8 +20,8 @@ const MIN_PATIENCE: Duration = Duration::from_secs(30);
 const SLOW_START_SECONDS: f64 = 6.0;
 /// The factor by which an estimate must change to be printed again.
 const NOTABLE_CHANGE: f64 = 1.5;
-/// The share of the estimated time that must have run before a correction.
-const MIN_SHARE: f64 = 0.1;
+/// The share of the estimated time that must have run before a correction. The first cells pay for the boots, and fail most often.
+const MIN_SHARE: f64 = 0.2;
 
 /// The CPU time of a run, in seconds.
 #[derive(Clone, Copy, Default)]
@@ -98,7 +98,7 @@ impl Estimate {
         (self.finished, self.used) = (self.finished + estimated, self.used + used);
         let ratio = self.used / self.finished;
         let (change, left) = (ratio / self.printed_ratio, (self.total - self.finished) * ratio);
-        let is_known = self.finished.max(self.used) >= MIN_SHARE * self.total;
+        let is_known = self.finished >= MIN_SHARE * self.total || self.used >= self.total;
         (is_known && change.max(1.0 / change) >= NOTABLE_CHANGE && left >= RECOVERY_SECONDS).then(|| {
             self.printed_ratio = ratio;
             format!("the cells have used {} of CPU time, and the others need about {}", time(self.used), time(left))
