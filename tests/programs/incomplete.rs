@@ -117,7 +117,8 @@ fn an_interrupted_table_prints_its_cells_and_resumes_until_a_file_of_the_recover
 
     odradek(&script, POINTS).assert_ends(0, &["reused: ", "PASS: the flows hold at 8"]);
     fs::write(script.path("service/recover.sh"), "echo a lost").unwrap();
-    odradek(&script, &format!("{POINTS} --fail-fast")).assert_ends(1, &["results are not used: recover.sh", "LOST"]);
+    odradek(&script, &format!("{POINTS} --fail-fast"))
+        .assert_ends(1, &["results are not used: recover.sh", "no output"]);
 }
 
 #[test]
@@ -136,7 +137,7 @@ fn a_second_instance_that_fails_without_a_fault_is_a_failure_unless_the_scenario
     let sweep = |name, scenario: &str| odradek(&Script::new(name, &work, scenario), &format!("{POINTS} --shard 3/9"));
     sweep("points-single", SCENARIO).assert_ends(0, &["PASS"]);
     sweep("points-second", &SCENARIO.replace("count = 1, ", ""))
-        .assert_ends(1, &["FAIL: two instances of app", "`count = 1`"]);
+        .assert_ends(1, &["two instances of app do not pass", "`count = 1`"]);
 }
 
 #[test]

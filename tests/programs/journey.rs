@@ -18,7 +18,7 @@ fn every_view_of_a_failed_flow_leads_with_its_result_and_names_the_mistake() {
         String::from_utf8(command(&script.path("service"), arguments).output().unwrap().stdout).unwrap()
     };
     let why = output(&["show", "runs/s/1", "--why", "violation:1"]);
-    assert!(why.starts_with("journey in the flow fact(asked) to orders\n"), "{why}");
+    assert!(why.starts_with("cause app/no-flush-on-sigterm/produce-to-orders\n"), "{why}");
     for text in ["b2: no order", "prints \"asked b2 <i>\"", "a1: has its order", "Produce to orders", mistake] {
         assert!(why.contains(text), "no `{text}` in {why}");
     }

@@ -69,7 +69,8 @@ fn a_produce_request_that_is_refused_never_reaches_the_log() {
         "[[fault]]\nat = '0s'\nkind = 'error-response'\nfrom = 'app'\nto = 'brokers'\napi = 'Produce'\ntimes = 1";
     let run = run("error-kafka", "sleep 4; ./client produce a; ./client produce b", &format!("{PRODUCER}{fault}"));
     run.assert_ends(0, &["PASS: 1 acknowledged record"]);
-    assert!(run.events.iter().any(|event| format!("{:?}", event.kind).contains("NOT_ENOUGH_REPLICAS")));
+    // A single replica is always in sync, so the error cannot be NOT_ENOUGH_REPLICAS.
+    assert!(run.events.iter().any(|event| format!("{:?}", event.kind).contains("NOT_LEADER_OR_FOLLOWER")));
 }
 
 #[test]

@@ -55,6 +55,8 @@ pub struct Case<'a> {
 pub struct LastEffect {
     /// For example `its copy is still in orders.wait`.
     pub clause: String,
+    /// The topic, queue, table or kind of fact.
+    pub place: String,
     pub stamp: Stamp,
 }
 

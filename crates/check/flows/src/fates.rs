@@ -124,7 +124,7 @@ impl<'a> Effect<'a> {
     }
 
     fn with_clause(&self, anomaly: Anomaly, clause: String) -> (Anomaly, LastEffect) {
-        (anomaly, LastEffect { clause, stamp: self.stamp() })
+        (anomaly, LastEffect { clause, place: self.name.to_owned(), stamp: self.stamp() })
     }
 }
 

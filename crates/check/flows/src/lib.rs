@@ -7,6 +7,7 @@
 //!
 //! This crate is internal.
 
+mod aftermath;
 mod anomaly;
 mod calls;
 mod causes;

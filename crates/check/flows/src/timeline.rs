@@ -40,6 +40,8 @@ pub struct Timeline {
     pub has_stored: bool,
     /// Whether a reported input waits for its retry in a topic or queue.
     pub has_waiting: bool,
+    /// The topics and queues in which inputs wait as `allow` permits.
+    pub allowed_waiting_places: Vec<String>,
     /// The time at which a built-in producer last sent an input, whether or not that arrived, in nanoseconds.
     pub last_sent: Option<u64>,
     /// The arrival of the latest input that is reported as missing, in nanoseconds.
@@ -51,6 +53,12 @@ impl Timeline {
         let mut passages: Vec<Passage> = comparison.groups.values().flat_map(passages).collect();
         sorted::sort_by_key(&mut passages, |passage| passage.input);
         Timeline { passages, ..Timeline::default() }
+    }
+
+    /// Notes the cases that `allow` permits.
+    pub(crate) fn add_allowed(&mut self, cases: &[Case<'_>]) {
+        let waiting = cases.iter().filter(|case| case.anomaly == Anomaly::Waiting);
+        self.allowed_waiting_places.extend(waiting.filter_map(|case| Some(case.last_effect.as_ref()?.place.clone())));
     }
 
     /// Notes the cases of a violation.

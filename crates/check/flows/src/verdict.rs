@@ -15,7 +15,7 @@ use crate::matching::Matching;
 use crate::part::IdReader;
 use crate::timeline::Timeline;
 use crate::unmatched::Unmatched;
-use crate::{Circumstances, FlowResult, SLUG, fates, order};
+use crate::{Circumstances, FlowResult, SLUG, aftermath, fates, order};
 
 /// The number of a violation's inputs whose causes are found. They are spread evenly over all.
 const MAX_DIAGNOSED: usize = 64;
@@ -77,10 +77,14 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
         cases.extend(comparison.duplicates_without_input().filter(|case| !matching.excluded_ids.contains(&case.id)));
     }
     let detours = fates::follow(&mut cases, flow, comparison, run);
+    let mut record = count(flow, comparison, description.input_count(), &cases);
+    if run.evidence.is_some() && run.faults.len() > 1 {
+        record.lasting_faults = aftermath::lasting_faults(run.faults, &timeline.passages, &cases);
+    }
     let mut result = FlowResult {
         name: flow.name(),
         vacuity: vacuity.or_else(|| description.ambiguity()).or_else(|| inversions.as_ref().err().cloned()),
-        record: Some(count(flow, comparison, description.input_count(), &cases)),
+        record: Some(record),
         timeline: timeline.clone(),
         standstill: standstill.clone(),
         checks: description.input_count() as u64,
@@ -96,6 +100,7 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
         if cases[0].anomaly.allowed_as().any(is_allowed) {
             allowed.push((cases[0].anomaly, cases.len()));
             result.allowed += cases.len() as u64;
+            result.timeline.add_allowed(cases);
         } else {
             report(&mut result, cases, &description, run.evidence.as_ref());
         }

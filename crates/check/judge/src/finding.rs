@@ -26,6 +26,14 @@ pub struct Finding {
     pub partition: Option<Partition>,
 }
 
+impl Finding {
+    /// Whether the finding concerns this topic or queue. A queue has no partition, so its oracles begin the summary with its name.
+    pub fn is_about(&self, place: &str) -> bool {
+        let names_queue = || self.summary.strip_prefix(place).is_some_and(|rest| rest.starts_with(": "));
+        self.partition.map_or_else(names_queue, |partition| partition.topic.as_str() == place)
+    }
+}
+
 /// The result of one oracle for a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct OracleReport {

@@ -45,6 +45,10 @@ pub struct FlowRecord {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[doc(hidden)]
     pub causes: BTreeMap<String, Vec<crate::causes::Cause>>,
+    /// The faults after which an output was repeated, or between which an input waited. Only a run with programs and several faults has any.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[doc(hidden)]
+    pub lasting_faults: BTreeSet<String>,
 }
 
 fn is_zero(count: &u64) -> bool {

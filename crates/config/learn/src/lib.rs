@@ -1,7 +1,7 @@
 //! Derives a scenario's checks from runs without faults.
 //!
 //! [`learn`] has three stages. A run without inputs shows the problems and the duration of the start. A run with a few unique inputs shows
-//! where each arrives. The derived checks are then tried on other seeds, and on changed copies of the effects.
+//! where each arrives. The derived checks are then tried on another seed, and on changed copies of the effects.
 //!
 //! This crate is internal.
 
@@ -36,6 +36,8 @@ use self::way::Way;
 
 /// The number of times that checks are removed and the rest tried again.
 const MAX_ROUNDS: usize = 3;
+/// The seed of the runs that test what seed 1 has shown. Runs with one seed share the boots of their programs.
+const OTHER_SEED: u64 = 2;
 
 /// Reads and runs scenarios. An error is a complete message.
 pub trait Runner {
@@ -96,7 +98,7 @@ pub fn learn(text: &str, sample: Option<&Sample>, runner: &mut dyn Runner) -> Re
     }
     source.iter().for_each(|name| document.set_in_client(name, "rate", &way.sustainable_rate()));
 
-    let later_plan = runner.resolve(&document.text(), 2)?;
+    let later_plan = runner.resolve(&document.text(), OTHER_SEED)?;
     let later = runner.run("waiting for timers", &plans::with_long_end(&later_plan))?.inventory;
     let later = Way::all(&later_plan, &later);
     ways.iter_mut().for_each(|way| way.exclude_temporary(&later));
@@ -169,7 +171,7 @@ fn send_inputs(document: &mut Document, start: &Start, runner: &mut dyn Runner) 
     }
 }
 
-/// Writes the checks, and tries them on other seeds. A check that cannot be judged is left out, and one that finds a violation stays.
+/// Writes the checks, and tries them on another seed. A check that cannot be judged is left out, and one that finds a violation stays.
 fn try_checks(
     document: &Document,
     plan: &Plan,
@@ -185,8 +187,8 @@ fn try_checks(
             break;
         }
         let (text, mut failures) = (checks.document.text(), BTreeMap::new());
-        for (seed, without_faults) in (2..).zip([plans::with_burst, plans::at_full_length]) {
-            let plan = without_faults(&runner.resolve(&text, seed)?);
+        for without_faults in [plans::with_burst, plans::at_full_length] {
+            let plan = without_faults(&runner.resolve(&text, OTHER_SEED)?);
             let run = runner.run("trying the checks", &plan)?;
             if checks.reject(&run, &mut rejected) {
                 hints = [run.warnings, run.errors].concat();

@@ -27,7 +27,7 @@ const SHORT_OUTAGE: Duration = seconds(20);
 /// A stall in which other workers finish their inputs, and that no usual timeout ends.
 const SHORT_STALL: Duration = seconds(1);
 /// A stall in which the next input overtakes, and that a caller's default timeout outlasts.
-const LATENESS: Duration = seconds(3);
+pub const LATENESS: Duration = seconds(3);
 /// A stall that includes an automatic commit, which Kafka's clients make every 5 s, or a rebalance.
 const LONG_STALL: Duration = seconds(6);
 /// The time in which clients reconnect after a reset.

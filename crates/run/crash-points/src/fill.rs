@@ -8,10 +8,11 @@ use runner::error::CliError;
 use runner::progress::BatchProgress;
 use runner::{Worker, resume};
 
+use crate::chains::Chains;
 use crate::cost::Estimate;
 use crate::explore::{Executor, Search};
 use crate::journal::{CellResult, Journal};
-use crate::runs::Trials;
+use crate::runs::{Shortcuts, Trials};
 use crate::schedule::{OpenCell, Schedule};
 
 impl Search<'_> {
@@ -39,13 +40,15 @@ impl Search<'_> {
         }
         let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
         progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
+        let chains = &Chains::new(open.iter().map(|cell| (cell.index, &trials[cell.index])), &table.rows);
         // The second pass has the cells that the first one has put off, and no limit but `--timeout`.
-        for limit in [Some(*cost), None] {
+        for cost in [Some(*cost), None] {
+            let shortcuts = Shortcuts { checkpoints: *checkpoints, chains, cost };
             let schedule = Mutex::new(Schedule::new(std::mem::take(&mut open), changed));
             let schedule = || schedule.lock().expect("the lock is not poisoned");
             let run = |worker: &mut Worker, _| {
                 let cell = schedule().pop().expect("the pool makes one call for each cell");
-                let result = runs.run_cell(worker, &trials[cell.index], keys[cell.index], *checkpoints, limit)?;
+                let result = runs.run_cell(worker, (cell.index, &trials[cell.index]), keys[cell.index], shortcuts)?;
                 result.iter().filter(|it| it.cell.has_new_failure()).for_each(|_| schedule().on_failure(&cell));
                 Ok((cell, result))
             };

@@ -11,6 +11,7 @@ extern crate runner;
 
 pub mod accepted;
 mod cells;
+mod chains;
 mod code;
 mod cost;
 mod explore;

@@ -4,7 +4,7 @@ use scenario::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Pro
 use sim::{CheckKind, CheckRecord, Checks};
 
 /// One input each 2 s, so that a service usually finishes one before the next arrives.
-const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
+pub const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
 /// The number of inputs that arrive at once in a backlog.
 const BACKLOG: u32 = 20;
 /// The time for which steps are recorded. Kafka Streams commits only every 30 s.

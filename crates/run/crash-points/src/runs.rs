@@ -17,6 +17,7 @@ use sim::Conclusion;
 use sim::retries::Retry;
 use strings::fnv;
 
+use crate::chains::Chains;
 use crate::cost::Cost;
 use crate::filter::Filter;
 use crate::journal::{CellResult, Recovery};
@@ -89,6 +90,15 @@ impl<'a> Trials<'a> {
     }
 }
 
+/// The means by which the cells of a round save time.
+#[derive(Clone, Copy)]
+pub struct Shortcuts<'a> {
+    pub checkpoints: Option<&'a Checkpoints>,
+    pub chains: &'a Chains<'a>,
+    /// With this, a run that takes many times its estimate is put off.
+    pub cost: Option<Cost>,
+}
+
 /// The runs of one scenario and seed. All threads share it.
 pub struct Runs<'a> {
     pub options: &'a Options<'a>,
@@ -147,16 +157,34 @@ impl Runs<'_> {
         Ok(Run { report, directory: Some(location.directory) })
     }
 
+    /// Runs a chain. Its failure is neither confirmed nor saved, and an error is left to its trials, which then run alone.
+    fn run_chain(
+        &self,
+        worker: &mut Worker,
+        plan: &Plan,
+        Shortcuts { checkpoints, cost, .. }: Shortcuts<'_>,
+    ) -> Option<Report> {
+        let timeout = cost.map_or(self.options.timeout, |cost| cost.patience(plan).min(self.options.timeout));
+        let job = Job {
+            variant: self.variant,
+            checkpoints,
+            repeats_failure: true,
+            is_tentative: true,
+            ..Job::new(plan, timeout)
+        };
+        self.count.fetch_add(1, Ordering::Relaxed);
+        worker.run(&job).ok()
+    }
+
     /// Runs the plans of a cell. Another load may show another cause, so only `--fail-fast` ends the cell at a failure.
     ///
-    /// With a `cost`, returns `None` if a run takes many times as long.
+    /// Returns `None` if the cell is put off.
     pub fn run_cell(
         &self,
         worker: &mut Worker,
-        trials: &Trials<'_>,
+        (cell, trials): (usize, &Trials<'_>),
         key: Key,
-        checkpoints: Option<&Checkpoints>,
-        cost: Option<Cost>,
+        shortcuts @ Shortcuts { checkpoints, chains, cost }: Shortcuts<'_>,
     ) -> Result<Option<CellResult>, CliError> {
         let mut result = CellResult::new(key);
         result.name.clone_from(&trials.name);
@@ -175,7 +203,11 @@ impl Runs<'_> {
             // A cell that has failed is never put off, since the sweep may end before its second turn.
             let patience = cost.filter(|_| result.cell.failed.is_none()).map(|cost| cost.patience(plan));
             let patience = patience.filter(|it| *it < self.options.timeout);
-            let Run { report, directory } = self.run(worker, plan, &label, checkpoints, patience, &mut drop)?;
+            let Run { report, directory } =
+                match chains.report_of((cell, trial), |plan| self.run_chain(worker, plan, shortcuts)) {
+                    Some(report) => Run { report, directory: None },
+                    None => self.run(worker, plan, &label, checkpoints, patience, &mut drop)?,
+                };
             if patience.is_some() && report.has_timed_out() {
                 return Ok(None);
             }

@@ -37,7 +37,7 @@ impl<'a> Trial<'a> {
         plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
         let id = if plan.faults.is_empty() { failure.slug() } else { format!("then-{}", failure.slug()) };
         if plan.faults.is_empty() {
-            plan.phases.chaos = Duration::ZERO;
+            plan.phases.chaos = plan.inputs_stop.unwrap_or(Duration::ZERO);
         }
         let step = AtStep::new(kind.service.clone(), kind.name.clone(), true, index as u32 + 1);
         let at = Duration::from_millis(occurrence.at_ns / 1_000_000 + 1);

@@ -37,6 +37,8 @@ pub struct Checkpoints {
 struct State {
     /// The number of runs that have passed with the cache.
     passes: u64,
+    /// See [`Checkpoints::omit_samples`].
+    omits_samples: bool,
     /// Whether a result that no run from the start has confirmed was returned.
     has_unconfirmed: bool,
     /// The reason why the cache is off.
@@ -93,6 +95,11 @@ impl Checkpoints {
         janitor.args(["-c", JANITOR]).arg(root.path()).process_group(0);
         let janitor = janitor.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
         Ok(Checkpoints { root, janitor, state: Mutex::default() })
+    }
+
+    /// Repeats no run that passes, for work that has no verdict.
+    pub fn omit_samples(&self) {
+        self.lock().omits_samples = true;
     }
 
     /// Whether the work in this [scope](Checkpoints::scope) will be repeated, so that its stored results must be withdrawn.
@@ -180,7 +187,7 @@ impl State {
         }
         self.passes += u64::from(has_passed == Some(true));
         let may_stand = match has_passed {
-            Some(true) => !SAMPLES.contains(&(self.passes % 1000)),
+            Some(true) => self.omits_samples || !SAMPLES.contains(&(self.passes % 1000)),
             Some(false) => is_repeated_by_caller,
             None => false,
         };

@@ -8,7 +8,7 @@ use learn::samples::{Message, Sample};
 use learn::{Learned, RunResult, Runner};
 use runner::error::CliError;
 use runner::files::output as files;
-use runner::{Job, Report, Status, Worker, shell_quote};
+use runner::{Checkpoints, Job, Report, Status, Worker, shell_quote};
 use scenario::{Options, Plan, Scenario};
 use sim::{CheckResult, Conclusion};
 
@@ -44,9 +44,13 @@ pub(super) fn complete(path: &Path, text: Option<&str>, sample: Option<&Sample>)
     // The paths in the scenario lead through its folder.
     let folder = files::folder_of(path);
     std::fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
-    let mut runs = Runs { path, worker: Worker::default(), error: None };
-    let learned = runs.resolve(&original, 1).and_then(|_| learn::learn(&original, sample, &mut runs));
-    let learned = learned.map_err(|message| runs.error.unwrap_or_else(|| CliError::input(message)))?;
+    let learned = Checkpoints::scope(true, |checkpoints| {
+        // Learning passes nothing, and a sample would cost as much as the boots that are saved.
+        checkpoints.inspect(|it| it.omit_samples());
+        let mut runs = Runs { path, worker: Worker::default(), checkpoints, error: None };
+        let learned = runs.resolve(&original, 1).and_then(|_| learn::learn(&original, sample, &mut runs));
+        learned.map_err(|message| runs.error.unwrap_or_else(|| CliError::input(message)))
+    })?;
     match text {
         Some(_) => files::create_new(path, &learned.text)?,
         None => replace_unchanged(path, &original, &learned.text)?,
@@ -83,6 +87,7 @@ fn print(learned: &Learned, path: &Path) -> std::io::Result<()> {
 struct Runs<'a> {
     path: &'a Path,
     worker: Worker,
+    checkpoints: Option<&'a Checkpoints>,
     /// The error of a run, which has an exit status of its own.
     error: Option<CliError>,
 }
@@ -104,7 +109,11 @@ impl Runner for Runs<'_> {
     }
 
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String> {
-        let job = Job { again: "the same command".into(), ..Job::new(plan, super::run::run_timeout(plan)) };
+        let job = Job {
+            again: "the same command".into(),
+            checkpoints: self.checkpoints,
+            ..Job::new(plan, super::run::run_timeout(plan))
+        };
         let report = self.worker.run_with_display(&job, purpose.to_owned());
         report.and_then(Report::finished).map(result_of).map_err(|error| self.error.insert(error).to_string())
     }

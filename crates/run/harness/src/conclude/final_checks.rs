@@ -1,7 +1,7 @@
 //! Makes the checks that need the whole run: those of the user, the flows, the queries, the oracles, the recovery and the conditions.
 
 use flows::inventory::Inventory;
-use flows::{Contents, FlowResult};
+use flows::{Contents, FlowResult, Timeline};
 use oracle::{EndOfRun, Finding};
 use plan::{Condition, Flow, Plan, Signature};
 use trace::Name;
@@ -81,7 +81,8 @@ pub(crate) fn check(
 }
 
 /// Whether the oracles report unfinished messages although no flow is violated. Such messages may only wait for their retry, also if their
-/// inputs have got an output. If inputs are known to wait, their flows report that, and these findings are removed.
+/// inputs have got an output. If inputs are known to wait, their flows report that, and these findings are removed. An allowed
+/// wait removes only those of its own topic or queue.
 fn has_retry_backlog(flows: &[FlowResult], findings: &mut Vec<Finding>, first_of_oracles: usize) -> bool {
     let is_backlog = |finding: &Finding| {
         ["unseen", "liveness/lag", "liveness/unsubscribed"]
@@ -92,9 +93,11 @@ fn has_retry_backlog(flows: &[FlowResult], findings: &mut Vec<Finding>, first_of
         return false;
     }
     let has_backlog = findings[first_of_oracles..].iter().any(is_backlog);
-    if flows.iter().any(|flow| flow.timeline.has_waiting) {
-        findings.extract_if(first_of_oracles.., |finding| is_backlog(finding)).for_each(drop);
-    }
+    let is_reported = |finding: &Finding, Timeline { has_waiting, allowed_waiting_places, .. }: &Timeline| {
+        *has_waiting || allowed_waiting_places.iter().any(|place| finding.is_about(place))
+    };
+    let is_replaced = |it: &mut Finding| is_backlog(it) && flows.iter().any(|flow| is_reported(it, &flow.timeline));
+    findings.extract_if(first_of_oracles.., is_replaced).for_each(drop);
     has_backlog
 }
 

@@ -12,6 +12,7 @@ use super::suite::Case;
 use crate::arguments::command_line::{crash_points_command, program};
 use crate::arguments::{LONG_TIMEOUT, Test};
 use crate::input::originals;
+use crate::output;
 use crate::screens::crash_points::text;
 
 /// Runs a test on all workers, and stores its table after the earlier `tables`. An error ends only this test.
@@ -30,6 +31,7 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test, tables: &mut Vec
         again: &|file, variant| crash_points_command(file, &arguments.changes(), variant),
     };
     let judged = Search::new(&case.file, &case.scenario, case.plan.clone(), &options).and_then(|mut search| {
+        output::check(&options.out.join(store::FILE), store::TABLES)?;
         search.first_round(pool, &mut Journal::default())?;
         search.add_code(pool);
         let table = search.table();
