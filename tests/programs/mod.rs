@@ -2,6 +2,7 @@
 
 mod bridge;
 mod callers;
+mod chains;
 mod checkpoints;
 mod cli;
 mod closed;

@@ -120,6 +120,21 @@ fn a_repeated_request_is_one_input_whose_second_output_is_a_duplicate() {
 
 #[test]
 #[ignore = "slow"]
+fn a_jms_producer_sends_a_repeated_input_only_after_the_outcome_of_the_first() {
+    let scenario = "cluster = { system = 'activemq', brokers = 1 }
+        phases = { warmup = '2s', chaos = '6s', settle = '10s' }
+        queue = [{ name = 'orders' }]
+        producer = [{ name = 'shop', queue = 'orders', rate = '2/s', client = 'jms' }]
+        consumer = [{ name = 'billing', queues = ['orders'] }]
+        fault = [
+            { at = '0s', kind = 'repeat-input', node = 'shop', for = '4s' },
+            { at = '0s', kind = 'slow-link', from = 'shop', to = 'brokers', latency = { p50 = '50ms', p99 = '60ms' }, for = '5s' },
+        ]";
+    run("repeat-jms", "", scenario).assert_ends(0, &["PASS"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn inputs_that_stop_before_the_healing_leave_the_recovery_unchecked() {
     let scenario = CALLER.replace("settle =", "inputs_stop = '700ms', settle =").replace("exactly", "at-least");
     run("inputs-stop", "", &scenario).assert_ends(1, &["INCOMPLETE", "sent no request after the last fault"]);

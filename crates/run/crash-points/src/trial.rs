@@ -37,7 +37,7 @@ impl<'a> Trial<'a> {
         plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
         let id = if plan.faults.is_empty() { failure.slug() } else { format!("then-{}", failure.slug()) };
         if plan.faults.is_empty() {
-            plan.phases.chaos = plan.inputs_stop.unwrap_or(Duration::ZERO);
+            plan.phases.chaos = plan.inputs_stop.map_or(Duration::ZERO, |stop| stop.plus(MARGIN));
         }
         let step = AtStep::new(kind.service.clone(), kind.name.clone(), true, index as u32 + 1);
         let at = Duration::from_millis(occurrence.at_ns / 1_000_000 + 1);
@@ -110,5 +110,26 @@ impl<'a> Trial<'a> {
         self.plan.fault_steps.extend(step.map(|step| (id.clone(), step)));
         self.plan.faults.push(Fault { id, trigger: Trigger::At(at), kind, optional: self.added > 1, max_down: None });
         self.lasting(end)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use results::crash_points::Load;
+    use scenario::{Scenario, Selector};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn chaos_outlasts_the_inputs_of_a_last_backlog_even_if_the_fault_is_over_at_once() {
+        let text = "schema = 1\nname = 'a'\nintent = 'b'\nphases.inputs_stop = '1s'\nservice = [{ name = 'app', command = ['true'] }]";
+        let plan = Scenario::parse("a.toml", text).unwrap().resolve(1, None).unwrap();
+        let base = Recording { plan, load: Load::LastBacklog, steps: Vec::new(), flows: Vec::new() };
+        let kind = json!({ "service": "app", "name": "COMMIT", "role": sim::StepRole::Commit, "is_received": false, "occurrences": [{ "at_ns": 5 }] });
+        let (kind, node) = (serde_json::from_value(kind).unwrap(), Selector::emitter());
+        let trial = Trial::new(&base, &kind, 0, Failure::RequestLost).unwrap();
+        let plan = trial.with(FaultKind::ResetConnections { from: node.clone(), to: node }).plan;
+        assert!(plan.inputs_stop.is_some_and(|stop| stop < plan.phases.chaos));
     }
 }

@@ -24,6 +24,7 @@ pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer
         kind,
         id: OpenWireId { producer: process_id(&host), sequence: 0 },
         is_unanswered: false,
+        is_blocked: false,
         sent_at: Time::ZERO,
     };
     loop {
@@ -39,6 +40,8 @@ struct Service<'a> {
     id: OpenWireId,
     /// Whether the latest message of a JMS client has no outcome yet, so that its next attempt is the failover transport's.
     is_unanswered: bool,
+    /// Whether that message was sent on the current link. Its sender's thread then sends no other, such as a repeated input.
+    is_blocked: bool,
     /// The time at which the latest message got its id.
     sent_at: Time,
 }
@@ -58,7 +61,7 @@ impl Service<'_> {
                 Ok(sender) => self.use_link(connection, &sender).await,
                 Err(error) => error,
             };
-            cause = error.cause;
+            (cause, self.is_blocked) = (error.cause, false);
             self.producer.on_channel_lost(cause);
             if !error.is_link_error() {
                 return cause;
@@ -91,6 +94,8 @@ impl Service<'_> {
         while sender.credit() > 0 && !self.producer.outbox.is_empty() {
             if connection.unsent_bytes() >= limit {
                 return now + FULL_SOCKET_POLL;
+            } else if self.is_blocked {
+                break;
             }
             let Some((attempt, cause)) = self.producer.take_next(now) else { return self.producer.outbox.next_retry() };
             self.send(sender, attempt, cause);
@@ -109,6 +114,7 @@ impl Service<'_> {
         match sender.try_send(cause, &message::build(&mut self.producer.source, attempt.number, &self.id, ttl)) {
             Ok(number) if publisher.confirms => {
                 self.is_unanswered = self.kind == ClientKind::Jms;
+                self.is_blocked = self.is_unanswered;
                 self.producer.outbox.on_published(number, attempt);
             }
             Ok(_) => self.producer.on_sent_unconfirmed(attempt, cause),
@@ -122,7 +128,7 @@ impl Service<'_> {
     }
 
     fn on_settled(&mut self, Settled { number, outcome }: Settled, cause: EventId) {
-        self.is_unanswered = false;
+        (self.is_unanswered, self.is_blocked) = (false, false);
         let (is_accepted, now) = (matches!(outcome, Some(Outcome::Accepted(_))), self.producer.host.now());
         let completions = self.producer.outbox.on_confirm(number, false, is_accepted, now, cause);
         self.producer.record_completions(completions, cause);
