@@ -4,7 +4,7 @@ use super::script::{Run, Script};
 
 const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "6s", settle = "10s" }
-stub = [{ name = "api", port = 80, routes = [{ path = "/d/{id}", fact = "stored" }, { path = "/{step}/{id}" }] }]
+stub = [{ name = "api", port = 80, routes = [{ path = "/d/{id}", fact = "stored" }, { path = "/*/*" }] }]
 producer = [{ name = "app", command = ["bash", "app.sh"], facts = { accepted = 'accepted (\S+)' } }]
 expect.flows = [{ from = "fact(accepted)", to = "fact(stored)", by = "value" }]
 "#;
