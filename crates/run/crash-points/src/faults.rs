@@ -34,6 +34,8 @@ const LONG_STALL: Duration = seconds(6);
 const RECONNECT: Duration = seconds(12);
 /// The errors in a row that end the retries of most clients, and stay below the delivery limit of a quorum queue, which is 20.
 const MANY_ERRORS: u32 = 12;
+/// The number of single inputs that a rebalance interrupts, each in a trial of its own.
+const INPUTS_AT_REBALANCE: usize = 3;
 const BROKERS: &str = "brokers";
 
 /// The plans with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
@@ -55,6 +57,11 @@ pub fn trials(base: &Recording, kind: &StepKind, position: Position<'_>, failure
     if matches!(failure, Failure::RequestLost | Failure::Error | Failure::Late) && base.load == Load::LastBacklog {
         // An input may be the last one with its key, which nothing can overtake.
         occurrences.insert(base.chosen(step, position) + position.repeats + 1);
+    }
+    if failure == Failure::Rebalance && base.load == Load::Single {
+        // A rebalance treats the partitions that an instance keeps and loses differently, and an input comes from either.
+        let first = base.first(step, position);
+        occurrences.extend((0..INPUTS_AT_REBALANCE).map(|input| first + input * (position.repeats + 1)));
     }
     let points = occurrences.into_iter().filter_map(|index| Trial::new(base, step, index, failure)).map(|trial| {
         let group = trial.peer.map(|peer| group_of(&base.plan, peer)).unwrap_or_default();
@@ -119,6 +126,10 @@ impl<'a> Point<'a> {
             Failure::DownAtStart if is_single => self.down_at_start(),
             Failure::FailsAgain => self.fails_again(),
             Failure::Rebalance if self.base.load == Load::Backlog => self.rebalance(),
+            // The instance stays, since another rebalance could repair the effect of this one.
+            Failure::Rebalance if is_single && !plan.topics.is_empty() && self.is_likeliest(failure, |_| true) => {
+                Vec::from_iter(self.join().map(|(join, _)| join))
+            }
             _ => Vec::new(),
         }
     }
@@ -342,15 +353,21 @@ impl<'a> Point<'a> {
         RESETS_MS.into_iter().fold(slow, |trial, ms| trial.then(Duration::from_millis(ms), self.reset(self.service())))
     }
 
-    /// An instance joins while the step is stalled, and leaves later. With several instances, the step's own leaves for long.
+    /// An instance joins while the step is stalled. Also returns the service's own number of instances.
+    fn join(&self) -> Option<(Trial<'a>, u32)> {
+        let consumer = self.base.plan.consumers.iter().find(|it| it.name == self.kind.service)?;
+        Some((
+            self.with(FaultKind::AddMember { consumer: self.service() }).with(self.stall(LONG_STALL)),
+            consumer.count,
+        ))
+    }
+
+    /// An instance joins, and leaves later. With several instances, the step's own leaves for long.
     fn rebalance(&self) -> Vec<Trial<'a>> {
-        let Some(consumer) = self.base.plan.consumers.iter().find(|it| it.name == self.kind.service) else {
-            return Vec::new();
-        };
-        let join = self.with(FaultKind::AddMember { consumer: self.service() }).with(self.stall(LONG_STALL));
+        let Some((join, count)) = self.join() else { return Vec::new() };
         let join = join.then(SHORT_OUTAGE, FaultKind::RemoveMember { consumer: self.service() });
         let leave = || self.with(FaultKind::Shutdown { node: Selector::emitter(), down: Some(OUTAGE) });
-        std::iter::once(join).chain((consumer.count > 1).then(leave)).collect()
+        std::iter::once(join).chain((count > 1).then(leave)).collect()
     }
 
     /// Repeats the next inputs. A caller without `retries` says that its requests never come twice.
@@ -391,6 +408,7 @@ pub fn rank(failure: Failure, role: StepRole) -> usize {
     let likeliest: &[StepRole] = match failure {
         Failure::KillAfter | Failure::Sigterm => &[Acknowledge, Commit, Write, Input],
         Failure::LeaderMoves | Failure::Silence | Failure::FailsAgain => &[Input, Commit, Write, Acknowledge],
+        Failure::Rebalance => &[Write, Commit, Acknowledge, Input],
         Failure::Late => &[Commit, Write, Control, Acknowledge],
         _ => &[Commit, Write, Acknowledge, Control, Input],
     };
