@@ -31,13 +31,13 @@ fn five_trials_that_leave_no_effect_share_one_run() {
 #[test]
 #[ignore = "slow"]
 fn only_the_trial_that_repeats_an_output_leaves_its_chain() {
-    let rows = ["/c/* to api fine", "/d/* to api twice", "/e/* to api fine", "5 runs"];
+    let rows = ["/c/* to api - - - fine", "/d/* to api - - - twice", "/e/* to api - - - fine", "5 runs"];
     sweep("chain-twice", "response-lost", "post").assert_ends(0, &rows);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_trials_of_a_chain_that_fails_run_alone() {
-    let rows = ["/b/* to api fine", "/c/* to api LOST", "/d/* to api fine"];
+    let rows = ["/b/* to api - - - fine", "/c/* to api - - - LOST", "/d/* to api - - - fine"];
     sweep("chain-lost", "request-lost", "[ $step = c ] && break; post").assert_ends(1, &rows);
 }

@@ -24,6 +24,9 @@ const GAP: Duration = Duration::from_secs(4);
 /// A trial, by the index of its cell and its index among that cell's plans.
 pub type TrialId = (usize, usize);
 
+/// A trial of a chain, with the plan that it has alone.
+type Link<'a> = (TrialId, &'a Plan);
+
 /// The chains of a round. All threads share them.
 #[derive(Default)]
 pub struct Chains<'a> {
@@ -47,7 +50,7 @@ impl<'a> Chains<'a> {
     where
         'a: 'c,
     {
-        let mut groups: Vec<(Failure, &Recording, Vec<(TrialId, &Plan)>)> = Vec::new();
+        let mut groups: Vec<(Failure, &Recording, Vec<Link<'_>>)> = Vec::new();
         // Only a trial's own count of occurrences tells apart the rows of one step.
         for (cell, trials) in cells.filter(|(_, it)| rows[it.row].repeats == 0 && rows[it.row].follows.is_none()) {
             let plans = trials.plans.iter().enumerate();

@@ -20,7 +20,10 @@ pub fn pages(folder: &Path) -> Result<Option<Vec<Page>>, CliError> {
         if tables.is_file() { store::read(&tables)?.iter().map(Page::of_table).collect() } else { Vec::new() };
     if seeds.is_file() {
         let mut all: Vec<Line> = Vec::new();
-        lines::read(&seeds, |line| Ok(all.push(line)))?;
+        lines::read(&seeds, |line| {
+            all.push(line);
+            Ok(())
+        })?;
         pages.push(Page::of_sweep(folder, &all));
     }
     Ok(Some(pages).filter(|pages| !pages.is_empty()))
