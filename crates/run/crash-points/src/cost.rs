@@ -13,9 +13,9 @@ const RECOVERY_SECONDS: f64 = 30.0;
 /// The cost of a trial's starts, as a multiple of the warm-up's. A third of the trials restart a program.
 const STARTS: f64 = 1.3;
 const STARTS_WITH_CHECKPOINTS: f64 = 0.15;
-/// A run is put off after so many times the wall time of a run from the start with all of settle, and not before `MIN_PATIENCE`.
-const PATIENCE_FACTOR: f64 = 4.0;
-const MIN_PATIENCE: Duration = Duration::from_secs(30);
+/// A run is put off after so many times the wall time of a run from the start with all of settle, and not before `MIN_TIME_LIMIT`.
+const TIME_LIMIT_FACTOR: f64 = 4.0;
+const MIN_TIME_LIMIT: Duration = Duration::from_secs(30);
 /// The CPU time of the first start from which the starts of a JVM are most of a table's cost.
 const SLOW_START_SECONDS: f64 = 6.0;
 /// The factor by which an estimate must change to be printed again.
@@ -52,9 +52,10 @@ impl Cost {
     }
 
     /// The wall time after which a run has cost many times its estimate.
-    pub fn patience(self, plan: &Plan) -> Duration {
+    pub fn time_limit(self, plan: &Plan) -> Duration {
         let most = 2.0 * self.warmup + self.rate * seconds(plan.phases.chaos.plus(plan.phases.settle));
-        MIN_PATIENCE.max(Duration::try_from_secs_f64(PATIENCE_FACTOR * self.slowness * most).unwrap_or(Duration::MAX))
+        MIN_TIME_LIMIT
+            .max(Duration::try_from_secs_f64(TIME_LIMIT_FACTOR * self.slowness * most).unwrap_or(Duration::MAX))
     }
 
     /// Advises a class archive if a JVM starts slowly without one.

@@ -114,14 +114,14 @@ impl Runs<'_> {
     /// Runs a plan that may end early. A failure counts only if it also shows with all of settle, since a service may have been
     /// waiting before a retry. That second run begins at the start, and is saved in a folder whose name ends with `label`.
     ///
-    /// A run that exceeds `patience` is neither counted nor saved.
+    /// A run that exceeds `time_limit` is neither counted nor saved.
     pub fn run(
         &self,
         worker: &mut Worker,
         plan: &Plan,
         label: &str,
         checkpoints: Option<&Checkpoints>,
-        patience: Option<Duration>,
+        time_limit: Option<Duration>,
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Run, CliError> {
         let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
@@ -136,8 +136,8 @@ impl Runs<'_> {
             again,
             checkpoints,
             full_settle_trace: Some(&trace_file),
-            is_tentative: patience.is_some(),
-            ..Job::new(plan, patience.unwrap_or(self.options.timeout))
+            is_tentative: time_limit.is_some(),
+            ..Job::new(plan, time_limit.unwrap_or(self.options.timeout))
         };
         let report = worker.run_with_progress(&job, on_progress)?;
         if job.is_tentative && report.has_timed_out() {
@@ -164,7 +164,7 @@ impl Runs<'_> {
         plan: &Plan,
         Shortcuts { checkpoints, cost, .. }: Shortcuts<'_>,
     ) -> Option<Report> {
-        let timeout = cost.map_or(self.options.timeout, |cost| cost.patience(plan).min(self.options.timeout));
+        let timeout = cost.map_or(self.options.timeout, |cost| cost.time_limit(plan).min(self.options.timeout));
         let job = Job {
             variant: self.variant,
             checkpoints,
@@ -201,14 +201,14 @@ impl Runs<'_> {
                 trials.label.clone()
             };
             // A cell that has failed is never put off, since the sweep may end before its second turn.
-            let patience = cost.filter(|_| result.cell.failed.is_none()).map(|cost| cost.patience(plan));
-            let patience = patience.filter(|it| *it < self.options.timeout);
+            let time_limit = cost.filter(|_| result.cell.failed.is_none()).map(|cost| cost.time_limit(plan));
+            let time_limit = time_limit.filter(|it| *it < self.options.timeout);
             let Run { report, directory } =
                 match chains.report_of((cell, trial), |plan| self.run_chain(worker, plan, shortcuts)) {
                     Some(report) => Run { report, directory: None },
-                    None => self.run(worker, plan, &label, checkpoints, patience, &mut drop)?,
+                    None => self.run(worker, plan, &label, checkpoints, time_limit, &mut drop)?,
                 };
-            if patience.is_some() && report.has_timed_out() {
+            if time_limit.is_some() && report.has_timed_out() {
                 return Ok(None);
             }
             result.cpu_seconds += report.total_cpu_seconds;
