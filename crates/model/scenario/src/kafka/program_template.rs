@@ -90,6 +90,10 @@ fn phases_and_faults(template: &ProgramTemplate, out: &mut Lines) {
         out.stop(INPUT_RESTARTS, resumed, "shutdown", &input, 3);
     }
     if let Some(output) = output {
+        // The partition also stops the input's high watermark, so only a backlog makes the service write during it.
+        if !template.reads.is_empty() {
+            out.pause(resumed + 2, &template.name);
+        }
         let link = format!("from = {}\nto   = \"other(brokers)\"", text(&output));
         out.fault("the followers miss the last outputs", resumed + 4, "partition", &link);
         out.stop("the leader of the output fails", resumed + 5, "crash", &output, 12);

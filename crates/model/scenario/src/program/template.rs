@@ -97,10 +97,10 @@ impl Lines {
         );
     }
 
-    /// Adds a pause before a kill, so that the kill finds deliveries that the service has not read.
+    /// Adds a pause of 2 s, so that the next fault finds inputs that the service has not processed.
     pub(crate) fn pause(&mut self, at_seconds: u32, service: &str) {
         let keys = format!("node = {}\nfor  = \"2s\"", text(service));
-        self.fault("deliveries gather in the service's socket", at_seconds, "pause", &keys);
+        self.fault("inputs gather, so that the next fault finds some", at_seconds, "pause", &keys);
     }
 }
 
