@@ -33,7 +33,7 @@ use queue_harness::{Broker, Profile, wording};
 use state::ClusterState;
 use trace::{EventId, Name};
 
-pub use self::link::{JMS_PRODUCER_PORT, uses_jms_producer_port};
+pub use self::link::{JMS_PRODUCER_PORT, may_have_native_clients, uses_jms_producer_port};
 pub use self::marks::ActiveMqMarks;
 
 /// The components of a plan on ActiveMQ, except its programs and stubs.

@@ -28,10 +28,15 @@ const NO_TIMEOUT: Duration = Duration::from_secs(1 << 30);
 /// OpenWire and STOMP would get the encoded AMQP message.
 pub const JMS_PRODUCER_PORT: u16 = 5673;
 
-/// Whether a built-in service is a JMS producer whose messages a program may get from the original.
+/// Whether a program or a built-in service may speak OpenWire or STOMP.
+pub fn may_have_native_clients(plan: &Plan) -> bool {
+    !plan.programs.is_empty() || !plan.queueing.native_clients.is_empty()
+}
+
+/// Whether a built-in service is a JMS producer whose messages a client of OpenWire or STOMP may get from the original.
 pub fn uses_jms_producer_port(plan: &Plan, service: &str) -> bool {
     let is_jms = plan.queueing.client_kind(service) == ClientKind::Jms && plan.queueing.publisher(service).is_some();
-    is_jms && plan.original.is_selected() && !plan.programs.is_empty()
+    is_jms && plan.original.is_selected() && may_have_native_clients(plan)
 }
 
 /// The address on which broker `id` accepts clients.

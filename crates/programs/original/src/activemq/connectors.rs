@@ -1,7 +1,9 @@
-//! Chooses the connectors that the original has for the programs of a plan.
+//! Chooses the connectors that the original has for the clients of a plan.
 
-use activemq_harness::{JMS_PRODUCER_PORT, OPENWIRE_OPTIONS, OPENWIRE_PORT, STOMP_PORT, uses_jms_producer_port};
-use scenario::Plan;
+use activemq_harness::{
+    JMS_PRODUCER_PORT, OPENWIRE_OPTIONS, OPENWIRE_PORT, STOMP_PORT, may_have_native_clients, uses_jms_producer_port,
+};
+use scenario::{Plan, WireProtocol};
 
 use super::release::ActiveMq;
 
@@ -15,18 +17,19 @@ pub fn arguments(plan: &Plan, has_stomp: bool) -> Vec<String> {
         (has_stomp, format!("stomp stomp://0.0.0.0:{STOMP_PORT}")),
         (has_jms_producer, format!("jms amqp://0.0.0.0:{JMS_PRODUCER_PORT}?transport.transformer=jms")),
     ];
-    let needed = connectors.into_iter().filter(|(is_needed, _)| *is_needed && !plan.programs.is_empty());
+    let needed = connectors.into_iter().filter(|(is_needed, _)| *is_needed && may_have_native_clients(plan));
     needed.map(|(_, connector)| format!("connector={connector}")).collect()
 }
 
-/// Refuses a release without STOMP, if a program is given that address.
+/// Refuses a release without STOMP, if a built-in service speaks it or a program is given that address.
 pub fn check(plan: &Plan, release: &ActiveMq) -> Result<(), String> {
     let is_stomp = |text: &String| text.contains("{stomp}") || text.contains(&STOMP_PORT.to_string());
-    match plan.programs.iter().find(|it| it.command.iter().chain(it.env.values()).any(is_stomp)) {
-        Some(program) if !release.has_module(STOMP_MODULE) => Err(format!(
-            "{} uses STOMP, and {} has no {}\n\
+    let programs = plan.programs.iter().filter(|it| it.command.iter().chain(it.env.values()).any(is_stomp));
+    let built_in = plan.queueing.native_clients.iter().filter(|(_, client)| client.protocol == WireProtocol::Stomp);
+    match programs.map(|it| &it.service).chain(built_in.map(|(service, _)| service)).next() {
+        Some(service) if !release.has_module(STOMP_MODULE) => Err(format!(
+            "{service} uses STOMP, and {} has no {}\n\
              help: add that jar, or remove the folder and run `odradek install activemq {}` again",
-            program.service,
             release.jars[0].display(),
             release.jar_name(STOMP_MODULE),
             release.version
@@ -55,18 +58,21 @@ mod tests {
     }
 
     #[test]
-    fn only_a_plan_with_programs_gets_further_connectors() {
+    fn only_a_plan_with_programs_or_clients_of_other_protocols_gets_further_connectors() {
         assert_eq!(arguments(&plan(""), true), [""; 0]);
-        let counts = [true, false].map(|has_stomp| arguments(&plan("command = ['a']"), has_stomp).len());
-        assert_eq!(counts, [3, 2]);
+        for consumer in ["command = ['a']", "client = 'openwire'", "client = 'stomp'"] {
+            let counts = [true, false].map(|has_stomp| arguments(&plan(consumer), has_stomp).len());
+            assert_eq!(counts, [3, 2], "{consumer}");
+        }
     }
 
     #[test]
-    fn a_release_without_stomp_is_refused_only_for_a_program_that_uses_it() {
+    fn a_release_without_stomp_is_refused_only_for_a_service_that_uses_it() {
         let (without, with) = (folder_with(&[]), folder_with(&["activemq-stomp-6.3.3.jar"]));
         let [without, with] = [&without, &with].map(|it| unchecked("6.3.3", it.path().to_owned()));
         let stomp = plan("command = ['a', '{stomp}']");
         assert!(check(&stomp, &without).unwrap_err().contains("has no activemq-stomp-6.3.3.jar"));
+        assert!(check(&plan("client = 'stomp'"), &without).unwrap_err().starts_with("mailer uses STOMP"));
         assert_eq!([check(&stomp, &with), check(&plan("command = ['a', '{openwire}']"), &without)], [Ok(()), Ok(())]);
     }
 }
