@@ -106,8 +106,8 @@ class Scenario:
         return self.execute("sweep", *arguments, *["--fail-fast"] * fail_fast, "--jobs", "1", "--out", str(self.folder / "out"))
 
 
-def try_crash_points(scenario: Scenario, *arguments: str, ignored: str = "") -> Json:
-    """`ignored` names a cell whose failure has another known cause, as in "error at OffsetFetch"."""
+def try_crash_points(scenario: Scenario, *arguments: str, ignored: Sequence[str] = ()) -> Json:
+    """`ignored` names the cells whose failure has another known cause, as in "error at OffsetFetch"."""
     done = scenario.sweep("--crash-points", *arguments, fail_fast=not ignored)
     table = next((line for line in done.lines if "rows" in line), None)
     result: Json = {"cpu_seconds": done.cpu_seconds, "runs": table["runs"] if table else 0}
@@ -116,14 +116,14 @@ def try_crash_points(scenario: Scenario, *arguments: str, ignored: str = "") -> 
     if table["obstacle"]:
         return result | {"outcome": "error", "detail": table["obstacle"]["summary"]}
     cells = [(row["step"], failure, cell) for row in table["rows"] for failure, cell in row["cells"].items()]
-    cells = [(step, failure, cell) for step, failure, cell in cells if f"{failure} at {step}" != ignored]
+    cells = [(step, failure, cell) for step, failure, cell in cells if f"{failure} at {step}" not in ignored]
     for outcome, wanted in (("found", FINDINGS), ("error", ("error",))):
         for step, failure, cell in cells:
             if cell["failed"] and cell["outcome"] in wanted:
                 detail = f"{cell['outcome']}: {failure} at `{step}`"
                 return result | {"outcome": outcome, "detail": detail, "failed": cell["failed"]}
     if ignored and done.status == 1 and not any(cell["outcome"].startswith("not-") for *_, cell in cells):
-        return result | {"outcome": "passed", "detail": f"except {ignored}"}
+        return result | {"outcome": "passed", "detail": "except " + " and ".join(ignored)}
     if table["incomplete"] and "--budget" in arguments:
         return result | {"outcome": "unfinished", "detail": table["checks"][0]["reason"]}
     return result | ({"outcome": "passed"} if done.status == 0 else {"outcome": "error", "detail": done.describe()})
