@@ -107,7 +107,7 @@ class Scenario:
 
 
 def try_crash_points(scenario: Scenario, *arguments: str, ignored: Sequence[str] = ()) -> Json:
-    """`ignored` names the cells whose failure has another known cause, as in "error at OffsetFetch"."""
+    """`ignored` names the failures that have another known cause, each with its outcome, as in "stuck: error at OffsetFetch"."""
     done = scenario.sweep("--crash-points", *arguments, fail_fast=not ignored)
     table = next((line for line in done.lines if "rows" in line), None)
     result: Json = {"cpu_seconds": done.cpu_seconds, "runs": table["runs"] if table else 0}
@@ -116,13 +116,13 @@ def try_crash_points(scenario: Scenario, *arguments: str, ignored: Sequence[str]
     if table["obstacle"]:
         return result | {"outcome": "error", "detail": table["obstacle"]["summary"]}
     cells = [(row["step"], failure, cell) for row in table["rows"] for failure, cell in row["cells"].items()]
-    cells = [(step, failure, cell) for step, failure, cell in cells if f"{failure} at {step}" not in ignored]
+    others = [(step, failure, cell) for step, failure, cell in cells if f"{cell['outcome']}: {failure} at {step}" not in ignored]
     for outcome, wanted in (("found", FINDINGS), ("error", ("error",))):
-        for step, failure, cell in cells:
+        for step, failure, cell in others:
             if cell["failed"] and cell["outcome"] in wanted:
                 detail = f"{cell['outcome']}: {failure} at `{step}`"
                 return result | {"outcome": outcome, "detail": detail, "failed": cell["failed"]}
-    if ignored and done.status == 1 and not any(cell["outcome"].startswith("not-") for *_, cell in cells):
+    if len(others) < len(cells) and done.status == 1 and not any(cell["outcome"].startswith("not-") for *_, cell in cells):
         return result | {"outcome": "passed", "detail": "except " + " and ".join(ignored)}
     if table["incomplete"] and "--budget" in arguments:
         return result | {"outcome": "unfinished", "detail": table["checks"][0]["reason"]}
