@@ -1,116 +1,104 @@
 //! The [`Plan`] that the simulator runs, the types that it is made of, and the [`Catalogue`] of each [`System`].
 //!
-//! This crate is internal. Crate `scenario` re-exports the items at this crate's root, and they are stable through it.
-//! The public modules hold what the reader in `scenario` needs besides.
+//! This crate is internal. Crate `scenario` re-exports the types at this crate's root, and they are stable through it.
+//! The public modules hold what the reader in `scenario` and other crates of the workspace need besides.
 
-pub mod activemq;
-pub mod allowances;
-mod bounds;
-mod buggify;
-mod bursts;
-mod caller;
-mod comparison;
+mod checks;
 mod compat;
-mod condition;
-mod config;
-pub mod container;
-pub mod diagnostic;
-pub mod events;
-pub mod failures;
+mod diagnostics;
+mod expressions;
 pub mod fault;
-mod functions;
-mod grammar;
-pub mod input;
-pub mod kafka;
-mod learning;
-pub mod limits;
+pub mod keys;
 pub mod link;
-pub mod location;
-pub mod model;
-mod nodes;
-mod options;
-mod oracles;
-mod original;
 mod plan;
-pub mod program;
-mod quantity;
-pub mod queue;
-pub mod rabbitmq;
-pub mod random;
-mod render;
-pub mod secrets;
-pub mod security;
-mod selector;
-mod selectors;
-mod server;
 pub mod settings;
-mod signature;
-mod step;
-mod syntax;
-mod system;
-mod terms;
+mod systems;
+pub mod tables;
+mod values;
 pub mod write;
 
-pub use activemq::{
-    ClientKind, DEAD_LETTER_QUEUE, MessageSelector, NativeClient, Receiver, RedeliveryPolicy, STORE_NODE, Source,
-    Subscription, WireProtocol,
-};
-pub use allowances::{Allowance, AllowanceRule, Effect, Releases};
-pub use bounds::{Bound, Bounds};
-pub use buggify::Buggify;
-pub use bursts::Burst;
-pub use caller::{Caller, HttpUrl};
-pub use comparison::{Comparison, Metrics, Operator, Target};
+pub use checks::allowances::{self, Allowance, AllowanceRule, Effect, Releases};
+pub use checks::buggify::Buggify;
+pub use checks::oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
+pub use checks::signature::{Consequence, Signature};
 #[allow(deprecated)]
 pub use compat::Keepers;
-pub use condition::Condition;
-pub use config::{Config, Value};
-pub use container::Container;
-pub use diagnostic::{Diagnostic, ScenarioError};
-pub use events::EventForm;
-pub use failures::{FailurePolicy, Reaction, RetryStage};
+pub use diagnostics::diagnostic::{self, Diagnostic, ScenarioError};
+pub use diagnostics::location;
+pub use diagnostics::problem::{InputError, Problem};
+#[doc(hidden)]
+pub use diagnostics::secrets::hide_url_passwords;
+pub use diagnostics::secrets::{self, hide_secrets};
+pub use expressions::comparison::{Comparison, Metrics, Operator, Target};
+pub use expressions::condition::Condition;
+pub use expressions::function::{Argument, Function, Unit};
+pub use expressions::selector::{ClusterView, Draw, Selector};
+pub use expressions::selector_form::SelectorForm;
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
 };
 pub use flaws::{FlawInfo as Flaw, consulted as consulted_flaws};
-pub use functions::{Argument, Function, Unit};
-pub use grammar::{Key, TableForm};
-pub use kafka::{
-    ALLOWANCES, APIS, BUGGIFY, ClientLibrary, CommitOffset, ConsumerOptions, FLAWS, FUNCTIONS, Group, MARKS, SELECTORS,
-    flaw,
-};
+pub use keys::{Key, TableForm};
+pub use plan::allowances::check_suffix;
+pub use plan::bounds::{Bound, Bounds};
+pub use plan::catalogue::{Catalogue, LongOutages, find_setting};
+pub use plan::events::{self, EventForm};
+pub use plan::grammar::find_table;
 #[doc(hidden)]
-pub use learning::{Learning, StoredTable};
-pub use model::{
-    BrokerOverride, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
-    OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic,
-    Transactions, is_idempotent,
-};
-pub use nodes::NodeGroup;
-pub use options::Options;
-pub use oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
-pub use original::Original;
-pub use plan::{Origin, Plan, SEED_LIMIT};
+pub use plan::learning::{Learning, StoredTable};
+pub use plan::nodes::NodeGroup;
+pub use plan::options::Options;
+pub use plan::system::System;
+pub use plan::terms::Terms;
+pub use plan::{Origin, Plan, SCHEMA, placeholders, root};
+pub use settings::config::Config;
+pub use settings::kafka::library::ClientLibrary;
+pub use settings::value::Value;
+pub use settings::{Fallback, Kind, Scope, Setting};
+pub use systems::activemq::{self, STORE_NODE};
+pub use systems::kafka::keys::{SERVICE_KEYS, TABLES};
+pub use systems::kafka::shortcuts::{all as all_settings, find as setting};
+pub use systems::kafka::{self, ALLOWANCES, APIS, BUGGIFY, FLAWS, FUNCTIONS, MARKS, SELECTORS, flaw};
+pub use systems::queue;
+pub use systems::rabbitmq::{self, QUEUE_ALLOWANCES};
+pub use tables::activemq::DEAD_LETTER_QUEUE;
+pub use tables::activemq::clients::{ClientKind, NativeClient, Receiver, RedeliveryPolicy, WireProtocol};
+pub use tables::activemq::message_selector::MessageSelector;
+pub use tables::activemq::subscriptions::{Source, Subscription};
+pub use tables::bursts::Burst;
+pub use tables::caller::{Caller, HttpUrl};
+pub use tables::chaos::Chaos;
+pub use tables::cluster::{BrokerOverride, Cluster, MetadataNodes};
+pub use tables::consumer::{Commit, Consumer, Output};
+pub use tables::container::{self, Container};
+pub use tables::disk::Disk;
+pub use tables::endpoint::{Alias, Endpoint};
+pub use tables::expect::{Eventually, Expect};
+pub use tables::failures::{FailurePolicy, Reaction, RetryStage};
 #[doc(hidden)]
-pub use program::matching;
-pub use program::{Alias, Flow, FlowEnd, FlowKey, Program, Service, Stub, StubPreset, StubRoute, Times};
-pub use quantity::InputError;
-pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
-pub use queue::{
-    Ack, Binding, Exchange, ExchangeType, Failures, OnFailure, Publisher, Queue, QueueType, Queueing, Subscriber,
-};
-pub use rabbitmq::QUEUE_ALLOWANCES;
-pub use render::{IDENTITY_HEADER, Rendered, Renderer};
-pub use secrets::hide_secrets;
-#[doc(hidden)]
-pub use secrets::hide_url_passwords;
-pub use security::{Security, User};
-pub use selector::{ClusterView, Draw, Selector};
-pub use selectors::SelectorForm;
-pub use server::{Query, Server, ServerInit, ServerPreset, ServerReady};
-pub use settings::{Fallback, Kind, Scope, Setting, all as settings, find as setting};
-pub use signature::{Consequence, Signature};
-pub use step::{AtStep, LongOutages};
-pub use system::{Catalogue, System};
-pub use terms::Terms;
+pub use tables::flow::matching;
+pub use tables::flow::{Flow, FlowEnd, FlowKey, Times};
+pub use tables::input;
+pub use tables::kafka::groups::{CommitOffset, ConsumerOptions, Group};
+pub use tables::kafka::topic::{OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic};
+pub use tables::network::Network;
+pub use tables::note::Note;
+pub use tables::original::Original;
+pub use tables::phases::{Core, Phases};
+pub use tables::producer::{Payload, Producer, Transactions, is_idempotent};
+pub use tables::program::Program;
+pub use tables::queue::Queueing;
+pub use tables::queue::publisher::Publisher;
+pub use tables::queue::subscriber::{Ack, Failures, OnFailure, Subscriber};
+pub use tables::queue::topology::{Binding, Exchange, ExchangeType, Queue, QueueType};
+pub use tables::render::{IDENTITY_HEADER, Rendered, Renderer};
+pub use tables::reseed::Reseed;
+pub use tables::security::{Security, User};
+pub use tables::server::{Query, Server, ServerInit, ServerPreset, ServerReady};
+pub use tables::service::Service;
+pub use tables::step::AtStep;
+pub use tables::stub::{Stub, StubPreset, StubRoute};
+pub use values::limits;
+pub use values::quantity::{Bandwidth, Distribution, Duration, Latency, Range, Rate, Ratio, Size};
+pub use values::random::{self, SEED_LIMIT};

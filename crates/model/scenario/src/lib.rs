@@ -6,48 +6,26 @@
 //! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`], [`APIS`] and [`TABLES`] are Kafka's, and so
 //! are [`keys`] and [`settings()`]. Code that serves any kind of broker uses the methods of [`System`].
 
-mod activemq;
-mod bursts;
-mod caller;
-mod chaos;
-mod dialect;
-mod document;
-mod explain;
-mod foreign;
-mod glossary;
-mod grammar;
-mod input;
-mod kafka;
+mod api;
+mod draw;
+mod help;
+mod import;
 mod link;
-mod memory;
-mod misplaced;
+mod lint;
 mod names;
-mod no_cluster;
-mod original;
-mod overrides;
-mod pattern;
-mod program;
-mod queue;
-mod rabbitmq;
 mod read;
-mod report;
-mod scenario;
-mod security;
-mod server;
-mod services;
+mod syntax;
+mod systems;
 mod table;
-mod variants;
-mod warnings;
+mod templates;
 
-pub use chaos::swarm_template::search_variant_for_programs;
-pub use input::ReadFile;
 #[allow(deprecated)]
 pub use plan::Keepers;
+pub use plan::all_settings as settings;
 #[doc(hidden)]
 pub use plan::hide_url_passwords;
 #[doc(hidden)]
 pub use plan::secrets::is_secret_name;
-pub use plan::settings::all as settings;
 pub use plan::{
     ALLOWANCES, APIS, Ack, Alias, Allowance, AllowanceRule, Argument, BUGGIFY, Bandwidth, Binding, Bound, Bounds,
     BrokerOverride, Buggify, Burst, Catalogue, ClientKind, ClientLibrary, Cluster, ClusterView, Commit, CommitOffset,
@@ -64,24 +42,26 @@ pub use plan::{
     Target, Terms, Times, Topic, Transactions, Trigger, Unit, Until, User, Value, WireProtocol, consulted_flaws,
     fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
 };
-pub use plan::{AtStep, Caller, HttpUrl, Original};
+pub use plan::{AtStep, Caller, Chaos, HttpUrl, Original, SERVICE_KEYS, TABLES};
 pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};
-// `self` imports the module without the function of the same name.
-#[rustfmt::skip]
-use plan::settings::{self};
-use plan::{allowances, diagnostic, events, fault, location, model, random, secrets, write};
 
-pub use self::chaos::Continuation;
-pub use self::explain::{explain, explain_index, explain_nearest};
-pub use self::glossary::{GLOSSARY, Term};
-pub use self::grammar::{TABLES, keys, keys_of};
-pub use self::kafka::{
-    DescribedCluster, DescribedTopic, Destination, Properties, Property, Topology, WRITE_ERRORS, WriteError,
-    is_harmless, parse_properties, scenario_of, template,
-};
+pub use self::api::explain::{explain, explain_index, explain_nearest};
+pub use self::api::keys::{ServiceKey, keys, keys_of};
 #[doc(hidden)]
-pub use self::original::paths::{is_version, original_paths};
-pub use self::program::{ProgramTemplate, split_command};
-pub use self::rabbitmq::{QUEUE_ARGUMENTS, QueueArgument};
-pub use self::scenario::{Chaos, Scenario, Variant};
-pub use self::services::{SERVICE_KEYS, ServiceKey};
+pub use self::api::paths::{is_version, original_paths};
+pub use self::api::scenario::Scenario;
+pub use self::draw::extend::Continuation;
+pub use self::help::arguments::QueueArgument;
+pub use self::help::glossary::{GLOSSARY, Term};
+pub use self::help::kafka::write_errors::{WRITE_ERRORS, WriteError};
+pub use self::help::templates::ProgramTemplate;
+pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, scenario_of};
+pub use self::import::kafka::properties::{Destination, Properties, Topology};
+pub use self::read::variants::Variant;
+pub use self::syntax::words::split_command;
+pub use self::systems::kafka::properties::format::{Property, parse as parse_properties};
+pub use self::systems::kafka::properties::harmless::is_harmless;
+pub use self::systems::kafka::template::template;
+pub use self::systems::rabbitmq::arguments::QUEUE_ARGUMENTS;
+pub use self::table::files::ReadFile;
+pub use self::templates::search::search_variant_for_programs;

@@ -2,8 +2,8 @@
 
 use plan::link::{NameKind, Reader};
 
-use crate::foreign::Section;
-use crate::{Diagnostic, Key, Options, Plan, Problem, Scenario, ScenarioError, System, TableForm};
+use crate::help::foreign::Section;
+use crate::{Diagnostic, Options, Plan, Problem, Scenario, ScenarioError, System, lint, systems};
 
 // SAFETY: no other crate defines this symbol, and `plan/src/link.rs` declares it with the same signature.
 #[unsafe(no_mangle)]
@@ -26,31 +26,23 @@ impl Reader for ScenarioReader {
     }
 
     fn warnings(&self, plan: &Plan) -> Vec<Diagnostic> {
-        crate::warnings::find(plan)
+        lint::find(systems::of_plan(plan), plan)
     }
 
     fn exceeds_memory(&self, plan: &Plan, limit: u64, traced: bool) -> Option<String> {
-        crate::memory::exceeds_address_space(plan, limit, traced)
+        lint::memory::exceeds_address_space(&systems::of_plan(plan).estimate(plan), limit, traced)
     }
 
     fn exceeds_resident_memory(&self, plan: &Plan, limit: u64, traced: bool) -> Option<String> {
-        crate::memory::exceeds_resident(plan, limit, traced)
+        lint::memory::exceeds_resident(&systems::of_plan(plan).estimate(plan), limit, traced)
     }
 
     fn template(&self, system: System, name: &str) -> String {
-        crate::dialect::of_system(system).template(name)
+        systems::of_system(system).template(name)
     }
 
     fn search_variant(&self, system: System, keeps_cluster: bool) -> String {
-        crate::chaos::swarm_template::search_variant(system, keeps_cluster)
-    }
-
-    fn tables(&self, system: System) -> Vec<&'static TableForm> {
-        crate::grammar::tables_for(system).collect()
-    }
-
-    fn keys(&self, system: System) -> Vec<&'static Key> {
-        crate::grammar::keys_for(system).collect()
+        crate::templates::search::search_variant(system, keeps_cluster)
     }
 
     fn explain_unknown(&self, system: System, kind: NameKind, name: &str, problem: Problem) -> Problem {
@@ -59,6 +51,6 @@ impl Reader for ScenarioReader {
             NameKind::Function => Section::Functions,
             NameKind::Mark => Section::Marks,
         };
-        section.explain(system, name, problem)
+        section.explain(systems::of_system(system), name, problem)
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use harness::context::{Listener, RunContext};
 use host::{Address, ConnectFailure, Connection, Framing, Host};
-use plan::program::Endpoint;
+use plan::Endpoint;
 use plan::{Alias, Plan};
 use sorted::{Map, Set};
 use trace::{EventId, Name};

@@ -5,7 +5,7 @@ use std::io;
 use ::tls::SimulatedServer;
 use harness::context::{Listener, RunContext};
 use plan::Plan;
-use plan::security::{CA_PATH, TRUSTSTORE_PATH};
+use plan::tables::security::{CA_PATH, TRUSTSTORE_PATH};
 use processes::Folder;
 
 use crate::HasPrograms;

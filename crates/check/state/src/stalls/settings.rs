@@ -13,7 +13,7 @@ pub(super) fn describe(plan: &Plan, key: &Key, (scope, name): (Scope, &str)) -> 
         Scope::Producer | Scope::Consumer => client_config(plan, key.subject.as_str(), scope).cloned(),
         _ => Some(plan.cluster.broker_config(1)),
     };
-    let known = config.as_ref().and_then(|it| Some((it, plan::settings::find_in(plan.system, it.scope(), name)?)));
+    let known = config.as_ref().and_then(|it| Some((it, plan::find_setting(plan.system, it.scope(), name)?)));
     match known.map(|(config, setting)| (config, setting.kind, config.value(name))) {
         None | Some((.., Value::Unset)) => name.to_owned(),
         Some((config, Kind::Milliseconds, _)) => format!("{name}={}", config.duration(name)),

@@ -8,10 +8,11 @@ mod value;
 
 use std::fmt;
 
+use crate::{Condition, Duration, Selector};
+
 pub use self::form::{FaultForm, Parameter, Takes, fault_form};
 pub use self::kinds::{FAULTS, FaultKind, FaultType};
 pub use self::value::ParameterValue;
-use crate::{Condition, Duration, Selector};
 
 /// One fault of a plan.
 #[derive(Clone, Debug, PartialEq)]

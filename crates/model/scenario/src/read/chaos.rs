@@ -2,15 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use super::Reader;
-use super::faults::{one_of, unknown_kind};
-use crate::chaos::swarm::marks_of;
-use crate::diagnostic::unknown;
-use crate::document::{Entry, Item, Node};
-use crate::foreign::Section;
-use crate::report::Report;
-use crate::table::{Read, Table, report_wrong_type};
-use crate::{Chaos, Distribution, Duration, FaultType, Problem, Range, Ratio};
+use plan::diagnostic::unknown;
+use plan::keys::{Custom, TypedKey};
+use plan::tables::chaos::keys;
+
+use super::faults::unknown_kind;
+use super::reader::Reader;
+use crate::draw::swarm::marks_of;
+use crate::help::foreign::Section;
+use crate::syntax::document::{Entry, Item, Node};
+use crate::table::Table;
+use crate::table::report::Report;
+use crate::table::values::{Read, report_wrong_type};
+use crate::{Chaos, FaultType, Problem};
 
 pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
@@ -18,18 +22,17 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     if is_plan {
         reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
     }
-    let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
-    let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
-    let mut groups = reader.names.dialect.limited_groups().to_vec();
+    let chaos: Chaos = table.section(&mut reader.report);
+    let mut groups = reader.dialect.limited_groups().to_vec();
     groups.extend((!reader.names.servers.is_empty()).then_some(crate::Server::GROUP));
-    let max_down = counts(&mut table, "max_down", &groups, &mut reader.report);
+    let max_down = counts(&mut table, keys::MAX_DOWN, &groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
-    let drawable: Vec<&str> = reader.names.dialect.weights(reader.names.system).iter().map(|(name, _)| *name).collect();
+    let drawable: Vec<&str> = reader.dialect.weights(reader.names.system).iter().map(|(name, _)| *name).collect();
     // A weight can also name a mix of kinds, such as `rebalance`.
     let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
     known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
-    let weights = counts(&mut table, "weights", &known_kinds, &mut reader.report);
-    if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry("weights") {
+    let weights = counts(&mut table, keys::WEIGHTS, &known_kinds, &mut reader.report);
+    if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry(keys::WEIGHTS) {
         let is_not_drawable =
             |entry: &&Entry| known_kinds.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
         for entry in entries.iter().filter(is_not_drawable) {
@@ -40,46 +43,40 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
             reader.report.error(entry.span, Problem::new(message));
         }
     }
-    let unrestricted = table.optional::<bool>("unrestricted", &mut reader.report).unwrap_or(false);
     let destroys_data = drawable.iter().filter_map(|name| FaultType::parse(name)).any(FaultType::destroys_data);
-    if unrestricted && !destroys_data {
+    if chaos.unrestricted && !destroys_data {
         let help = "it lets `replace-disk` and `bit-rot` destroy every copy, and those faults are only for Kafka";
         reader
             .report
-            .error(table.key_span("unrestricted"), Problem::with_help("`unrestricted` has no effect here", help));
+            .error(table.key_span(keys::UNRESTRICTED), Problem::with_help("`unrestricted` has no effect here", help));
     }
-    let buggify = table.optional::<bool>("buggify", &mut reader.report);
+    let buggify = table.optional(keys::BUGGIFY, &mut reader.report);
     let swarm = super::swarm::swarm(reader, &mut table);
     let has_marks = |family| marks_of(catalogue, family).next().is_some();
     if buggify == Some(true) && !has_marks(None) && !swarm.iter().any(|family| has_marks(Some(family))) {
         let help =
             "leave it out: only Kafka has buggify marks outside the families `errors` and `thresholds` of `swarm`";
-        reader.report.error(table.key_span("buggify"), Problem::with_help("`buggify` has no effect here", help));
+        reader.report.error(table.key_span(keys::BUGGIFY), Problem::with_help("`buggify` has no effect here", help));
     }
-    let buggify = buggify.unwrap_or(true);
-    let correlated = table.optional::<bool>("correlated", &mut reader.report).unwrap_or(false);
-    let at_writes = table.optional::<Ratio>("at_writes", &mut reader.report).unwrap_or(Ratio(0));
-    let follow_ups = table.optional::<Ratio>("follow_ups", &mut reader.report).unwrap_or(Ratio(0));
-    let at_events = table.optional::<Ratio>("at_events", &mut reader.report).unwrap_or(Ratio(0));
-    let at_steps = table.optional::<Ratio>("at_steps", &mut reader.report).unwrap_or(Ratio(0));
-    if at_steps.0 > 0 && reader.programs.is_empty() {
+    let buggify = buggify.unwrap_or(keys::BUGGIFY.default_value());
+    if chaos.at_steps.0 > 0 && reader.plan.programs.is_empty() {
         let problem = Problem::with_help("`at_steps` needs a service with a `command`", "write `at_events` instead");
-        reader.report.error(table.key_span("at_steps"), problem);
+        reader.report.error(table.key_span(keys::AT_STEPS), problem);
     }
-    let holds_all_apis = is_second(&mut table, "holds", ["common", "all"], &mut reader.report);
+    let holds_all_apis = is_second(&mut table, keys::HOLDS, ["common", "all"], &mut reader.report);
     if holds_all_apis && !weights.is_empty() && weights.get(FaultType::Hold.name()).is_none_or(|weight| *weight == 0) {
         let help = "add `hold` to `weights`, or leave `holds` out";
-        reader.report.error(table.key_span("holds"), Problem::with_help("`holds` has no effect here", help));
+        reader.report.error(table.key_span(keys::HOLDS), Problem::with_help("`holds` has no effect here", help));
     }
-    let long_outages = is_second(&mut table, "outages", ["short", "long"], &mut reader.report);
+    let long_outages = is_second(&mut table, keys::OUTAGES, ["short", "long"], &mut reader.report);
     let mut vary = BTreeMap::new();
-    if let Some(entry) = table.entry("vary") {
+    if let Some(entry) = table.entry(keys::VARY) {
         if entry.item.entries().is_none() {
             report_wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
         }
-        for (path, _, item) in crate::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
+        for (path, _, item) in crate::syntax::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
             let Some(range) = String::read(item, &mut reader.report) else { continue };
-            if crate::chaos::check_range(&range).is_none() {
+            if crate::draw::settings::check_range(&range).is_none() {
                 let help = "write a range such as \"1..3\" or \"2s..30s\", or alternatives such as \"all|1\"";
                 let message = format!("`{range}` is not a range or a list of alternatives");
                 reader.report.error(item.span, Problem::with_help(message, help));
@@ -88,41 +85,23 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         }
     }
     table.finish(&mut reader.report);
-    Some(Chaos {
-        kinds,
-        gap,
-        max_down,
-        weights,
-        vary,
-        swarm,
-        unrestricted,
-        buggify,
-        correlated,
-        at_events,
-        holds_all_apis,
-        long_outages,
-        at_writes,
-        follow_ups,
-        at_steps,
-    })
+    Some(Chaos { max_down, weights, vary, swarm, buggify, holds_all_apis, long_outages, ..chaos })
 }
 
 /// Reads a key with two values, of which the first is the default.
-fn is_second(table: &mut Table<'_>, key: &'static str, [first, second]: [&str; 2], report: &mut Report) -> bool {
-    let read =
-        |entry: &Entry| one_of(&entry.item, &format!("value for `{key}`"), &[(first, false), (second, true)], report);
-    table.entry(key).and_then(read).unwrap_or(false)
+fn is_second(table: &mut Table<'_>, key: &TypedKey<Custom>, [first, second]: [&str; 2], report: &mut Report) -> bool {
+    table.one_of(key, &[(first, false), (second, true)], report).unwrap_or(false)
 }
 
-fn counts(table: &mut Table<'_>, key: &'static str, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {
+fn counts(table: &mut Table<'_>, key: &TypedKey<Custom>, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {
     let Some(inner) = table.table(key, report) else { return BTreeMap::new() };
     let mut counts = BTreeMap::new();
     for entry in inner.all() {
         if !known.contains(&entry.key.as_str()) {
-            let problem = match FaultType::parse(&entry.key).filter(|_| key == "weights") {
+            let problem = match FaultType::parse(&entry.key).filter(|_| key.name() == keys::WEIGHTS.name()) {
                 Some(_) => unknown_kind(&entry.key, report.system),
                 None => Section::Selectors.explain(
-                    report.system,
+                    report.help,
                     &entry.key,
                     unknown("name", &entry.key, known.iter().copied()),
                 ),

@@ -1,16 +1,22 @@
 //! Reads tables of settings.
 
-use crate::diagnostic::suggest;
-use crate::document::{Item, Node};
-use crate::foreign::Section;
-use crate::overrides::flatten;
-use crate::report::{Report, Span};
-use crate::settings::{self, Scope, Setting};
-use crate::table::{Table, report_wrong_type};
-use crate::{Config, Duration, Kind, Problem, Size, System, Value, dialect, misplaced};
+use plan::diagnostic::suggest;
+use plan::keys::TypedKey;
+use plan::settings::{Scope, Setting};
+
+use crate::help::dialect::Help;
+use crate::help::foreign::Section;
+use crate::help::misplaced;
+use crate::syntax::document::{Item, Node};
+use crate::syntax::overrides::flatten;
+use crate::syntax::span::Span;
+use crate::table::Table;
+use crate::table::report::Report;
+use crate::table::values::report_wrong_type;
+use crate::{Config, Duration, Kind, Problem, Size, Value};
 
 /// Reads the settings under `key`. Returns an empty config if the key is missing.
-pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, report: &mut Report) -> Config {
+pub(crate) fn config(table: &mut Table<'_>, key: &TypedKey<Config>, scope: Scope, report: &mut Report) -> Config {
     match table.entry(key) {
         Some(entry) => settings(&entry.item, scope, report),
         None => Config::new(scope),
@@ -35,14 +41,14 @@ pub(crate) fn settings_except<'d>(
 ) -> (Config, Vec<OtherSetting<'d>>) {
     let (mut config, mut others) = (Config::new(scope), Vec::new());
     let Some(entries) = item.entries() else {
-        let example = dialect::of_system(report.system).setting_example();
+        let example = report.help.setting_example();
         report_wrong_type(item, &format!("settings must be a table such as {{ {example} }}"), report);
         return (config, others);
     };
     let mut from_flag = Vec::new();
     for (name, span, item) in flatten(entries) {
-        let Some(setting) = settings::find_in(report.system, scope, &name) else {
-            let problem = unknown_setting(report.system, scope, &name);
+        let Some(setting) = plan::find_setting(report.system, scope, &name) else {
+            let problem = unknown_setting(report.help, scope, &name);
             others.push((name, span, item, problem));
             continue;
         };
@@ -67,18 +73,19 @@ pub(crate) fn settings_except<'d>(
     (config, others)
 }
 
-fn unknown_setting(system: System, scope: Scope, name: &str) -> Problem {
+fn unknown_setting(dialect: &dyn Help, scope: Scope, name: &str) -> Problem {
     let message = format!("unknown {} setting `{name}`", scope.name());
-    if let Some(help) = misplaced::setting_help(system, scope, name) {
+    if let Some(help) = misplaced::setting_help(dialect, scope, name) {
         return Problem::with_help(message, help);
     }
-    let known: Vec<&str> = system
+    let known: Vec<&str> = dialect
+        .system()
         .catalogue()
         .all_settings()
         .filter(|other| scope.accepts(other.scope))
         .map(|setting| setting.name)
         .collect();
-    Section::Settings.explain(system, name, Problem { message, help: suggest(name, &known) })
+    Section::Settings.explain(dialect, name, Problem { message, help: suggest(name, &known) })
 }
 
 /// The value in the setting's own unit.
@@ -127,8 +134,8 @@ fn to_i64(value: u64) -> Result<i64, Problem> {
 }
 
 /// The span of the value of setting `name` in the table under `key`, or else of `key`.
-pub(crate) fn setting_span(table: &Table<'_>, key: &str, name: &str) -> Span {
-    let config = table.all().iter().find(|entry| entry.key == key);
+pub(crate) fn setting_span(table: &Table<'_>, key: &TypedKey<Config>, name: &str) -> Span {
+    let config = table.all().iter().find(|entry| entry.key == key.name());
     let found = config.and_then(|entry| entry.item.entries()).and_then(|entries| {
         flatten(entries).into_iter().find(|(setting, _, _)| setting == name).map(|(_, _, item)| item.span)
     });

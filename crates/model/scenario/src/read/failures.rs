@@ -1,12 +1,14 @@
 //! Reads the keys for records that a consumer cannot process, on any kind of broker.
 
-pub(crate) use plan::failures::Source;
+pub(crate) use plan::tables::failures::Source;
 
-use super::Reader;
-use super::clients::delay;
-use super::faults::one_of;
-use crate::model::is_internal;
-use crate::table::{Spanned, Table};
+use plan::tables::failures::keys;
+use plan::tables::kafka::topic::is_internal;
+
+use super::reader::Reader;
+use crate::table::Table;
+use crate::table::key::Delay;
+use crate::table::values::Spanned;
 use crate::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
 
 /// The attempts after the first that Spring Kafka's `DefaultErrorHandler` makes, without a pause.
@@ -24,9 +26,9 @@ pub(crate) fn of_kafka(
     if policy.fails == Failures::Never {
         return None;
     }
-    reader.record_location(format!("consumer.{name}.fails"), table.value_span("fails"));
+    reader.record_location(format!("consumer.{name}.fails"), table.value_span(keys::FAILS));
     let reaction = policy.on_failure.clone();
-    reader.failure_policies.insert(name.to_owned(), policy);
+    reader.plan.failure_policies.insert(name.to_owned(), policy);
     Some(reaction)
 }
 
@@ -41,22 +43,24 @@ pub(crate) fn of_queues(
     let found = OnFailure::NAMES.into_iter().find(|(name, _)| *name == policy.on_failure.name());
     let (fails, on_failure) = (policy.fails.clone(), found.map(|(_, it)| it).unwrap_or_default());
     if fails != Failures::Never && policy != FailurePolicy::of_subscriber(&fails, on_failure) {
-        reader.failure_policies.insert(name.to_owned(), policy);
+        reader.plan.failure_policies.insert(name.to_owned(), policy);
     }
     (fails, on_failure)
 }
 
 fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[String]) -> FailurePolicy {
-    let fails = table.optional("fails", &mut reader.report).unwrap_or_default();
-    let is_for_ever = table.entry("fails_for").is_some_and(|entry| entry.item.text() == Some("ever"));
-    let fails_for = if is_for_ever { Some(Duration::NEVER) } else { delay(reader, table, "fails_for") };
-    let is_spring = table.entry("on_failure").is_some_and(|entry| entry.item.text() == Some("spring"));
-    let retries = table.optional("retries", &mut reader.report).unwrap_or(if is_spring { SPRING_RETRIES } else { 0 });
+    let fails = table.value(keys::FAILS, &mut reader.report);
+    let is_for_ever = table.entry(keys::FAILS_FOR).is_some_and(|entry| entry.item.text() == Some("ever"));
+    let fails_for =
+        if is_for_ever { Some(Duration::NEVER) } else { table.optional(keys::FAILS_FOR, &mut reader.report) };
+    let is_spring = table.entry(keys::ON_FAILURE).is_some_and(|entry| entry.item.text() == Some("spring"));
+    let default_retries = if is_spring { SPRING_RETRIES } else { keys::RETRIES.default_value() };
+    let retries = table.optional(keys::RETRIES, &mut reader.report).unwrap_or(default_retries);
     if retries > limits::RETRIES {
         let message = format!("`retries` must be at most {}", limits::RETRIES);
         reader
             .report
-            .error(table.value_span("retries"), Problem::with_help(message, "on_failure = \"retry\" has no limit"));
+            .error(table.value_span(keys::RETRIES), Problem::with_help(message, "on_failure = \"retry\" has no limit"));
     }
     // Each destination is used once, and is no input: a record would otherwise circle for ever.
     let mut used = inputs.to_vec();
@@ -64,15 +68,25 @@ fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[
     let on_failure = reaction(reader, table, source, &mut used);
     // Without a pause, endless retries of a record that takes no time would stop the clock.
     let is_endless = on_failure == Reaction::Retry;
-    let backoff = delay(reader, table, "backoff").unwrap_or(Duration::from_secs(is_endless.into()));
+    let backoff = table.optional(keys::BACKOFF, &mut reader.report).unwrap_or(Duration::from_secs(is_endless.into()));
     if is_endless && backoff.millis() == 0 {
         let problem = Problem::new("with on_failure = \"retry\", `backoff` must be at least 1ms");
-        reader.report.error(table.value_span("backoff"), problem);
+        reader.report.error(table.value_span(keys::BACKOFF), problem);
     }
     // A queue's consumer has `on_failure` in every plan, with or without `fails`.
-    let dependent = ["fails_for", "retries", "backoff", source.stage_keys().0, "dead_letter"].into_iter();
-    let mut dependent = dependent.chain((source != Source::Queues).then_some("on_failure"));
-    if let Some(key) = dependent.find(|key| table.has(key)).filter(|_| !table.has("fails")) {
+    let mut dependent = vec![
+        keys::FAILS_FOR.name(),
+        keys::RETRIES.name(),
+        keys::BACKOFF.name(),
+        source.stage_keys().0.name(),
+        keys::DEAD_LETTER.name(),
+    ];
+    if source != Source::Queues {
+        dependent.push(keys::ON_FAILURE.name());
+    }
+    if !table.has(keys::FAILS)
+        && let Some(key) = dependent.into_iter().find(|key| table.has(*key))
+    {
         let problem =
             Problem::with_help(format!("`{key}` requires `fails`"), "write fails = \"5%\" or fails = [17, 40]");
         reader.report.error(table.key_span(key), problem);
@@ -85,10 +99,7 @@ fn retry_stages(reader: &mut Reader, table: &mut Table<'_>, source: Source, used
     let mut stages = Vec::new();
     for mut stage in table.tables(key, &mut reader.report) {
         let to = stage.required(destination_key, &mut reader.report).map(|to| destination(reader, source, to, used));
-        let delay = match stage.has("delay") {
-            true => delay(reader, &mut stage, "delay"),
-            false => stage.required("delay", &mut reader.report),
-        };
+        let delay = stage.required(Delay("delay"), &mut reader.report);
         stage.finish(&mut reader.report);
         stages.extend(to.zip(delay).map(|(to, delay)| RetryStage { to, delay }));
     }
@@ -96,12 +107,12 @@ fn retry_stages(reader: &mut Reader, table: &mut Table<'_>, source: Source, used
 }
 
 fn reaction(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &mut Vec<String>) -> Reaction {
-    let dead_letter = table.optional("dead_letter", &mut reader.report).map(|to| destination(reader, source, to, used));
+    let dead_letter =
+        table.spanned(keys::DEAD_LETTER, &mut reader.report).map(|to| destination(reader, source, to, used));
     let copy = Reaction::DeadLetter(dead_letter.clone().unwrap_or_default());
     let all = [Reaction::Requeue, Reaction::Reject, Reaction::Crash, Reaction::Skip, Reaction::Retry, copy.clone()];
     let names: Vec<_> = all.iter().map(|it| (it.name(), it)).chain([("spring", &Reaction::Skip)]).collect();
-    let entry = table.entry("on_failure");
-    let given = entry.and_then(|entry| one_of(&entry.item, "value for `on_failure`", &names, &mut reader.report));
+    let given = table.one_of(keys::ON_FAILURE, &names, &mut reader.report);
     let reaction = match (given, source) {
         (Some(given), _) => given.clone(),
         (None, _) if dead_letter.is_some() => copy,
@@ -109,7 +120,7 @@ fn reaction(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &m
         (None, Source::ShareGroup | Source::Queues) => Reaction::Requeue,
     };
     let problem = match reaction {
-        Reaction::DeadLetter(_) if !table.has("dead_letter") => Problem::with_help(
+        Reaction::DeadLetter(_) if !table.has(keys::DEAD_LETTER) => Problem::with_help(
             "on_failure = \"dead-letter\" requires `dead_letter`",
             format!("declare a {}, and name it in `dead_letter`", source.stage_keys().1),
         ),
@@ -119,7 +130,7 @@ fn reaction(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &m
         ),
         _ => return reaction,
     };
-    reader.report.error(table.value_span("on_failure"), problem);
+    reader.report.error(table.value_span(keys::ON_FAILURE), problem);
     reaction
 }
 

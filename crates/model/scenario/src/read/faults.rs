@@ -2,17 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use super::Reader;
-use super::clients::check_name;
+use plan::diagnostic::{suggest, unknown};
+use plan::fault::ParameterValue;
+use plan::root;
+use plan::settings::Scope;
+use plan::tables::fault::{keys, trigger};
+use plan::tables::{note, reseed};
+
 use super::config;
-use crate::diagnostic::{suggest, unknown};
-use crate::document::{Entry, Item, Node};
-use crate::fault::ParameterValue;
-use crate::foreign::Section;
-use crate::overrides::default_ids;
-use crate::report::{Report, Span};
-use crate::settings::Scope;
-use crate::table::{Read, Spanned, Table};
+use super::reader::Reader;
+use crate::help::foreign::Section;
+use crate::names::rules::check_name;
+use crate::syntax::document::{Entry, Item, Node};
+use crate::syntax::overrides::default_ids;
+use crate::syntax::span::Span;
+use crate::table::Table;
+use crate::table::values::{Read, Spanned, one_of};
 use crate::{
     Bandwidth, Condition, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Note, Phases, Problem,
     Ratio, Reseed, SEED_LIMIT, Selector, System, Takes, Trigger, Until, limits,
@@ -23,13 +28,13 @@ use crate::{
 pub(crate) fn declare_ids(reader: &mut Reader, root: &mut Table<'_>) {
     let Some(Entry { item: Item { node: Node::Array(items), .. }, .. }) = root.entry("fault") else { return };
     for (item, default) in items.iter().zip(default_ids(items)) {
-        if item.get("kind").and_then(Item::text) == Some("add-member")
+        if item.get(keys::KIND.name()).and_then(Item::text) == Some("add-member")
             && let Some(consumer) = item.get("consumer").and_then(Item::text)
         {
             *reader.names.added_nodes.entry(consumer.to_owned()).or_default() += 1;
         }
-        let Some(id) = item.get("id").and_then(Item::text).map(str::to_string).or(default) else { continue };
-        let span = item.get("id").map_or(item.span, |id| id.span);
+        let Some(id) = item.get(keys::ID.name()).and_then(Item::text).map(str::to_string).or(default) else { continue };
+        let span = item.get(keys::ID.name()).map_or(item.span, |id| id.span);
         if !reader.names.faults.insert(id.clone()) {
             reader.report.error(span, Problem::new(format!("duplicate fault id `{id}`")));
         }
@@ -46,22 +51,22 @@ pub(crate) fn faults(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
 }
 
 fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, phases: &Phases) -> Option<Fault> {
-    let id = table.optional::<Spanned<String>>("id", &mut reader.report);
+    let id = table.spanned(keys::ID, &mut reader.report);
     if let Some(id) = &id {
         reader.report.check(id.span, check_name(&id.value));
     }
     let id = id.map(|id| id.value).or(default_id);
-    let (step, has_step) = (super::steps::step(reader, &mut table), table.has("step"));
-    let is_from_start = has_step && ["at", "when", "after"].iter().all(|key| !table.has(key));
+    let (step, has_step) = (super::steps::step(reader, &mut table), table.has(keys::STEP));
+    let is_from_start = has_step && !table.has(trigger::AT) && !table.has(trigger::WHEN) && !table.has(trigger::AFTER);
     let trigger = if is_from_start { Some(Trigger::At(Duration::ZERO)) } else { trigger(reader, &mut table, phases) };
-    let optional = table.optional::<bool>("optional", &mut reader.report).unwrap_or(false);
-    let max_down = table.optional::<Spanned<u32>>("max_down", &mut reader.report);
+    let optional = table.value(keys::OPTIONAL, &mut reader.report);
+    let max_down = table.spanned(keys::MAX_DOWN, &mut reader.report);
     if let Some(limit) = max_down.as_ref().filter(|_| !optional) {
         let help = "add `optional = true`: a fault that exceeds `max_down` may be skipped";
         reader.report.error(limit.span, Problem::with_help("`max_down` requires `optional`", help));
     }
     let max_down = max_down.map(|limit| limit.value);
-    let kind = table.required::<Spanned<String>>("kind", &mut reader.report)?;
+    let kind = table.required_spanned(keys::KIND, &mut reader.report)?;
     let catalogue = reader.names.system.catalogue();
     // A program's disk can be replaced even if a broker's cannot.
     let node = (kind.value == FaultType::ReplaceDisk.name()).then(|| table.entry("node")?.item.text()).flatten();
@@ -92,12 +97,12 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let id = id?;
     reader.record_location(format!("fault.{id}"), kind.span);
-    crate::original::upgrades::read(reader, &mut table, &id, fault_type);
+    crate::read::original::upgrades::read(reader, &mut table, &id, fault_type);
     let (kind_span, api_span) = (kind.span, table.value_span("api"));
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
     if let FaultKind::Hold { api, from, response, .. } = &kind {
-        reader.report.check(api_span, reader.names.dialect.check_hold(api, from, *response));
+        reader.report.check(api_span, reader.dialect.check_hold(api, from, *response));
     }
     let (targets, other_side) = kind.selectors();
     if matches!(trigger, Some(Trigger::At(_)))
@@ -112,10 +117,10 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let prerequisites = super::steps::check_prerequisites(reader, &kind, has_step);
     reader.report.check(kind_span, prerequisites);
     let is_stub = |name: &str| reader.names.stubs.contains(name);
-    reader.report.check(kind_span, crate::program::faults::check(&kind, &reader.programs, &is_stub));
-    let on_server = crate::program::faults::check_servers(&kind, &|name| is_server(reader, name));
+    reader.report.check(kind_span, crate::names::program_faults::check(&kind, &reader.plan.programs, &is_stub));
+    let on_server = crate::names::program_faults::check_servers(&kind, &|name| is_server(reader, name));
     reader.report.check(kind_span, on_server);
-    reader.fault_steps.extend(step.map(|step| (id.clone(), step)));
+    reader.plan.fault_steps.extend(step.map(|step| (id.clone(), step)));
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }
 
@@ -166,7 +171,7 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
             let apis = reader.names.system.catalogue().apis;
             if !apis.contains(&api.as_str()) {
                 let problem = unknown("API", &api, apis.iter().copied());
-                report.error(item.span, Section::Apis.explain(reader.names.system, &api, problem));
+                report.error(item.span, Section::Apis.explain(reader.names.help, &api, problem));
             }
             ParameterValue::Text(api)
         }
@@ -229,7 +234,7 @@ fn partition(reader: &mut Reader, item: &Item) -> Option<ParameterValue> {
 fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
     let name = String::read(item, &mut reader.report)?;
     reader.report.check(item.span, reader.names.check_topic(&name));
-    if crate::model::is_internal(&name) {
+    if plan::tables::kafka::topic::is_internal(&name) {
         reader.report.error(item.span, Problem::new(format!("`{name}` is an internal topic")));
     }
     Some(name)
@@ -263,12 +268,6 @@ fn selector(reader: &mut Reader, item: &Item, key: &str) -> Option<Selector> {
     Some(selector)
 }
 
-pub(crate) fn one_of<T: Copy>(item: &Item, kind: &str, names: &[(&str, T)], report: &mut Report) -> Option<T> {
-    let text = String::read(item, report)?;
-    let found = names.iter().find(|(name, _)| *name == text).map(|(_, value)| *value);
-    report.check(item.span, found.ok_or_else(|| unknown(kind, &text, names.iter().map(|(name, _)| *name))))
-}
-
 fn until(reader: &mut Reader, item: &Item) -> Option<Until> {
     match item.text() {
         Some(text) if text.trim_start().starts_with(|c: char| c.is_ascii_alphabetic() || c == '(') => {
@@ -286,22 +285,22 @@ fn condition(reader: &mut Reader, item: &Item) -> Option<Condition> {
 
 /// Reads `at`, or `when` with an optional `after`.
 fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Option<Trigger> {
-    let at = table.optional::<Spanned<Duration>>("at", &mut reader.report);
-    let when = table.optional::<Spanned<Condition>>("when", &mut reader.report);
-    let after = table.optional::<Duration>("after", &mut reader.report);
-    let has = |key: &str| table.all().iter().any(|entry| entry.key == key);
-    match (has("at"), has("when")) {
+    let at = table.spanned(trigger::AT, &mut reader.report);
+    let when = table.spanned(trigger::WHEN, &mut reader.report);
+    let after = table.value(trigger::AFTER, &mut reader.report);
+
+    match (table.has(trigger::AT), table.has(trigger::WHEN)) {
         (false, false) => {
             let example = reader.names.dialect.condition_example(reader.names.system);
             let help = format!("at = \"5s\" (from the start of chaos), or when = \"{example}\"");
             reader.report.error(table.span, Problem::with_help("`at` or `when` is missing", help));
         }
         (true, true) => {
-            reader.report.error(table.key_span("when"), Problem::new("`at` and `when` are mutually exclusive"));
+            reader.report.error(table.key_span(trigger::WHEN), Problem::new("`at` and `when` are mutually exclusive"));
         }
-        (true, false) if has("after") => {
+        (true, false) if table.has(trigger::AFTER) => {
             let problem = Problem::with_help("`after` requires `when`", "add it to `at` instead");
-            reader.report.error(table.key_span("after"), problem);
+            reader.report.error(table.key_span(trigger::AFTER), problem);
         }
         _ => {}
     }
@@ -311,7 +310,7 @@ fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Optio
     }
     let Spanned { value: condition, span } = when?;
     reader.names.check_condition(&condition, span, &mut reader.report);
-    Some(Trigger::When { condition, after: after.unwrap_or(Duration::ZERO) })
+    Some(Trigger::When { condition, after })
 }
 
 pub(super) fn check_within_chaos(reader: &mut Reader, span: Span, at: Duration, phases: &Phases) {
@@ -325,9 +324,9 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
     let mut notes = Vec::new();
     for mut table in root.tables("note", &mut reader.report) {
         let trigger = trigger(reader, &mut table, phases);
-        let text = table.required::<BTreeMap<String, String>>("text", &mut reader.report);
+        let text = table.required(note::keys::TEXT, &mut reader.report);
         if text.as_ref().is_some_and(|text| !text.contains_key("en")) {
-            reader.report.error(table.value_span("text"), Problem::new("a note needs an English text: `en`"));
+            reader.report.error(table.value_span(note::keys::TEXT), Problem::new("a note needs an English text: `en`"));
         }
         table.finish(&mut reader.report);
         if let (Some(trigger), Some(text)) = (trigger, text) {
@@ -340,15 +339,14 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
 pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Vec<Reseed> {
     let mut reseeds = Vec::new();
     for mut table in root.tables("reseed", &mut reader.report) {
-        let at = table.required::<Spanned<Duration>>("at", &mut reader.report);
-        let seed = table.optional::<Spanned<u64>>("seed", &mut reader.report);
-        if let Some(seed) = seed.as_ref().filter(|seed| seed.value >= SEED_LIMIT) {
-            reader.report.error(seed.span, Problem::new("`seed` must be below 2^53"));
+        let at = table.required_spanned(reseed::keys::AT, &mut reader.report);
+        let reseed: Reseed = table.section(&mut reader.report);
+        if reseed.seed >= SEED_LIMIT {
+            reader.report.error(table.value_span(reseed::keys::SEED), Problem::new("`seed` must be below 2^53"));
         }
-        let faults = table.optional::<bool>("faults", &mut reader.report).unwrap_or(true);
         if let Some(at) = at {
             check_within_chaos(reader, at.span, at.value, phases);
-            reseeds.push(Reseed { at: at.value, seed: seed.map_or(1, |seed| seed.value), faults });
+            reseeds.push(Reseed { at: at.value, ..reseed });
         }
         table.finish(&mut reader.report);
     }
@@ -358,7 +356,7 @@ pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases
 
 /// Reads the buggify marks that the file enables.
 pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> {
-    let marks = root.optional::<Vec<Spanned<String>>>("buggify", &mut reader.report).unwrap_or_default();
+    let marks = root.elements(root::BUGGIFY, &mut reader.report).unwrap_or_default();
     let catalogue = reader.names.system.catalogue();
     let known = || catalogue.buggify.iter().map(|mark| mark.name);
     for mark in marks.iter().filter(|mark| !known().any(|name| name == mark.value)) {

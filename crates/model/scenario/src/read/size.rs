@@ -1,8 +1,8 @@
 //! Checks the limits that concern a scenario as a whole.
 
-use crate::document::Item;
-use crate::kafka::volume::{Volume, gibibytes, largest_producer};
-use crate::report::Report;
+use super::volume::{Volume, gibibytes, largest_producer};
+use crate::syntax::document::Item;
+use crate::table::report::Report;
 use crate::{Plan, Problem, Size, limits};
 
 /// Checks the number of faults before any is read. Reports the first one beyond the limit and returns `None`.

@@ -1,40 +1,45 @@
 //! Reads the `step` of a fault.
 
-use super::Reader;
-use crate::diagnostic::unknown;
-use crate::table::{Spanned, Table};
+use plan::diagnostic::unknown;
+use plan::tables::fault;
+use plan::tables::step::keys;
+
+use super::reader::Reader;
+use crate::table::Table;
 use crate::{AtStep, FaultKind, FaultType, Problem, Selector};
 
 pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep> {
-    let mut table = fault.table("step", &mut reader.report)?;
-    if fault.has("when") {
-        reader.report.error(fault.key_span("when"), Problem::new("`step` and `when` are mutually exclusive"));
+    let mut table = fault.table(fault::keys::STEP, &mut reader.report)?;
+    if fault.has(fault::trigger::WHEN) {
+        reader
+            .report
+            .error(fault.key_span(fault::trigger::WHEN), Problem::new("`step` and `when` are mutually exclusive"));
     }
-    let service = table.required::<Spanned<String>>("service", &mut reader.report);
+    let service = table.required_spanned(keys::SERVICE, &mut reader.report);
     if let Some(service) = service.as_ref().filter(|it| reader.program(&it.value).is_none()) {
-        let programs = reader.programs.iter().map(|program| program.service.as_str());
+        let programs = reader.plan.programs.iter().map(|program| program.service.as_str());
         reader.report.error(service.span, unknown("service with a `command`", &service.value, programs));
     }
-    let [before, after] = ["before", "after"].map(|key| table.optional::<String>(key, &mut reader.report));
-    if table.has("before") == table.has("after") {
+    let [before, after] = [keys::BEFORE, keys::AFTER].map(|key| table.optional(key, &mut reader.report));
+    if table.has(keys::BEFORE) == table.has(keys::AFTER) {
         let help = "give one of them the step's name, as `odradek sweep FILE --crash-points` lists it";
         reader.report.error(table.span, Problem::with_help("a step needs either `before` or `after`", help));
     }
-    let nth = table.optional::<u32>("nth", &mut reader.report).unwrap_or(1);
-    if nth == 0 {
-        reader.report.error(table.value_span("nth"), Problem::new("`nth` must be at least 1"));
+    let mut step: AtStep = table.section(&mut reader.report);
+    if step.nth == 0 {
+        reader.report.error(table.value_span(keys::NTH), Problem::new("`nth` must be at least 1"));
     }
-    let stall = super::clients::delay(reader, &mut table, "stall");
-    let kind = fault.entry("kind").and_then(|entry| entry.item.text());
+
+    let kind = fault.entry(fault::keys::KIND).and_then(|entry| entry.item.text());
     let on_connection = [FaultType::ResetConnections, FaultType::StallConnection].map(FaultType::name);
-    if let Some(kind) = kind.filter(|kind| stall.is_some() && on_connection.contains(kind)) {
+    if let Some(kind) = kind.filter(|kind| step.stall.is_some() && on_connection.contains(kind)) {
         let problem = Problem::with_help(format!("`{kind}` cannot follow a `stall`"), "remove `stall`");
-        reader.report.error(table.key_span("stall"), problem);
+        reader.report.error(table.key_span(keys::STALL), problem);
     }
     table.finish(&mut reader.report);
-    let is_before = before.is_some();
-    let mut step = AtStep::new(service?.value, before.or(after)?, is_before, nth);
-    step.stall = stall;
+    step.service = service?.value;
+    step.is_before = before.is_some();
+    step.name = before.or(after)?;
     Some(step)
 }
 
@@ -48,7 +53,7 @@ pub(super) fn check_prerequisites(reader: &Reader, kind: &FaultKind, has_step: b
     };
     match kind {
         FaultKind::StallConnection { .. } if !has_step => needs_step(kind.name()),
-        FaultKind::ErrorResponse { .. } if reader.programs.is_empty() && reader.names.callers.is_empty() => {
+        FaultKind::ErrorResponse { .. } if reader.plan.programs.is_empty() && reader.names.callers.is_empty() => {
             let help = "built-in clients get their errors from faults of the brokers, such as `crash`";
             Err(Problem::with_help("`error-response` needs a caller, or a service with a `command`", help))
         }

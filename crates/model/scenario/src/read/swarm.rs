@@ -1,18 +1,20 @@
 //! Reads `[chaos] swarm`.
 
-use super::Reader;
+use plan::diagnostic::unknown;
+use plan::tables::chaos::keys;
+
+use super::reader::Reader;
 use crate::Problem;
-use crate::chaos::swarm::families;
-use crate::diagnostic::unknown;
-use crate::table::{Spanned, Table};
+use crate::draw::swarm::families;
+use crate::syntax::document::{Item, Node};
+use crate::table::Table;
+use crate::table::values::Spanned;
 
 /// Reads the names of the families of settings.
 pub(super) fn swarm(reader: &mut Reader, chaos: &mut Table<'_>) -> Vec<String> {
-    let known = families(reader.names.dialect);
+    let known = families(reader.dialect);
     let mut names = Vec::new();
-    for Spanned { value: name, span } in
-        chaos.optional::<Vec<Spanned<String>>>("swarm", &mut reader.report).unwrap_or_default()
-    {
+    for Spanned { value: name, span } in chaos.elements(keys::SWARM, &mut reader.report).unwrap_or_default() {
         if !known.contains(&name.as_str()) {
             reader.report.error(span, unknown("family of settings", &name, known.iter().copied()));
         } else if names.contains(&name) {
@@ -21,4 +23,12 @@ pub(super) fn swarm(reader: &mut Reader, chaos: &mut Table<'_>) -> Vec<String> {
         names.push(name);
     }
     names
+}
+
+/// Whether `[chaos] swarm` names this family. The cluster is read before `[chaos]`, and needs to know.
+pub(crate) fn has_family(chaos: Option<&Item>, family: &str) -> bool {
+    match chaos.and_then(|chaos| chaos.get(keys::SWARM.name())).map(|swarm| &swarm.node) {
+        Some(Node::Array(names)) => names.iter().any(|name| name.text() == Some(family)),
+        _ => false,
+    }
 }

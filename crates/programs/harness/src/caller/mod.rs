@@ -13,7 +13,7 @@ use harness::conclude::{CallerHistory, ComponentRecords};
 use harness::context::RunContext;
 use harness::judge::Judge;
 use host::{BoxFuture, Host};
-use plan::program::Endpoint;
+use plan::Endpoint;
 use plan::{Caller, HttpUrl, Plan};
 use sorted::Map;
 use trace::{EventId, EventKind, Name};

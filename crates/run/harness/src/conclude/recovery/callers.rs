@@ -4,7 +4,7 @@ use callers::Calls;
 use callers::acceptance::{Acceptance, Outcome};
 use judge::FaultPeriod;
 use oracle::Finding;
-use plan::program::Endpoint;
+use plan::Endpoint;
 use plan::{Plan, Program};
 
 use super::{FinalContext, Problem, is_allowed, seconds};

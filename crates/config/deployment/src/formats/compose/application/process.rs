@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plan::program::placeholders;
+use plan::placeholders;
 use scenario::limits::PROGRAM_NODES;
 
 use super::file_system::FileSystem;

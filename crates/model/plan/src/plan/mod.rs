@@ -1,0 +1,237 @@
+//! Defines the plan: a scenario that is resolved for one seed.
+
+pub(crate) mod allowances;
+pub(crate) mod bounds;
+pub(crate) mod catalogue;
+mod draws;
+mod endpoints;
+pub mod events;
+pub(crate) mod grammar;
+pub(crate) mod learning;
+pub(crate) mod nodes;
+pub(crate) mod options;
+pub mod placeholders;
+mod secrets;
+mod security;
+mod services;
+pub(crate) mod system;
+pub(crate) mod terms;
+mod timing;
+
+use std::collections::BTreeMap;
+
+use crate::diagnostics::location::Location;
+use crate::keys::declare_keys;
+use crate::{
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Phases, Producer, Queueing, Reseed, System,
+    Topic,
+};
+
+/// The schema version of scenarios and plans that this crate reads.
+pub const SCHEMA: u32 = 1;
+
+declare_keys! {
+    /// A resolved scenario: what the simulator runs. Same grammar as a scenario, with `seed`.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Plan {
+        /// The scenario's name.
+        pub name: String,
+        /// The purpose of the scenario, in one sentence.
+        pub intent: String,
+        /// The seed of all randomness in the simulated world.
+        pub seed: u64,
+        /// The seed for the order in which ready tasks run.
+        pub schedule_seed: u64,
+        /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
+        pub buggify: Vec<String>,
+        /// The kind of broker.
+        pub system: System,
+        /// The machines and their settings.
+        pub cluster: Cluster = Cluster::blank(),
+        /// The original broker that runs in place of the built-in one, if any.
+        pub original: crate::Original,
+        /// The users and the encryption with which programs connect.
+        pub security: crate::Security,
+        /// The declared topics, in file order.
+        pub topics: Vec<Topic>,
+        /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
+        pub queueing: Queueing,
+        /// RabbitMQ's further virtual hosts, its policies and the content of its definitions file.
+        pub definitions: crate::tables::rabbitmq::definitions::PlanDefinitions,
+        /// The services that write.
+        pub producers: Vec<Producer>,
+        /// The `delay` of each producer that has one, by its name.
+        pub producer_delays: BTreeMap<String, crate::Duration>,
+        /// The `bursts` of each producer or caller that has some, by its name; see [`Plan::bursts_of`].
+        pub bursts: BTreeMap<String, Vec<crate::Burst>>,
+        /// The `timestamp_age` of each producer that has one, by its name.
+        pub timestamp_ages: BTreeMap<String, crate::Duration>,
+        /// The content of each producer that has typed fields, samples, formats or properties, by its name.
+        pub inputs: BTreeMap<String, crate::tables::input::Input>,
+        /// The services that read, including processors.
+        pub consumers: Vec<Consumer>,
+        /// The `tombstones` of each producer that has some, by its name.
+        pub tombstones: BTreeMap<String, crate::Ratio>,
+        /// The options of each Kafka consumer that has any, by its name; see [`Plan::options_of`].
+        pub consumer_options: BTreeMap<String, crate::ConsumerOptions>,
+        /// The policy of each consumer that fails on records, unless its `Subscriber` says all; see [`Plan::failure_policy`].
+        pub failure_policies: BTreeMap<String, crate::FailurePolicy>,
+        /// The groups that have settings, in file order.
+        pub groups: Vec<crate::Group>,
+        /// The user's programs that run in place of some of the producers and consumers.
+        pub programs: Vec<crate::Program>,
+        /// The programs that are neither producers nor consumers. Each has an entry in `programs`.
+        pub services: Vec<crate::Service>,
+        /// The host names that lead to the brokers as `localhost` does.
+        pub cluster_aliases: Vec<crate::Alias>,
+        /// The HTTP servers that programs can call.
+        pub stubs: Vec<crate::Stub>,
+        /// The real servers that programs can use, such as databases.
+        pub servers: Vec<crate::Server>,
+        /// The built-in clients that send HTTP requests.
+        pub callers: Vec<crate::Caller>,
+        /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
+        pub undeclared: Vec<String>,
+        /// The queues that have `provisional = true`.
+        pub provisional_queues: Vec<String>,
+        /// The entries of `expect.flows`.
+        pub flows: Vec<crate::Flow>,
+        /// Set by `odradek new --learn`, and not a part of the plan's text.
+        #[doc(hidden)]
+        pub learning: Option<crate::Learning>,
+        /// The default properties of links.
+        pub network: Network = Network::blank(),
+        /// The default properties of disks.
+        pub disk: Disk = Disk::blank(),
+        /// The duration of each phase.
+        pub phases: Phases = Phases::blank(),
+        /// Whether settle ends as soon as the services are idle.
+        pub ends_early: bool,
+        /// The time from the start of chaos at which producers and callers stop, if that is not the middle of settle.
+        pub inputs_stop: Option<crate::Duration>,
+        /// The time from the start of chaos at which built-in producers and callers begin. With `None` they begin in the warm-up.
+        pub inputs_start: Option<crate::Duration>,
+        /// The times from the start of chaos between which built-in producers and callers send nothing at their rate.
+        pub inputs_pause: Option<(crate::Duration, crate::Duration)>,
+        /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
+        pub programs_start: Option<crate::Duration>,
+        /// The period at whose multiples the programs that faults start begin, so that similar runs share their boots.
+        pub restart_grid: Option<crate::Duration>,
+        /// The longest delay of the restart of a program that keeps exiting during a fault. With `None` the delay does not grow.
+        pub restart_backoff: Option<crate::Duration>,
+        /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
+        pub warmups: Option<u32>,
+        /// The value of `phases.extension`; see [`Plan::max_extension`].
+        pub extension: Option<crate::Duration>,
+        /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
+        pub core: Core,
+        /// The faults, in file order.
+        pub faults: Vec<Fault>,
+        /// The `step` of each fault that has one, by the fault's id.
+        pub fault_steps: BTreeMap<String, crate::AtStep>,
+        /// The points at which random streams restart from another seed, in time order.
+        pub reseeds: Vec<Reseed>,
+        /// The author's comments for the story.
+        pub notes: Vec<Note>,
+        /// The expectations by which the run passes or fails.
+        pub expect: Expect = Expect::blank(),
+        /// The changes that `--without-flaws` applies: path to value, as TOML.
+        pub control: BTreeMap<String, String>,
+        #[doc(hidden)]
+        pub origin: Origin,
+    }
+
+    /// The top-level keys.
+    pub mod root {
+        /// The version of this grammar; always 1.
+        SCHEMA("schema", example = "1"): u64, without_cluster;
+        /// The scenario's name: letters, digits, `.`, `_` and `-`.
+        NAME("name", example = r#""mail""#): String, without_cluster;
+        /// The purpose of the scenario, in one sentence.
+        INTENT("intent", example = r#""No acked order is lost.""#): String, without_cluster;
+        /// Rare but legal paths that this run takes often.
+        BUGGIFY("buggify", example = r#"["client/fetches-little"]"#): Vec<String> = Vec::new();
+        /// In a plan: the seed of all randomness. A file with a seed is a plan, in which all faults and settings are
+        /// already drawn.
+        SEED("seed", example = "1"): u64, without_cluster;
+        /// In a plan: the seed for the order in which ready tasks run.
+        SCHEDULE_SEED("schedule_seed", example = "1"): u64, without_cluster;
+    }
+}
+
+/// The source locations of a scenario's parts. Ignored by equality.
+#[derive(Clone, Debug, Default)]
+pub struct Origin {
+    /// The file's name.
+    pub file: String,
+    /// The location of each part, by its path, such as `fault.cut`.
+    pub locations: BTreeMap<String, Location>,
+}
+
+impl PartialEq for Origin {
+    fn eq(&self, _: &Origin) -> bool {
+        true
+    }
+}
+
+impl Plan {
+    /// Whether the plan has programs or callers, which must show that they work again after the faults.
+    #[doc(hidden)]
+    pub fn has_application(&self) -> bool {
+        !self.programs.is_empty() || !self.callers.is_empty()
+    }
+
+    /// The names of the callers and the built-in producers.
+    #[doc(hidden)]
+    pub fn input_sources(&self) -> impl Iterator<Item = &String> {
+        let producers = self.producers.iter().map(|it| &it.name).filter(|name| self.program(name).is_none());
+        producers.chain(self.callers.iter().map(|caller| &caller.name))
+    }
+
+    /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.
+    #[doc(hidden)]
+    pub fn remove_faults(&mut self) {
+        (self.faults, self.fault_steps, self.reseeds, self.notes, self.buggify) = Default::default();
+        (self.programs_start, self.inputs_start, self.inputs_stop, self.warmups, self.bursts) = Default::default();
+        (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
+        (self.core, self.inputs_pause) = (Core::All, None);
+    }
+
+    /// Whether a fault creates this topic, which then does not exist at the start.
+    pub fn is_created_by_a_fault(&self, topic: &str) -> bool {
+        self.faults
+            .iter()
+            .any(|fault| matches!(&fault.kind, FaultKind::CreateTopic { topic: created } if created == topic))
+    }
+
+    /// The topic as declared, followed by its state after each `set-config` or `reassign` fault on it.
+    pub fn versions<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = Topic> + 'a {
+        let topic_faults = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
+        let changed = topic_faults.filter_map(|fault| match &fault.kind {
+            FaultKind::SetConfig { config, .. } => Some(Topic { config: config.over(&topic.config), ..topic.clone() }),
+            FaultKind::Reassign { replicas, .. } => Some(Topic { replication: replicas.len() as u32, ..topic.clone() }),
+            _ => None,
+        });
+        std::iter::once(topic.clone()).chain(changed)
+    }
+
+    /// The topic's final number of partitions if every `add-partitions` fault succeeds.
+    pub fn max_partitions(&self, topic: &Topic) -> u32 {
+        let partition_counts = self.faults.iter().filter_map(|fault| match &fault.kind {
+            FaultKind::AddPartitions { topic: target, partitions } if *target == topic.name => Some(*partitions),
+            _ => None,
+        });
+        partition_counts.fold(topic.partitions, u32::max)
+    }
+
+    /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
+    pub fn has_cluster(&self) -> bool {
+        self.cluster.brokers > 0
+    }
+
+    /// The slugs of the oracles that judge the run, in the order of the system's catalogue. Every oracle judges a
+    /// cluster, so a plan without one has none.
+    pub fn oracles(&self) -> Vec<&'static str> {
+        self.expect.oracles_among(if self.has_cluster() { self.system.catalogue().oracles } else { &[] })
+    }
+}

@@ -1,0 +1,51 @@
+//! Derives the brokers and queues that the services of a plan use.
+
+use std::collections::BTreeSet;
+
+use crate::{Plan, Producer};
+
+impl Plan {
+    /// The ids of the brokers that node `index` of a producer or consumer connects to, in the order in which it tries them.
+    ///
+    /// Without `brokers` in the scenario, services and their nodes start at successive brokers, as behind a load balancer.
+    pub fn broker_order(&self, client: &str, index: u32) -> Vec<u32> {
+        let of_publisher = self.queueing.publisher(client).map(|it| &it.brokers);
+        let given = of_publisher.or_else(|| self.queueing.subscriber(client).map(|it| &it.brokers));
+        if let Some(given) = given.filter(|given| !given.is_empty()) {
+            return given.clone();
+        }
+        let first = self.clients().position(|(name, _)| name == client).unwrap_or(0) as u32 + index;
+        let brokers = self.cluster.brokers;
+        (0..brokers).map(|step| (first + step) % brokers + 1).collect()
+    }
+
+    /// The queues to which a producer's messages are routed, without those that they reach as dead letters. Only the
+    /// first 1,000 keys are examined.
+    pub fn queues_of(&self, producer: &Producer) -> BTreeSet<&str> {
+        let Some(publisher) = self.queueing.publisher(&producer.name) else { return BTreeSet::new() };
+        let route =
+            |k| self.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
+        publisher.examined_keys(producer.keys).flat_map(route).collect()
+    }
+
+    /// The queues that a message of a producer may reach, directly or as a dead letter.
+    #[doc(hidden)]
+    pub fn reachable_queues(&self) -> BTreeSet<&str> {
+        let queueing = &self.queueing;
+        let copies = self.failure_policies.values().flat_map(|policy| policy.destinations());
+        let mut reachable: BTreeSet<&str> = copies.collect();
+        for producer in &self.producers {
+            let Some(publisher) = queueing.publisher(&producer.name) else { continue };
+            let keys = publisher.examined_keys(producer.keys);
+            if keys.end > 1 && keys.end < producer.keys {
+                // The other keys may reach any queue.
+                return queueing.queues.iter().map(|queue| queue.name.as_str()).collect();
+            }
+            for k in keys {
+                let (routing_key, headers) = (publisher.routing_key_for(k), publisher.headers_for(k));
+                reachable.extend(queueing.route_with_dead_letters(&publisher.exchange, &routing_key, &headers));
+            }
+        }
+        reachable
+    }
+}

@@ -1,0 +1,164 @@
+//! The tables `[cluster]` and `[[cluster.broker]]`.
+
+use crate::keys::{Custom, declare_keys};
+use crate::{Config, Duration, Scope};
+
+declare_keys! {
+    /// The machines and their settings.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Cluster {
+        /// The number of brokers: `broker-1` to `broker-N`.
+        pub brokers: u32,
+        /// The number of ensemble members: `zk-1` to `zk-N`; 0 in a KRaft cluster.
+        pub zookeepers: u32,
+        /// The number of KRaft controllers: `controller-1` to `controller-N`; 0 in a ZooKeeper cluster.
+        pub controllers: u32,
+        /// Whether the first brokers are the controllers (`process.roles=broker,controller`).
+        pub combined: bool,
+        /// Names of the flaws that are switched on; see [`crate::FLAWS`].
+        pub flaws: Vec<String>,
+        /// Settings of all brokers and ensemble members.
+        pub config: Config = Config::new(Scope::Cluster),
+        /// The delay before a supervisor restarts a broker that exited; `None` if there is no supervisor.
+        pub restart: Option<Duration> = Some(Cluster::RESTART),
+        /// Per-broker racks and settings.
+        pub overrides: Vec<BrokerOverride>,
+    }
+
+    /// The kind and the number of the brokers.
+    pub mod machines {
+        /// The kind of broker: "kafka", the default, "rabbitmq" or "activemq", which have other tables and keys.
+        SYSTEM("system", example = r#""kafka""#): Custom;
+        /// The number of brokers: broker-1, broker-2 and so on.
+        BROKERS("brokers", example = "3"): u32;
+    }
+
+    /// The keys that only Kafka has.
+    pub mod kafka {
+        /// The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on.
+        ZOOKEEPERS("zookeepers", example = "3"): u32;
+        /// The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With "combined"
+        /// the first three brokers are the controllers, or all if there are fewer. 0 selects ZooKeeper.
+        CONTROLLERS("controllers", example = "3"): u32;
+    }
+
+    /// The keys that only RabbitMQ has.
+    pub mod rabbitmq {
+        /// The version of RabbitMQ that the brokers behave like: "4.2", the default, or "3.10".
+        VERSION("version", example = r#""3.10""#): String;
+        /// Virtual hosts besides `default_vhost`. A queue or exchange there is named VHOST/NAME.
+        VHOSTS("vhosts", example = r#"["billing"]"#): Vec<String>;
+        /// A file that RabbitMQ has exported, with virtual hosts, users, permissions, policies, queues, exchanges and
+        /// bindings.
+        DEFINITIONS("definitions", example = r#""definitions.json""#): Custom;
+    }
+
+    /// The keys that every kind of broker has.
+    pub mod keys {
+        /// The delay before a supervisor restarts a broker that exited, for example because its previous session has
+        /// not expired; or "never". Default: 2s.
+        RESTART("restart", example = r#""2s""#): Custom;
+        /// Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does.
+        ALIASES("aliases", example = r#"["kafka:29092"]"#): Vec<String> = Vec::new();
+        /// Whether programs must use TLS to reach the brokers. `{ca}` and `{truststore}` name the files with the
+        /// certificate authority. Default: false.
+        TLS("tls", example = "true"): bool = false;
+        /// Settings of all brokers and of the ensemble.
+        CONFIG("config", example = r#"{ replica.lag.time.max.ms = "10s" }"#): Config;
+        /// Historical bugs that are switched on.
+        FLAWS("flaws", example = r#"["hw-truncation-loss"]"#): Vec<String> = Vec::new();
+        /// The racks and settings of single brokers; also written [[cluster.broker]].
+        BROKER("broker", example = r#"[{ id = 1, rack = "a" }, { id = 2, rack = "b" }, { id = 3, rack = "c" }]"#):
+            Custom;
+    }
+}
+
+declare_keys! {
+    /// The rack and settings of a single broker.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct BrokerOverride {
+        /// The broker's id, from 1.
+        pub id: u32,
+        /// Settings that override the cluster's.
+        pub config: Config = Config::new(Scope::Broker),
+    }
+
+    /// The keys that `[[cluster.broker]]` has with every kind of broker.
+    pub mod broker {
+        /// The broker's id, from 1.
+        ID("id", example = "2"): u32;
+        /// Settings that override the cluster's for this broker.
+        CONFIG("config", example = "{ log.flush.interval.messages = 1 }"): Config;
+    }
+
+    /// The keys that it has only with Kafka.
+    pub mod kafka_broker {
+        /// The broker's rack, for replica placement and for consumers that read from the nearest replica. Either all
+        /// brokers have a rack, or none.
+        RACK("rack", example = r#""b""#): Option<String> = None => rack;
+    }
+}
+
+/// The nodes that store a cluster's metadata: the ZooKeeper ensemble or the KRaft controllers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MetadataNodes {
+    /// The selector for all of them: `zookeepers` or `controllers`.
+    pub group: &'static str,
+    /// The prefix of their node names, such as `zk` in `zk-1`.
+    pub stem: &'static str,
+    /// The number of nodes.
+    pub count: u32,
+}
+
+impl Cluster {
+    /// The value of `controllers` that selects combined mode.
+    pub const COMBINED: &str = "combined";
+
+    /// The number of brokers that are also controllers in combined mode: the first three, or all if there are fewer.
+    pub fn controllers_among(brokers: u32) -> u32 {
+        brokers.min(3)
+    }
+
+    /// Whether brokers behave like this version of Kafka or a later one, by `inter.broker.protocol.version`.
+    pub fn is_at_least(&self, major: u32, minor: u32) -> bool {
+        Cluster::has_version(&self.config, major, minor)
+    }
+
+    /// Whether a broker with these settings behaves like this version of Kafka or a later one.
+    pub(crate) fn has_version(config: &Config, major: u32, minor: u32) -> bool {
+        let version = config.text("inter.broker.protocol.version").unwrap_or_default();
+        version.split('.').filter_map(|part| part.parse::<u32>().ok()).ge([major, minor])
+    }
+
+    /// The members of the ZooKeeper ensemble, or KRaft's controllers. A queue broker has none.
+    pub fn metadata_nodes(&self) -> MetadataNodes {
+        match self.controllers {
+            0 => MetadataNodes { group: "zookeepers", stem: "zk", count: self.zookeepers },
+            count if self.combined => MetadataNodes { group: "controllers", stem: "broker", count },
+            count => MetadataNodes { group: "controllers", stem: "controller", count },
+        }
+    }
+
+    /// The default of [`Cluster::restart`].
+    pub const RESTART: Duration = Duration::from_secs(2);
+
+    /// The settings of broker `id`: the cluster's broker settings, overridden by its own.
+    pub fn broker_config(&self, id: u32) -> Config {
+        let common = self.config.only(crate::Scope::Broker);
+        match self.overrides.iter().find(|broker| broker.id == id) {
+            Some(broker) => broker.config.over(&common),
+            None => common,
+        }
+    }
+
+    /// How many log directories each broker has.
+    pub fn log_dirs(&self) -> u32 {
+        let paths = self.config.only(crate::Scope::Broker).text("log.dirs").unwrap_or_default();
+        paths.split(',').filter(|path| !path.trim().is_empty()).count().max(1) as u32
+    }
+
+    /// The rack of broker `id`.
+    pub fn rack(&self, id: u32) -> Option<&str> {
+        self.overrides.iter().find(|broker| broker.id == id)?.rack.as_deref()
+    }
+}

@@ -1,0 +1,92 @@
+//! The table `[expect]`.
+
+use crate::keys::{Custom, declare_keys};
+use crate::{Condition, Duration, Oracle};
+
+declare_keys! {
+    /// The expectations by which a run passes or fails.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Expect {
+        /// `default`, slugs of oracles, and `-slug` to leave one out; see [`Expect::oracles`].
+        pub always: Vec<String> = keys::ALWAYS.default_value(),
+        /// Conditions that must never hold.
+        pub never: Vec<Condition>,
+        /// Marks that a sweep should reach.
+        pub sometimes: Vec<String>,
+        /// Anomalies that this configuration legally permits.
+        pub allow: Vec<String>,
+        /// Conditions that must hold in the end.
+        pub eventually: Vec<Eventually>,
+        /// Violations that must all occur; any other fails the run.
+        pub violation: Vec<String>,
+    }
+
+    /// The keys of the table.
+    pub mod keys {
+        /// The oracles that check the run: "default" is all of them, a name adds one, "-name" removes one. A list with
+        /// only removals starts from "default". `flows` and `never` are checked in any case.
+        ALWAYS("always", example = r#"["default"]"#): Vec<String> = vec!["default".to_owned()], always, without_cluster;
+        /// Conditions that must not be true at any moment. `orders/*` means any partition here.
+        NEVER("never", example = r#"["blocked(orders) > 30s", "send-failed"]"#):
+            Vec<Condition> = Vec::new(), always, without_cluster;
+        /// Marks that a sweep should reach.
+        SOMETIMES("sometimes", example = r#"["leader-changed"]"#): Vec<String> = Vec::new(), always;
+        /// Anomalies that this configuration legally permits. Each entry is an anomaly, an oracle, or a prefix of a
+        /// violation's signature.
+        ALLOW("allow", example = r#"["redelivery"]"#): Vec<String> = Vec::new(), always, without_cluster;
+        /// Conditions that must become true after healing.
+        EVENTUALLY("eventually", example = r#"[{ that = "isr(orders/*) == 3", within = "30s" }]"#):
+            Custom, without_cluster;
+        /// Violations that must all be found, each named by its oracle or as "flow"; any other fails the run.
+        VIOLATION("violation", example = r#"["lost-write"]"#): Vec<String> = Vec::new(), always, without_cluster;
+        /// Whether `odradek test` also runs `sweep --crash-points`, and keeps its table as a snapshot. Other commands
+        /// do not read this key; default: false.
+        CRASH_POINTS("crash_points", example = "true"): bool = false, without_cluster;
+        /// The outputs that each input must have.
+        FLOWS("flows", example = r#"[{ from = "orders", to = "invoices", by = "key" }]"#): Custom, without_cluster;
+        /// The effects of an input that no check covers. Each result lists them in a warning; `odradek new --learn`
+        /// writes them.
+        UNCHECKED("unchecked", example = r#"["a repeated mail"]"#):
+            Vec<String> = Vec::new(), without_cluster => unchecked;
+    }
+
+    /// The keys of an entry of `eventually`.
+    pub mod eventually {
+        /// The condition that must become true.
+        THAT("that", example = r#""lag(mail) == 0""#): Condition;
+        /// The deadline, from the start of settle.
+        WITHIN("within", example = r#""30s""#): Duration;
+    }
+}
+
+/// A condition that must become true during settle.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Eventually {
+    /// The condition to wait for.
+    pub that: Condition,
+    /// The deadline, from the start of settle.
+    pub within: Duration,
+}
+
+impl Expect {
+    /// The oracles that `always` names explicitly.
+    pub fn named_oracles(&self) -> impl Iterator<Item = &str> {
+        self.always.iter().map(String::as_str).filter(|entry| *entry != "default" && !entry.starts_with('-'))
+    }
+
+    /// The slugs of the oracles that judge a run of Kafka, in catalogue order: `default` is every implemented one.
+    /// [`Plan::oracles`](crate::Plan::oracles) serves any system.
+    pub fn oracles(&self) -> Vec<&'static str> {
+        self.oracles_among(crate::ORACLES)
+    }
+
+    /// The slugs of the oracles in `catalogue` ([`ORACLES`] or [`QUEUE_ORACLES`]) that `always` selects, in its order.
+    pub fn oracles_among(&self, catalogue: &[Oracle]) -> Vec<&'static str> {
+        let is_listed = |slug: &str| self.always.iter().any(|entry| entry == slug);
+        let is_selected = |oracle: &&Oracle| {
+            let included = (is_listed("default") && oracle.implemented) || is_listed(oracle.slug);
+            included && !is_listed(&format!("-{}", oracle.slug))
+        };
+        catalogue.iter().filter(is_selected).map(|oracle| oracle.slug).collect()
+    }
+}

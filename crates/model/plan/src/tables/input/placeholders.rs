@@ -1,0 +1,128 @@
+//! Replaces the placeholders in the templates of one record or request.
+
+use std::fmt::Write;
+
+use super::SetupResponse;
+use crate::values::random::{hash_name, mix};
+
+/// The values of the placeholders for one record or request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Placeholders {
+    client: String,
+    n: u64,
+    uuid: u128,
+    epoch_millis: u64,
+    key: Option<(u32, String)>,
+    responses: Vec<SetupResponse>,
+}
+
+impl Placeholders {
+    /// The names that every template may have in braces.
+    pub const NAMES: [&'static str; 5] = ["n", "client", "uuid", "timestamp", "millis"];
+    /// [`Placeholders::NAMES`], and the names that [`Placeholders::with_key`] adds.
+    pub const NAMES_WITH_KEY: [&'static str; 7] = ["n", "k", "key", "client", "uuid", "timestamp", "millis"];
+    /// The name that stands for `{`, so that `{brace}n}` gives the text `{n}`.
+    pub const BRACE: &'static str = "brace";
+
+    /// The values for item `n` (from 0) of the node `client`, which created it `epoch_millis` after 1970.
+    pub fn new(seed: u64, client: &str, n: u64, epoch_millis: u64) -> Placeholders {
+        let high = mix(mix(mix(seed ^ hash_name("uuid")) ^ hash_name(client)) ^ n);
+        let random = u128::from(high) << 64 | u128::from(mix(high));
+        // Version 4 and variant 10 (RFC 9562), which strict parsers check.
+        let uuid = random & !(0xf << 76 | 0x3 << 62) | (0x4 << 76 | 0x2 << 62);
+        Placeholders { client: client.to_owned(), n, uuid, epoch_millis, key: None, responses: Vec::new() }
+    }
+
+    /// Adds `{k}` and `{key}`. The key is rendered from `template`.
+    pub fn with_key(mut self, k: u32, template: &str) -> Placeholders {
+        self.key = Some((k, String::new()));
+        self.key = Some((k, self.fill(template)));
+        self
+    }
+
+    /// Adds `{response:PATH}`.
+    #[doc(hidden)]
+    pub fn with_responses(self, responses: Vec<SetupResponse>) -> Placeholders {
+        Placeholders { responses, ..self }
+    }
+
+    /// Replaces each placeholder in `template`. Braces around anything else stay as they are.
+    pub fn fill(&self, template: &str) -> String {
+        let mut parts = template.split('{');
+        let mut out = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            match part.split_once('}') {
+                Some((name, rest)) if self.write(name, &mut out) => out.push_str(rest),
+                _ => out.extend(["{", part]),
+            }
+        }
+        out
+    }
+
+    /// Appends the value of a placeholder. Returns false if there is none of this name.
+    fn write(&self, name: &str, out: &mut String) -> bool {
+        match (name, &self.key) {
+            ("n", _) => write!(out, "{}", self.n),
+            ("k", Some((k, _))) => write!(out, "{k}"),
+            ("key", Some((_, key))) => out.write_str(key),
+            ("client", _) => out.write_str(&self.client),
+            ("uuid", _) => {
+                let hex = format!("{:032x}", self.uuid);
+                write!(out, "{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+            }
+            ("timestamp", _) => out.write_str(&iso_8601(self.epoch_millis)),
+            (Placeholders::BRACE, _) => out.write_str("{"),
+            ("millis", _) => write!(out, "{}", self.epoch_millis),
+            _ => return SetupResponse::find(&self.responses, name).map(|value| out.push_str(&value)).is_some(),
+        }
+        .is_ok()
+    }
+}
+
+/// Formats a time in UTC, such as `2024-02-29T12:00:00.250Z`.
+fn iso_8601(epoch_millis: u64) -> String {
+    // Howard Hinnant's `civil_from_days`: an era has 400 years, and its years begin on the first of March.
+    let days = epoch_millis / 86_400_000 + 719_468;
+    let (era, day_of_era) = (days / 146_097, days % 146_097);
+    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
+    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
+    let months_after_march = (5 * day_of_year + 2) / 153;
+    let day = day_of_year - (153 * months_after_march + 2) / 5 + 1;
+    let month = (months_after_march + 2) % 12 + 1;
+    let year = era * 400 + year_of_era + u64::from(month <= 2);
+    let (seconds, millis) = (epoch_millis / 1_000 % 86_400, epoch_millis % 1_000);
+    let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
+    format!("{year}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{millis:03}Z")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn timestamps_follow_the_calendar_at_leap_days_and_year_ends() {
+        assert_eq!(iso_8601(0), "1970-01-01T00:00:00.000Z");
+        assert_eq!(iso_8601(1_709_208_000_250), "2024-02-29T12:00:00.250Z");
+        assert_eq!(iso_8601(1_735_689_599_999), "2024-12-31T23:59:59.999Z");
+        assert_eq!(iso_8601(4_107_542_400_000), "2100-03-01T00:00:00.000Z");
+    }
+
+    #[test]
+    fn uuids_have_version_4_and_differ_by_seed_client_and_number() {
+        let items = (0..4).flat_map(|seed| ["a-0", "a-1"].map(|client| (seed, client)));
+        let items = items.flat_map(|(seed, client)| (0..50).map(move |n| Placeholders::new(seed, client, n, 0)));
+        let uuids: BTreeSet<String> = items.map(|values| values.fill("{uuid}")).collect();
+        assert_eq!(uuids.len(), 400);
+        assert!(uuids.iter().all(|uuid| uuid.len() == 36 && &uuid[13..15] == "-4" && "89ab".contains(&uuid[19..20])));
+    }
+
+    #[test]
+    fn braces_without_a_placeholder_and_braces_in_a_key_are_kept() {
+        let values = Placeholders::new(1, "a-0", 7, 5);
+        assert_eq!(values.fill("{{n}}{k}{ü} {millis} {n"), "{7}{k}{ü} 5 {n");
+        assert_eq!(values.fill("{brace}{brace}n}}"), "{{n}}");
+        assert_eq!(values.with_key(2, "{x}{k}").fill("{key}/{client}"), "{x}2/a-0");
+    }
+}

@@ -1,0 +1,5 @@
+//! The tables that only a scenario for Kafka has.
+
+pub mod client;
+pub mod groups;
+pub mod topic;

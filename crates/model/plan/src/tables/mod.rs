@@ -1,0 +1,33 @@
+//! The tables of a scenario. A file has a table's keys, the struct that holds their values, and its methods.
+
+pub mod activemq;
+pub mod bursts;
+pub mod caller;
+pub mod chaos;
+pub mod cluster;
+pub mod consumer;
+pub mod container;
+pub mod disk;
+pub mod endpoint;
+pub mod expect;
+pub mod failures;
+pub mod fault;
+pub mod flow;
+pub mod input;
+pub mod kafka;
+pub mod network;
+pub mod note;
+pub mod original;
+pub mod phases;
+pub mod producer;
+pub mod program;
+pub mod queue;
+pub mod rabbitmq;
+pub(crate) mod render;
+pub mod reseed;
+pub mod security;
+pub mod server;
+pub mod service;
+pub mod step;
+pub mod stub;
+pub mod variant;

@@ -1,0 +1,141 @@
+//! The keys that make a service the user's own program. A server has most of them too.
+
+use indexmap::IndexMap;
+
+use super::container::Container;
+use crate::keys::{Section, declare_keys};
+use crate::{Alias, Duration};
+
+declare_keys! {
+    /// An unmodified program that is a [`Service`], or runs in place of a built-in producer, consumer or processor.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Program {
+        /// The name of its entry in the plan's producers, consumers or services.
+        pub service: String,
+        /// The program and its arguments, with placeholders.
+        pub command: Vec<String>,
+        /// The environment variables in addition to the default ones, with placeholders.
+        pub env: IndexMap<String, String>,
+        /// The folder with the program's files. A relative one is relative to the file that holds the scenario or the plan.
+        pub dir: String,
+        /// The regular expression for each kind of fact. Its first group is the id of the fact that a line of output reports.
+        pub facts: IndexMap<String, String>,
+        /// The delay before a program that has exited is started again.
+        pub restart: Duration = Program::RESTART,
+        /// The hash of each of the program's files at the time of a run, by path. Only the plan in a run's folder has them.
+        pub hashes: IndexMap<String, String>,
+        /// The TCP port on which the program must listen.
+        pub port: Option<u16>,
+        /// The host names besides those of its service and its nodes.
+        pub aliases: Vec<Alias>,
+        /// The only folders in which the program changes the host's files, absolute or relative to `dir`. With `None` it
+        /// changes all but those in `dir`, the temporary folders and the home folder.
+        pub shared_folders: Option<Vec<String>>,
+        /// The paths at which the program does not see the host's files. Each leads to its source, or is an empty folder.
+        /// Both are absolute or relative to `dir`.
+        pub volumes: IndexMap<String, Option<String>>,
+        /// The image from which the program runs. `command` then replaces the image's `CMD` unless it is empty.
+        pub container: Option<Container>,
+        /// A command that succeeds on the program's node once that is ready, with placeholders. Empty for none.
+        pub health: Vec<String>,
+    }
+
+    /// The keys of programs and servers.
+    pub mod process {
+        /// The program and its arguments, which may contain the placeholders of `env`. No shell reads them.
+        COMMAND("command", example = r#"["python", "billing.py"]"#): Vec<String> = Vec::new();
+        /// Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of
+        /// broker-1, `{urls}` those of all brokers, `{openwire}`, `{stomp}` and `{management}` the brokers' other
+        /// ports, `{url:NAME}`, `{host:NAME}` and `{port:NAME}` the address of a program, server or stub, `{jdbc:NAME}`
+        /// an SQL server's JDBC URL, `{password:NAME}` a user's password, `{ca}` and `{truststore}` the certificate
+        /// authority, `{node}` the node's name and `{instance}` its number, from 0.
+        ENV("env", example = r#"{ KAFKA_BOOTSTRAP = "{bootstrap}" }"#): IndexMap<String, String> = IndexMap::new();
+        /// The folder with the program's files, relative to the scenario's file; default: the scenario's folder.
+        DIR("dir", example = r#""../billing""#): String = ".".to_owned(), always;
+        /// The only folders in which the program changes your real files, absolute or relative to `dir`. Elsewhere each
+        /// node changes its own copies, so `[]` protects all files. Without this key and `volumes`, only `dir`, the
+        /// temporary folders and the home folder are private.
+        SHARED_FOLDERS("shared_folders", example = r#"["coverage"]"#): Vec<String>;
+        /// Paths at which the program does not see this machine's files. TARGET is a private folder that begins empty,
+        /// and SOURCE:TARGET shows the file or folder SOURCE there. Both are absolute or relative to `dir`.
+        VOLUMES("volumes", example = r#"["/data", "config:/etc/app"]"#): Vec<String> = Vec::new();
+        /// A regular expression for each kind of fact. Each line of output that matches is a fact, whose id is the
+        /// first group.
+        FACTS("facts", example = r"{ invoiced = 'invoiced (\S+)' }"): IndexMap<String, String> = IndexMap::new();
+        /// The delay before a program that exited is started again; default: 2s.
+        RESTART("restart", example = r#""5s""#): Duration = Program::RESTART, delay, always;
+        /// The time between SIGTERM and SIGKILL when a fault shuts the program down; default: 10s.
+        GRACE("grace", example = r#""30s""#): Duration = Program::GRACE, delay, always => grace;
+        /// The TCP port on which the program must listen. `{url:NAME}` and `{port:NAME}` name it, and `localhost` with
+        /// this port leads to the program unless another has the same port.
+        PORT("port", example = "8080"): u16, range(1, 65_535);
+        /// Further host names of the service. In HOST:PORT, that port leads to `port`.
+        ALIASES("aliases", example = r#"["billing.internal"]"#): Vec<String> = Vec::new();
+        /// The programs that must be ready before this one first starts. A job is ready when it has finished, a program
+        /// with `health` when that succeeds, and any other when it has started.
+        DEPENDS_ON("depends_on", example = r#"["migrate"]"#): Vec<String> = Vec::new() => depends_on;
+        /// A command that succeeds on the program's node once the program is ready for those that depend on it.
+        HEALTH("health", example = r#"["curl", "-f", "localhost:8080/health"]"#): Vec<String> = Vec::new();
+        /// In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a
+        /// change.
+        HASHES("hashes", example = r#"{ "billing.py" = "9f86d081884c7d65" }"#):
+            IndexMap<String, String> = IndexMap::new();
+    }
+
+    /// The keys that a server does not have.
+    pub mod keys {
+        /// Whether the program has finished when it exits with status 0, as a migration has. Default: false.
+        JOB("job", example = "true"): bool = false => is_job;
+    }
+}
+
+impl Program {
+    /// The beginning of the signature of a program that does not keep running, or never connects.
+    pub const SLUG: &'static str = "program";
+    /// The beginning of the signature of a service that does not accept its callers as it did before the faults.
+    pub const UNAVAILABLE: &'static str = "program/unavailable";
+    /// The beginning of the signature of a program that does no work while its peers could serve it.
+    pub const STALLED: &'static str = "program/stalled";
+    /// The beginning of the signature of a program that repeats a failing request without a pause.
+    pub const REQUEST_LOOP: &'static str = "program/request-loop";
+    /// The default of [`Program::restart`].
+    pub const RESTART: Duration = Duration::from_secs(2);
+    /// The default of [`Program::grace`], as in Docker.
+    pub const GRACE: Duration = Duration::from_secs(10);
+
+    /// A program with the default `restart` and `grace`, whose other fields are empty.
+    #[doc(hidden)]
+    pub fn new(service: String, command: Vec<String>) -> Program {
+        Program { service, command, ..Program::blank() }
+    }
+
+    /// The words of `entrypoint` and `command`.
+    #[doc(hidden)]
+    pub fn words(&self) -> impl Iterator<Item = &String> {
+        self.container.iter().flat_map(|container| container.entrypoint.iter().flatten()).chain(&self.command)
+    }
+
+    /// The image if there is one, and then [`Program::words`].
+    #[doc(hidden)]
+    pub fn described_words(&self) -> Vec<String> {
+        let image = self.container.iter().flat_map(|container| ["image".to_owned(), container.image.clone()]);
+        image.chain(self.words().cloned()).collect()
+    }
+
+    /// The lists of words that may have placeholders.
+    #[doc(hidden)]
+    pub fn commands_mut(&mut self) -> impl Iterator<Item = &mut Vec<String>> {
+        self.container
+            .iter_mut()
+            .flat_map(|container| &mut container.entrypoint)
+            .chain([&mut self.command, &mut self.health])
+    }
+
+    /// Forgets the version of the program that a run has recorded.
+    #[doc(hidden)]
+    pub fn clear_version(&mut self) {
+        self.hashes.clear();
+        self.container.iter_mut().for_each(|container| container.digest = None);
+    }
+}

@@ -1,0 +1,153 @@
+//! The table `[[stub]]`: an HTTP or mail server that programs can call.
+
+use crate::keys::{Custom, Section, declare_keys};
+use crate::{Alias, Duration};
+
+declare_keys! {
+    /// An HTTP server with fixed responses, which is a node of its own.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct Stub {
+        /// The name of the node, which is also its host name.
+        pub name: String,
+        /// The TCP port.
+        pub port: u16,
+        /// The responses. The first route that matches a request applies.
+        pub routes: Vec<StubRoute>,
+        /// The other host names.
+        pub aliases: Vec<Alias>,
+        /// The built-in server that responds in place of routes.
+        pub preset: Option<StubPreset>,
+    }
+
+    /// The keys of the table.
+    pub mod keys {
+        /// The name of the node, which is also its host name.
+        NAME("name", example = r#""payments""#): String;
+        /// The TCP port; default: 80, 443 with `tls`, or that of the preset. `localhost` with this port leads to the
+        /// stub too, unless another stub has the same port.
+        PORT("port", example = "8080"): u16, range(1, 65_535);
+        /// Whether programs must use TLS from the first byte: HTTPS, or SMTPS on port 465. Default: false.
+        TLS("tls", example = "true"): bool = false => tls;
+        /// A built-in server in place of `routes`. "smtp" accepts every mail, on port 25. "schema-registry" is
+        /// Confluent's Schema Registry, on port 8081.
+        PRESET("preset", example = r#""smtp""#): Custom;
+        /// With "smtp": the name of the fact that each mail reports; default: the stub's name.
+        FACT("fact", example = r#""mailed""#): String;
+        /// With "smtp": the time between the end of a mail and the reply; default: 0s.
+        LATENCY("latency", example = r#""20ms""#): Duration = Duration::ZERO, delay, always;
+        /// Further host names of the stub. In HOST:PORT, that port leads to `port`.
+        ALIASES("aliases", example = r#"["api.payments.example"]"#): Vec<String> = Vec::new();
+        /// The responses; default: status 200 for every request. A request that matches no route gets 404.
+        ROUTES("routes", example = r#"[{ method = "POST", path = "/charge", fact = "charged" }]"#): Custom;
+    }
+}
+
+impl Stub {
+    #[doc(hidden)]
+    pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
+        Stub { name, port, routes, ..Stub::blank() }
+    }
+
+    /// The scheme of the stub's URL.
+    pub fn scheme(&self) -> &'static str {
+        if matches!(self.preset, Some(StubPreset::Smtp { .. })) { "smtp" } else { "http" }
+    }
+
+    /// The names of the facts that the stub reports.
+    pub fn facts(&self) -> impl Iterator<Item = &str> {
+        let of_preset = match &self.preset {
+            Some(StubPreset::Smtp { fact, .. }) => Some(fact),
+            _ => None,
+        };
+        self.routes.iter().map(|route| &route.fact).chain(of_preset).map(String::as_str)
+    }
+}
+
+declare_keys! {
+    /// The response of a [`Stub`] to some requests.
+    #[derive(Clone, Debug, PartialEq)]
+    #[non_exhaustive]
+    pub struct StubRoute {
+        /// The request's method in upper case, or `None` for any.
+        pub method: Option<String>,
+        /// The request's path without its query. `*` matches any text, and [`StubRoute::ID`] one segment.
+        pub path: String,
+        /// The name of the fact that each request reports.
+        pub fact: String,
+    }
+
+    /// The keys of an entry of `routes`.
+    pub mod route {
+        /// The request's method; default: any.
+        METHOD("method", example = r#""POST""#): String;
+        /// The request's path without its query, in which `*` matches any text and `{id}` one segment; default: any.
+        PATH("path", example = r#""/orders/*""#): String = "*".to_owned(), always;
+        /// The response's status code; default: 200.
+        STATUS("status", example = "503"): u16 = 200, range(200, 599), always => status;
+        /// Whether a request counts as an output of a flow; default: only with a status below 400.
+        ACCEPTED("accepted", example = "true"): Option<bool> = None => accepted;
+        /// The response's body; default: empty.
+        BODY("body", example = r#"'{"ok":true}'"#): String = String::new(), always => body;
+        /// The time between the request and the response; default: 0s.
+        LATENCY("latency", example = r#""20ms""#): Duration = Duration::ZERO, delay, always => latency;
+        /// The name of the fact that each request reports; default: the stub's name. The fact's id is the segment at
+        /// `{id}`, else the request's body, else its path.
+        FACT("fact", example = r#""charged""#): String;
+    }
+}
+
+impl StubRoute {
+    #[doc(hidden)]
+    pub fn new(
+        method: Option<String>,
+        path: String,
+        status: u16,
+        body: String,
+        latency: Duration,
+        fact: String,
+    ) -> StubRoute {
+        StubRoute { method, path, status, body, latency, fact, ..StubRoute::blank() }
+    }
+
+    /// Whether a request counts as an output of a flow.
+    pub fn accepts(&self) -> bool {
+        self.accepted.unwrap_or(self.status < 400)
+    }
+
+    /// The segment of `path` whose text in a request is the id of the fact.
+    pub const ID: &str = "{id}";
+}
+
+/// The `preset` of a [`Stub`], with the keys that belong to it.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum StubPreset {
+    /// A mail server that accepts every mail.
+    Smtp {
+        /// The name of the fact that each mail reports.
+        fact: String,
+        /// The time between the end of a mail and the reply.
+        latency: Duration,
+    },
+    /// The part of Confluent's Schema Registry that serializers call.
+    SchemaRegistry,
+}
+
+impl StubPreset {
+    /// The value of `preset`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            StubPreset::Smtp { .. } => "smtp",
+            StubPreset::SchemaRegistry => "schema-registry",
+        }
+    }
+
+    /// The default of `port`.
+    pub fn default_port(&self) -> u16 {
+        match self {
+            StubPreset::Smtp { .. } => 25,
+            StubPreset::SchemaRegistry => 8081,
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! Writes a producer's [`Input`]. Files are embedded, so that a stored plan needs none.
+
+use crate::keys::{ToToml, Writer};
+use crate::tables::input::{Fields, Input};
+use crate::tables::producer::{kafka, workload};
+use crate::tables::queue::publisher;
+use crate::values::toml::text;
+
+pub(super) fn write(out: &mut Writer, input: &Input) {
+    out.literal(workload::FIELDS, input.fields.as_ref().map(Fields::to_toml));
+    if !input.samples.is_empty() {
+        out.literal(workload::SAMPLES, format!("{{ text = {} }}", text(&input.samples.join("\n"))));
+    }
+    out.key(kafka::KEY_FORMAT, &input.key_format);
+    out.key(workload::FORMAT, &input.format);
+    if let Some(schema) = &input.schema {
+        let message = schema.message.as_ref().map(|name| format!(", message = {}", text(name)));
+        out.literal(workload::SCHEMA, format!("{{ text = {}{} }}", text(&schema.text), message.unwrap_or_default()));
+    }
+    if !input.headers.is_empty() {
+        out.literal(kafka::HEADERS, input.headers.to_toml());
+    }
+    if !input.properties.is_empty() {
+        out.literal(publisher::keys::PROPERTIES, input.properties.to_toml());
+    }
+    if input.is_text_message {
+        out.literal(publisher::activemq::MESSAGE_TYPE, text("text"));
+    }
+}

@@ -1,0 +1,78 @@
+//! Serializes a plan as TOML, in the grammar of scenarios.
+//!
+//! [`Writer::fields`] writes the keys that have a field. A function here names such a key only to keep its position
+//! among the others, since stored plans are compared as text.
+
+mod caller;
+mod cluster;
+mod expect;
+mod fault;
+mod input;
+mod phases;
+pub(crate) mod program;
+mod server;
+pub(crate) mod service;
+mod stub;
+
+use crate::keys::{ToToml, Writer};
+use crate::plan::root;
+use crate::tables::variant;
+pub use crate::values::toml::{inline_table, key, string_array, text};
+use crate::{Config, Plan, SCHEMA};
+
+impl Plan {
+    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan.
+    pub fn to_toml(&self) -> String {
+        let mut out = Writer::new(&self.system.catalogue().grammar, "");
+        write_plan(&mut out, self);
+        out.finish()
+    }
+}
+
+fn write_plan(out: &mut Writer, plan: &Plan) {
+    out.key(root::SCHEMA, &SCHEMA.into());
+    out.key(root::NAME, &plan.name);
+    out.key(root::INTENT, &plan.intent);
+    out.key(root::SEED, &plan.seed);
+    out.key(root::SCHEDULE_SEED, &plan.schedule_seed);
+    out.key(root::BUGGIFY, &plan.buggify);
+    out.fields(plan);
+    if plan.has_cluster() {
+        cluster::write(out, plan);
+    }
+    (plan.system.catalogue().write_deployment)(out, plan);
+    for service in &plan.services {
+        service::begin(out, "service", &service.name, service.count);
+        program::write(out, plan.program(&service.name).expect("every service has a program"));
+    }
+    for stub in &plan.stubs {
+        stub::write(out, stub);
+    }
+    for server in &plan.servers {
+        server::write(out, server);
+    }
+    for caller in &plan.callers {
+        caller::write(out, caller, plan.bursts_of(&caller.name));
+    }
+    out.header("network");
+    out.fields(&plan.network);
+    // Only the machines of a cluster have simulated disks.
+    if plan.has_cluster() {
+        out.header("disk");
+        out.fields(&plan.disk);
+    }
+    phases::write(out, plan);
+    fault::write(out, plan);
+    expect::write(out, plan);
+    if !plan.control.is_empty() {
+        let changes: Vec<String> =
+            plan.control.iter().map(|(path, value)| format!("{} = {value}", text(path))).collect();
+        out.header("control");
+        out.literal(variant::changes::SET, inline_table(&changes));
+    }
+}
+
+/// Settings as an inline table.
+pub fn settings(config: &Config) -> String {
+    config.to_toml()
+}

@@ -1,0 +1,60 @@
+//! Holds a scenario's document with all its overrides, to which `[chaos] swarm` adds its own.
+
+use super::parse::new_report;
+use super::source::Source;
+use crate::draw::swarm::Overridable;
+use crate::syntax::changes::{apply_flag, apply_overrides};
+use crate::syntax::document::{self, Item};
+use crate::syntax::overrides;
+use crate::syntax::variants::{self, Layout};
+use crate::table::files::Files;
+use crate::{Plan, read, systems};
+
+/// A valid scenario after `[control]`, `[chaos] vary`, the variant and `--set`.
+pub(crate) struct Effective<'a> {
+    file: &'a str,
+    text: &'a str,
+    files: &'a Files,
+    /// The overrides that were applied as flags. Spans refer to them by number.
+    flags: Vec<String>,
+    document: Item,
+}
+
+impl<'a> Effective<'a> {
+    /// Takes the arguments of a call of [`super::parse::draft`] that succeeded.
+    pub(crate) fn new(file: &'a str, source: &'a Source, drawn_settings: &[String]) -> Effective<'a> {
+        let Source { text, options, files, .. } = source;
+        let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
+        let mut report = new_report(file, text, &flags, files);
+        let mut document = document::parse(0, text, &mut report).expect("the text was parsed before");
+        let layout = Layout::of(&document);
+        let variant = layout.choose(options.variant.as_deref());
+        variants::apply_tables(&mut document, variant);
+        apply_overrides(&mut document, options, variant, drawn_settings, &mut report);
+        Effective { file, text, files, flags, document }
+    }
+}
+
+impl Overridable for Effective<'_> {
+    fn gives(&self, path: &str) -> bool {
+        overrides::is_given(&self.document, path)
+    }
+
+    fn with(&self, overrides: &[String]) -> Option<(Self, Plan)> {
+        let flags: Vec<String> = self.flags.iter().chain(overrides).cloned().collect();
+        let mut document = self.document.clone();
+        let mut report = new_report(self.file, self.text, &flags, self.files);
+        for (index, flag) in flags.iter().enumerate().skip(self.flags.len()) {
+            apply_flag(&mut document, index + 1, flag, &mut report);
+        }
+        let (sections, report) = read::document(self.file, &document, systems::of_document, report);
+        if !report.is_empty() {
+            return None;
+        }
+        Some((Effective { flags, document, ..*self }, sections?.draft))
+    }
+
+    fn count_warnings(draft: &Plan) -> usize {
+        crate::lint::find(systems::of_plan(draft), draft).len()
+    }
+}

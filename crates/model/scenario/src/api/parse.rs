@@ -1,0 +1,106 @@
+//! Parses a scenario: applies its overrides, reads its sections, and validates every variant and range.
+
+use plan::diagnostic::unknown;
+
+use super::source::Source;
+use crate::syntax::changes::apply_overrides;
+use crate::syntax::document::{self, Item};
+use crate::syntax::variants::{self, Layout};
+use crate::table::files::Files;
+use crate::table::report::Report;
+use crate::{Options, Plan, Problem, Scenario, ScenarioError, System, draw, read, systems};
+
+/// Reads and checks a scenario or plan.
+pub(super) fn scenario(file: &str, text: &str, options: &Options, files: &Files) -> Result<Scenario, ScenarioError> {
+    let mut report = new_report(file, text, &options.set, files);
+    let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
+    let (scenario, report) = read(file, document.clone(), options, &[], report);
+    if !report.is_empty() {
+        return Err(report.into_error());
+    }
+    let scenario = scenario.expect("a scenario without errors was read");
+    let scenario = Scenario {
+        source: Source { text: text.into(), options: options.clone(), files: files.clone(), ..Source::default() },
+        ..scenario
+    };
+    if let Some(chaos) = &scenario.chaos {
+        // Validate both ends of every range now, rather than when some seed draws one.
+        for settings in draw::settings::extremes(chaos) {
+            scenario.draft_with(&settings)?;
+        }
+    }
+    // Validate every variant and its control run now, rather than when `--variant` or `--without-flaws` selects one.
+    let controls: &[bool] =
+        if options.without_flaws || scenario.draft.control.is_empty() { &[false] } else { &[false, true] };
+    let variants: Vec<Option<String>> = match &options.variant {
+        Some(variant) => vec![Some(variant.clone())],
+        None => std::iter::once(None).chain(scenario.variants.iter().map(|it| Some(it.name.clone()))).collect(),
+    };
+    for variant in variants {
+        for control in controls {
+            let without_flaws = options.without_flaws || *control;
+            // `--set` is meant for the default variant, and may name a key that the others lack.
+            let is_selected = variant == options.variant || scenario.default_variant().is_none();
+            // The release decides which settings and faults are valid in all of them.
+            let set =
+                options.set.iter().filter(|set| is_selected || set.starts_with("original.release=")).cloned().collect();
+            let other = Options { set, without_flaws, variant: variant.clone() };
+            if other == *options {
+                continue; // read above
+            }
+            let report = read(file, document.clone(), &other, &[], new_report(file, text, &other.set, files)).1;
+            if !report.is_empty() {
+                return Err(report.into_error());
+            }
+        }
+    }
+    Ok(scenario)
+}
+
+/// Reads only the draft plan, with the settings that a seed drew.
+pub(super) fn draft(
+    file: &str,
+    Source { text, options, files, .. }: &Source,
+    drawn_settings: &[String],
+) -> Result<Plan, ScenarioError> {
+    let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
+    let mut report = new_report(file, text, &flags, files);
+    let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
+    match read(file, document, options, drawn_settings, report) {
+        (Some(scenario), report) if report.is_empty() => Ok(scenario.draft),
+        (_, report) => Err(report.into_error()),
+    }
+}
+
+fn read(
+    file: &str,
+    mut document: Item,
+    options: &Options,
+    drawn_settings: &[String],
+    mut report: Report,
+) -> (Option<Scenario>, Report) {
+    let layout = Layout::of(&document);
+    let chosen = layout.choose(options.variant.as_deref());
+    // A line that all variants share may be wrong in only one of them.
+    let is_ambiguous = layout.has_tables && (options.variant.is_some() || layout.default.is_none());
+    report.variant = chosen.filter(|_| is_ambiguous).map(str::to_owned);
+    variants::apply_tables(&mut document, chosen);
+    apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
+    let (sections, mut report) = read::document(file, &document, systems::of_document, report);
+    let scenario = sections.map(|sections| Scenario::new(sections, layout));
+    if let (Some(variant_name), Some(scenario)) = (&options.variant, &scenario)
+        && !scenario.variants.iter().any(|variant| variant.name == *variant_name)
+    {
+        let problem = match scenario.variants.as_slice() {
+            [] => Problem::new(format!("{file} has no [[variant]]")),
+            variants => unknown("variant", variant_name, variants.iter().map(|variant| variant.name.as_str())),
+        };
+        report.flag_error(&format!("--variant {variant_name}"), problem);
+    }
+    (scenario, report)
+}
+
+/// A report with the help of the default system, until `[cluster]` has been read.
+pub(super) fn new_report(file: &str, text: &str, flags: &[String], files: &Files) -> Report {
+    Report::new(file, text, flags, files, systems::of_system(System::default()))
+}

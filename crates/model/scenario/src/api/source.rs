@@ -1,0 +1,45 @@
+//! Keeps the input of a scenario, which is parsed again with the settings that a seed draws.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+
+use super::paths::original_paths;
+use crate::table::files::Files;
+use crate::{Options, Plan};
+
+/// The text of a scenario and its command-line overrides.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Source {
+    pub(crate) text: String,
+    pub(crate) options: Options,
+    /// See [`Scenario::in_folder`].
+    pub(crate) folder: Option<PathBuf>,
+    pub(crate) files: Files,
+    /// See [`Scenario::set_digest`].
+    pub(crate) digests: BTreeMap<String, String>,
+}
+
+impl Source {
+    /// Adds the digests, and makes the `dir` of each program and the paths of the original absolute, if the folder of the text is known.
+    pub(super) fn locate_programs(&self, plan: &mut Plan) {
+        for program in plan.all_programs_mut() {
+            if let Some((container, digest)) = program.container.as_mut().zip(self.digests.get(&program.service)) {
+                container.digest = Some(digest.clone());
+            }
+        }
+        let Some(folder) = &self.folder else { return };
+        let locate = |path: &mut String| {
+            let (mut absolute, mut rest) = (folder.clone(), Path::new(path).components().peekable());
+            // Only a leading `..` can be removed, since any other may follow a symbolic link.
+            while let Some(part) = rest.next_if(|part| matches!(part, Component::CurDir | Component::ParentDir)) {
+                if part == Component::ParentDir {
+                    absolute.pop();
+                }
+            }
+            absolute.extend(rest);
+            *path = absolute.display().to_string();
+        };
+        plan.all_programs_mut().for_each(|program| locate(&mut program.dir));
+        original_paths(plan).for_each(locate);
+    }
+}

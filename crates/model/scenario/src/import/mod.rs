@@ -1,0 +1,3 @@
+//! Turns a broker's own files into scenarios and overrides.
+
+pub(crate) mod kafka;

@@ -1,0 +1,70 @@
+//! Warns about consumers and expectations that are vacuous in this scenario.
+
+use plan::check_suffix;
+
+use super::dialect::Warning;
+use super::warnings::Warnings;
+use crate::{Bound, Bounds, Comparison, Plan, Problem};
+
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    let dialect = warnings.dialect;
+    let is_written = |topic: &str, _| plan.has_writer(topic) || plan.is_called(topic);
+    let bounds = Bounds { plan, is_written: &is_written };
+    // Routes are computed once, since a plan may have many queues and consumers.
+    let written = dialect.written(plan);
+    let has_writer = |topic: &String| written.contains(topic.as_str());
+    for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
+        // A subscription whose selector matches none of its topic's messages has a warning of its own.
+        let is_filtered = |queue: &String| {
+            let subscription = plan.queueing.subscriptions.get(queue);
+            subscription.is_some_and(|it| plan.producers.iter().any(|producer| producer.topic == it.topic))
+        };
+        let has_other_program = plan.programs.iter().any(|program| program.service != consumer.name);
+        if !has_other_program && !consumer.topics.iter().any(|topic| has_writer(topic) || is_filtered(topic)) {
+            let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(dialect, &consumer.topics));
+            warnings.add(
+                &[format!("consumer.{}", consumer.name)],
+                Problem::with_help(message, dialect.describe_unwritten().1),
+            );
+        }
+    }
+    check_allowances(plan, warnings);
+    for (index, condition) in plan.expect.never.iter().enumerate() {
+        let path = [format!("expect.never.{index}")];
+        let parts = condition.comparisons().into_iter();
+        parts
+            .filter_map(|comparison| fixed_result_warning(dialect, comparison, &bounds))
+            .for_each(|it| warnings.add(&path, it));
+    }
+    for (index, eventually) in plan.expect.eventually.iter().enumerate() {
+        let path = [format!("expect.eventually.{index}")];
+        let parts = eventually.that.comparisons().into_iter().filter(|comparison| !bounds.needs_leader(comparison));
+        parts
+            .filter_map(|comparison| fixed_result_warning(dialect, comparison, &bounds))
+            .for_each(|it| warnings.add(&path, it));
+    }
+}
+
+/// Warns about an unknown signature in a stored plan. In a scenario, that is an error.
+fn check_allowances(plan: &Plan, warnings: &mut Warnings<'_>) {
+    for problem in plan.expect.allow.iter().filter_map(|entry| check_suffix(plan.system, entry).err()) {
+        warnings.add(&["expect.allow".into(), "expect".into()], problem);
+    }
+}
+
+fn describe_unwritten(dialect: &dyn Warning, topics: &[impl AsRef<str>]) -> String {
+    let names: Vec<String> = topics.iter().map(|topic| format!("`{}`", topic.as_ref())).collect();
+    format!("{}, {}", names.join(", "), dialect.describe_unwritten().0)
+}
+
+/// The warning about a comparison that has one result in every state.
+fn fixed_result_warning(dialect: &dyn Warning, comparison: &Comparison, bounds: &Bounds<'_>) -> Option<Problem> {
+    let (reason, help) = match bounds.reason(comparison)? {
+        Bound::Unwritten(topics) => {
+            (format!("it is about {}", describe_unwritten(dialect, &topics)), dialect.describe_unwritten().1)
+        }
+        bound @ Bound::RunDuration(_) => (bound.to_string(), "change the bound, or make `chaos` under [phases] longer"),
+        bound => (bound.to_string(), "change the bound, or remove the comparison"),
+    };
+    Some(Problem::with_help(format!("`{comparison}` checks nothing: {reason}"), help))
+}

@@ -1,0 +1,31 @@
+//! Finds legal but probably unintended input, such as settings that cannot work and faults that have no effect.
+//!
+//! A warning predicts what the run does, so it must match the behaviour of the simulated brokers and clients.
+
+pub(crate) mod dialect;
+mod expectations;
+pub(crate) mod faults;
+pub(crate) mod memory;
+mod original;
+mod programs;
+mod security;
+mod servers;
+pub(crate) mod warnings;
+
+use crate::lint::dialect::Warning;
+use crate::lint::warnings::Warnings;
+use crate::{Diagnostic, Plan};
+
+/// Every warning, in the order of the file's sections.
+pub(crate) fn find(dialect: &dyn Warning, plan: &Plan) -> Vec<Diagnostic> {
+    let mut found = Warnings::new(dialect, plan);
+    dialect.check_settings(plan, &mut found);
+    original::check(plan, &mut found);
+    memory::warn(plan, &mut found);
+    programs::check(plan, &mut found);
+    security::warn(plan, &mut found);
+    servers::warn(plan, &mut found);
+    expectations::check(plan, &mut found);
+    dialect.check_faults(plan, &mut found);
+    found.into_diagnostics()
+}

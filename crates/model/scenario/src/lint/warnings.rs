@@ -1,0 +1,41 @@
+//! Collects the warnings about a plan, each at its place in the file.
+
+use plan::location::{Location, locate};
+
+use super::dialect::Warning;
+use crate::{Diagnostic, Plan, Problem};
+
+/// The warnings so far.
+pub(crate) struct Warnings<'p> {
+    plan: &'p Plan,
+    pub(super) dialect: &'p dyn Warning,
+    warnings: Vec<Diagnostic>,
+}
+
+impl<'p> Warnings<'p> {
+    pub(super) fn new(dialect: &'p dyn Warning, plan: &'p Plan) -> Warnings<'p> {
+        Warnings { plan, dialect, warnings: Vec::new() }
+    }
+
+    pub(super) fn into_diagnostics(self) -> Vec<Diagnostic> {
+        self.warnings
+    }
+
+    /// Adds a warning at the first of `paths` that the file contains. Callers list the value to change, then its
+    /// enclosing tables.
+    pub(crate) fn add(&mut self, paths: &[String], problem: Problem) {
+        let origin = &self.plan.origin;
+        self.warnings.push(match paths.iter().find_map(|path| origin.locations.get(path)) {
+            Some(location) => locate(&origin.file, Location::clone(location), problem),
+            None => {
+                let message = format!("{}: {}", paths[0], problem.message);
+                Diagnostic::of_file(&origin.file, message, problem.help.as_deref())
+            }
+        });
+    }
+}
+
+/// The paths at which to report a cluster setting, most specific first.
+pub(crate) fn cluster_setting_paths(name: &str) -> Vec<String> {
+    vec![format!("cluster.config.{name}"), "cluster.config".into(), "cluster".into()]
+}

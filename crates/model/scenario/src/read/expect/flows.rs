@@ -1,0 +1,124 @@
+//! Reads `expect.flows`.
+
+use plan::diagnostic::unknown;
+use plan::keys::{Custom, TypedKey};
+use plan::matching::{Field, Filter, Part};
+use plan::tables::expect;
+use plan::tables::flow::keys;
+
+use super::matching::{self, BY_HELP};
+use crate::names::rules::check_name;
+use crate::read::reader::Reader;
+use crate::syntax::document::Node;
+use crate::table::Table;
+use crate::table::report::Report;
+use crate::table::values::Spanned;
+use crate::{Flow, FlowEnd, FlowKey, Problem, limits};
+
+pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
+    let tables = expect.limited_tables(expect::keys::FLOWS, "flows", limits::FLOWS, &mut reader.report);
+    let mut flows = Vec::new();
+    for table in tables {
+        let span = table.span;
+        reader.record_location(format!("expect.flows.{}", flows.len()), span);
+        let Some(flow) = flow(reader, table) else { continue };
+        if flows.contains(&flow) {
+            reader.report.error(span, Problem::new("duplicate flow"));
+        }
+        flows.push(flow);
+    }
+    flows
+}
+
+fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
+    let from = table.required_spanned(keys::FROM, &mut reader.report);
+    let from = from.and_then(|from| end_at(reader, &from));
+    let to = destinations(reader, &mut table);
+    let parts = match table.entry(keys::BY) {
+        Some(by) => to.as_ref().and_then(|to| matching::parts(&by.item, to.len(), &mut reader.report)),
+        None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
+    };
+    let filters = read_filters(&mut table, keys::WHERE, &mut reader.report);
+    let output_filters = read_filters(&mut table, keys::WHERE_OUTPUT, &mut reader.report);
+    let values = table.entry(keys::VALUES).map(|entry| matching::value_checks(&entry.item, &mut reader.report));
+    let mut flow: Flow = table.section(&mut reader.report);
+    flow.order = table.optional(keys::ORDER, &mut reader.report);
+    flow.per = table.choice(keys::PER, &mut reader.report);
+    // A flow from a caller's requests to themselves checks the values of the responses.
+    let checks_responses =
+        values.as_ref().is_some_and(|it| !it.is_empty()) && to.as_ref().is_some_and(|it| it.len() == 1);
+    if !checks_responses && to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
+        let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
+        reader.report.error(table.value_span(keys::TO), problem);
+    }
+    table.finish(&mut reader.report);
+    let mut to = to?;
+    let parts = parts?;
+    flow.from = from?;
+    flow.to = to.remove(0);
+    flow.alternatives = to;
+    flow.by = if let Field::Content(key) = &parts[0].field { key.clone() } else { FlowKey::Value };
+    if parts.iter().any(|part| *part != Part::from(flow.by.clone())) {
+        flow.parts = parts;
+    }
+    flow.filters = filters;
+    flow.output_filters = output_filters;
+    flow.values = values.unwrap_or_default();
+    Some(flow)
+}
+
+fn read_filters(table: &mut Table<'_>, key: &TypedKey<Custom>, report: &mut Report) -> Vec<Filter> {
+    match table.entry(key) {
+        Some(entry) => matching::filters(&entry.item, key.name(), report),
+        None => Vec::new(),
+    }
+}
+
+/// Reads `to`, which is one place or a list of alternatives.
+fn destinations(reader: &mut Reader, table: &mut Table<'_>) -> Option<Vec<FlowEnd>> {
+    let names: Vec<Spanned<String>> = match table.entry(keys::TO).map(|entry| &entry.item.node) {
+        Some(Node::Array(_)) => table.required(keys::TO.name(), &mut reader.report)?,
+        _ => vec![table.required_spanned(keys::TO, &mut reader.report)?],
+    };
+    if !(1..=limits::FLOWS).contains(&names.len()) {
+        let problem = Problem::new(format!("`to` must list between 1 and {} places", limits::FLOWS));
+        return reader.report.check(table.value_span(keys::TO), Err(problem));
+    }
+    let mut ends = Vec::new();
+    for name in &names {
+        let end = end_at(reader, name);
+        if end.is_some() && ends.contains(&end) {
+            reader.report.error(name.span, Problem::new(format!("`to` lists `{}` twice", name.value)));
+        }
+        ends.push(end);
+    }
+    ends.into_iter().collect()
+}
+
+fn end_at(reader: &mut Reader, text: &Spanned<String>) -> Option<FlowEnd> {
+    let end = end(reader, &text.value);
+    reader.report.check(text.span, end)
+}
+
+fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {
+    if let Some(fact) = text.strip_prefix("fact(").and_then(|rest| rest.strip_suffix(')')).map(str::trim) {
+        return check_fact(reader, fact).map(|()| FlowEnd::Facts(fact.to_owned()));
+    }
+    let names = &reader.names;
+    let result = names.dialect.check_flow_end(names, text);
+    result.map(|()| FlowEnd::Messages(text.to_owned())).map_err(|problem| match names.facts.contains(text) {
+        true => Problem::with_help(problem.message, format!("that is a fact: write \"fact({text})\"")),
+        false => problem,
+    })
+}
+
+fn check_fact(reader: &Reader, fact: &str) -> Result<(), Problem> {
+    check_name(fact)?;
+    // A service in Rust reports facts that the scenario does not declare. Such a scenario has no program.
+    if reader.names.facts.contains(fact) || reader.plan.programs.is_empty() {
+        return Ok(());
+    }
+    let problem = unknown("fact", fact, reader.names.facts.iter().map(String::as_str));
+    let help = || format!("add facts = {{ {fact} = '{fact} (\\S+)' }} beside `command`, to find it in the output");
+    Err(Problem { help: problem.help.or_else(|| Some(help())), ..problem })
+}

@@ -1,0 +1,178 @@
+//! Reads `[expect]`.
+
+mod flows;
+mod matching;
+pub(crate) mod programs;
+
+use plan::check_suffix;
+use plan::diagnostic::unknown;
+use plan::keys::{Section as _, TypedKey};
+use plan::tables::expect::{eventually, keys};
+
+use self::programs::{check_allowance, check_program_allowance, not_an_oracle};
+use super::reader::Reader;
+use super::server::queries::{check_signature, names_checks};
+use crate::help::dialect::Help;
+use crate::help::foreign::Section;
+use crate::names::check_mark;
+use crate::table::Table;
+use crate::table::values::Spanned;
+use crate::{Eventually, Expect, Flow, Phases, Problem, Program};
+
+pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
+    let Some(mut table) = root.table("expect", &mut reader.report) else { return (Expect::blank(), Vec::new()) };
+    let flows = self::flows::flows(reader, &mut table);
+    let has_flows = !flows.is_empty();
+    let mut expect: Expect = table.section(&mut reader.report);
+    reader.tests_crash_points = table.value(keys::CRASH_POINTS, &mut reader.report);
+    if reader.tests_crash_points && (!table.has(keys::FLOWS) || reader.plan.programs.is_empty()) {
+        let problem = Problem::with_help(
+            "`crash_points` needs a service with a `command`, and `flows`",
+            "add them, or remove this key",
+        );
+        reader.report.error(table.key_span(keys::CRASH_POINTS), problem);
+    }
+    let check_has_flows = || match has_flows {
+        true => Ok(()),
+        false => Err(Problem::with_help("the scenario has no valid flow", "add one to `flows`, or remove this entry")),
+    };
+    let checks: Vec<String> = reader.names.checks.iter().cloned().collect();
+    let names = &reader.names;
+    let services: Vec<String> =
+        names.programs.iter().chain(names.stubs.iter()).chain(names.servers.iter()).cloned().collect();
+    let help = reader.names.help;
+    let system = help.system();
+    let catalogue = system.catalogue();
+    let check_oracle = |slug: &str| check_oracle(help, slug);
+    if let Some(always) = table.elements(keys::ALWAYS, &mut reader.report) {
+        expect.always = always.into_iter().map(|entry| oracle_entry(reader, entry)).collect();
+        if !expect.always.is_empty() && expect.always.iter().all(|entry| entry.starts_with('-')) {
+            expect.always.insert(0, "default".into());
+        }
+        // An unknown name has its own error.
+        let is_known = |entry: &String| entry == "default" || check_oracle(entry.trim_start_matches('-')).is_ok();
+        if expect.oracles_among(catalogue.oracles).is_empty() && expect.always.iter().all(is_known) {
+            let help = "leave `always` out for all oracles, name those that you want, or remove some with \"-name\"";
+            let problem = Problem::with_help("`always` leaves no oracle, so nothing would judge the run", help);
+            reader.report.error(table.value_span(keys::ALWAYS), problem);
+        }
+    }
+    for never in table.elements(keys::NEVER, &mut reader.report).unwrap_or_default() {
+        reader.names.check_condition(&never.value, never.span, &mut reader.report);
+        reader.record_location(format!("expect.never.{}", expect.never.len()), never.span);
+        expect.never.push(never.value);
+    }
+    expect.sometimes = slugs(reader, &mut table, keys::SOMETIMES, "mark", &|slug| check_mark(help, slug));
+    expect.allow = slugs(reader, &mut table, keys::ALLOW, "anomaly", &|slug| {
+        // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
+        let stem = slug.split('/').next().unwrap_or(slug);
+        if stem == Flow::SLUG {
+            return check_has_flows().and_then(|()| check_allowance(slug, &flows));
+        }
+        if stem == Program::SLUG {
+            // Shrinking may remove the service from a stored plan.
+            return check_program_allowance(slug, (!is_plan).then_some(&services[..]));
+        }
+        if names_checks(slug) {
+            return check_signature(slug, &checks);
+        }
+        if catalogue.allowances.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
+            // A stored plan must still open, so it gets a warning instead.
+            return if is_plan { Ok(()) } else { check_suffix(system, slug) };
+        }
+        if let Some(problem) = not_an_oracle(slug) {
+            return Err(problem);
+        }
+        let oracles = catalogue.oracles.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug);
+        let known = catalogue.allowances.iter().map(|allowance| allowance.slug).chain(oracles);
+        Err(Section::Oracles.explain(help, stem, unknown("anomaly", slug, known)))
+    });
+    for eventually in table.tables(keys::EVENTUALLY, &mut reader.report) {
+        reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
+        expect.eventually.extend(self::eventually(reader, eventually, phases));
+    }
+    let check_expected = |slug: &str| match slug {
+        Flow::SLUG => check_has_flows(),
+        _ if names_checks(slug) => check_signature(slug, &checks),
+        _ => check_oracle(slug),
+    };
+    expect.violation = slugs(reader, &mut table, keys::VIOLATION, "oracle", &check_expected);
+    for slug in &expect.violation {
+        let problem = if expect.allow.contains(slug) {
+            format!("`{slug}` is both expected as a violation and allowed")
+        } else if check_oracle(slug).is_ok() && !expect.oracles_among(catalogue.oracles).contains(&slug.as_str()) {
+            format!("`{slug}` is expected as a violation, but `always` leaves it out")
+        } else {
+            continue;
+        };
+        reader.report.error(table.value_span(keys::VIOLATION), Problem::new(problem));
+    }
+    table.finish(&mut reader.report);
+    (expect, flows)
+}
+
+/// An entry of `always`: `default`, a slug, or `-slug`.
+fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
+    let slug = entry.value.strip_prefix('-').unwrap_or(&entry.value);
+    let system = reader.names.system;
+    let result = match (slug, system.catalogue().oracles.iter().find(|oracle| oracle.slug == slug)) {
+        ("default", _) if slug == entry.value => Ok(()),
+        // Excluding an unimplemented oracle is allowed, and has no effect.
+        (_, Some(_)) if slug != entry.value => Ok(()),
+        _ => check_oracle(reader.names.help, slug),
+    };
+    reader.report.check(entry.span, result);
+    entry.value
+}
+
+fn check_oracle(help: &dyn Help, slug: &str) -> Result<(), Problem> {
+    let oracles = help.system().catalogue().oracles;
+    match oracles.iter().find(|oracle| oracle.slug == slug) {
+        Some(oracle) if oracle.implemented => Ok(()),
+        Some(_) => Err(Problem::new(format!("oracle `{slug}` is not supported yet"))),
+        None => {
+            let by_number = oracles.iter().find(|oracle| oracle.number == slug && !slug.is_empty());
+            match by_number {
+                Some(oracle) => Err(Problem::with_help(
+                    format!("unknown oracle `{slug}`"),
+                    format!("use the oracle's name: `{}`", oracle.slug),
+                )),
+                None => Err(not_an_oracle(slug).unwrap_or_else(|| {
+                    Section::Oracles.explain(help, slug, unknown("oracle", slug, oracles.iter().map(|it| it.slug)))
+                })),
+            }
+        }
+    }
+}
+
+fn slugs(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &TypedKey<Vec<String>>,
+    kind: &str,
+    check: &dyn Fn(&str) -> Result<(), Problem>,
+) -> Vec<String> {
+    let mut slugs: Vec<String> = Vec::new();
+    for slug in table.elements(key, &mut reader.report).unwrap_or_default() {
+        reader.report.check(slug.span, check(&slug.value));
+        if slugs.contains(&slug.value) {
+            reader.report.error(slug.span, Problem::new(format!("duplicate {kind} `{}`", slug.value)));
+        }
+        slugs.push(slug.value);
+    }
+    slugs
+}
+
+fn eventually(reader: &mut Reader, mut table: Table<'_>, phases: &Phases) -> Option<Eventually> {
+    let that = table.required_spanned(eventually::THAT, &mut reader.report);
+    if let Some(that) = &that {
+        reader.names.check_condition(&that.value, that.span, &mut reader.report);
+    }
+    let within = table.required_spanned(eventually::WITHIN, &mut reader.report);
+    if let Some(within) = within.as_ref().filter(|within| within.value > phases.settle) {
+        let message = format!("settle lasts only {}, so this cannot be judged within {}", phases.settle, within.value);
+        reader.report.error(within.span, Problem::new(message));
+    }
+    table.finish(&mut reader.report);
+    Some(Eventually { that: that?.value, within: within?.value })
+}

@@ -1,0 +1,111 @@
+//! Generates example records of each producer, to report before the run what cannot be encoded or judged.
+
+use formats::{EncodeError, Generator, Part, Record};
+use plan::input::Input;
+
+use super::varies_by_record;
+use crate::syntax::document::{Item, Node};
+use crate::syntax::span::Span;
+use crate::table::report::Report;
+use crate::{Plan, Problem, Producer, Size, limits};
+
+/// A time with as many digits as any time of a run, in milliseconds since 1970.
+const EXAMPLE_TIME: u64 = 1_999_999_999_999;
+/// The number of keys that are tried, besides the last one.
+const EXAMPLE_KEYS: u32 = 256;
+
+/// Checks the inputs of a plan that is otherwise valid. Returns `None` after an error.
+pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) -> Option<()> {
+    let mut embedded_bytes = 0;
+    for (producer, table) in plan.producers.iter().zip(document.elements("producer")) {
+        let Some(input) = plan.inputs.get(&producer.name) else { continue };
+        let texts = input.samples.iter().chain(input.schema.as_ref().map(|schema| &schema.text));
+        embedded_bytes += texts.map(|text| text.len() as u64).sum::<u64>();
+        let result = if embedded_bytes > limits::INPUT_BYTES {
+            let message = format!("all `samples` and schemas together must have at most {}", Size(limits::INPUT_BYTES));
+            Err((span_of(table, &["samples", "schema"]), Problem::new(message)))
+        } else {
+            check_conflicts(plan, producer, input, table).and_then(|()| check_examples(plan, producer, input, table))
+        };
+        result.unwrap_or_else(|(span, problem)| report.error(span, problem));
+    }
+    report.is_empty().then_some(())
+}
+
+fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item) -> Result<(), (Span, Problem)> {
+    if producer.direct.is_some() {
+        let message = "a producer with `direct` sends only `value`, or texts with {n}, {k}, {key} and {client}";
+        return Err((span_of(table, &["direct"]), Problem::new(message)));
+    }
+    let uses_key = input.headers.values().any(|template| template.contains("{k}") || template.contains("{key}"));
+    if producer.keys == 0 && (uses_key || table.get("key_format").is_some()) {
+        let key = if uses_key { "headers" } else { "key_format" };
+        let message = format!("`{key}` needs a key, and records have none with keys = 0");
+        return Err((span_of(table, &[key]), Problem::new(message)));
+    }
+    // The oracles compute a message's route from the number of its key.
+    let selectors = || plan.queueing.receivers.iter().filter_map(|receiver| receiver.selector.as_ref());
+    let is_routed_by = |name: &str| {
+        plan.queueing.bindings.iter().any(|binding| binding.headers.contains_key(name))
+            || selectors().any(|selector| selector.names().contains(name))
+    };
+    let mut headers = plan.queueing.publisher(&producer.name).into_iter().flat_map(|publisher| &publisher.headers);
+    headers.find(|(name, template)| varies_by_record(template) && is_routed_by(name)).map_or(Ok(()), |(name, _)| {
+        let message =
+            format!("a binding or a selector reads the header `{name}`, so it may have no placeholder but {{k}}");
+        Err((span_of(table, &["headers"]), Problem::new(message)))
+    })
+}
+
+/// Tries each sample, the keys, and record numbers of each length up to the run's last.
+fn check_examples(plan: &Plan, producer: &Producer, input: &Input, table: &Item) -> Result<(), (Span, Problem)> {
+    let generator = Generator::new(plan, producer, producer.count - 1).map_err(|error| locate(&error, table, None))?;
+    let mut generator = generator.expect("the producer has an input");
+    let last = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + plan.burst_records(&producer.name);
+    let last_key = producer.keys.saturating_sub(1);
+    let numbers = (0..20).map(|exponent| 10_u64.pow(exponent)).take_while(|n| *n < last).chain([last]);
+    let examples = (0..input.samples.len().max(1)).map(|sample| (0, 0, sample));
+    let examples = examples.chain((1..last_key.min(EXAMPLE_KEYS)).map(|k| (0, k, 0)));
+    for (n, k, sample) in examples.chain(numbers.map(|n| (n, last_key, 0))) {
+        let record = generator.record_with(n, k, sample, EXAMPLE_TIME);
+        let record = record.map_err(|error| locate(&error, table, input.samples.get(sample).map(|_| sample)))?;
+        check_sizes(&record, table)?;
+    }
+    Ok(())
+}
+
+fn check_sizes(record: &Record, table: &Item) -> Result<(), (Span, Problem)> {
+    let (key, message) = if record.properties.values().any(|value| value.len() > limits::ROUTING_KEY_BYTES) {
+        ("properties", format!("a property must have at most {} bytes", limits::ROUTING_KEY_BYTES))
+    } else if record.headers.iter().map(|(name, it)| name.len() + it.len()).sum::<usize>() > limits::HEADER_BYTES {
+        ("headers", format!("`headers` must have at most {} bytes in all", limits::HEADER_BYTES))
+    } else {
+        return Ok(());
+    };
+    Err((span_of(table, &[key]), Problem::new(message)))
+}
+
+/// Finds the key that causes an error: the innermost one on the path of a field, or else the samples.
+fn locate(error: &EncodeError, table: &Item, sample: Option<usize>) -> (Span, Problem) {
+    let items = error.path.iter().scan(table.get("fields"), |item, name| {
+        *item = match &(*item)?.node {
+            Node::Array(items) => items.get(name.parse::<usize>().ok()?),
+            _ => (*item)?.get(name),
+        };
+        *item
+    });
+    let field = items.last();
+    let span = match (error.part, field) {
+        (Part::Key, _) => span_of(table, &["key", "key_format"]),
+        (Part::Schema, _) => span_of(table, &["schema"]),
+        (Part::Value, Some(field)) => field.span,
+        (Part::Value, None) => span_of(table, &["samples", "fields", "template"]),
+    };
+    let sample = sample.filter(|_| error.part == Part::Value && field.is_none());
+    (span, Problem::new(sample.map_or(error.to_string(), |index| format!("sample {}: {error}", index + 1))))
+}
+
+/// The span of the value of the first of `keys` that the table has.
+fn span_of(table: &Item, keys: &[&str]) -> Span {
+    keys.iter().find_map(|key| table.get(key)).unwrap_or(table).span
+}

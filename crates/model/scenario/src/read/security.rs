@@ -1,0 +1,32 @@
+//! Reads `tls` of `[cluster]`, and `[[user]]`.
+
+use plan::tables::cluster;
+use plan::tables::security::user;
+
+use super::reader::Reader;
+use crate::table::Table;
+use crate::table::values::Spanned;
+use crate::{Problem, User, limits};
+
+pub(crate) fn tls(reader: &mut Reader, cluster: &mut Table<'_>) {
+    reader.plan.security.tls = cluster.value(cluster::keys::TLS, &mut reader.report);
+    if reader.plan.security.tls {
+        reader.record_location("cluster.tls", cluster.key_span(cluster::keys::TLS));
+    }
+}
+
+pub(crate) fn users(reader: &mut Reader, root: &mut Table<'_>) {
+    let tables = root.limited_tables("user", "users", limits::USERS, &mut reader.report);
+    for mut table in tables {
+        let name = table.required_spanned(user::NAME, &mut reader.report);
+        let password = table.required(user::PASSWORD, &mut reader.report);
+        table.finish(&mut reader.report);
+        let (Some(Spanned { value: name, span }), Some(password)) = (name, password) else { continue };
+        reader.record_location(format!("user.{name}"), span);
+        let user = match reader.plan.security.users.iter().any(|user| user.name == name) {
+            true => Err(format!("duplicate user `{name}`")),
+            false => User::new(name, password),
+        };
+        reader.plan.security.users.extend(reader.report.check(span, user.map_err(Problem::new)));
+    }
+}

@@ -1,0 +1,270 @@
+//! Reads the keys of `[[server]]`.
+
+pub(super) mod queries;
+
+use indexmap::IndexMap;
+use plan::keys::TypedKey;
+use plan::tables::container;
+use plan::tables::program::process;
+use plan::tables::server::keys;
+
+use self::queries::queries;
+use super::program::{check_text, check_variable, command, dependencies, endpoints, process, texts};
+use super::reader::Reader;
+use crate::names::rules::{check_name, check_selectable};
+use crate::syntax::document::{Entry, Item, Node};
+use crate::syntax::overrides;
+use crate::table::Table;
+use crate::table::values::{Spanned, one_of};
+use crate::{Problem, Server, ServerInit, ServerPreset, ServerReady, limits};
+
+/// The keys that have a meaning only with `preset`.
+const PRESET_KEYS: [&str; 5] =
+    [keys::PATH.name(), keys::USER.name(), keys::PASSWORD.name(), keys::DATABASE.name(), keys::SETTINGS.name()];
+
+/// Declares the names of the servers, which the placeholders of any table may use. [`servers`] reports their errors.
+pub(crate) fn declare(reader: &mut Reader, document: &Item) {
+    let names = document.elements("server").iter().filter_map(|server| server.get(keys::NAME.name())?.text());
+    reader.names.servers.extend(names.map(str::to_owned));
+}
+
+/// Reads the servers, after the services and stubs whose names they must not have.
+pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Vec<Server> {
+    let tables = root.limited_tables("server", "servers", limits::SERVERS, &mut reader.report);
+    let mut servers: Vec<Server> = Vec::new();
+    for mut table in tables {
+        let name = table.required_spanned(keys::NAME, &mut reader.report).map(|Spanned { value, span }| {
+            let result = check_host_name(reader, &value, &servers);
+            reader.report.check(span, result);
+            reader.record_location(format!("server.{value}"), span);
+            value
+        });
+        servers.push(server(reader, &mut table, name.unwrap_or_default(), is_plan));
+        table.finish(&mut reader.report);
+    }
+    dependencies::check(reader, &servers);
+    servers
+}
+
+fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<(), Problem> {
+    check_name(name)?;
+    check_selectable(reader.names.dialect, name)?;
+    let is_taken = |name: &str| reader.names.stubs.contains(name) || reader.names.clients.contains_key(name);
+    if name == "localhost" || name == Server::GROUP || !name.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        Err(Problem::with_help(format!("a server cannot be named `{name}`"), "choose a name such as \"db\""))
+    } else if name.contains(|c: char| c.is_ascii_uppercase()) {
+        let help = format!("write \"{}\"", name.to_ascii_lowercase());
+        Err(Problem::with_help("a server's name is a host name, and must be in lower case", help))
+    } else if earlier.iter().any(|server| server.name == name) {
+        Err(Problem::new(format!("duplicate server `{name}`")))
+    } else if is_taken(name) {
+        Err(Problem::new(format!("`{name}` is the name of a service or a stub too")))
+    } else if is_taken(Server::GROUP) {
+        Err(Problem::with_help("`servers` selects all servers", "rename the service or the stub that has this name"))
+    } else {
+        Ok(())
+    }
+}
+
+fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: bool) -> Server {
+    let preset = preset(reader, table);
+    let port = table.optional(process::PORT, &mut reader.report);
+    if table.is_program() && !table.has(process::PORT) && !table.has(keys::PRESET) {
+        let problem =
+            Problem::with_help("`port` is missing in [[server]]", "write the port on which the server listens");
+        reader.report.error(table.span, problem);
+    }
+    let port = port.or(preset.map(ServerPreset::port)).unwrap_or_default();
+    let mut server = Server::new(process(reader, table, name, "server"), preset, port);
+    server.program.shared_folders.get_or_insert_default();
+    server.aliases = endpoints::aliases(reader, table, process::ALIASES, &server.name);
+    server.ready = table.entry(keys::READY).and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
+    for (key, other) in
+        [(keys::PATH.name(), container::keys::IMAGE.name()), (process::HEALTH.name(), keys::READY.name())]
+    {
+        if table.has(key) && table.has(other) {
+            reader.report.error(
+                table.key_span(key),
+                Problem::with_help(format!("`{key}` and `{other}` exclude each other"), "remove one"),
+            );
+        }
+    }
+    server.path = text(reader, table, keys::PATH);
+    // A stored plan that names a data folder must still open, and changes only a copy of it.
+    server.settings = settings(reader, table, preset.filter(|_| !is_plan && server.program.container.is_none()));
+    account(reader, table, &mut server);
+    server.init = init(reader, table);
+    server.queries = queries(reader, table, keys::QUERIES, preset);
+    server.checks = queries(reader, table, keys::CHECKS, preset);
+    table.fields(&mut server, &mut reader.report);
+    server
+}
+
+fn preset(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerPreset> {
+    let Some(Entry { item, .. }) = table.entry(keys::PRESET) else {
+        if !table.is_program() {
+            let help = "write preset = \"postgres\", \"mysql\", \"redis\" or \"mongodb\", or the `command` or `image` of any server";
+            reader.report.error(table.span, Problem::with_help("a server needs `preset` or `command`", help));
+            return None;
+        }
+        for key in PRESET_KEYS.into_iter().filter(|key| table.has(*key)) {
+            let help = "a server with a `command` gets its configuration from its arguments or from `env`";
+            reader.report.error(table.key_span(key), Problem::with_help(format!("`{key}` requires `preset`"), help));
+        }
+        return None;
+    };
+    if table.has(process::COMMAND) && !table.has(container::keys::IMAGE) {
+        let help = "remove one; `path` selects the installation of a preset, and `settings` configures it";
+        reader.report.error(
+            table.key_span(process::COMMAND),
+            Problem::with_help("`preset` and `command` exclude each other", help),
+        );
+    }
+    let synonym = match item.text() {
+        Some("postgresql") => "postgres",
+        Some("mariadb") => "mysql",
+        Some("valkey") => "redis",
+        Some("mongo") => "mongodb",
+        _ => return one_of(item, "preset", &ServerPreset::NAMES, &mut reader.report),
+    };
+    let message = format!("unknown preset `{}`", item.text().unwrap_or_default());
+    reader.report.check(item.span, Err(Problem::with_help(message, format!("write \"{synonym}\", which runs it"))))
+}
+
+fn ready(item: &Item) -> Result<ServerReady, Problem> {
+    let help = "write a port such as 4222, or a regular expression for a line of output, such as 'Server is ready'";
+    match &item.node {
+        Node::Integer(port @ 1..=0xffff) => Ok(ServerReady::Port(*port as u16)),
+        Node::Text(pattern) if pattern.len() > limits::PATTERN_BYTES => {
+            Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)))
+        }
+        Node::Text(pattern) if !pattern.is_empty() => match regex_lite::Regex::new(pattern) {
+            Ok(_) => Ok(ServerReady::Output(pattern.clone())),
+            Err(error) => Err(Problem::with_help(format!("the regular expression is invalid: {error}"), help)),
+        },
+        _ => Err(Problem::with_help("`ready` is neither a port nor a regular expression", help)),
+    }
+}
+
+/// A text on one line. An empty one is the same as none.
+fn text(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<String>) -> Option<String> {
+    let Spanned { value, span } = table.spanned(key, &mut reader.report)?;
+    reader.report.check(span, check_line(key.name(), &value));
+    Some(value).filter(|value| !value.is_empty())
+}
+
+pub(super) fn check_line(key: &str, text: &str) -> Result<(), Problem> {
+    if text.contains(char::is_control) {
+        Err(Problem::new(format!("`{key}` cannot contain a line break or another control character")))
+    } else if text.len() > limits::ARGUMENT_BYTES {
+        Err(Problem::new(format!("`{key}` must have at most {} bytes", limits::ARGUMENT_BYTES)))
+    } else {
+        Ok(())
+    }
+}
+
+fn account(reader: &mut Reader, table: &mut Table<'_>, server: &mut Server) {
+    let [user, password, database] = [keys::USER, keys::PASSWORD, keys::DATABASE].map(|key| text(reader, table, key));
+    let Some(preset) = server.preset else { return };
+    let program = &server.program;
+    let of_image = |is_default_user| {
+        preset
+            .account_variables(is_default_user)
+            .map(|name| program.container.as_ref().and(program.env.get(name?)).cloned())
+    };
+    server.user = user.or(of_image(false)[0].take()).unwrap_or_else(|| preset.user().to_owned());
+    let [_, image_password, image_database] = of_image(server.user == preset.user());
+    server.password = password.or(image_password).unwrap_or_default();
+    server.database = database.or(image_database).unwrap_or_else(|| preset.database(&server.user).to_owned());
+    reader.report.check(table.value_span(keys::DATABASE), check_database(Some(preset), &server.database));
+    if preset == ServerPreset::MongoDb && server.user.is_empty() != server.password.is_empty() {
+        let problem = Problem::new("MongoDB needs both `user` and `password`, or neither");
+        reader.report.error(table.value_span(keys::USER), problem);
+    }
+}
+
+pub(super) fn check_database(preset: Option<ServerPreset>, name: &str) -> Result<(), Problem> {
+    if name.is_empty() {
+        Err(Problem::new("`database` is empty"))
+    } else if preset == Some(ServerPreset::Redis) && name.parse::<u16>().is_err() {
+        Err(Problem::new("a database of Redis is a number, such as \"0\""))
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether a setting moves a preset's data out of the folder that `init` prepares.
+fn moves_data(preset: ServerPreset, name: &str, value: &str) -> bool {
+    match (preset, name.to_ascii_lowercase().replace('-', "_").trim_start_matches("loose_")) {
+        (ServerPreset::Postgres, "data_directory")
+        | (ServerPreset::MySql, "datadir")
+        | (ServerPreset::Redis, "dir")
+        | (ServerPreset::MongoDb, "dbpath" | "storage.dbpath") => true,
+        // These paths are relative to the data folder.
+        (
+            ServerPreset::MySql,
+            "innodb_data_home_dir" | "innodb_log_group_home_dir" | "innodb_undo_directory" | "aria_log_dir_path",
+        ) => value.starts_with('/') || value.starts_with(".."),
+        _ => false,
+    }
+}
+
+fn settings(reader: &mut Reader, table: &mut Table<'_>, preset: Option<ServerPreset>) -> IndexMap<String, String> {
+    let Some(settings) = table.table(keys::SETTINGS, &mut reader.report) else { return IndexMap::new() };
+    let read = |(name, span, item): (String, _, &Item)| {
+        let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+        if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_name) {
+            let help = "write the name of the server's option without its leading dashes";
+            reader.report.error(span, Problem::with_help(format!("`{name}` is not the name of a setting"), help));
+        }
+        if preset.is_some_and(|preset| moves_data(preset, &name, item.text().unwrap_or_default())) {
+            let help = "remove it; each run has a data folder of its own, which `init` can fill";
+            reader
+                .report
+                .error(span, Problem::with_help(format!("`{name}` cannot be set: it names a data folder"), help));
+        }
+        let value = match &item.node {
+            Node::Text(text) => check_line(&name, text).map(|()| text.clone()),
+            Node::Array(_) | Node::Table(_) | Node::Datetime => {
+                Err(Problem::new(format!("`{name}` must be a text, a number or a boolean, not {}", item.type_name())))
+            }
+            _ => Ok(crate::syntax::document::to_toml(item)),
+        };
+        Some((name, reader.report.check(item.span, value)?))
+    };
+    overrides::flatten(settings.all()).into_iter().filter_map(read).collect()
+}
+
+fn init(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerInit> {
+    let Entry { item, .. } = table.entry(keys::INIT)?;
+    let help = "write a list of files, such as [\"schema.sql\"], or { command = [\"alembic\", \"upgrade\", \"head\"] }";
+    let problem = match &item.node {
+        Node::Table(_) => return init_command(reader, item),
+        Node::Array(files) if files.is_empty() => return None,
+        Node::Array(_) if table.has(keys::PRESET) => {
+            let files = table.optional::<Vec<Spanned<String>>>(keys::INIT.name(), &mut reader.report)?;
+            for Spanned { value, span } in &files {
+                let result = if value.is_empty() { Err(Problem::new("the path is empty")) } else { check_text(value) };
+                reader.report.check(*span, result);
+            }
+            return Some(ServerInit::Files(files.into_iter().map(|file| file.value).collect()));
+        }
+        Node::Array(_) => Problem::with_help(
+            "a server without a `preset` cannot run files",
+            "write init = { command = [...] } with a program that connects to the server",
+        ),
+        _ => Problem::with_help(format!("`init` must be a list or a table, not {}", item.type_name()), help),
+    };
+    reader.report.check(item.span, Err(problem))
+}
+
+fn init_command(reader: &mut Reader, item: &Item) -> Option<ServerInit> {
+    let mut table = Table::open(item, "`init`", &mut reader.report)?;
+    let words = match table.entry("command") {
+        Some(entry) => command(reader, &entry.item),
+        None => reader.report.check(table.span, Err(Problem::new("`command` is missing in `init`"))),
+    };
+    let env = texts(reader, &mut table, "env", check_variable);
+    table.finish(&mut reader.report);
+    Some(ServerInit::Command { command: words?, env })
+}

@@ -1,0 +1,99 @@
+//! Reads the cluster, the queues and the topics of an ActiveMQ scenario.
+
+mod clients;
+
+use plan::diagnostic::unknown;
+use plan::keys::{Section, TypedKey};
+use plan::settings::activemq::BROKER_NAME_BYTES;
+use plan::tables::activemq::VERSION;
+use plan::tables::activemq::subscriptions::{shared_queue, topic};
+use plan::tables::cluster;
+use plan::tables::queue::topology::queue;
+
+use crate::names::rules::check_name;
+use crate::read::config::setting_span;
+use crate::read::dialect::Deployment;
+use crate::read::reader::Reader;
+use crate::syntax::span::Span;
+use crate::systems::queue::read::topology::tables;
+use crate::table::Table;
+use crate::table::values::Spanned;
+use crate::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Problem, Queueing, STORE_NODE};
+
+/// Reads `[cluster]`, the queues, the topics and the services. [`Plan::derive_routes`](crate::Plan::derive_routes)
+/// completes them.
+pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
+    let default_brokers = crate::systems::queue::read::draws_topology(root).then_some(2);
+    let table = root.table("cluster", &mut reader.report).expect("the table names the system");
+    let span = setting_span(&table, cluster::keys::CONFIG, "brokerName");
+    let cluster = crate::systems::queue::read::cluster(reader, table, default_brokers);
+    reader.report.check(span, check_broker_names(&cluster));
+    let mut queueing = Queueing { version: VERSION.into(), ..Queueing::default() };
+    queueing.queues = destinations(reader, root, "queue", queue::NAME).into_iter().map(shared_queue).collect();
+    reader.names.queues.insert(DEAD_LETTER_QUEUE.into());
+    let topic = |name| Exchange { name, exchange_type: ExchangeType::Fanout, ..Exchange::blank() };
+    queueing.exchanges = destinations(reader, root, "topic", topic::NAME).into_iter().map(topic).collect();
+    let (producers, consumers) = clients::services(reader, root, &mut queueing);
+    Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
+}
+
+fn check_broker_names(cluster: &Cluster) -> Result<(), Problem> {
+    let mut names = (1..=cluster.brokers).filter_map(|id| cluster.broker_config(id).text("brokerName"));
+    match names.all(|name| (1..=BROKER_NAME_BYTES).contains(&name.len())) {
+        true => Ok(()),
+        false => Err(Problem::new(format!("`brokerName` must have 1 to {BROKER_NAME_BYTES} bytes"))),
+    }
+}
+
+/// Reads and declares the names of `[[queue]]` or `[[topic]]`.
+fn destinations(reader: &mut Reader, root: &mut Table<'_>, kind: &'static str, key: &TypedKey<String>) -> Vec<String> {
+    let mut names = Vec::new();
+    for mut table in tables(reader, root, kind) {
+        if let Some(Spanned { value: name, span }) = table.required_spanned(key, &mut reader.report) {
+            let result = check_destination(reader, kind, &name);
+            reader.report.check(span, result);
+            reader.record_location(format!("{kind}.{name}"), span);
+            match kind {
+                "queue" => _ = reader.names.queues.insert(name.clone()),
+                // The name stays the queue's, so that its users get no errors of their own.
+                _ if reader.names.queues.contains(&name) => {}
+                _ => _ = reader.names.topics.insert(name.clone(), 0),
+            }
+            names.push(name);
+        }
+        table.finish(&mut reader.report);
+    }
+    names
+}
+
+fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {
+    if name.contains(['*', '>', ',']) {
+        let message = "a scenario cannot use wildcards or composite destinations";
+        return Err(Problem::with_help(message, format!("write one [[{kind}]] for each name")));
+    }
+    check_name(name)?;
+    let is_queue = reader.names.queues.contains(name);
+    if kind == "topic" && name.starts_with("ActiveMQ.Advisory.") {
+        Err(Problem::with_help("advisory topics are not simulated", "choose another name"))
+    } else if kind == "topic" && is_queue {
+        let help = "choose another name, since conditions and reports use the name alone";
+        Err(Problem::with_help(format!("`{name}` is the name of a queue too"), help))
+    } else if is_queue || reader.names.topics.contains_key(name) {
+        Err(Problem::new(format!("duplicate {kind} `{name}`")))
+    } else {
+        Ok(())
+    }
+}
+
+/// Checks the machines that settle heals: the store and at least one broker.
+pub(crate) fn check_core(reader: &mut Reader, span: Span, names: &[String]) {
+    let brokers = (1..=reader.names.brokers).map(|id| format!("broker-{id}"));
+    let known: Vec<String> = brokers.chain([STORE_NODE.into()]).collect();
+    for name in names.iter().filter(|name| !known.contains(name)) {
+        reader.report.error(span, unknown("machine", name, known.iter().map(String::as_str)));
+    }
+    if !names.iter().any(|name| name == STORE_NODE) || names.iter().all(|name| name == STORE_NODE) {
+        let help = format!("the cluster cannot recover without them: write core = [\"broker-1\", \"{STORE_NODE}\"]");
+        reader.report.error(span, Problem::with_help("the core must have the store and a broker", help));
+    }
+}

@@ -1,0 +1,262 @@
+//! Reads the `[[consumer]]` tables of a Kafka scenario.
+
+use plan::diagnostic::unknown;
+use plan::keys::Choice;
+use plan::settings::Scope;
+use plan::tables::consumer::{kafka, kafka_source};
+use plan::tables::failures::topics::RETRY_TOPICS;
+use plan::tables::kafka::client;
+use plan::tables::kafka::groups::has_consumer_protocol;
+use plan::tables::kafka::topic::is_internal;
+
+use super::client_config::{apply_version_defaults, group_conflicts, unknown_address};
+use super::groups::{membership, protocol_conflicts};
+use super::libraries::{apply_library, library};
+use super::pattern;
+use crate::read::clients::{client, topics};
+use crate::read::config::{config, setting_span};
+use crate::read::failures::{self, Source};
+use crate::read::reader::Reader;
+use crate::table::Table;
+use crate::table::values::{Spanned, one_of};
+use crate::{
+    ClientLibrary, Commit, CommitOffset, Config, Consumer, ConsumerOptions, Duration, Problem, Reaction, Value, limits,
+};
+
+const ACKNOWLEDGEMENT_MODE: &str = "share.acknowledgement.mode";
+
+pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
+    let consumers: Vec<Consumer> =
+        root.tables("consumer", &mut reader.report).into_iter().map(|table| consumer(reader, table)).collect();
+    for (called, span) in std::mem::take(&mut reader.names.direct_targets) {
+        if !consumers.iter().any(|consumer| consumer.name == called) {
+            let known = consumers.iter().map(|consumer| consumer.name.as_str());
+            reader.report.error(span, unknown("consumer", &called, known));
+        } else if reader.program(&called).is_some() {
+            let message = format!("`{called}` is a program, which cannot be called directly");
+            reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
+        } else if reader.plan.failure_policies.contains_key(&called) {
+            let message = format!("`{called}` has `fails`, which direct calls do not simulate");
+            reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
+        }
+    }
+    consumers
+}
+
+fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
+    let (name, count) = client(reader, &mut table);
+    let (group, is_share) = membership(reader, &mut table);
+    match group {
+        Some(_) => reader.names.members.insert(name.clone()),
+        None => reader.names.readers.insert(name.clone()),
+    };
+    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.is_program();
+    let Subscription { topics, pattern, regex } = match needs_topics
+        || table.has(kafka_source::TOPICS)
+        || table.has(kafka_source::PATTERN)
+        || table.has(kafka_source::REGEX)
+    {
+        true => subscription(reader, &mut table, group.is_some()),
+        false => Subscription::default(),
+    };
+    let fields: Consumer = table.section(&mut reader.report);
+    let commit = commit(reader, &mut table, group.is_some());
+    let options = ConsumerOptions {
+        is_share,
+        regex,
+        renew_every: table.optional(kafka::RENEW_EVERY, &mut reader.report),
+        commit_offset: table.choice(kafka::COMMIT_OFFSET, &mut reader.report),
+    };
+    let source = if is_share { Source::ShareGroup } else { Source::Topics };
+    let reaction = failures::of_kafka(reader, &mut table, &name, source, &topics);
+    let restart = match reader.program(&name) {
+        Some(program) => Some(program.restart),
+        None => restart(reader, &mut table, group.is_some(), reaction == Some(Reaction::Crash)),
+    };
+    let mut config = settings(reader, &mut table, &name, group.as_deref(), is_share);
+    let is_settled = matches!(reaction, Some(Reaction::Requeue | Reaction::Reject));
+    if is_share && (is_settled || options.renew_every.is_some()) {
+        require_explicit_mode(reader, &table, &mut config);
+    }
+    let consumer = Consumer { name, count, group, topics, pattern, commit, restart, config, ..fields };
+    report_conflicts(reader, &table, &consumer, &options);
+    table.finish(&mut reader.report);
+    if options != ConsumerOptions::default() {
+        reader.plan.consumer_options.insert(consumer.name.clone(), options);
+    }
+    consumer
+}
+
+fn settings(reader: &mut Reader, table: &mut Table<'_>, name: &str, group: Option<&str>, is_share: bool) -> Config {
+    let mut config = config(table, kafka::CONFIG, Scope::Consumer, &mut reader.report);
+    let mut library = library(reader, table);
+    if is_share && matches!(library, ClientLibrary::Java3 | ClientLibrary::Librdkafka) {
+        let problem = Problem::with_help("only Java's share consumer is simulated", "write client = \"java-4\"");
+        reader.report.error(table.value_span(client::keys::CLIENT), problem);
+        library = ClientLibrary::Java4;
+    }
+    apply_library(library, &mut config, false);
+    apply_version_defaults(reader, &mut config);
+    reader.record_config_locations(&format!("consumer.{name}"), table, kafka::CONFIG, &config);
+    for (setting, problem) in group_conflicts(&config, group.is_some())
+        .into_iter()
+        .chain(protocol_conflicts(reader, &config, group))
+        .chain(unknown_address(reader, &config))
+    {
+        reader.report.error(setting_span(table, kafka::CONFIG, setting), problem);
+    }
+    config
+}
+
+/// Only explicit acknowledgement can release, reject or renew a record.
+fn require_explicit_mode(reader: &mut Reader, table: &Table<'_>, config: &mut Config) {
+    let explicit = Value::Text("explicit".into());
+    if config.gives(ACKNOWLEDGEMENT_MODE) && config.value(ACKNOWLEDGEMENT_MODE) != explicit {
+        let message = "implicit acknowledgement accepts every record, and cannot requeue, reject or renew one";
+        let help = "write \"explicit\", or on_failure = \"crash\" and no `renew_every`";
+        reader
+            .report
+            .error(setting_span(table, kafka::CONFIG, ACKNOWLEDGEMENT_MODE), Problem::with_help(message, help));
+    }
+    config.set(ACKNOWLEDGEMENT_MODE, explicit);
+}
+
+/// Reports the keys that the consumer's kind of group does not have.
+fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer, options: &ConsumerOptions) {
+    let mut report =
+        |key, message: &str, help| reader.report.error(table.value_span(key), Problem::with_help(message, help));
+    if options.is_share {
+        for key in [kafka_source::PATTERN.name(), kafka_source::REGEX.name()].into_iter().filter(|key| table.has(*key))
+        {
+            report(key, "a share consumer cannot subscribe by pattern", "list its `topics`");
+        }
+        if matches!(consumer.commit, Commit::None | Commit::BeforeProcessing) {
+            report(
+                kafka::COMMIT.name(),
+                "a share consumer acknowledges after processing",
+                "write \"after-processing\" or \"auto\"",
+            );
+        }
+    } else if options.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.is_program() {
+        let help = "write group.protocol = \"consumer\" in `config`, or `pattern`, which the client matches";
+        report(kafka_source::REGEX.name(), "`regex` requires the consumer protocol", help);
+    }
+    if consumer.group.is_none() && table.has(RETRY_TOPICS) {
+        report(RETRY_TOPICS.name(), "only a consumer with a `group` can use retry topics", "give it a `group`");
+    }
+    if (consumer.pattern.is_some() || options.regex.is_some()) && table.has(RETRY_TOPICS) {
+        report(
+            RETRY_TOPICS.name(),
+            "a consumer that subscribes by pattern cannot use retry topics",
+            "list its `topics`",
+        );
+    }
+    match options.renew_every {
+        Some(_) if !options.is_share => {
+            report(kafka::RENEW_EVERY.name(), "`renew_every` requires `share_group`", "leave it out")
+        }
+        Some(interval) if interval.millis() < 100 => {
+            report(
+                kafka::RENEW_EVERY.name(),
+                "`renew_every` must be at least 100ms",
+                "a third of the lock's duration is usual",
+            );
+        }
+        _ => {}
+    }
+    let commits_offsets =
+        !options.is_share && matches!(consumer.commit, Commit::AfterProcessing | Commit::BeforeProcessing);
+    if options.commit_offset != CommitOffset::Position && !commits_offsets {
+        let help = "write a `group`, and commit = \"after-processing\" or \"before-processing\"";
+        report(kafka::COMMIT_OFFSET.name(), "the service does not commit offsets itself", help);
+    }
+}
+
+/// A consumer's topics, and the pattern or regular expression that selects them.
+#[derive(Default)]
+struct Subscription {
+    topics: Vec<String>,
+    pattern: Option<String>,
+    regex: Option<String>,
+}
+
+fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Subscription {
+    let [pattern, regex] =
+        [kafka_source::PATTERN, kafka_source::REGEX].map(|key| table.spanned(key, &mut reader.report));
+    let (key, Spanned { value: text, span }) = match (pattern, regex) {
+        (Some(pattern), _) => (kafka_source::PATTERN.name(), pattern),
+        (None, Some(regex)) => (kafka_source::REGEX.name(), regex),
+        (None, None) => {
+            return Subscription { topics: topics(reader, table, kafka_source::TOPICS), ..Subscription::default() };
+        }
+    };
+    for other in [kafka_source::TOPICS.name(), kafka_source::REGEX.name()] {
+        if other != key && table.entry(other).is_some() {
+            let problem = Problem::new(format!("`{key}` and `{other}` are mutually exclusive"));
+            reader.report.error(table.key_span(other), problem);
+        }
+    }
+    if !in_group {
+        let problem =
+            Problem::with_help("only a consumer with a `group` can subscribe by pattern", "list its `topics`");
+        reader.report.error(span, problem);
+    }
+    let declared = reader.names.topics.keys();
+    if key == kafka_source::REGEX.name() {
+        let topics = reader.report.check(span, matching_topics(&text, declared)).unwrap_or_default();
+        return Subscription { topics, pattern: None, regex: Some(text) };
+    }
+    let topics: Vec<String> = declared.filter(|topic| pattern::matches(&text, topic)).cloned().collect();
+    if topics.is_empty() {
+        let help = "in a pattern `.*` matches any text, and everything else is literal";
+        reader.report.error(span, Problem::with_help(format!("no topic matches `{text}`"), help));
+    }
+    Subscription { topics, pattern: Some(text), regex: None }
+}
+
+/// The topics whose whole name matches a regular expression.
+fn matching_topics<'a>(regex: &str, topics: impl Iterator<Item = &'a String>) -> Result<Vec<String>, Problem> {
+    if regex.len() > limits::PATTERN_BYTES {
+        return Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)));
+    }
+    // Compiled alone first, because `a)(b` is valid inside parentheses.
+    let whole = regex_lite::Regex::new(regex).and_then(|_| regex_lite::Regex::new(&format!("^(?:{regex})$")));
+    let whole = whole.map_err(|error| Problem::new(format!("the regular expression is invalid: {error}")))?;
+    let topics: Vec<String> = topics.filter(|topic| whole.is_match(topic)).cloned().collect();
+    match topics.iter().find(|topic| is_internal(topic)) {
+        Some(topic) => Err(Problem::new(format!("`{regex}` matches the internal topic `{topic}`"))),
+        None if topics.is_empty() => {
+            Err(Problem::with_help(format!("no topic matches `{regex}`"), "the expression must match a whole name"))
+        }
+        None => Ok(topics),
+    }
+}
+
+fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit {
+    let entry = table.entry(kafka::COMMIT);
+    let given = entry.and_then(|entry| one_of(&entry.item, "commit mode", &Commit::choices(), &mut reader.report));
+    let Some(commit) = given else {
+        return if in_group { Commit::AfterProcessing } else { Commit::None };
+    };
+    if commit != Commit::None && !in_group {
+        let help = "give it a `group`, or leave `commit` out";
+        let problem = Problem::with_help("only a consumer with a `group` can commit offsets", help);
+        reader.report.error(table.value_span(kafka::COMMIT), problem);
+    }
+    commit
+}
+
+/// Reads `restart`, which has a default for a consumer that crashes on a record.
+fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool, crashes: bool) -> Option<Duration> {
+    let Some(restart) = table.spanned(kafka::RESTART, &mut reader.report) else {
+        return crashes.then_some(Consumer::RESTART);
+    };
+    if !in_group && !crashes {
+        let problem = Problem::with_help(
+            "a consumer without a `group` never exits, so it is never restarted",
+            "leave `restart` out",
+        );
+        reader.report.error(restart.span, problem);
+    }
+    Some(restart.value)
+}

@@ -1,0 +1,215 @@
+//! Reads the producers and consumers of a queue broker.
+
+use plan::tables::failures::keys;
+use plan::tables::queue::publisher::{self, rabbitmq_destination};
+use plan::tables::queue::{connection, subscriber};
+
+use super::{check_short_string, headers, require_destination, with_largest_key};
+use crate::read::clients::{client, workload};
+use crate::read::cluster::restart;
+use crate::read::placeholders::check_placeholders;
+use crate::read::reader::Reader;
+use crate::read::{failures, input};
+use crate::table::Table;
+use crate::table::values::Spanned;
+use crate::{Consumer, Problem, Producer, Publisher, Queue, Queueing, Subscriber};
+
+/// The properties of a message in AMQP 0-9-1 that a producer may set.
+const PROPERTIES: [&str; 6] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id", "app_id"];
+
+/// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
+pub(crate) fn services(
+    reader: &mut Reader,
+    root: &mut Table<'_>,
+    queueing: &mut Queueing,
+) -> (Vec<Producer>, Vec<Consumer>) {
+    let tables = root.tables("producer", &mut reader.report);
+    let (producers, publishers) = tables.into_iter().filter_map(|table| producer(reader, table)).unzip();
+    let tables = root.tables("consumer", &mut reader.report);
+    let (consumers, subscribers): (Vec<_>, _) = tables.into_iter().map(|table| consumer(reader, table)).unzip();
+    (queueing.publishers, queueing.subscribers) = (publishers, subscribers);
+    for queue in &queueing.queues {
+        if let (Some(owner), Some(span)) = (&queue.owner, reader.names.owner_spans.get(&queue.name)) {
+            let result = check_owner(reader, queue, owner, &consumers);
+            reader.report.check(*span, result);
+        }
+    }
+    (producers, consumers)
+}
+
+fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<(Producer, Publisher)> {
+    let (name, count) = client(reader, &mut table);
+    let (exchange, routing_key) = destination(reader, &mut table, &name);
+    let workload = workload(reader, &mut table, &name, count);
+    let fields: Publisher = table.section(&mut reader.report);
+    let resends = table.value(publisher::keys::RESENDS, &mut reader.report);
+    input::properties(reader, &mut table, &name, &PROPERTIES);
+    let headers = headers(reader, &mut table, publisher::keys::HEADERS);
+    let span = table.value_span(publisher::keys::HEADERS);
+    for (header, value) in &headers {
+        input::check_queue_header(reader, &name, value, span);
+        if header == "CC" || header == "BCC" {
+            let message = format!("the header `{header}` lists further routing keys, which is not supported");
+            reader.report.error(span, Problem::with_help(message, "add a [[binding]] instead"));
+        }
+    }
+    let publisher = Publisher {
+        name,
+        exchange,
+        routing_key,
+        headers,
+        expiration: table.optional(publisher::rabbitmq::EXPIRATION, &mut reader.report),
+        brokers: brokers(reader, &mut table),
+        heartbeat: table.optional(connection::keys::HEARTBEAT, &mut reader.report),
+        ..fields
+    };
+    table.finish(&mut reader.report);
+    Some((finish_producer(workload?, &publisher, resends), publisher))
+}
+
+/// Gives a producer the destination of its publisher.
+pub(crate) fn finish_producer(producer: Producer, publisher: &Publisher, resends: bool) -> Producer {
+    let topic = if publisher.exchange.is_empty() { &publisher.routing_key } else { &publisher.exchange };
+    Producer { topic: topic.clone(), resends, ..producer }
+}
+
+/// Reads a producer's exchange and routing key.
+fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (String, String) {
+    // Kafka's key gets an error of its own, which names these two.
+    if !table.has("topic") {
+        require_destination(reader, table, [rabbitmq_destination::QUEUE.name(), rabbitmq_destination::EXCHANGE.name()]);
+    }
+    let key = [rabbitmq_destination::ROUTING_KEY, rabbitmq_destination::EXCHANGE]
+        .into_iter()
+        .find(|key| table.has(*key))
+        .unwrap_or(rabbitmq_destination::QUEUE);
+    reader.record_location(format!("producer.{producer}"), table.value_span(key));
+    let (names, report) = (&reader.names, &mut reader.report);
+    let queue = table.spanned(rabbitmq_destination::QUEUE, report);
+    let exchange = table.spanned(rabbitmq_destination::EXCHANGE, report);
+    let routing_key = table.value(rabbitmq_destination::ROUTING_KEY, report);
+    if let Some(queue) = queue {
+        report.check(queue.span, names.check_any_queue(&queue.value));
+        if table.has(rabbitmq_destination::ROUTING_KEY) && !table.has(rabbitmq_destination::EXCHANGE) {
+            let help = "with `queue`, the routing key is the queue's name";
+            report.error(
+                table.key_span(rabbitmq_destination::ROUTING_KEY),
+                Problem::with_help("`routing_key` requires `exchange`", help),
+            );
+        }
+        return (String::new(), queue.value);
+    }
+    let Some(exchange) = exchange else { return Default::default() };
+    // A program may declare the exchange. Until then, the producer's channel is closed and it tries again.
+    if !names.has_programs || exchange.value.is_empty() {
+        report.check(exchange.span, names.check_exchange(&exchange.value));
+    }
+    let span = table.value_span(rabbitmq_destination::ROUTING_KEY);
+    check_placeholders(&routing_key, span, &["k"], report);
+    report.check(span, check_short_string("routing_key", &with_largest_key(&routing_key)));
+    (exchange.value, routing_key)
+}
+
+/// Reads a consumer's name and node count, and declares the consumer.
+pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
+    let (name, count) = client(reader, table);
+    reader.names.members.insert(name.clone());
+    reader.record_location(format!("consumer.{name}"), table.span);
+    for key in [keys::FAILS.name(), keys::ON_FAILURE.name()].into_iter().filter(|key| table.has(*key)) {
+        reader.record_location(format!("consumer.{name}.{key}"), table.value_span(key));
+    }
+    (name, count)
+}
+
+fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber) {
+    let (name, count) = start_consumer(reader, &mut table);
+    let topics = queues(reader, &mut table);
+    let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &topics);
+    let prefetch = table.value(subscriber::rabbitmq::PREFETCH, &mut reader.report);
+    let subscriber =
+        Subscriber { name: name.clone(), prefetch, fails, on_failure, ..subscriber_fields(reader, &mut table) };
+    (finish_consumer(reader, table, name, count, topics), subscriber)
+}
+
+/// Reads the keys of a subscriber that have a field, and those of its connection.
+pub(crate) fn subscriber_fields(reader: &mut Reader, table: &mut Table<'_>) -> Subscriber {
+    let mut subscriber: Subscriber = table.section(&mut reader.report);
+    subscriber.brokers = brokers(reader, table);
+    subscriber.heartbeat = table.optional(connection::keys::HEARTBEAT, &mut reader.report);
+    subscriber
+}
+
+/// Reads `process` and `restart`, and finishes the table.
+pub(crate) fn finish_consumer(
+    reader: &mut Reader,
+    mut table: Table<'_>,
+    name: String,
+    count: u32,
+    topics: Vec<String>,
+) -> Consumer {
+    let restart = reader
+        .program(&name)
+        .map(|it| it.restart)
+        .or_else(|| restart(reader, &mut table, subscriber::keys::RESTART, Consumer::RESTART));
+    let consumer = Consumer { name, count, topics, restart, ..table.section(&mut reader.report) };
+    table.finish(&mut reader.report);
+    consumer
+}
+
+pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
+    // Kafka's key gets an error of its own, which names this one. A program may declare its queues itself.
+    let given = match table.has("topics") || table.is_program() {
+        true => table.elements(subscriber::source::QUEUES, &mut reader.report),
+        false => table.required_elements(subscriber::source::QUEUES, &mut reader.report),
+    };
+    if given.as_ref().is_some_and(Vec::is_empty) {
+        reader
+            .report
+            .error(table.value_span(subscriber::source::QUEUES), Problem::new("`queues` must name at least one queue"));
+    }
+    let mut queues = Vec::new();
+    for Spanned { value: queue, span } in given.unwrap_or_default() {
+        if queues.contains(&queue) {
+            reader.report.error(span, Problem::new(format!("duplicate queue `{queue}`")));
+            continue;
+        }
+        let result = reader.names.check_declared_queue(&queue, "write `topics` instead of `queues`");
+        let result = if table.is_program() { reader.names.or_undeclared(&queue, result) } else { result };
+        queues.extend(reader.report.check(span, result).map(|()| queue));
+    }
+    queues
+}
+
+/// Checks that the owner consumes from the queue, and that no other connection needs an exclusive queue.
+fn check_owner(reader: &Reader, queue: &Queue, owner: &str, consumers: &[Consumer]) -> Result<(), Problem> {
+    reader.names.check_consumer(owner)?;
+    let name = &queue.name;
+    let readers = || consumers.iter().filter(|consumer| consumer.topics.contains(name));
+    if !readers().any(|consumer| consumer.name == owner) {
+        let help = format!("add \"{name}\" to its `queues`");
+        return Err(Problem::with_help(format!("`{owner}` does not consume from `{name}`"), help));
+    }
+    let nodes: u64 = readers().filter_map(|it| reader.names.clients.get(&it.name)).map(|it| u64::from(*it)).sum();
+    if queue.exclusive && nodes > 1 {
+        let message = format!("`{name}` is exclusive to one connection, and {nodes} nodes consume from it");
+        return Err(Problem::with_help(message, "give each node a [[consumer]] and a [[queue]] of its own"));
+    }
+    Ok(())
+}
+
+pub(crate) fn brokers(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u32> {
+    let Some(given) = table.elements(connection::keys::BROKERS, &mut reader.report) else { return Vec::new() };
+    if given.is_empty() {
+        let problem = Problem::with_help("the list of brokers is empty", "list broker ids, such as [2, 3, 1]");
+        reader.report.error(table.value_span(connection::keys::BROKERS), problem);
+    }
+    let mut ids = Vec::new();
+    for Spanned { value: id, span } in given {
+        if ids.contains(&id) {
+            reader.report.error(span, Problem::new(format!("duplicate broker {id}")));
+        } else if reader.report.check(span, reader.names.check_broker(id)).is_some() {
+            ids.push(id);
+        }
+    }
+    ids
+}

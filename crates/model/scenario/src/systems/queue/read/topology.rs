@@ -1,0 +1,175 @@
+//! Reads `[[queue]]`, `[[exchange]]` and `[[binding]]`.
+
+use std::collections::BTreeMap;
+
+use plan::keys::TypedKey;
+use plan::tables::queue::routing::STANDARD_EXCHANGES;
+use plan::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
+
+use super::{check_short_string, headers, require_one_of};
+use crate::names::rules::check_name;
+use crate::read::reader::Reader;
+use crate::table::Table;
+use crate::table::values::Spanned;
+use crate::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
+
+/// Reads and checks the keys of `[[queue]]` that depend on the kind of broker.
+pub(crate) type QueueReader<'a> = dyn Fn(&mut Reader, &mut Table<'_>, &mut Queue) + 'a;
+
+/// The tables under `key`, up to the limit on their number.
+pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'static str) -> Vec<Table<'d>> {
+    let plural = key.strip_suffix('y').map_or_else(|| format!("{key}s"), |stem| format!("{stem}ies"));
+    root.limited_tables(key, &plural, limits::QUEUES, &mut reader.report)
+}
+
+fn name(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    key: &TypedKey<String>,
+    check: fn(&str) -> Result<(), Problem>,
+) -> Option<Spanned<String>> {
+    let name = table.required_spanned(key, &mut reader.report)?;
+    reader.report.check(name.span, check(&name.value));
+    if name.value.starts_with("amq.") {
+        let help = "choose another name; the standard exchanges such as amq.topic need no declaration";
+        reader.report.error(name.span, Problem::with_help("the prefix `amq.` is reserved for the broker", help));
+    }
+    Some(name)
+}
+
+/// AMQP permits colons, and MassTransit names its exchanges `Namespace:Type`.
+fn check_exchange_name(name: &str) -> Result<(), Problem> {
+    check_name(&name.replace(':', "_")).map_err(|_| {
+        let max = limits::NAME_LENGTH;
+        Problem::new(format!(
+            "invalid name `{name}`: use letters, digits, `.`, `:`, `_` and `-`, at most {max} characters"
+        ))
+    })
+}
+
+pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchange> {
+    let (mut exchanges, mut alternates) = (Vec::new(), Vec::new());
+    for mut table in tables(reader, root, "exchange") {
+        let name = name(reader, &mut table, exchange::NAME, check_exchange_name);
+        let exchange: Exchange = table.section(&mut reader.report);
+        if let Some(alternate) = &exchange.alternate {
+            alternates.push(Spanned { value: alternate.clone(), span: table.value_span(exchange::ALTERNATE) });
+        }
+        table.finish(&mut reader.report);
+        let Some(Spanned { value: name, span }) = name else { continue };
+        if reader.names.exchanges.insert(name.clone(), exchange.exchange_type).is_some() {
+            reader.report.error(span, Problem::new(format!("duplicate exchange `{name}`")));
+        }
+        exchanges.push(Exchange { name, ..exchange });
+    }
+    reader.names.exchanges.extend(STANDARD_EXCHANGES.map(|(name, exchange_type)| (name.to_owned(), exchange_type)));
+    for alternate in alternates {
+        reader.report.check(alternate.span, reader.names.check_exchange(&alternate.value));
+    }
+    exchanges
+}
+
+pub(crate) fn queues(reader: &mut Reader, root: &mut Table<'_>, read_rest: &QueueReader<'_>) -> Vec<Queue> {
+    let mut queues = Vec::new();
+    for mut table in tables(reader, root, "queue") {
+        let name = name(reader, &mut table, queue::NAME, check_name);
+        if let Some(name) = name.as_ref().filter(|name| !reader.names.queues.insert(name.value.clone())) {
+            reader.report.error(name.span, Problem::new(format!("duplicate queue `{}`", name.value)));
+        }
+        let mut queue = queue(reader, &mut table, name.map(|name| name.value).unwrap_or_default());
+        read_rest(reader, &mut table, &mut queue);
+        table.finish(&mut reader.report);
+        queues.push(queue);
+    }
+    queues
+}
+
+fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
+    reader.record_location(format!("queue.{name}"), table.span);
+    let report = &mut reader.report;
+    let fields: Queue = table.section(report);
+    let durable = table.optional(rabbitmq_queue::DURABLE, report).unwrap_or(!fields.exclusive);
+
+    let owner = table.spanned(rabbitmq_queue::OWNER, report);
+    let leader = table.value(rabbitmq_queue::LEADER, report);
+    report.check(table.value_span(rabbitmq_queue::LEADER), reader.names.check_broker(leader));
+    if fields.exclusive && !table.has(rabbitmq_queue::OWNER) {
+        let help = "write owner = \"CONSUMER\", the consumer whose connection the queue belongs to";
+        report.error(
+            table.value_span(rabbitmq_queue::EXCLUSIVE),
+            Problem::with_help("an exclusive queue needs an `owner`", help),
+        );
+    }
+    if table.has(rabbitmq_queue::OWNER) && table.has(rabbitmq_queue::LEADER) {
+        let help =
+            "the owner declares the queue through the broker that it is connected to: write `brokers` in [[consumer]]";
+        report.error(
+            table.key_span(rabbitmq_queue::LEADER),
+            Problem::with_help("`owner` and `leader` are mutually exclusive", help),
+        );
+    }
+    if let Some(owner) = &owner {
+        reader.names.owner_spans.insert(name.clone(), owner.span);
+    }
+    let owner = owner.map(|owner| owner.value);
+    Queue { name, durable, owner, leader, ..fields }
+}
+
+pub(crate) fn bindings(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Binding> {
+    let mut bindings = Vec::new();
+    for mut table in tables(reader, root, "binding") {
+        match binding(reader, &mut table) {
+            Some(binding) if bindings.contains(&binding) => {
+                reader.report.error(table.span, Problem::new("duplicate binding"));
+            }
+            binding => bindings.extend(binding),
+        }
+        table.finish(&mut reader.report);
+    }
+    bindings
+}
+
+fn check_binding_headers(headers: &BTreeMap<String, String>, exchange_type: ExchangeType) -> Result<(), Problem> {
+    if !headers.is_empty() && exchange_type != ExchangeType::Headers {
+        let help = "leave them out, or write type = \"headers\" in [[exchange]]";
+        return Err(Problem::with_help(format!("a {} exchange ignores `headers`", exchange_type.name()), help));
+    }
+    if let Some(mode) = headers.get("x-match").filter(|mode| !matches!(mode.as_str(), "all" | "any")) {
+        return Err(Problem::new(format!("`x-match` must be \"all\" or \"any\", not `{mode}`")));
+    }
+    match headers.keys().find(|name| name.starts_with("x-") && *name != "x-match") {
+        Some(name) => Err(Problem::with_help(
+            format!("a headers exchange does not compare `{name}`"),
+            "choose a name that does not begin with `x-`",
+        )),
+        None => Ok(()),
+    }
+}
+
+fn binding(reader: &mut Reader, table: &mut Table<'_>) -> Option<Binding> {
+    let (names, report) = (&reader.names, &mut reader.report);
+    let exchange = table.required_spanned(binding::EXCHANGE, report);
+    let exchange_type = exchange.as_ref().and_then(|it| report.check(it.span, names.check_exchange(&it.value)));
+    let queue = table.spanned(binding::QUEUE, report);
+    if let Some(queue) = &queue {
+        report.check(queue.span, names.check_queue(&queue.value));
+    }
+    let to_exchange = table.spanned(binding::TO_EXCHANGE, report);
+    if let Some(destination) = &to_exchange {
+        report.check(destination.span, names.check_exchange(&destination.value));
+    }
+    let fields: Binding = table.section(report);
+    report.check(table.value_span(binding::ROUTING_KEY), check_short_string("routing_key", &fields.routing_key));
+    require_one_of(reader, table, [binding::QUEUE.name(), binding::TO_EXCHANGE.name()], "[[binding]]");
+    let headers = headers(reader, table, binding::HEADERS);
+    if let Some(exchange_type) = exchange_type {
+        reader.report.check(table.value_span(binding::HEADERS), check_binding_headers(&headers, exchange_type));
+    }
+    Some(Binding {
+        exchange: exchange?.value,
+        to_exchange: queue.is_none(),
+        destination: queue.or(to_exchange)?.value,
+        headers,
+        ..fields
+    })
+}

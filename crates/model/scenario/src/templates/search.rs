@@ -1,0 +1,67 @@
+//! Writes the variant `search`, which `odradek new` adds to every scenario.
+
+use plan::write::string_array;
+
+use crate::draw::swarm::{MARK_FAMILIES, families};
+use crate::help::templates::SearchVariant;
+use crate::{Plan, System, systems};
+
+/// The text of [`System::search_variant`].
+pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
+    render(system, keeps_cluster, "", "")
+}
+
+/// The variant `search` for a scenario with programs, whose clients have their libraries' timeouts.
+#[doc(hidden)]
+pub fn search_variant_for_programs(plan: &Plan, keeps_cluster: bool) -> String {
+    let outages = plan.system.catalogue().long_outages;
+    let seconds = outages.request.max(outages.session).millis() / 1000 + 110;
+    let mut set =
+        format!("\"phases.chaos\"      = \"{seconds}s\"        # longer than the usual timeouts of clients\n");
+    for consumer in plan.consumers.iter().filter(|it| it.count == 1 && plan.program(&it.name).is_some()) {
+        let table = if consumer.output.is_some() { "processor" } else { "consumer" };
+        set += &format!("\"{table}.{}.count\" = 2       # remove this if only one instance ever runs\n", consumer.name);
+    }
+    for producer in plan.producers.iter().filter(|it| plan.program(&it.name).is_none()) {
+        set += &format!("\"producer.{}.rate\" = \"1/s\"\n", producer.name);
+    }
+    let chaos =
+        "at_steps  = \"70%\"                   # in this share of the seeds, they hit requests of your programs\n";
+    render(plan.system, keeps_cluster, &set, chaos)
+}
+
+/// `set` and `chaos` are further lines of the two tables.
+fn render(system: System, keeps_cluster: bool, set: &str, chaos: &str) -> String {
+    let dialect = systems::of_system(system);
+    let families = families(dialect).into_iter().filter(|family| !MARK_FAMILIES.contains(family));
+    let drawn = families.filter(|family| !keeps_cluster || *family == "clients");
+    let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
+    let SearchVariant { settle, max_down, allow } = dialect.search_variant();
+    format!(
+        r#"
+[[variant]]                         # runs unless another variant is named
+name    = "written"
+default = true
+
+[[variant]]                         # odradek sweep THIS-FILE --variant search --seeds 200
+name = "search"
+
+[variant.set]                       # without the written faults, and with more time to recover
+fault               = []
+note                = []
+"chaos.weights"     = {{}}            # the default mix of faults
+"phases.settle"     = "{settle}"
+"expect.sometimes"  = []
+"expect.eventually" = []
+"expect.allow"      = {allow}
+{set}
+[variant.chaos]                     # each seed draws its own faults
+max_down  = {max_down}
+{chaos}at_events = "40%"                   # this share of them follows an event of the protocol, such as a vote
+holds     = "all"                   # requests of any API may be delayed
+outages   = "long"                  # some outages outlast every timeout
+# Each seed also draws these families of settings, but never one that this file gives.
+swarm     = {swarm}
+"#
+    )
+}
