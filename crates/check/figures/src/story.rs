@@ -1,10 +1,13 @@
 //! Flattens the story of a run into a list of entries, for the terminal, the HTML report and the app.
 
 use serde::{Deserialize, Serialize};
-use state::Digest;
+use state::story::{Statement, Story, StoryLine};
+
+#[allow(deprecated)]
+pub use crate::compat::entries;
 
 /// The maximum number of violations of one oracle that are listed after one fault.
-const MAX_LISTED_VIOLATIONS: usize = 3;
+pub(crate) const MAX_LISTED_VIOLATIONS: usize = 3;
 
 /// One line of the story.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -30,40 +33,66 @@ pub enum Kind {
     Violation,
 }
 
+impl Kind {
+    /// The kind of the entry that shows this statement.
+    pub fn of(statement: &Statement) -> Kind {
+        match statement {
+            Statement::BeforeFaults
+            | Statement::FaultBegan(_)
+            | Statement::FaultHealed { .. }
+            | Statement::Settle { .. }
+            | Statement::FinalChecks => Kind::Heading,
+            Statement::Note { .. } => Kind::Note,
+            Statement::Violation { .. } | Statement::ProgramFailure { .. } | Statement::UnlistedViolations { .. } => {
+                Kind::Violation
+            }
+            _ => Kind::Change,
+        }
+    }
+}
+
 impl Entry {
+    /// Renders a line in the words of the terminal.
+    pub fn of(line: &StoryLine) -> Entry {
+        Entry { at: line.at, kind: Kind::of(&line.statement), text: line.statement.to_string() }
+    }
+
     /// The time, such as `12.000s`.
     pub fn time(&self) -> String {
         crate::text::format_time(self.at)
     }
 }
 
-/// Returns the digest's entries in time order.
-pub fn entries(digest: &Digest) -> Vec<Entry> {
-    let mut entries = Vec::new();
-    for chapter in &digest.chapters {
-        let text = format!("{}{}", chapter.heading, chapter.detail);
-        entries.push(Entry { at: chapter.at, kind: Kind::Heading, text });
-        let (mut violations, mut unlisted) = (sorted::Map::<&str, usize>::new(), 0);
+/// Returns the entries of a story in time order.
+pub fn entries_of(story: &Story) -> Vec<Entry> {
+    lines(story).iter().map(Entry::of).collect()
+}
+
+/// Returns the headings and the lines in time order. Many violations of one oracle in a chapter are only counted.
+pub fn lines(story: &Story) -> Vec<StoryLine> {
+    let mut lines = Vec::new();
+    for chapter in &story.chapters {
+        lines.push(chapter.heading.clone());
+        let mut counts = sorted::Map::<&str, usize>::new();
+        let mut unlisted = 0;
         for line in &chapter.lines {
-            let kind = match line.text.split(' ').next() {
-                Some("VIOLATION" | "FAILURE") => Kind::Violation,
-                Some("note:") => Kind::Note,
-                _ => Kind::Change,
-            };
-            if kind == Kind::Violation {
-                let count = violations.entry(&line.text).or_default();
+            if let Statement::Violation { oracle: kind, .. } | Statement::ProgramFailure { problem: kind } =
+                &line.statement
+            {
+                let count = counts.entry(kind).or_default();
                 *count += 1;
                 if *count > MAX_LISTED_VIOLATIONS {
                     unlisted += 1;
                     continue;
                 }
             }
-            entries.push(Entry { at: line.at, kind, text: format!("{}{}", line.text, line.detail) });
+            lines.push(line.clone());
         }
-        if let Some(last) = chapter.lines.last().filter(|_| unlisted > 0) {
-            let text = format!("... and {unlisted} more of these violations");
-            entries.push(Entry { at: last.at, kind: Kind::Violation, text });
+        if unlisted > 0
+            && let Some(last) = chapter.lines.last()
+        {
+            lines.push(StoryLine::new(last.at, Statement::UnlistedViolations { count: unlisted }));
         }
     }
-    entries
+    lines
 }

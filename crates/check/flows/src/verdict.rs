@@ -1,6 +1,6 @@
 //! Decides one flow. Each input is done or has one other fate, and the counts add up.
 
-use judge::Finding;
+use judge::{Finding, FindingSubject};
 use outcome::FlowRecord;
 use plan::Flow;
 use plan::allowances::covers_signature;
@@ -156,7 +156,8 @@ fn report(result: &mut FlowResult, cases: &[Case<'_>], description: &Description
     let cause = *stamps.last().expect("a case has its item");
     let evidence = stamps.iter().map(|it| it.event).filter(|it| ![cause.event, EventId::ROOT].contains(it)).collect();
     let (event, at) = (cause.event, cause.at);
-    result.findings.push(Finding { oracle: SLUG, signature, summary, event, at, evidence, partition: None });
+    let subject = FindingSubject::Flow(flow.name());
+    result.findings.push(Finding { oracle: SLUG, signature, summary, event, at, evidence, subject, participant: None });
     result.violations += cases.len() as u64;
 }
 

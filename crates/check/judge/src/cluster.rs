@@ -9,7 +9,7 @@ use plan::Plan;
 use sorted::Set;
 use trace::{Event, Name, Partition};
 
-use crate::{Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, OracleStats, Summary};
+use crate::{ChangedBody, Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, OracleStats, Summary};
 
 /// The oracles of any system that check only what a built-in client reports, or what a program may never do.
 const DEPEND_ON_CLIENTS: [&str; 16] = [
@@ -44,6 +44,9 @@ pub trait ClusterJudge {
 
     /// Sets [`Context::input_time_ns`].
     fn set_input_time(&mut self, _ns: u64) {}
+
+    /// Adds evidence for [`ClusterJudge::finish`]. Only the consumers of queues compare bodies.
+    fn add_changed_body(&mut self, _delivery: ChangedBody) {}
 
     /// Runs the end-of-run checks, and appends their violations to `findings`.
     fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>);

@@ -7,14 +7,14 @@ use trace::{Event, EventId, EventKind, Name, Partition};
 use crate::Context;
 
 /// One violation, with its evidence.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
     /// The slug of the oracle.
     pub oracle: &'static str,
     /// The oracle, the kind of evidence and the protocol step, such as `lost-write/acked-all/after-election`.
     /// Violations caused by the same bug have the same signature.
     pub signature: String,
-    /// One sentence that names the records, replicas and offsets involved.
+    /// One sentence that names the records, replicas and offsets involved. No check depends on its wording.
     pub summary: String,
     /// The event that caused the violation.
     pub event: EventId,
@@ -22,15 +22,57 @@ pub struct Finding {
     pub at: u64,
     /// Other events that prove the violation, oldest first.
     pub evidence: Vec<EventId>,
-    /// The affected partition, if any.
-    pub partition: Option<Partition>,
+    /// The partition, queue or flow in which the violation occurred.
+    pub subject: FindingSubject,
+    /// The client, group, broker or retry topic that is involved, if the oracle names one. `verdict.json` calls it `subject`.
+    pub participant: Option<Name>,
 }
 
 impl Finding {
-    /// Whether the finding concerns this topic or queue. A queue has no partition, so its oracles begin the summary with its name.
-    pub fn is_about(&self, place: &str) -> bool {
-        let names_queue = || self.summary.strip_prefix(place).is_some_and(|rest| rest.starts_with(": "));
-        self.partition.map_or_else(names_queue, |partition| partition.topic.as_str() == place)
+    /// A finding about the run as a whole, without evidence. `at` is in nanoseconds.
+    pub fn new(oracle: &'static str, signature: String, summary: String, event: EventId, at: u64) -> Finding {
+        Finding {
+            oracle,
+            signature,
+            summary,
+            event,
+            at,
+            evidence: Vec::new(),
+            subject: FindingSubject::Run,
+            participant: None,
+        }
+    }
+}
+
+/// The part of a run in which a violation occurred.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum FindingSubject {
+    /// No single partition, queue or flow.
+    Run,
+    /// A partition of a topic.
+    Partition(Partition),
+    /// A queue, or the exchange of a message that reached none.
+    Queue(Name),
+    /// The flow with this [`plan::Flow::name`].
+    Flow(String),
+}
+
+impl FindingSubject {
+    /// The partition, if the subject is one.
+    pub fn partition(&self) -> Option<Partition> {
+        match self {
+            FindingSubject::Partition(partition) => Some(*partition),
+            _ => None,
+        }
+    }
+
+    /// The topic of a partition, or the queue.
+    pub fn topic_or_queue(&self) -> Option<Name> {
+        match self {
+            FindingSubject::Partition(partition) => Some(partition.topic),
+            FindingSubject::Queue(queue) => Some(*queue),
+            FindingSubject::Run | FindingSubject::Flow(_) => None,
+        }
     }
 }
 
@@ -136,8 +178,6 @@ pub struct OracleStats {
     pub allowed: u64,
     /// The liveness exemptions, in the order in which they were granted.
     pub exemptions: Vec<LivenessExemption>,
-    /// The reported findings that have a [`ViolationDraft::subject`], each with it.
-    subjects: Vec<(Finding, Name)>,
     reports_by_signature: IndexMap<(String, Option<Partition>), u64>,
 }
 
@@ -145,16 +185,6 @@ impl OracleStats {
     /// The counts of an oracle that has checked nothing yet.
     pub fn new(slug: &'static str) -> OracleStats {
         OracleStats { slug, ..OracleStats::default() }
-    }
-
-    /// The [`ViolationDraft::subject`] of a finding, whose summary may have been extended since.
-    pub fn subject_of(&self, finding: &Finding) -> Option<Name> {
-        let is_same = |it: &Finding| {
-            (it.event, &it.signature, it.partition, &it.evidence)
-                == (finding.event, &finding.signature, finding.partition, &finding.evidence)
-        };
-        let exact = self.subjects.iter().rfind(|(reported, _)| reported == finding);
-        exact.or_else(|| self.subjects.iter().rfind(|(reported, _)| is_same(reported))).map(|(_, subject)| *subject)
     }
 
     /// The oracle's result so far.
@@ -204,10 +234,12 @@ pub struct ViolationDraft {
     pub evidence: Vec<EventId>,
     /// The affected partition, if any.
     pub partition: Option<Partition>,
+    /// The affected queue, if any.
+    queue: Option<Name>,
     /// The node of the event at which the violation was found.
     pub reporter: Name,
     /// The client, group, broker or topic that the violation is about. A cause that concerns one of them needs it.
-    pub subject: Option<Name>,
+    pub participant: Option<Name>,
     /// The number of violations that this one represents.
     pub count: u64,
 }
@@ -222,8 +254,9 @@ impl ViolationDraft {
             at: event.at,
             evidence: Vec::new(),
             partition,
+            queue: None,
             reporter: event.node,
-            subject: None,
+            participant: None,
             count: 1,
         }
     }
@@ -244,8 +277,13 @@ impl ViolationDraft {
     }
 
     /// Names the client, group, broker or topic that the violation is about.
-    pub fn about(self, subject: impl Into<Option<Name>>) -> ViolationDraft {
-        ViolationDraft { subject: subject.into(), ..self }
+    pub fn about(self, participant: impl Into<Option<Name>>) -> ViolationDraft {
+        ViolationDraft { participant: participant.into(), ..self }
+    }
+
+    /// Makes the queue the violation's subject, and begins the summary with its name.
+    pub fn in_queue(self, queue: Name) -> ViolationDraft {
+        ViolationDraft { queue: Some(queue), summary: format!("{queue}: {}", self.summary), ..self }
     }
 
     /// Adds evidence. [`EventId::ROOT`] is ignored.
@@ -310,10 +348,13 @@ impl Findings<'_> {
         if *report_count > MAX_REPORTS_PER_SIGNATURE {
             return;
         }
-        let ViolationDraft { summary, event, at, evidence, partition, subject, .. } = draft;
-        let finding = Finding { oracle: slug, signature, summary, event, at, evidence, partition };
-        self.stats.subjects.extend(subject.map(|subject| (finding.clone(), subject)));
-        self.out.push(finding);
+        let subject = match (draft.partition, draft.queue) {
+            (Some(partition), _) => FindingSubject::Partition(partition),
+            (None, Some(queue)) => FindingSubject::Queue(queue),
+            (None, None) => FindingSubject::Run,
+        };
+        let ViolationDraft { summary, event, at, evidence, participant, .. } = draft;
+        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, subject, participant });
     }
 }
 

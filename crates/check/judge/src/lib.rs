@@ -25,13 +25,13 @@ pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec, p
 pub use fate::{Fate, FateCause, FateRow};
 pub use fault_period::FaultPeriod;
 pub use finding::{
-    EndOfRun, Finding, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport, OracleStats,
-    ScannedBatch, ScannedReplica, ViolationDraft,
+    EndOfRun, Finding, FindingSubject, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport,
+    OracleStats, ScannedBatch, ScannedReplica, ViolationDraft,
 };
 pub use health::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
 pub use kafka::{AbortReason, GroupRow, RecoverySpec, ShareGroupSpec, Tombstones};
 pub use latency::Latency;
-pub use queue::{ActiveMqSettings, ProgramOptions, QueueContext, RecoveryTimeouts, Visibility};
+pub use queue::{ActiveMqSettings, ChangedBody, ProgramOptions, QueueContext, RecoveryTimeouts, Visibility};
 pub use retry_order::{RetryOrder, Success};
 pub use summary::{ClientRow, PartitionRow, ProgramRow, QueueRow, ReaderRow, RecordCounts, Summary, TopicRow};
 pub use traffic::Traffic;

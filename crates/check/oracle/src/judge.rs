@@ -2,7 +2,7 @@
 
 use judge::ClusterJudge;
 use plan::Plan;
-use trace::{Event, EventRange};
+use trace::{Event, EventRange, Name};
 
 use crate::kafka::KafkaJudge;
 use crate::no_cluster::NoCluster;
@@ -10,7 +10,11 @@ use crate::queue::QueueJudge;
 use crate::{Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, Tally};
 
 /// Judges one run.
-pub struct Judge(Cluster);
+pub struct Judge {
+    cluster: Cluster,
+    /// The stable findings that have a participant, each with it.
+    pub(crate) participants: Vec<(Finding, Name)>,
+}
 
 /// The judge of the run's cluster. This is an enum and no trait object, so that events are dispatched statically.
 enum Cluster {
@@ -53,14 +57,15 @@ impl Judge {
     /// If a slug is unknown. [`select`](crate::select) returns known slugs only. With [`Context::queues`], the
     /// slugs are those of [`plan::QUEUE_ORACLES`].
     pub fn new<S: AsRef<str>>(context: Context, enabled: &[S]) -> Judge {
-        Judge(Cluster::new(context, &enabled.iter().map(S::as_ref).collect::<Vec<_>>()))
+        let enabled: Vec<&str> = enabled.iter().map(S::as_ref).collect();
+        Judge { cluster: Cluster::new(context, &enabled), participants: Vec::new() }
     }
 
     /// Limits the allowances and the named causes to the anomalies that the plan's release has.
     #[must_use]
     pub fn for_release_of(mut self, plan: &Plan) -> Judge {
         for rule in plan.system.allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
-            self.0.get_mut().withdraw_allowance(rule.slug);
+            self.cluster.get_mut().withdraw_allowance(rule.slug);
         }
         self
     }
@@ -68,14 +73,20 @@ impl Judge {
     /// Adds the deadlines that follow from the slowest rates which the plan's settings allow.
     #[must_use]
     pub fn with_timing_of(mut self, plan: &Plan) -> Judge {
-        self.0.get_mut().add_timing_of(plan);
+        self.cluster.get_mut().add_timing_of(plan);
         self
     }
 
     /// Notes that the producers have stopped after this many nanoseconds of settle, and not halfway through it.
     #[doc(hidden)]
     pub fn set_input_time(&mut self, ns: u64) {
-        self.0.get_mut().set_input_time(ns);
+        self.cluster.get_mut().set_input_time(ns);
+    }
+
+    /// Notes a delivery with a changed body, which `preconditions` reports at the end of the run.
+    #[doc(hidden)]
+    pub fn add_changed_body(&mut self, delivery: judge::ChangedBody) {
+        self.cluster.get_mut().add_changed_body(delivery);
     }
 
     /// Checks the next event of the run, and appends its violations to `findings`.
@@ -87,7 +98,18 @@ impl Judge {
     /// oracle.
     #[inline]
     pub fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        match &mut self.0 {
+        let mut found = Vec::new();
+        self.check_range(range, &mut found);
+        if !found.is_empty() {
+            self.add_stable(found, findings);
+        }
+    }
+
+    /// Like [`Judge::observe_range`], with the internal form of the findings.
+    #[doc(hidden)]
+    #[inline]
+    pub fn check_range(&mut self, range: EventRange<'_>, findings: &mut Vec<judge::Finding>) {
+        match &mut self.cluster {
             Cluster::Kafka(judge) => judge.observe_range(range, findings),
             // Each event of a queue broker is a range of its own.
             Cluster::Queues(judge) => judge.observe(range.first(), findings),
@@ -97,38 +119,51 @@ impl Judge {
 
     /// Runs the end-of-run checks, and appends their violations to `findings`.
     pub fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>) {
-        self.0.get_mut().finish(end, findings);
+        let mut found = Vec::new();
+        self.check_end(end, &mut found);
+        self.add_stable(found, findings);
+    }
+
+    /// Like [`Judge::finish`], with the internal form of the findings.
+    #[doc(hidden)]
+    pub fn check_end(&mut self, end: &EndOfRun, findings: &mut Vec<judge::Finding>) {
+        self.cluster.get_mut().finish(end, findings);
+    }
+
+    fn add_stable(&mut self, found: Vec<judge::Finding>, findings: &mut Vec<Finding>) {
+        for finding in found {
+            let participant = finding.participant;
+            let finding = Finding::of(finding);
+            if let Some(participant) = participant {
+                self.participants.push((finding.clone(), participant));
+            }
+            findings.push(finding);
+        }
     }
 
     /// Takes the tally of the events so far. The judge cannot be used afterwards.
     pub fn take_tally(&mut self) -> Tally {
-        Tally(self.0.get_mut().take_tally())
+        Tally(self.cluster.get_mut().take_tally())
     }
 
     /// The fate of every acknowledged record. Call after [`Judge::finish`].
     pub fn fates(&self) -> &[FateRow] {
-        self.0.get().fates()
+        self.cluster.get().fates()
     }
 
     /// The result of every oracle, in the order in which they were enabled, without those in [`Judge::not_applicable`].
     pub fn report(&self) -> Vec<OracleReport> {
-        self.0.get().report()
+        self.cluster.get().report()
     }
 
     /// The slugs of the oracles that had nothing to check in a run with programs, because they need a built-in client, or a feature
     /// that no program used. An oracle that the scenario names always counts as applicable.
     pub fn not_applicable(&self) -> Vec<&'static str> {
-        self.0.get().not_applicable()
+        self.cluster.get().not_applicable()
     }
 
     /// The liveness exemptions granted so far.
     pub fn exemptions(&self) -> impl Iterator<Item = &LivenessExemption> {
-        self.0.get().exemptions().into_iter()
-    }
-
-    /// The client, group, broker or retry topic that a finding of these oracles is about, if it is unchanged and has one.
-    #[doc(hidden)]
-    pub fn subject_of(&self, finding: &Finding) -> Option<trace::Name> {
-        self.0.get().stats().into_iter().find_map(|stats| stats.subject_of(finding))
+        self.cluster.get().exemptions().into_iter()
     }
 }

@@ -4,6 +4,7 @@
 //! This crate assembles the judges of the brokers, and is the stable interface of their crates.
 
 mod compat;
+mod finding;
 mod judge;
 mod kafka;
 mod no_cluster;
@@ -12,14 +13,14 @@ mod tally;
 
 pub use ::judge::{
     AbortReason, ActiveMqSettings, Bounds, ClientKind, ClientRow, ClientSpec, Commits, Context, EndOfRun, Fate,
-    FateCause, FateRow, Finding, FreshRead, GroupRow, Latency, LivenessExemption, OracleReport, PartitionRow,
-    ProgramOptions, ProgramRow, QueueContext, QueueRow, ReaderRow, RecordCounts, RecoverySpec, RecoveryTimeouts,
-    ScannedBatch, ScannedReplica, ShareGroupSpec, Summary, Tombstones, TopicRow, TopicSpec, Visibility, describe,
-    program_nodes,
+    FateCause, FateRow, FreshRead, GroupRow, Latency, LivenessExemption, OracleReport, PartitionRow, ProgramOptions,
+    ProgramRow, QueueContext, QueueRow, ReaderRow, RecordCounts, RecoverySpec, RecoveryTimeouts, ScannedBatch,
+    ScannedReplica, ShareGroupSpec, Summary, Tombstones, TopicRow, TopicSpec, Visibility, describe, program_nodes,
 };
 
 #[allow(deprecated)]
 pub use self::compat::{ClientFacts, Excuse, TopicFacts};
+pub use self::finding::Finding;
 pub use self::judge::Judge;
 pub use self::kafka::{SLUGS, SplitKeys, UnknownOracle, select};
 pub use self::queue::{

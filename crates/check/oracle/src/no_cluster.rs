@@ -1,10 +1,10 @@
 //! The judge and the tally of a run that has only programs and stubs. They check and count nothing.
 
-use judge::{ClusterJudge, ClusterTally, OracleStats};
+use judge::{ClusterJudge, ClusterTally, Finding, OracleStats};
 use sorted::Set;
 use trace::{Event, Name, Partition};
 
-use crate::{Context, EndOfRun, FateRow, Finding, Summary};
+use crate::{Context, EndOfRun, FateRow, Summary};
 
 pub(crate) struct NoCluster(pub Context);
 
@@ -78,7 +78,7 @@ mod tests {
     use trace::{EventId, EventKind};
 
     use super::*;
-    use crate::{ClientSpec, Judge};
+    use crate::{ClientSpec, Finding, Judge};
 
     /// Judges a run in which a program starts.
     fn judge(context: Context) -> (Judge, Vec<Finding>) {

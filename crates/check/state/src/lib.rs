@@ -22,6 +22,7 @@ mod queue;
 mod rabbitmq;
 mod silence;
 mod stalls;
+pub mod story;
 mod table;
 mod text;
 

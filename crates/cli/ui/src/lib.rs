@@ -38,7 +38,7 @@ use runner::error::CliError;
 
 // The tests of this repository compare their runs through the code of `odradek test`.
 #[doc(hidden)]
-pub use snapshot::{check as check_snapshot, check_with_warnings as check_snapshot_with_warnings};
+pub use snapshot::{check as check_snapshot, check_detailed as check_snapshot_detailed};
 
 /// Parses the arguments of this process and runs the command.
 pub fn main(embedded: Embedded) -> ExitCode {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use figures::story;
 use outcome::Warning;
 use outcome::guarantees::{Guarantees, Requests};
 use results::system::stored_name;
 use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
 use sim::{CheckRecord, Checks, Coverage, Measures, Outcome, Records, RunRecord, ServiceRow, Verdict, ViolationRecord};
+use state::story::Story;
 
 use crate::error::CliError;
 use crate::programs::ProgramReport;
@@ -26,7 +26,7 @@ pub struct Report {
     /// The scenario, the seed and the cluster in one line.
     pub title: String,
     /// The story, with times.
-    pub story: Vec<story::Entry>,
+    pub story: Story,
     /// The record counts of each service.
     pub services: Vec<ServiceRow>,
     /// The digest, without times.
@@ -91,7 +91,7 @@ impl Report {
             inventory: None,
             inspected: None,
             title: String::new(),
-            story: Vec::new(),
+            story: Story::default(),
             services: Vec::new(),
             digest: String::new(),
             tables: String::new(),
@@ -113,10 +113,10 @@ impl Report {
     }
 
     /// The report of a finished run.
-    pub fn of(plan: &Plan, outcome: &Outcome) -> Report {
+    pub fn of(plan: &Plan, outcome: &Outcome, story: Story) -> Report {
         Report {
             title: outcome.digest.title.clone(),
-            story: story::entries(&outcome.digest),
+            story,
             services: outcome.services.clone(),
             digest: outcome.digest.render(false),
             tables: outcome.tables.clone(),

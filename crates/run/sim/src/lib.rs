@@ -53,7 +53,7 @@ pub use harness::progress::Progress;
 pub use harness::services::user::{Broken, Check, CheckFn, Fact, ObserverFn, ServiceFn, UserServices};
 pub use kafka_harness::settings;
 pub use on_original::prepare_original;
-pub use on_sockets::{run_plan_on, run_plan_on_sockets, run_plan_on_sockets_streamed};
+pub use on_sockets::{run_plan_on, run_plan_on_sockets, run_plan_on_sockets_streamed, run_plan_on_sockets_with_story};
 pub use oracle::Fate;
 pub use outcome::{
     Activity, CallerRecord, CheckKind, CheckRecord, CheckResult, Checks, Conclusion, ErrorRecord, FateRecord,
@@ -71,5 +71,5 @@ pub use shortcuts::{
     run_plan_with_warnings,
 };
 pub use steps::{Occurrence, Role as StepRole, StepKind};
-pub use story::story;
+pub use story::{story, typed_story};
 pub use warning::RunWarning;

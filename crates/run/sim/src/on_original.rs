@@ -28,7 +28,7 @@ pub(crate) fn prepare(plan: &Plan) -> Result<Option<Prepared>, RunError> {
 fn train(plan: &Plan, new: NewOriginal) -> Result<(), String> {
     let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
     let simulated = repeat(|retries| RunRequest::new(plan, &options).simulate(Some(&new), retries));
-    let record = conclude(plan, &options, simulated.map_err(|error| error.to_string())?.0.recording).record;
+    let record = conclude(plan, &options, simulated.map_err(|error| error.to_string())?.0.recording).outcome.record;
     let error = record.checks.decisive().filter(|_| record.verdict == Verdict::Error);
     error.map_or(Ok(()), |check| Err(check.reason.clone()))
 }

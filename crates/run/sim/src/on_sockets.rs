@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use harness::component::ExternalNodeFn;
-use harness::conclude::Recording;
+use harness::conclude::{Concluded, Recording};
 use harness::context::RunContext;
 use harness::judge::JudgeMode;
 use harness::phases::{Setup, run_phases};
 use host::real::RealWorld;
 use program_harness::Prepared;
 use scenario::Plan;
+use state::story::Story;
 use trace::EventSink;
 
 use crate::assemble::components;
@@ -36,15 +37,30 @@ pub fn run_plan_on_sockets_streamed(
     data: &Path,
     sink: Option<EventSink>,
 ) -> Result<Outcome, RunError> {
+    run_plan_on_sockets_with_story(plan, options, data, sink).map(|(outcome, _)| outcome)
+}
+
+/// Like [`run_plan_on_sockets_streamed`], and also returns the typed lines of the digest.
+///
+/// # Errors
+/// As [`run_plan_on_sockets`].
+#[doc(hidden)]
+pub fn run_plan_on_sockets_with_story(
+    plan: &Plan,
+    options: &RunOptions,
+    data: &Path,
+    sink: Option<EventSink>,
+) -> Result<(Outcome, Story), RunError> {
     if let Some(skipped) = crate::for_real(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
-    run_in_real_world(plan, options, data, |world| {
+    let Concluded { outcome, story } = run_in_real_world(plan, options, data, |world| {
         if let Some(sink) = sink {
             world.stream_events(sink);
         }
         None
-    })
+    })?;
+    Ok((outcome, story))
 }
 
 /// Like [`run_plan_on_sockets`], but the external programs from `make_external` replace the brokers and the metadata nodes.
@@ -61,7 +77,7 @@ pub fn run_plan_on(
     if let Some(skipped) = crate::for_external_nodes(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
-    run_in_real_world(plan, options, data, |world| Some(make_external(world)))
+    run_in_real_world(plan, options, data, |world| Some(make_external(world))).map(|concluded| concluded.outcome)
 }
 
 fn run_in_real_world(
@@ -69,7 +85,7 @@ fn run_in_real_world(
     options: &RunOptions,
     data: &Path,
     make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
-) -> Result<Outcome, RunError> {
+) -> Result<Concluded, RunError> {
     program_harness::check_real_plan(plan).map_err(RunError::Program)?;
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
     let (owned_plan, progress) = (plan.clone(), options.progress.clone());

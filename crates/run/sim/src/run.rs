@@ -1,7 +1,7 @@
 //! Runs a plan in a simulated world.
 
 use harness::component::Cluster;
-use harness::conclude::{self, Abort, Recording};
+use harness::conclude::{self, Abort, Concluded, Recording};
 use harness::context::{RunContext, latency};
 use harness::coverage::Coverage;
 use harness::judge::JudgeMode;
@@ -14,6 +14,7 @@ use outcome::{Checks, Measures, Outcome, Warning};
 use program_harness::original::OriginalNodes;
 use program_harness::{Cache, Prepared, ProgramLog, ProgramResults};
 use scenario::Plan;
+use state::story::Story;
 use trace::{EventSink, Mode, Name};
 
 use crate::assemble::components;
@@ -46,6 +47,8 @@ pub enum RunError {
 pub struct DetailedOutcome {
     /// The verdict, the digest and the events.
     pub outcome: Outcome,
+    /// The typed lines of the outcome's digest.
+    pub story: Story,
     /// The figures for a comparison with other systems, if the run was measured.
     pub measures: Option<Measures>,
     /// The output, warnings and files of the plan's programs.
@@ -137,7 +140,7 @@ impl<'a> RunRequest<'a> {
             }
             let (measures, coverage) = (recording.measures, recording.results.coverage.take());
             let guarantees = std::mem::take(&mut recording.results.guarantees);
-            let outcome = conclude(plan, self.options, recording);
+            let Concluded { outcome, story } = conclude(plan, self.options, recording);
             if original.is_some() {
                 warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
             }
@@ -145,6 +148,7 @@ impl<'a> RunRequest<'a> {
             let ProgramResults { log: programs, inventory, inspected, .. } = programs;
             DetailedOutcome {
                 outcome,
+                story,
                 measures,
                 programs,
                 coverage,
@@ -245,10 +249,10 @@ fn provisional_queue_warning(queue: &str) -> Warning {
     Warning::new("provisional-queue", queue, message)
 }
 
-pub(crate) fn conclude(plan: &Plan, options: &RunOptions, recording: Recording) -> Outcome {
-    let mut outcome = conclude::conclude(plan, components(plan).subject(), options, recording);
-    hide_secrets(plan)(&mut outcome.events);
-    outcome
+pub(crate) fn conclude(plan: &Plan, options: &RunOptions, recording: Recording) -> Concluded {
+    let mut concluded = conclude::conclude(plan, components(plan).subject(), options, recording);
+    hide_secrets(plan)(&mut concluded.outcome.events);
+    concluded
 }
 
 /// Returns a function that hides the plan's secrets in events. Those of an [`Outcome`] have none, but a sink gets them unchanged.

@@ -4,16 +4,23 @@ use harness::conclude::{new_digest, title};
 use harness::judge::initial_state;
 use scenario::Plan;
 use state::Digest;
+use state::story::Story;
 use trace::Event;
 
-/// Builds the story from a full trace. The closing lines are missing, since only the run itself can produce them.
+/// Renders the [`typed_story`] as text.
 pub fn story(plan: &Plan, events: &[Event]) -> Digest {
+    typed_story(plan, events).to_digest()
+}
+
+/// Builds the story from a full trace. The closing lines are missing, since only the run itself can produce them.
+pub fn typed_story(plan: &Plan, events: &[Event]) -> Story {
     let mut digest = new_digest(plan);
     let mut state = initial_state(plan);
     for event in events {
         state.apply(event);
         digest.observe(event, &state);
     }
-    let title = title(plan, crate::assemble::components(plan).subject().reporter, None, None);
-    Digest { title, ..digest.finish(Vec::new(), &state) }
+    let mut story = digest.finish_story(&state);
+    story.title = title(plan, crate::assemble::components(plan).subject().reporter, None, None);
+    story
 }

@@ -145,7 +145,7 @@ impl Service<'_> {
     fn on_delivery(&self, subscription: &Rc<Subscription>, input: &Input, delivery: Delivery, cause: EventId) {
         let (Consumer { host, worker, .. }, Delivery { id, is_settled, message }) = (self.process, delivery);
         let (queue, info) = (input.queue, message::info(&message, input.source.queue));
-        worker.assert_body(queue, info, || message.body_bytes());
+        worker.check_body(queue, info, cause, || message.body_bytes());
         let original =
             subscription.connection.as_ref().map(|connection| copies::original(&message, connection, &self.last_copy));
         let transfer = AmqpDelivery { subscription: subscription.clone(), id, is_settled };

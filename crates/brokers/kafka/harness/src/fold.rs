@@ -1,9 +1,8 @@
 //! Keeps the history of a Kafka cluster that conditions, flows and the verdict need, and `ClusterState` does not hold.
 
 use harness::judge::flows::{End, Message, Side, Sources};
-use harness::judge::{Fold, FoldResults, Marks, View};
+use harness::judge::{Finding, Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
-use oracle::Finding;
 use plan::{Comparison, Flow, Function, Plan, Target};
 use sorted::Map;
 use state::{ClusterState, Obstacle};

@@ -1,8 +1,8 @@
 //! Finds the reason why a partition, a group or a service of a Kafka cluster makes no progress.
 
+use harness::judge::Finding;
 use harness::judge::View;
 use harness::topology::nodes_of;
-use oracle::Finding;
 use plan::{Comparison, Metrics, Target, Unit};
 use sorted::Map;
 use state::Obstacle;
@@ -56,7 +56,7 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
-        let Some(partition) = finding.partition.filter(|_| finding.oracle == "liveness") else {
+        let Some(partition) = finding.subject.partition().filter(|_| finding.oracle == "liveness") else {
             index += 1;
             continue;
         };
@@ -69,21 +69,26 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
             }
         }
         let found = match finding.signature.as_str() {
-            "liveness/lag" => view
-                .subject_of(finding)
+            "liveness/lag" => finding
+                .participant
                 .and_then(|node| reader_of(node, view))
                 .and_then(|reader| reader_obstacle(reader, partition, view)),
             _ => partition_obstacle(partition, view),
         };
         if let Some(obstacle) = found {
             finding.summary = format!("{}: {}", finding.summary, obstacle.words);
-            finding.event = obstacle.event;
+            if finding.event != obstacle.event {
+                // The finding moves to the obstacle, whose cause is not the reader that waits behind it.
+                finding.event = obstacle.event;
+                finding.participant = None;
+            }
         }
         index += 1;
     }
     for ((topic, signature), count) in internal.into_iter().filter(|(_, count)| *count > 1) {
         let is_same_group = |finding: &&mut Finding| {
-            finding.signature == signature && finding.partition.is_some_and(|partition| partition.topic == topic)
+            finding.signature == signature
+                && finding.subject.partition().is_some_and(|partition| partition.topic == topic)
         };
         if let Some(first) = findings[first_new..].iter_mut().find(is_same_group) {
             first.summary = format!("{} ({} more partitions of {topic} too)", first.summary, count - 1);

@@ -9,6 +9,7 @@ use outcome::{RunRecord, Warning};
 use plan::{Plan, System, Terms};
 use sorted::Map;
 use state::MAX_LISTED;
+use state::story::ClosingLine;
 use strings::counted;
 use trace::Partition;
 
@@ -78,44 +79,47 @@ impl Reporter for Kafka {
         [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()
     }
 
-    fn closing_lines(&self, plan: &Plan, summary: &Summary) -> Vec<String> {
-        let mut lines = Vec::new();
-        for row in &summary.topics {
-            let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
-            let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
-            let counts = &row.records;
-            if plan.is_called(row.topic.as_str()) {
-                let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
-                let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
-                lines.push(format!(
-                    "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
-                    row.topic
-                ));
-                continue;
-            }
-            // The number of records behind a stuck offset depends on the schedule.
-            let is_stuck = counts.lost > 0 && counts.unreadable > 0;
-            let lost = if is_stuck { "some (unreadable)".to_owned() } else { counts.lost.to_string() };
-            lines.push(format!(
-                "{:<8} lost {lost}, duplicated {}, out of order {}        blocked  {blocked}",
-                row.topic.as_str(),
-                counts.duplicated,
-                counts.out_of_order
-            ));
-        }
+    fn closing_lines(&self, plan: &Plan, summary: &Summary) -> Vec<ClosingLine> {
+        let mut lines: Vec<ClosingLine> = summary.topics.iter().map(|row| topic_line(plan, summary, row)).collect();
         for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
             let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
-            let unowned = bucket(row.unowned_longest_ns);
-            lines.push(format!(
-                "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
-                row.group.as_str()
-            ));
+            let portable = format!("group {:<8} done twice: {repeated}", row.group.as_str());
+            let text = format!("{portable}        a partition without owner: {}", bucket(row.unowned_longest_ns));
+            lines.push(ClosingLine::Measured { text, portable: Some(portable) });
         }
         lines
     }
 
     fn tables(&self, record: &RunRecord, summary: &Summary) -> String {
         tables::of_cluster(record, summary, Terms::of(System::Kafka), &WORDING, "")
+    }
+}
+
+/// The digest's line about the records and the outages of a topic.
+fn topic_line(plan: &Plan, summary: &Summary, row: &oracle::TopicRow) -> ClosingLine {
+    let none_or_some = |count: u64| if count == 0 { "none" } else { "some" }.to_owned();
+    let counts = &row.records;
+    let describe_counts = |show: &dyn Fn(u64) -> String| {
+        let topic = row.topic.as_str();
+        if plan.is_called(topic) {
+            let failed = none_or_some(counts.failed);
+            let unknown = none_or_some(counts.unknown);
+            return format!("calls of {topic}: {failed} failed, {unknown} without an answer");
+        }
+        // The number of records behind a stuck offset depends on the schedule.
+        let is_stuck = counts.lost > 0 && counts.unreadable > 0;
+        let lost = if is_stuck { "some (unreadable)".to_owned() } else { show(counts.lost) };
+        format!(
+            "{topic:<8} lost {lost}, duplicated {}, out of order {}",
+            show(counts.duplicated),
+            show(counts.out_of_order)
+        )
+    };
+    let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
+    let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
+    ClosingLine::Measured {
+        text: format!("{}        blocked  {blocked}", describe_counts(&|count| count.to_string())),
+        portable: Some(describe_counts(&none_or_some)),
     }
 }
 

@@ -327,7 +327,7 @@ mod tests {
         let findings = run.findings();
         let lost = findings.iter().find(|finding| finding.oracle == "lost-write").expect("a lost write");
         assert_eq!(lost.signature, "lost-write/acked-all/after-election");
-        assert_eq!(lost.partition, Some(Partition::new("email", 0)));
+        assert_eq!(lost.subject.partition(), Some(Partition::new("email", 0)));
         assert_eq!(lost.evidence.len(), 2, "sent and acknowledged");
         assert!(lost.event > lost.evidence[1], "caused by the election that followed");
         assert!(lost.summary.contains("record 0") && lost.summary.contains("broker 2"), "{}", lost.summary);

@@ -6,6 +6,7 @@ use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
 use outcome::RunRecord;
 use plan::{Plan, Terms};
 use state::Columns;
+use state::story::ClosingLine;
 
 use crate::cluster::QueueCluster;
 
@@ -51,11 +52,14 @@ impl Reporter for QueueCluster {
 
     /// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault
     /// depend on the schedule.
-    fn closing_lines(&self, _: &Plan, summary: &Summary) -> Vec<String> {
+    fn closing_lines(&self, _: &Plan, summary: &Summary) -> Vec<ClosingLine> {
         let line = |row: &oracle::TopicRow| {
             let lost = if row.records.lost == 0 { "none" } else { "some" };
             let blocked = if row.longest_ns == 0 { "never" } else { bucket(row.longest_ns) };
-            format!("{:<8} lost {lost}        blocked  {blocked}", row.topic.as_str())
+            let portable = format!("{:<8} lost {lost}", row.topic.as_str());
+            let text = format!("{portable}        blocked  {blocked}");
+            let is_default_exchange = row.topic.as_str().is_empty();
+            ClosingLine::Measured { text, portable: if is_default_exchange { None } else { Some(portable) } }
         };
         summary.topics.iter().map(line).collect()
     }

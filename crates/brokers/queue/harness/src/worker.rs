@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use harness::context::RunState;
+use harness::judge::ChangedBody;
 use harness::services::failing::{FailureHandler, Reaction, RecordId};
 use host::{Host, Notify, Time};
 use plan::{Ack, Plan, Subscriber};
@@ -109,17 +110,18 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Compares a delivered body with the one that was sent, if that is recorded.
-    ///
-    /// # Panics
-    /// If they differ, which fails the run.
-    pub fn assert_body<B: AsRef<[u8]>>(&self, queue: Name, message: MessageInfo, body: impl FnOnce() -> B) {
-        if let Some(sent) = self.state.body_hashes.borrow().get(&message.id) {
-            assert!(
-                trace::message_id(body().as_ref()) == *sent,
-                "{queue} delivered message {} with another body than was sent",
-                message.id
-            );
+    /// Compares a delivered body with the one that was sent, if that is recorded. The oracle `preconditions` reports a difference.
+    pub fn check_body<B: AsRef<[u8]>>(
+        &self,
+        queue: Name,
+        message: MessageInfo,
+        cause: EventId,
+        body: impl FnOnce() -> B,
+    ) {
+        let Some(sent) = self.state.body_hashes.borrow().get(&message.id).copied() else { return };
+        if trace::message_id(body().as_ref()) != sent {
+            let delivery = ChangedBody { queue, message: message.id, consumer: self.host.name(), cause };
+            self.state.changed_bodies.borrow_mut().push(delivery);
         }
     }
 

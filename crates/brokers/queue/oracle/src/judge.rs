@@ -1,8 +1,8 @@
 //! Feeds the events of a run on a queue broker to its oracles.
 
 use judge::{
-    ActiveFault, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause, KnownCauses,
-    OracleStats, Traffic, ViolationDraft, Visibility,
+    ActiveFault, ChangedBody, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause,
+    KnownCauses, OracleStats, Traffic, ViolationDraft, Visibility,
 };
 use plan::QueueOracleId;
 use trace::{Event, EventId, EventKind, Name};
@@ -19,6 +19,7 @@ pub(crate) struct FinalContext<'a> {
     pub context: &'a Context,
     pub ledger: &'a Ledger,
     pub tally: &'a QueueTally,
+    pub changed_bodies: &'a [ChangedBody],
     /// Whether `liveness` has found a violation, allowed or not.
     pub is_stuck: bool,
 }
@@ -75,9 +76,10 @@ impl Grouped {
 
     pub fn raise(self, findings: &mut Findings) {
         for (queue, _, mut draft) in self.0 {
-            let more = if draft.count > 1 { format!(" ({} messages in all)", draft.count) } else { String::new() };
-            draft.summary = format!("{queue}: {}{more}", draft.summary);
-            findings.raise(draft);
+            if draft.count > 1 {
+                draft.summary += &format!(" ({} messages in all)", draft.count);
+            }
+            findings.raise(draft.in_queue(queue));
         }
     }
 }
@@ -115,6 +117,7 @@ pub struct QueueJudge {
     slots: Vec<OracleSlot>,
     /// The deadlines of `liveness`, if it runs and gets the events of all nodes.
     recovery: Option<Box<Recovery>>,
+    changed_bodies: Vec<ChangedBody>,
     fates: Vec<FateRow>,
 }
 
@@ -137,7 +140,14 @@ impl QueueJudge {
         let has_deadlines = ids.contains(&QueueOracleId::Liveness) && queues.visibility == Visibility::All;
         let timeouts = queues.recovery.clone().filter(|_| has_deadlines);
         let recovery = timeouts.map(|timeouts| Box::new(Recovery::new(timeouts, context.core.is_none())));
-        QueueJudge { context, tally, slots: ids.into_iter().map(slot).collect(), recovery, fates: Vec::new() }
+        QueueJudge {
+            context,
+            tally,
+            slots: ids.into_iter().map(slot).collect(),
+            recovery,
+            changed_bodies: Vec::new(),
+            fates: Vec::new(),
+        }
     }
 
     /// Checks the next event of the run, and appends its violations to `out`.
@@ -188,12 +198,23 @@ impl ClusterJudge for QueueJudge {
         self.context.allow.remove(slug);
     }
 
+    fn add_changed_body(&mut self, delivery: ChangedBody) {
+        self.changed_bodies.push(delivery);
+    }
+
     fn finish(&mut self, end: &EndOfRun, out: &mut Vec<Finding>) {
         let (context, tally) = (&self.context, &mut self.tally);
         tally.finish(end);
         let mut is_stuck = false;
         for OracleSlot { id, oracle, stats } in &mut self.slots {
-            let ctx = FinalContext { end, context, ledger: &tally.ledger, tally, is_stuck };
+            let ctx = FinalContext {
+                end,
+                context,
+                ledger: &tally.ledger,
+                tally,
+                changed_bodies: &self.changed_bodies,
+                is_stuck,
+            };
             oracle.finish(&ctx, &mut Findings { stats, context, out, causes: &NoKnownCauses });
             if *id == QueueOracleId::Liveness {
                 is_stuck = stats.violations + stats.allowed > 0;

@@ -141,7 +141,7 @@ impl Service<'_> {
         let original = worker.failures.makes_copies().then(original);
         let handle = Box::new(Unsettled { channel, tag: delivery.delivery_tag });
         let info = message::info(&delivery.content);
-        worker.assert_body(queue, info, || &delivery.content.body);
+        worker.check_body(queue, info, cause, || &delivery.content.body);
         worker.add(queue, info, delivery.redelivered, (handle, original), cause);
     }
 

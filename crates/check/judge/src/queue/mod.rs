@@ -9,10 +9,23 @@ use std::sync::Arc;
 use plan::{Core, FailurePolicy, Failures, Payload, Plan, QueueOracleId, Reaction, System};
 use sorted::Map;
 use state::Router;
-use trace::Name;
+use trace::{EventId, Name};
 
 pub use self::activemq::ActiveMqSettings;
 pub use self::timeouts::RecoveryTimeouts;
+
+/// A delivery whose body is not the one that was sent. Events have no bodies, so the consumer compares them.
+#[derive(Clone, Copy, Debug)]
+pub struct ChangedBody {
+    /// The queue that delivered the message.
+    pub queue: Name,
+    /// The message's id.
+    pub message: u64,
+    /// The node of the consumer.
+    pub consumer: Name,
+    /// The event that brought the delivery. The consumer's `MessageReceived` follows it.
+    pub cause: EventId,
+}
 use crate::{Bounds, ClientSpec, Context, program_nodes};
 
 /// The queues, routes and clients of a run on a queue broker. The default suits a cluster without a plan.

@@ -9,6 +9,7 @@ use super::describe::{deletion_label, limit_label, removal_label};
 use crate::ClusterState;
 use crate::digest::changes::Granularity;
 use crate::digest::timeline::{Step, Timeline, collapse};
+use crate::story::Statement;
 
 /// The changes to the primary, the lock, messages and clients since the chapter began.
 #[derive(Default)]
@@ -98,16 +99,20 @@ impl ActiveMqChanges {
     }
 
     /// The chapter's lines with their times, ordered by kind of change.
-    pub fn render(&self, granularity: Granularity) -> Vec<(u64, String)> {
+    pub fn render(&self, granularity: Granularity) -> Vec<(u64, Statement)> {
         let is_timed = granularity == Granularity::Timed;
         let steps = self.primary.steps();
-        let mut lines = match is_timed {
+        let of_primary = match is_timed {
             true => collapse(steps[1..].iter().map(|it| (it.at, describe_step(it))).collect(), || describe_net(steps)),
             false => describe_net(steps).map(|line| (0, line)).into_iter().collect(),
         };
+        let mut lines: Vec<_> = of_primary.into_iter().map(|(at, text)| (at, Statement::Change(text))).collect();
         for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_timed || !it.depends_on_schedule()) {
-            let count = if is_timed && *count > 1 { format!(" ({count} in all)") } else { String::new() };
-            lines.push((*at, incident.text() + &count));
+            let mut statement = incident.statement();
+            if is_timed && *count > 1 {
+                statement.add_repeats(&format!(" ({count} in all)"));
+            }
+            lines.push((*at, statement));
         }
         lines
     }
@@ -152,40 +157,47 @@ impl Incident {
         )
     }
 
-    fn text(self) -> String {
+    fn statement(self) -> Statement {
         let fate = |is_dead_letter| if is_dead_letter { "moved to ActiveMQ.DLQ" } else { "dropped" };
         match self {
             Incident::LeaseExpired { holder } => {
-                format!("the store took its lock back from {holder}: the lease expired")
+                Statement::Change(format!("the store took its lock back from {holder}: the lease expired"))
             }
-            Incident::TwoPrimaries { earlier } => format!("{earlier} still acts as the primary, without the lock"),
-            Incident::SteppedDown { broker } => format!("{broker} found its lock lost, and is a standby again"),
+            Incident::TwoPrimaries { earlier } => {
+                Statement::Change(format!("{earlier} still acts as the primary, without the lock"))
+            }
+            Incident::SteppedDown { broker } => {
+                Statement::Change(format!("{broker} found its lock lost, and is a standby again"))
+            }
             Incident::Limit { broker, resource, is_cleared: false } => {
-                format!("{broker} reached {}, which stops producers", limit_label(resource))
+                Statement::Change(format!("{broker} reached {}, which stops producers", limit_label(resource)))
             }
             Incident::Limit { broker, resource, is_cleared: true } => {
-                format!("{broker} is below {} again", limit_label(resource))
+                Statement::Change(format!("{broker} is below {} again", limit_label(resource)))
             }
-            Incident::Deleted { queue, reason } => format!("{queue}  deleted: {}", deletion_label(reason)),
+            Incident::Deleted { queue, reason } => {
+                Statement::change_of(queue, format!("deleted: {}", deletion_label(reason)))
+            }
             Incident::Removed { queue, reason, is_dead_letter } => {
-                format!("{queue}  messages {}: {}", fate(is_dead_letter), removal_label(reason))
+                Statement::change_of(queue, format!("messages {}: {}", fate(is_dead_letter), removal_label(reason)))
             }
-            Incident::Unrouted { topic } => format!("{topic}  messages reached no queue or subscription"),
+            Incident::Unrouted { topic } => Statement::change_of(topic, "messages reached no queue or subscription"),
             Incident::SendFailed { client, reason } => {
                 let outcome = match reason {
                     PublishFailure::Nacked | PublishFailure::Returned => "rejected by the broker",
                     PublishFailure::ConnectionLost => "left without a response by a lost connection",
                     PublishFailure::BufferFull => "refused by its full buffer",
                 };
-                format!("{client}  sends {outcome}")
+                Statement::change_of(client, format!("sends {outcome}"))
             }
             Incident::SuppressedByBroker { destination } => {
-                format!("{destination}  duplicates suppressed by the broker")
+                Statement::change_of(destination, "duplicates suppressed by the broker")
             }
-            Incident::SuppressedByClient { queue, is_dead_letter } => {
-                format!("{queue}  redeliveries taken for duplicates by the client, and {}", fate(is_dead_letter))
-            }
-            Incident::Redelivered { queue } => format!("{queue}  messages redelivered"),
+            Incident::SuppressedByClient { queue, is_dead_letter } => Statement::change_of(
+                queue,
+                format!("redeliveries taken for duplicates by the client, and {}", fate(is_dead_letter)),
+            ),
+            Incident::Redelivered { queue } => Statement::change_of(queue, "messages redelivered"),
         }
     }
 }

@@ -5,12 +5,13 @@ use sorted::Map;
 use trace::{Event, EventKind, Name};
 
 use super::reasons::BrokerReasons;
-use super::timeline::{Step, Timeline, collapse, group_by_burst};
+use super::timeline::{Collapsible, Step, Timeline, collapse, group_by_burst};
 use crate::ClusterState;
 use crate::activemq::ActiveMqChanges;
 use crate::kafka::KafkaChanges;
 use crate::program::ProgramChanges;
 use crate::queue::QueueChanges;
+use crate::story::Statement;
 
 /// The level of detail at which changes are rendered.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -126,13 +127,13 @@ impl ChapterChanges {
     }
 
     /// The chapter's lines with their times: programs, fatal errors, processes, then the broker's own changes.
-    pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, String)> {
+    pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, Statement)> {
         let mut lines = self.programs.render(granularity);
         for (error, FatalExits { nodes, message }) in &self.fatal {
             // The digest omits the message, whose offsets depend on the schedule.
             let reason = if granularity == Granularity::Timed { format!(": {message}") } else { String::new() };
             lines.extend(render_occurrences(nodes, granularity, |nodes| {
-                format!("{} exited with {error}{reason}", join_with_counts(nodes))
+                Statement::Change(format!("{} exited with {error}{reason}", join_with_counts(nodes)))
             }));
         }
         if granularity == Granularity::Timed {
@@ -147,7 +148,7 @@ impl ChapterChanges {
         lines
     }
 
-    fn render_processes(&self) -> Vec<(u64, String)> {
+    fn render_processes(&self) -> Vec<(u64, Statement)> {
         let render = |history: &[Step<ProcessState>]| {
             let verb = match (history.first()?.value, history.last()?.value) {
                 (before, after) if before == after => "restarted",
@@ -159,18 +160,21 @@ impl ChapterChanges {
             Some(verb.to_owned())
         };
         let lines = self.processes.iter().flat_map(|(name, timeline)| {
-            timeline.render_timed(render).into_iter().map(move |(at, verb)| (at, format!("{name} {verb}")))
+            timeline
+                .render_timed(render)
+                .into_iter()
+                .map(move |(at, verb)| (at, Statement::Change(format!("{name} {verb}"))))
         });
         lines.collect()
     }
 }
 
 /// Applies `render` to each burst of a timeline, or to the whole timeline for [`Granularity::Net`].
-pub(crate) fn render_timeline<T: PartialEq>(
+pub(crate) fn render_timeline<T: PartialEq, L: Collapsible>(
     timeline: &Timeline<T>,
     granularity: Granularity,
-    render: impl Fn(&[Step<T>]) -> Option<String>,
-) -> Vec<(u64, String)> {
+    render: impl Fn(&[Step<T>]) -> Option<L>,
+) -> Vec<(u64, L)> {
     match granularity {
         Granularity::Timed => timeline.render_timed(render),
         Granularity::Net => render(timeline.steps()).map(|line| (0, line)).into_iter().collect(),
@@ -181,8 +185,8 @@ pub(crate) fn render_timeline<T: PartialEq>(
 pub(crate) fn render_occurrences<T: Copy>(
     items: &[(u64, T)],
     granularity: Granularity,
-    render: impl Fn(&[T]) -> String,
-) -> Vec<(u64, String)> {
+    render: impl Fn(&[T]) -> Statement,
+) -> Vec<(u64, Statement)> {
     let all: Vec<T> = items.iter().map(|(_, item)| *item).collect();
     match granularity {
         Granularity::Net if all.is_empty() => Vec::new(),

@@ -13,7 +13,7 @@ use std::fmt::Write as _;
 
 pub use builder::DigestBuilder;
 
-/// One line of the story.
+/// One line of the story, as text.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Line {
     /// Time of the change, in nanoseconds.
@@ -22,12 +22,6 @@ pub struct Line {
     pub text: String,
     /// A suffix that only the story shows, such as a violation's summary.
     pub detail: String,
-}
-
-impl Line {
-    fn new(at: u64, text: String) -> Line {
-        Line { at, text, detail: String::new() }
-    }
 }
 
 /// The changes that followed the start of a fault, its end, or the start of a phase.
@@ -45,7 +39,7 @@ pub struct Chapter {
     pub net: Vec<String>,
 }
 
-/// The story of a run, and its digest.
+/// The story of a run and its digest, as text. Code that needs the content of a line reads the [`Story`](crate::story::Story).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Digest {
     /// The first line, which describes the plan.

@@ -4,6 +4,8 @@
 use sorted::Map;
 use trace::{Event, EventKind, Name, broker_id};
 
+use crate::story::Statement;
+
 /// The lines of one chapter, by their subject and their setting or error.
 #[derive(Default)]
 pub(crate) struct BrokerReasons(Map<(Name, String), Occurrences>);
@@ -46,10 +48,10 @@ impl BrokerReasons {
     }
 
     /// The chapter's lines with their times.
-    pub fn render(&self) -> impl Iterator<Item = (u64, String)> {
+    pub fn render(&self) -> impl Iterator<Item = (u64, Statement)> {
         self.0.iter().map(|((subject, _), Occurrences { at, text, count })| match count {
-            1 => (*at, format!("{subject}  {text}")),
-            _ => (*at, format!("{subject}  {text}, {count} times")),
+            1 => (*at, Statement::change_of(subject, text)),
+            _ => (*at, Statement::change_of(subject, format!("{text}, {count} times"))),
         })
     }
 }

@@ -1,10 +1,44 @@
 //! Records how a value changes during a chapter, and groups changes that are close in time into bursts.
 
+use crate::story::Statement;
+
 /// Changes within this window form a burst and share a line, such as an election and its immediate effects.
 const BURST_NS: u64 = 1_000_000_000;
 
 /// The most lines that one subject gets in a chapter. More are collapsed into one line with their count.
 const MAX_LINES: usize = 6;
+
+/// The summary of many changes that cancel each other out.
+pub(crate) const UNCHANGED: &str = "the same in the end";
+
+/// The content of a line that may stand for many.
+pub(crate) trait Collapsible {
+    /// The summary of changes that cancel each other out.
+    fn unchanged() -> Self;
+
+    /// Adds the suffix with the number of the changes.
+    fn add_repeats(&mut self, suffix: &str);
+}
+
+impl Collapsible for String {
+    fn unchanged() -> String {
+        UNCHANGED.to_owned()
+    }
+
+    fn add_repeats(&mut self, suffix: &str) {
+        self.push_str(suffix);
+    }
+}
+
+impl Collapsible for Statement {
+    fn unchanged() -> Statement {
+        Statement::Change(UNCHANGED.to_owned())
+    }
+
+    fn add_repeats(&mut self, suffix: &str) {
+        Statement::add_repeats(self, suffix);
+    }
+}
 
 /// A value and the time at which it was set.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,7 +93,7 @@ impl<T: PartialEq> Timeline<T> {
     }
 
     /// Renders each burst, or the whole timeline as one line if there are more than [`MAX_LINES`].
-    pub fn render_timed(&self, render: impl Fn(&[Step<T>]) -> Option<String>) -> Vec<(u64, String)> {
+    pub fn render_timed<L: Collapsible>(&self, render: impl Fn(&[Step<T>]) -> Option<L>) -> Vec<(u64, L)> {
         let parts = self.bursts().into_iter().filter_map(|(at, history)| Some((at, render(history)?))).collect();
         collapse(parts, || render(self.steps()))
     }
@@ -71,13 +105,14 @@ pub(crate) fn is_same_burst(first: u64, at: u64) -> bool {
 }
 
 /// Replaces more than [`MAX_LINES`] lines by one with `summary`, their count and the time of the last.
-pub(crate) fn collapse(parts: Vec<(u64, String)>, summary: impl FnOnce() -> Option<String>) -> Vec<(u64, String)> {
+pub(crate) fn collapse<L: Collapsible>(parts: Vec<(u64, L)>, summary: impl FnOnce() -> Option<L>) -> Vec<(u64, L)> {
     let (Some((first, _)), Some((last, _))) = (parts.first(), parts.last()) else { return parts };
     if parts.len() <= MAX_LINES {
         return parts;
     }
-    let summary = summary().unwrap_or_else(|| "the same in the end".into());
-    vec![(*first, format!("{summary} ({} in all, the last at {:.3}s)", parts.len(), *last as f64 / 1e9))]
+    let mut summary = summary().unwrap_or_else(L::unchanged);
+    summary.add_repeats(&format!(" ({} in all, the last at {:.3}s)", parts.len(), *last as f64 / 1e9));
+    vec![(*first, summary)]
 }
 
 /// Sorts items by time and groups them into bursts.

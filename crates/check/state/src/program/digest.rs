@@ -7,6 +7,8 @@ use super::outages::Outages;
 use super::{describe_exit, describe_program_warning};
 use crate::digest::changes::Granularity;
 use crate::digest::timeline::collapse;
+use crate::one_line;
+use crate::story::Statement;
 
 /// The number of subjects that a chapter names for one kind of warning.
 const MAX_SUBJECTS: usize = 3;
@@ -84,34 +86,45 @@ impl ProgramChanges {
     }
 
     /// The chapter's lines with their times.
-    pub fn render(&self, granularity: Granularity) -> Vec<(u64, String)> {
+    pub fn render(&self, granularity: Granularity) -> Vec<(u64, Statement)> {
         let mut lines = Vec::new();
         for (problem, warnings) in &self.warnings {
-            let line = |(at, node, subject): &(u64, Name, Name)| {
-                (*at, format!("{node} {}", describe_program_warning(problem.as_str(), subject.as_str())))
-            };
-            lines.extend(warnings.iter().take(MAX_SUBJECTS).map(line));
+            for (at, node, subject) in warnings.iter().take(MAX_SUBJECTS) {
+                // The subjects are the program's own text.
+                let predicate = one_line(&describe_program_warning(problem.as_str(), subject.as_str())).into_owned();
+                let warning =
+                    Statement::ProgramWarning { node: node.to_string(), problem: problem.to_string(), predicate };
+                lines.push((*at, warning));
+            }
             if let Some((at, ..)) = warnings.get(MAX_SUBJECTS) {
-                lines.push((*at, format!("... and more warnings of the kind {problem}")));
+                lines.push((*at, Statement::Change(format!("... and more warnings of the kind {problem}"))));
             }
         }
         for ((node, status, was_requested), exits) in &self.exits {
-            let text = format!("{node} ended {}", describe_exit(status.as_str(), *was_requested));
+            let ended = format!("ended {}", describe_exit(status.as_str(), *was_requested));
             let line = |exit: &Exit| match exit.restarted_at {
-                Some(at) => (exit.at, format!("{text}, and started again at {:.3}s", at as f64 / 1e9)),
-                None => (exit.at, text.clone()),
+                Some(at) => {
+                    (exit.at, sentence(*node, &format!("{ended}, and started again at {:.3}s", at as f64 / 1e9)))
+                }
+                None => (exit.at, sentence(*node, &ended)),
             };
+            let summary = sentence(*node, &ended);
             match granularity {
-                Granularity::Timed => lines.extend(collapse(exits.iter().map(line).collect(), || Some(text.clone()))),
-                Granularity::Net => lines.push((0, text)),
+                Granularity::Timed => lines.extend(collapse(exits.iter().map(line).collect(), || Some(summary))),
+                Granularity::Net => lines.push((0, summary)),
             }
         }
         if granularity == Granularity::Timed {
-            lines.extend(self.starts.iter().map(|(at, node)| (*at, format!("{node} started again"))));
-            lines.extend(self.outages.render());
+            lines.extend(self.starts.iter().map(|(at, node)| (*at, sentence(*node, "started again"))));
+            lines.extend(self.outages.render().map(|(at, text)| (at, Statement::Change(one_line(&text).into_owned()))));
         }
-        lines.extend(self.failures.iter().map(|(at, problem)| (*at, format!("FAILURE of a program: {problem}"))));
-        // The subjects are the program's own text.
-        lines.into_iter().map(|(at, text)| (at, crate::one_line(&text).into_owned())).collect()
+        for (at, problem) in &self.failures {
+            lines.push((*at, Statement::ProgramFailure { problem: problem.to_string() }));
+        }
+        lines
     }
+}
+
+fn sentence(node: Name, predicate: &str) -> Statement {
+    Statement::Sentence { subject: node.to_string(), predicate: one_line(predicate).into_owned() }
 }

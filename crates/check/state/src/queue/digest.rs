@@ -9,6 +9,7 @@ use super::describe::removal_label;
 use crate::ClusterState;
 use crate::digest::changes::{Granularity, render_occurrences, render_timeline};
 use crate::digest::timeline::{Step, Timeline};
+use crate::story::Statement;
 
 /// The changes to leaders, connections, messages and clients since the chapter began.
 #[derive(Default)]
@@ -91,12 +92,12 @@ impl QueueChanges {
     }
 
     /// The chapter's lines with their times, ordered by kind of change.
-    pub fn render(&self, granularity: Granularity) -> Vec<(u64, String)> {
+    pub fn render(&self, granularity: Granularity) -> Vec<(u64, Statement)> {
         let is_timed = granularity == Granularity::Timed;
         let mut lines = Vec::new();
         if is_timed {
             lines.extend(render_occurrences(&self.suspected, granularity, |peers| {
-                format!("suspected by the Raft failure detector: {}", join(peers.iter().copied()))
+                Statement::Change(format!("suspected by the Raft failure detector: {}", join(peers.iter().copied())))
             }));
         }
         lines.extend(render_occurrences(&self.disconnected, granularity, render_disconnections));
@@ -106,8 +107,11 @@ impl QueueChanges {
         let is_shown =
             |it: &Incident| if is_timed { !matches!(it, Incident::Closed { .. }) } else { !it.depends_on_schedule() };
         for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_shown(it)) {
-            let count = if is_timed && *count > 1 { format!(" ({count} in all)") } else { String::new() };
-            lines.push((*at, incident.text() + &count));
+            let mut statement = incident.statement();
+            if is_timed && *count > 1 {
+                statement.add_repeats(&format!(" ({count} in all)"));
+            }
+            lines.push((*at, statement));
         }
         lines
     }
@@ -140,26 +144,31 @@ impl Leadership {
         self.elections > 1 && !self.is_classic
     }
 
-    fn render(&self, subject: &str, granularity: Granularity) -> Vec<(u64, String)> {
-        render_timeline(&self.leader, granularity, |history| {
-            Some(format!("{subject}  {}", self.describe(history, granularity)?))
-        })
+    fn render(&self, subject: &str, granularity: Granularity) -> Vec<(u64, Statement)> {
+        render_timeline(&self.leader, granularity, |history| self.describe(subject, history, granularity))
     }
 
     /// The digest does not name the winner of an election.
-    fn describe(&self, history: &[Step<Option<Name>>], granularity: Granularity) -> Option<String> {
+    fn describe(&self, subject: &str, history: &[Step<Option<Name>>], granularity: Granularity) -> Option<Statement> {
         let [first, .., last] = history else { return None };
-        let name = |leader: Option<Name>| leader.map_or("none", Name::as_str);
-        Some(match (first.value, last.value) {
+        let text = match (first.value, last.value) {
             (None, None) => return None,
             (Some(broker), None) if self.is_classic => format!("is down with {broker}"),
             (_, Some(broker)) if self.is_classic => format!("is served by {broker}"),
-            (old, new) if granularity == Granularity::Timed => format!("leader {} -> {}", name(old), name(new)),
+            (old, new) if granularity == Granularity::Timed => {
+                return Some(Statement::QueueLeader {
+                    subject: subject.to_owned(),
+                    old: old.map(|broker| broker.to_string()),
+                    new: new.map(|broker| broker.to_string()),
+                    repeats: String::new(),
+                });
+            }
             (Some(_), None) => "has no leader".into(),
             (None, Some(_)) => "has a leader".into(),
             (old, new) if old == new => "is led by the same broker again".into(),
             _ => "is led by another broker".into(),
-        })
+        };
+        Some(Statement::change_of(subject, text))
     }
 }
 
@@ -215,23 +224,31 @@ impl Incident {
         )
     }
 
-    fn text(self) -> String {
+    fn statement(self) -> Statement {
         match self {
-            Incident::MinorityPause { broker, paused: true } => format!("{broker} paused itself: it is in a minority"),
-            Incident::MinorityPause { broker, paused: false } => format!("{broker} serves again: it is in a majority"),
-            Incident::Alarm { broker, resource, cleared: false } => {
-                format!("{broker} raised a {resource} alarm, which blocks publishers")
+            Incident::MinorityPause { broker, paused: true } => {
+                Statement::Change(format!("{broker} paused itself: it is in a minority"))
             }
-            Incident::Alarm { broker, resource, cleared: true } => format!("{broker} cleared its {resource} alarm"),
-            Incident::Deleted { queue, reason } => format!("{queue}  deleted: {reason}"),
-            Incident::Declared { queue } => format!("{queue}  declared"),
-            Incident::SplitBrain { queue } => format!("{queue}  split brain: more than one broker serves it"),
+            Incident::MinorityPause { broker, paused: false } => {
+                Statement::Change(format!("{broker} serves again: it is in a majority"))
+            }
+            Incident::Alarm { broker, resource, cleared: false } => {
+                Statement::Change(format!("{broker} raised a {resource} alarm, which blocks publishers"))
+            }
+            Incident::Alarm { broker, resource, cleared: true } => {
+                Statement::Change(format!("{broker} cleared its {resource} alarm"))
+            }
+            Incident::Deleted { queue, reason } => Statement::change_of(queue, format!("deleted: {reason}")),
+            Incident::Declared { queue } => Statement::change_of(queue, "declared"),
+            Incident::SplitBrain { queue } => {
+                Statement::change_of(queue, "split brain: more than one broker serves it")
+            }
             Incident::Removed { queue, reason, is_dead_letter } => {
                 let verb = if is_dead_letter { "dead-lettered" } else { "dropped" };
-                format!("{queue}  messages {verb}: {}", removal_label(reason))
+                Statement::change_of(queue, format!("messages {verb}: {}", removal_label(reason)))
             }
             Incident::DeadLetterRefused { target, reason } => {
-                format!("dead letters for \"{target}\" refused: {reason}")
+                Statement::Change(format!("dead letters for \"{target}\" refused: {reason}"))
             }
             Incident::PublishFailed { client, reason } => {
                 let outcome = match reason {
@@ -240,15 +257,17 @@ impl Incident {
                     PublishFailure::ConnectionLost => "left without a confirm by a lost connection",
                     PublishFailure::BufferFull => "refused by its full buffer",
                 };
-                format!("{client}  publishes {outcome}")
+                Statement::change_of(client, format!("publishes {outcome}"))
             }
-            Incident::Cancelled { client, queue } => format!("{client}  consumer of {queue} cancelled by the broker"),
+            Incident::Cancelled { client, queue } => {
+                Statement::change_of(client, format!("consumer of {queue} cancelled by the broker"))
+            }
             Incident::Closed { client, code, closes_connection } => {
                 let subject = if closes_connection { "connection" } else { "channel" };
-                format!("{client}  {subject} closed by the broker with {code}")
+                Statement::change_of(client, format!("{subject} closed by the broker with {code}"))
             }
-            Incident::Failed { queue } => format!("{queue}  a consumer failed on a message"),
-            Incident::Redelivered { queue } => format!("{queue}  messages redelivered"),
+            Incident::Failed { queue } => Statement::change_of(queue, "a consumer failed on a message"),
+            Incident::Redelivered { queue } => Statement::change_of(queue, "messages redelivered"),
         }
     }
 }
@@ -258,10 +277,11 @@ fn is_silent(node: Name, state: &ClusterState) -> bool {
     state.nodes.get(&node).is_some_and(|it| it.up || it.stopped == Some(StopReason::PowerLoss))
 }
 
-fn render_disconnections(pairs: &[(Name, Name)]) -> String {
+fn render_disconnections(pairs: &[(Name, Name)]) -> Statement {
     let firsts: Set<Name> = pairs.iter().map(|(first, _)| *first).collect();
     let links = |first: &Name| format!("{first} <-> {}", join(pairs.iter().filter(|it| it.0 == *first).map(|it| it.1)));
-    format!("declared down (net tick or reset): {}", firsts.iter().map(links).collect::<Vec<_>>().join("; "))
+    let links: Vec<String> = firsts.iter().map(links).collect();
+    Statement::Change(format!("declared down (net tick or reset): {}", links.join("; ")))
 }
 
 /// Joins the distinct names in sorted order.

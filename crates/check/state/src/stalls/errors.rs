@@ -7,6 +7,7 @@ use sorted::Map;
 use trace::Name;
 
 use super::{MIN_STALL_NS, settings};
+use crate::story::Statement;
 
 /// The number of equal errors from which an operation that is retried gets a line.
 const MIN_REPEATS: u64 = 3;
@@ -64,7 +65,7 @@ impl Errors {
         Some(error.error)
     }
 
-    pub fn render(&self, plan: &Plan) -> Vec<(u64, String)> {
+    pub fn render(&self, plan: &Plan) -> Vec<(u64, Statement)> {
         let all = self.0.iter().flat_map(|(error, all)| all.iter().map(move |series| (error, series)));
         let line = |(error, Series { from, to, count }): (&ClientError, &Series)| {
             let is_repeated = *count >= MIN_REPEATS && to - from >= MIN_STALL_NS;
@@ -79,7 +80,7 @@ impl Errors {
                 Operation::Fatal => format!("gives up{times} at"),
                 Operation::RefusedWrite | Operation::Commit => return None,
             };
-            Some((*from, format!("{}  {text} {}", error.subject, settings::explain(plan, error))))
+            Some((*from, Statement::change_of(error.subject, format!("{text} {}", settings::explain(plan, error)))))
         };
         all.filter_map(line).collect()
     }

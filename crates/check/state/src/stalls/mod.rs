@@ -19,6 +19,7 @@ use self::rates::Rates;
 use crate::dialect::Dialect;
 use crate::kafka::KafkaActivities;
 use crate::obstacle::Diagnosis;
+use crate::story::Statement;
 use crate::{ClusterState, MAX_LISTED, queue};
 
 pub(crate) const SECOND: u64 = 1_000_000_000;
@@ -115,7 +116,7 @@ impl Stall {
     }
 
     /// `partitions` are those of the stalls that this one covers.
-    fn render(&self, plan: &Plan, partitions: &Set<i32>, error: Option<Name>) -> String {
+    fn render(&self, plan: &Plan, partitions: &Set<i32>, error: Option<Name>) -> Statement {
         // A wait ends between its last sample and the next.
         let (subject, seconds) = (label(plan, &self.key), (self.to - self.from) / SECOND + 1);
         let target = match partitions.iter().map(i32::to_string).collect::<Vec<_>>() {
@@ -134,7 +135,8 @@ impl Stall {
         let cause = self.causes.iter().rev().max_by_key(|(_, count)| *count).map(|(cause, _)| cause);
         let setting = cause.and_then(|cause| cause.setting).map(|it| settings::describe(plan, &self.key, it));
         let setting = setting.map_or(String::new(), |setting| format!(" ({setting})"));
-        format!("{subject}  {wait}{error}: {}{setting}", cause.map_or("no event says why", |cause| &cause.words))
+        let cause = cause.map_or("no event says why", |cause| &cause.words);
+        Statement::change_of(subject, format!("{wait}{error}: {cause}{setting}"))
     }
 }
 
@@ -265,7 +267,7 @@ impl Stalls {
     }
 
     /// The lines with their times, in nanoseconds.
-    pub fn finish(mut self) -> Vec<(u64, String)> {
+    pub fn finish(mut self) -> Vec<(u64, Statement)> {
         self.ended.extend(self.current.into_iter().map(|(_, stall)| stall).filter(Stall::is_reported));
         sorted::sort_by_key(&mut self.ended, |stall| (stall.key.work, std::cmp::Reverse(stall.to - stall.from)));
         let mut lines = Vec::new();

@@ -4,6 +4,7 @@ use plan::Plan;
 use sorted::Map;
 
 use super::{Activity, Key, SECOND, label};
+use crate::story::Statement;
 
 /// Rates are compared over at least this long. A window ends at a reader's progress, so that a program's commit interval does
 /// not look like a backlog.
@@ -68,7 +69,7 @@ impl Rates {
         }
     }
 
-    pub fn render(self, plan: &Plan) -> impl Iterator<Item = (u64, String)> {
+    pub fn render(self, plan: &Plan) -> impl Iterator<Item = (u64, Statement)> {
         let current = self.current.into_iter().map(|(key, (period, _))| (key, period));
         let periods = self.ended.into_iter().chain(current.filter(|(_, period)| period.windows >= MIN_WINDOWS));
         periods.map(|(key, Period { from, to, readers, .. })| {
@@ -81,12 +82,9 @@ impl Rates {
             let verb = if done < arrived { "is too slow" } else { "works off a backlog" };
             let readers = readers.map_or(String::new(), |readers| format!("; {readers}"));
             let (done, arrived) = (rate(done), rate(arrived));
-            (
-                from.at,
-                format!(
-                    "{subject}  {verb} for {seconds} s: it processes {done} of {target}, and {arrived} arrive{readers}"
-                ),
-            )
+            let text =
+                format!("{verb} for {seconds} s: it processes {done} of {target}, and {arrived} arrive{readers}");
+            (from.at, Statement::change_of(subject, text))
         })
     }
 }

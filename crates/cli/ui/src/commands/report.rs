@@ -63,7 +63,7 @@ pub(super) fn write_run(directory: &Path, report_path: &Path) -> Result<(), CliE
         record: &record,
         system: cluster_system(&plan),
         intent: &plan.intent,
-        story: has_trace.then(|| sim::story(&plan, &events)),
+        story: has_trace.then(|| sim::typed_story(&plan, &events)),
         digest: &digest,
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,

@@ -15,6 +15,7 @@ use runner::trace_spool::SpoolWriter;
 use runner::{Report, Status, directory, programs, shell_quote};
 use scenario::Plan;
 use sim::{Outcome, Progress, RunOptions};
+use state::story::Story;
 use tempfile::TempDir;
 use trace::Mode;
 
@@ -64,7 +65,12 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         again: format!("odradek serve --scenario {selection}"),
         progress: Progress::default(),
     };
-    let run = || sim::run_plan_on_sockets_streamed(&plan, &options, &data.path, sink);
+    let mut story = Story::default();
+    let run = || -> Result<Outcome, sim::RunError> {
+        let (outcome, of_run) = sim::run_plan_on_sockets_with_story(&plan, &options, &data.path, sink)?;
+        story = of_run;
+        Ok(outcome)
+    };
     let mut outcome = run_in_real_time(&plan, &options, run)?;
     let left_out = sim::Checks::left_out(&written, &plan, &|_| "only a simulation can inject it".into());
     outcome.record.checks.extend(left_out.iter().cloned().map(sim::CheckRecord::optional));
@@ -77,7 +83,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     draft.map(|draft| draft.save_outcome(&plan, &outcome)).transpose()?;
     match arguments.json {
         true => output::stdout().write_all(record.as_bytes())?,
-        false => screen(arguments, &plan, &outcome, &data, &format!("run {selection}")).print()?,
+        false => screen(arguments, &plan, &outcome, story, &data, &format!("run {selection}")).print()?,
     }
     Ok(outcome.record.verdict.into())
 }
@@ -176,8 +182,8 @@ pub(super) fn clean_up_when_interrupted(data: &DataFolder) -> Result<(), CliErro
     Ok(())
 }
 
-fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, data: &DataFolder, again: &str) -> Screen {
-    let mut screen = result::screen(&Report::of(plan, outcome), arguments.verbose);
+fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, story: Story, data: &DataFolder, again: &str) -> Screen {
+    let mut screen = result::screen(&Report::of(plan, outcome, story), arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
     if data.temporary.is_none() {
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));

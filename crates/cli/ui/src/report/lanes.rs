@@ -7,8 +7,55 @@ use trace::{Event, EventKind, Name, NodeName, Phase, broker_id};
 
 use super::chart::DepthChart;
 
-/// The class, text and tooltip of a bar.
-pub type Bar = (String, String, String);
+/// The look of a segment.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Bar {
+    /// The CSS class.
+    pub class: String,
+    /// The label, drawn if it fits.
+    pub text: String,
+    /// The label for a narrow bar.
+    pub short_text: String,
+    pub tooltip: String,
+    /// The character that stands for the bar in the terminal.
+    pub symbol: char,
+}
+
+impl Bar {
+    fn new(class: &str, symbol: char, text: &str, tooltip: String) -> Bar {
+        Bar { class: class.to_owned(), text: text.to_owned(), short_text: text.to_owned(), tooltip, symbol }
+    }
+
+    /// A time in which something does not work.
+    pub fn down(text: &str, tooltip: String) -> Bar {
+        Bar::new("down", '.', text, tooltip)
+    }
+
+    /// A time without a broker in this role, such as `leader`.
+    pub fn vacant(role: &str, tooltip: String) -> Bar {
+        Bar { short_text: "none".to_owned(), ..Bar::down(&format!("no {role}"), tooltip) }
+    }
+
+    fn paused(text: &str, tooltip: String) -> Bar {
+        Bar::new("paused", '~', text, tooltip)
+    }
+
+    /// A time in which a broker has a role. A narrow bar leaves out the `remark`, which is a suffix.
+    pub fn of_broker(broker: Name, remark: &str, tooltip: String) -> Bar {
+        let id = broker_id(broker);
+        let class = format!("broker{}", palette_index(id.unwrap_or(0)));
+        let last_digit = id.and_then(|id| char::from_digit(id.unsigned_abs() % 10, 10));
+        Bar {
+            text: format!("{broker}{remark}"),
+            ..Bar::new(&class, last_digit.unwrap_or('='), broker.as_str(), tooltip)
+        }
+    }
+
+    /// A list of `count` items, in the class `whole`, `short` or `alone`. An empty list has the one item `none`.
+    pub fn of_list(class: &str, count: usize, text: &str, tooltip: String) -> Bar {
+        Bar::new(class, char::from_digit(count.max(1) as u32, 10).unwrap_or('+'), text, tooltip)
+    }
+}
 
 /// A time range of a lane, drawn as one bar.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -17,12 +64,7 @@ pub struct Segment {
     pub from: u64,
     /// The end, in nanoseconds.
     pub to: u64,
-    /// The bar's CSS class.
-    pub class: String,
-    /// The bar's label, drawn if it fits.
-    pub text: String,
-    /// The bar's tooltip.
-    pub tooltip: String,
+    pub bar: Bar,
 }
 
 /// One row of the timeline.
@@ -87,7 +129,7 @@ impl LaneBuilder {
     /// Ends the open segment at `at` and begins `next`, unless both look the same.
     pub fn transition(&mut self, at: u64, next: Option<Bar>) {
         if let Some(mut open) = self.open.take() {
-            let same = next.as_ref().is_some_and(|(class, text, _)| *class == open.class && *text == open.text);
+            let same = next.as_ref().is_some_and(|next| next.class == open.bar.class && next.text == open.bar.text);
             if same {
                 self.open = Some(open);
                 return;
@@ -97,7 +139,7 @@ impl LaneBuilder {
                 self.done.push(open);
             }
         }
-        self.open = next.map(|(class, text, tooltip)| Segment { from: at, to: at, class, text, tooltip });
+        self.open = next.map(|bar| Segment { from: at, to: at, bar });
     }
 
     /// Ends the open segment and returns all segments.
@@ -125,8 +167,8 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
         match &event.kind {
             EventKind::PhaseBegan { phase } => found.phases.push((at, phase_name(*phase).into())),
             EventKind::FaultBegan { fault, kind, target } => {
-                let (text, tooltip) = (format!("{kind} {target}"), format!("{fault}: {kind} {target}"));
-                faults.push((*fault, Segment { from: at, to: end, class: "fault".into(), text, tooltip }));
+                let bar = Bar::new("fault", '#', &format!("{kind} {target}"), format!("{fault}: {kind} {target}"));
+                faults.push((*fault, Segment { from: at, to: end, bar }));
             }
             EventKind::FaultEnded { fault } => {
                 if let Some((_, segment)) = faults.iter_mut().rfind(|(name, _)| name == fault) {
@@ -135,15 +177,15 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
             }
             EventKind::NodeStopped { reason } if is_shown(event.node) => {
                 let tooltip = format!("{} is down: {reason:?}", event.node);
-                nodes.entry(key).or_default().transition(at, Some(("down".into(), "down".into(), tooltip)));
+                nodes.entry(key).or_default().transition(at, Some(Bar::down("down", tooltip)));
             }
             EventKind::NodePaused if is_shown(event.node) => {
                 let tooltip = format!("{} is paused", event.node);
-                nodes.entry(key).or_default().transition(at, Some(("paused".into(), "paused".into(), tooltip)));
+                nodes.entry(key).or_default().transition(at, Some(Bar::paused("paused", tooltip)));
             }
             EventKind::NodeStarted { .. } if servers.contains(&event.node) => {
                 let tooltip = format!("{} has started, and is not ready", event.node);
-                nodes.entry(key).or_default().transition(at, Some(("paused".into(), "recovering".into(), tooltip)));
+                nodes.entry(key).or_default().transition(at, Some(Bar::paused("recovering", tooltip)));
             }
             EventKind::ServerReady => {
                 servers.insert(event.node);
@@ -153,8 +195,7 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
                 // A caller reports the fact of an accepted request at once.
                 let mut next = events[index + 1..].iter().take_while(|next| next.at == at);
                 let is_accepted = next.any(|next| next.cause == event.id && matches!(next.kind, EventKind::Did { .. }));
-                let bar =
-                    || ("paused".into(), "requests fail".into(), format!("no request of {} is accepted", event.node));
+                let bar = || Bar::paused("requests fail", format!("no request of {} is accepted", event.node));
                 nodes.entry(key).or_default().transition(at, (!is_accepted).then(bar));
             }
             EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_shown(event.node) => {
@@ -172,11 +213,6 @@ pub fn lanes(events: &[Event], own_nodes: &[String]) -> Lanes {
             .filter(|it| !it.segments.is_empty()),
     );
     found
-}
-
-/// The CSS class with a broker's colour.
-pub fn broker_class(broker: Name) -> String {
-    format!("broker{}", palette_index(broker_id(broker).unwrap_or(0)))
 }
 
 fn is_metadata_node(node: Name) -> bool {

@@ -17,7 +17,7 @@ use crate::output;
 pub use runner::directory::HTML_PREFIX;
 use scenario::System;
 use sim::{RunRecord, Verdict};
-use state::Digest;
+use state::story::Story;
 
 use crate::report::story::{Kind, Row};
 use runner::programs::output::Printed;
@@ -47,7 +47,7 @@ pub struct Report<'a> {
     /// The scenario's purpose, in a sentence.
     pub intent: &'a str,
     /// The story with times. `None` without a complete trace.
-    pub story: Option<Digest>,
+    pub story: Option<Story>,
     /// The content of `digest.txt`.
     pub digest: &'a str,
     /// The output of the run's programs.
@@ -158,7 +158,7 @@ pub fn seconds(seconds: f64) -> String {
 }
 
 fn story(report: &Report<'_>) -> Markup {
-    let Some(digest) = &report.story else {
+    let Some(timed) = &report.story else {
         return html! { p.quiet { "The run kept no trace, so the story has no times." } pre { (report.digest) } (output(report.output)) };
     };
     let class = |kind| match kind {
@@ -167,9 +167,9 @@ fn story(report: &Report<'_>) -> Markup {
         Kind::Note => "note",
         Kind::Violation => "bad",
     };
-    let entries = story::entries(digest);
+    let entries = story::entries_of(timed);
     html! {
-        p { (digest.title) }
+        p { (timed.title) }
         table.story {
             @for row in story::interleave(&entries, report.output) {
                 @match row {

@@ -1,6 +1,6 @@
 //! Puts the output of programs between the entries of a run's story.
 
-pub use figures::story::{Entry, Kind, entries};
+pub use figures::story::{Entry, Kind, entries_of};
 
 use runner::programs::output::Printed;
 use sim::RunRecord;

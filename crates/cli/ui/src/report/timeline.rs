@@ -4,7 +4,7 @@ use figures::text::format_time;
 use maud::{Markup, html};
 
 use super::chart;
-use super::lanes::{Lane, Lanes, Segment};
+use super::lanes::{Bar, Lane, Lanes, Segment};
 
 const LABEL_WIDTH: f64 = 170.0;
 const WIDTH: f64 = 900.0;
@@ -53,28 +53,27 @@ pub fn render(lanes: &Lanes) -> Markup {
 
 fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     let width = (right - left).max(1.5);
-    let (chars, max_chars) = (segment.text.chars().count(), (width / CHARACTER_WIDTH) as usize);
+    let (chars, max_chars) = (segment.bar.text.chars().count(), (width / CHARACTER_WIDTH) as usize);
     // A fault has its row to itself, so a label that does not fit goes beside the bar.
     let beside_width = chars as f64 * CHARACTER_WIDTH + 4.0;
     let has_room = |x: &f64| *x >= LABEL_WIDTH && x + beside_width <= LABEL_WIDTH + WIDTH;
     let beside = [left + width + 4.0, left - beside_width].into_iter().find(has_room);
-    let beside = beside.filter(|_| segment.class == "fault" && chars > max_chars);
+    let beside = beside.filter(|_| segment.bar.class == "fault" && chars > max_chars);
     html! {
-        rect class=(segment.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR_HEIGHT) {
-            title { (segment.tooltip) ", " (format_time(segment.from)) " to " (format_time(segment.to)) }
+        rect class=(segment.bar.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR_HEIGHT) {
+            title { (segment.bar.tooltip) ", " (format_time(segment.from)) " to " (format_time(segment.to)) }
         }
         @if let Some(x) = beside {
-            text x=(rounded(x)) y=(y + 10.5) { (segment.text) }
+            text x=(rounded(x)) y=(y + 10.5) { (segment.bar.text) }
         } @else if max_chars >= 3 && (chars <= max_chars || max_chars >= 8) {
-            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (shorten(&segment.text, max_chars)) }
+            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (shorten(&segment.bar, max_chars)) }
         }
     }
 }
 
 /// Fits a bar's label: `broker-1 (epoch 2)` loses its remark, and `no leader` becomes `none`.
-fn shorten(text: &str, max_chars: usize) -> String {
-    let short = if text.starts_with("no ") { "none" } else { text.split_once(" (").map_or(text, |(start, _)| start) };
-    truncate(if text.chars().count() > max_chars { short } else { text }, max_chars)
+fn shorten(bar: &Bar, max_chars: usize) -> String {
+    truncate(if bar.text.chars().count() > max_chars { &bar.short_text } else { &bar.text }, max_chars)
 }
 
 fn rounded(coordinate: f64) -> String {

@@ -3,7 +3,7 @@
 use crate::brokers::View;
 use crate::input::StoredRun;
 use crate::report::application;
-use crate::report::lanes::{Lane, Lanes, Segment, lanes};
+use crate::report::lanes::{Lane, Lanes, lanes};
 
 /// The number of characters of the time axis.
 const COLUMNS: u64 = 60;
@@ -49,7 +49,7 @@ fn lanes_of(StoredRun { plan, record, events, .. }: &StoredRun) -> Lanes {
     if let (Some(plan), Some(record)) = (plan, record) {
         (View::of(plan).new_report)(plan, record, events, None, Some(&mut all));
     }
-    let faults = all.lanes.extract_if(.., |lane| lane.segments.iter().any(|segment| segment.class == "fault"));
+    let faults = all.lanes.extract_if(.., |lane| lane.segments.iter().any(|segment| segment.bar.class == "fault"));
     let faults = Lane::of_bars(FAULTS.to_owned(), faults.flat_map(|lane| lane.segments).collect());
     all.lanes.push(faults);
     all
@@ -61,18 +61,7 @@ fn draw(lane: Option<&Lane>, end: u64) -> String {
     let column = |index: u64| {
         let segments = lane.iter().flat_map(|lane| &lane.segments);
         let touching = segments.filter(|it| it.from < (index + 1) * step && it.to >= index * step);
-        touching.min_by_key(|it| it.to - it.from).map_or(' ', symbol)
+        touching.min_by_key(|it| it.to - it.from).map_or(' ', |segment| segment.bar.symbol)
     };
     (0..COLUMNS).map(column).collect()
-}
-
-fn symbol(segment: &Segment) -> char {
-    match segment.class.as_str() {
-        "fault" => '#',
-        "down" => '.',
-        "paused" => '~',
-        "whole" | "short" | "alone" => char::from_digit(segment.text.split(',').count() as u32, 10).unwrap_or('+'),
-        // The last digit of the first number, which is a broker's id.
-        _ => segment.text.split(|it: char| !it.is_ascii_digit()).find_map(|it| it.chars().last()).unwrap_or('='),
-    }
 }

@@ -9,10 +9,11 @@ use scenario::System;
 use sim::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
+use state::story::Statement;
 
 use crate::brokers::Profile;
 use crate::output::Screen;
-use crate::report::story::Kind;
+use crate::report::story::{Entry, Kind};
 
 /// Renders everything up to and including the verdict. `verbose` adds the detailed tables and the fingerprint.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
@@ -129,19 +130,24 @@ pub fn command(screen: &mut Screen, label: &str, command: &str) {
 
 fn story(screen: &mut Screen, report: &Report) {
     let verdict = report.record.verdict_line();
-    for entry in &report.story {
+    let lines = figures::story::lines(&report.story);
+    for line in &lines {
+        let mut entry = Entry::of(line);
         let (style, indent) = match entry.kind {
             Kind::Heading => (Style::new().bold(), ""),
             Kind::Change => (Style::new(), "  "),
             Kind::Note => (AnsiColor::Cyan.on_default(), "  "),
             Kind::Violation => (AnsiColor::Red.on_default(), "  "),
         };
-        let repeated = entry.text.strip_prefix("VIOLATION ").filter(|violation| verdict.contains(violation));
-        let short =
-            repeated.and_then(|it| it.split_once(": ")).map(|(check, _)| format!("VIOLATION {check}: see the verdict"));
-        screen.paragraph(style, &format!("{:>8} {indent}", entry.time()), short.as_ref().unwrap_or(&entry.text));
+        // The screen has no sentence twice.
+        if let Statement::Violation { oracle, summary } = &line.statement
+            && verdict.contains(&format!("{oracle}: {summary}"))
+        {
+            entry.text = format!("{}: see the verdict", line.statement.text());
+        }
+        screen.paragraph(style, &format!("{:>8} {indent}", entry.time()), &entry.text);
     }
-    if !report.story.is_empty() {
+    if !lines.is_empty() {
         screen.blank();
     }
 }

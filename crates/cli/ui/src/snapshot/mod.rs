@@ -1,5 +1,6 @@
 //! Keeps the reviewed result of each test in a file, and compares runs with it.
 
+mod compat;
 pub mod diff;
 pub mod file;
 mod flows;
@@ -14,7 +15,8 @@ use std::path::Path;
 use runner::Report;
 use runner::error::CliError;
 use scenario::{Plan, Scenario};
-use sim::{Outcome, RunWarning};
+use sim::{DetailedOutcome, Outcome};
+use state::story::Story;
 
 use self::file::Comparison;
 use self::project::{Subject, VerdictOnly};
@@ -31,32 +33,44 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 /// # Errors
 /// The difference, or the reason why the files cannot be used.
 pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, outcome: &Outcome) -> Result<(), String> {
-    check_with_warnings(file, folder, plan, outcome, &[])
+    let report = Report::of(plan, outcome, Story::default());
+    let text = text::render_after(compat::digest_lines(plan, &report), plan, &report);
+    compare(file, folder, outcome.record.variant.as_deref(), text)
 }
 
-/// Like [`check`], for a run that may have warnings, which its snapshot names.
+/// Like [`check`], for a run with its story and its warnings, which its snapshot names.
 ///
 /// # Errors
 /// As [`check`].
-pub fn check_with_warnings(
+pub fn check_detailed(file: &Path, folder: Option<&Path>, plan: &Plan, run: &DetailedOutcome) -> Result<(), String> {
+    let mut report = Report::of(plan, &run.outcome, run.story.clone());
+    report.warnings.extend(run.warnings.iter().cloned().map(Into::into));
+    compare(file, folder, report.record.variant.as_deref(), text::render(plan, &report))
+}
+
+fn compare(file: &Path, folder: Option<&Path>, variant: Option<&str>, text: String) -> Result<(), String> {
+    match find_difference(file, folder, variant, text) {
+        Ok(None) => Ok(()),
+        Ok(Some(difference)) => Err(difference),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+fn find_difference(
     file: &Path,
     folder: Option<&Path>,
-    plan: &Plan,
-    outcome: &Outcome,
-    warnings: &[RunWarning],
-) -> Result<(), String> {
-    let compare = || -> Result<Option<String>, CliError> {
-        let subject = Subject::of(file)?;
-        if VerdictOnly::read(&subject.project.snapshots(None))?.contains(&subject, outcome.record.variant.as_deref()) {
-            return Ok(None);
-        }
-        let path = subject.snapshot(folder, outcome.record.variant.as_deref());
-        let mut report = Report::of(plan, outcome);
-        report.warnings.extend(warnings.iter().cloned().map(Into::into));
-        let comparison = Comparison::of(&path, text::render(plan, &report))?;
-        comparison.update_pending()?;
-        let differs = || format!("{} is new or has changed:\n{}", path.display(), comparison.diff().join("\n"));
-        Ok((!comparison.matches()).then(differs))
-    };
-    compare().map_err(|error| error.to_string())?.map_or(Ok(()), Err)
+    variant: Option<&str>,
+    text: String,
+) -> Result<Option<String>, CliError> {
+    let subject = Subject::of(file)?;
+    if VerdictOnly::read(&subject.project.snapshots(None))?.contains(&subject, variant) {
+        return Ok(None);
+    }
+    let path = subject.snapshot(folder, variant);
+    let comparison = Comparison::of(&path, text)?;
+    comparison.update_pending()?;
+    if comparison.matches() {
+        return Ok(None);
+    }
+    Ok(Some(format!("{} is new or has changed:\n{}", path.display(), comparison.diff().join("\n"))))
 }

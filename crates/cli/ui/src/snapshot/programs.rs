@@ -1,4 +1,4 @@
-//! Reduces the digest of a run with programs to the lines that hold on another machine.
+//! Reduces the story of a run with programs to the lines that hold on another machine.
 //!
 //! Another runtime or library makes other system calls, which changes the order of all tasks. An election may then take
 //! a second round, and a change may fall below the next fault. So the faults and the programs' own events are listed
@@ -6,87 +6,102 @@
 
 use std::collections::BTreeSet;
 
-use state::describe_program_warning;
+use scenario::Plan;
+use state::story::{ClosingLine, Statement, Story};
 
 /// The ratio of the ends of a range of waits, which is wide enough for a second round of an election.
 pub const WAIT_FACTOR: u64 = 4;
 
 /// The warnings of programs that name a path, or that depend on the runtime.
-const MACHINE_WARNINGS: [&str; 5] =
+pub const MACHINE_WARNINGS: [&str; 5] =
     ["writes-outside", "old-temporary-file", "unknown-call", "unseeded-random", "output-omitted"];
-/// The beginnings of the headings that are no fault.
-const PHASE_HEADINGS: [&str; 3] = ["before any fault", "settle: ", "checks at the end"];
-/// The beginnings of the durations at the end of the lines about topics and groups.
-const DURATIONS: [&str; 2] = ["        blocked  ", "        a partition without owner: "];
-/// The labels of the counts in the line about a topic.
-const COUNTS: [&str; 3] = [" lost ", ", duplicated ", ", out of order "];
+
+/// The services that are programs, if the snapshot of this plan is reduced. The cluster's story is the purpose of a run on
+/// an original, so that one is kept whole.
+pub fn reduced_services(plan: &Plan) -> Option<Vec<&str>> {
+    let services: Vec<&str> = plan.all_programs().map(|program| program.service.as_str()).collect();
+    if services.is_empty() || plan.original.is_selected() {
+        return None;
+    }
+    Some(services)
+}
 
 /// Returns the title, the faults, the events of the programs of `services`, the violations, and the closing lines.
-pub fn stable_lines(digest: &[String], services: &[&str]) -> Vec<String> {
-    let Some((title, rest)) = digest.split_first() else { return Vec::new() };
-    let (mut lines, mut events, mut closing) = (vec![title.clone()], BTreeSet::new(), Vec::new());
-    for line in rest {
-        if let Some(change) = line.strip_prefix("   ") {
-            events.extend(is_stable_event(change, services).then(|| change.to_owned()));
-        } else if line.starts_with('#') {
-            // The roles of a fault's target are in parentheses.
-            let fault = line.split_once(" (").map_or(line.as_str(), |(fault, _)| fault);
-            lines.extend((!fault.ends_with(" healed")).then(|| fault.to_owned()));
-        } else if !PHASE_HEADINGS.iter().any(|heading| line.starts_with(heading)) {
-            let end = DURATIONS.iter().find_map(|label| line.rfind(label)).unwrap_or(line.len());
-            closing.push(without_counts(&line[..end]));
+pub fn stable_lines(story: &Story, services: &[&str]) -> Vec<String> {
+    let mut lines = vec![story.title.clone()];
+    let mut events = BTreeSet::new();
+    for chapter in &story.chapters {
+        if let Statement::FaultBegan(fault) = &chapter.heading.statement {
+            lines.push(format!("#{} {}", fault.number, fault.label()));
+        }
+        events.extend(chapter.net.iter().filter(|change| is_stable(change, services)).map(Statement::text));
+    }
+    lines.extend(events);
+    for line in &story.closing {
+        match line {
+            ClosingLine::Result(text) | ClosingLine::Measured { portable: Some(text), .. } => lines.push(text.clone()),
+            _ => {}
         }
     }
-    lines.into_iter().chain(events).chain(closing).collect()
+    lines
 }
 
-fn is_stable_event(change: &str, services: &[&str]) -> bool {
-    let (subject, event) = change.split_once(' ').unwrap_or_default();
-    let is_of_program = subject.rsplit_once('-').is_some_and(|(service, _)| services.contains(&service));
-    let is_of_machine = MACHINE_WARNINGS.iter().any(|it| event.starts_with(&describe_program_warning(it, "")));
-    (is_of_program && !is_of_machine) || ["VIOLATION", "FAILURE"].contains(&subject)
-}
-
-/// Replaces the counts of a topic by `none` or `some`.
-fn without_counts(line: &str) -> String {
-    COUNTS.iter().fold(line.to_owned(), |line, label| {
-        let Some((before, count)) = line.split_once(label) else { return line };
-        let after = count.trim_start_matches(|it: char| it.is_ascii_digit());
-        match &count[..count.len() - after.len()] {
-            "" => line,
-            "0" => format!("{before}{label}none{after}"),
-            _ => format!("{before}{label}some{after}"),
+fn is_stable(change: &Statement, services: &[&str]) -> bool {
+    match change {
+        Statement::Violation { .. } | Statement::ProgramFailure { .. } => true,
+        Statement::ProgramWarning { node, problem, .. } => {
+            is_node_of(node, services) && !MACHINE_WARNINGS.contains(&problem.as_str())
         }
-    })
+        Statement::ChangeOf { subject, .. } | Statement::Sentence { subject, .. } => is_node_of(subject, services),
+        Statement::Partitions { partitions, .. } => {
+            partitions.first_listed_topic.as_ref().is_some_and(|topic| is_node_of(topic, services))
+        }
+        _ => false,
+    }
+}
+
+/// Whether a name has the form `SERVICE-SUFFIX`. Stored snapshots also have the lines of the topics and queues that are named so.
+pub fn is_node_of(name: &str, services: &[&str]) -> bool {
+    name.rsplit_once('-').is_some_and(|(service, _)| services.contains(&service))
 }
 
 #[cfg(test)]
 mod tests {
+    use state::{ClusterState, DigestBuilder};
+    use trace::{Event, EventId, EventKind, Name, Phase};
+
     use super::*;
 
+    fn story_of(events: Vec<(&str, EventKind)>) -> Story {
+        let mut state = ClusterState::default();
+        let mut builder = DigestBuilder::new("title".into(), Vec::new());
+        for ((node, kind), number) in events.into_iter().zip(1..) {
+            let event = Event { id: EventId(number), at: number, node: Name::new(node), cause: EventId::ROOT, kind };
+            state.apply(&event);
+            builder.observe(&event, &state);
+        }
+        builder.finish_story(&state)
+    }
+
     #[test]
-    fn paths_counts_durations_and_the_changes_of_the_cluster_are_left_out() {
-        let digest = [
-            "title",
-            "before any fault",
-            &format!("   a-0 {}", describe_program_warning("writes-outside", "/var/log/a")),
-            "#1 crash broker-1 (controller, leads t/0)",
-            "   controller 1 -> another, epoch 1 -> 3",
-            "   a-0 ended with exit status 1",
-            "#1 healed",
-            "   a-0 ended with exit status 1",
-            "settle: everything healed and restarted",
-            "checks at the end",
-            "   VIOLATION flow",
-            "t        lost 0, duplicated 10, out of order 3        blocked  never",
+    fn paths_counts_durations_and_other_nodes_are_left_out() {
+        let fault = Name::new("f");
+        let exit = || EventKind::ProgramExited { status: Name::new("exit status 1"), was_requested: false };
+        let mut story = story_of(vec![
+            ("world", EventKind::PhaseBegan { phase: Phase::Chaos }),
+            ("a-0", EventKind::ProgramWarned { problem: Name::new("writes-outside"), subject: Name::new("/var/a") }),
+            ("world", EventKind::FaultBegan { fault, kind: Name::new("crash"), target: Name::new("broker-1") }),
+            ("a-0", exit()),
+            ("b-0", exit()),
+            ("world", EventKind::FaultEnded { fault }),
+            ("a-0", exit()),
+        ]);
+        story.closing = vec![
+            ClosingLine::Measured { text: "t lost 3".into(), portable: Some("t lost some".into()) },
+            ClosingLine::Coverage("proved   3 oracles".into()),
+            ClosingLine::Verdict("PASS".into()),
         ];
-        let expected = [
-            "title",
-            "#1 crash broker-1",
-            "VIOLATION flow",
-            "a-0 ended with exit status 1",
-            "t        lost none, duplicated some, out of order some",
-        ];
-        assert_eq!(stable_lines(&digest.map(str::to_owned), &["a"]), expected);
+        let expected = ["title", "#1 crash broker-1", "a-0 ended with exit status 1", "t lost some"];
+        assert_eq!(stable_lines(&story, &["a"]), expected);
     }
 }

@@ -5,33 +5,37 @@
 
 use runner::Report;
 use scenario::Plan;
-use sim::{Activity, ServiceRow, Verdict};
+use sim::{Activity, ServiceRow};
 use state::printable;
+use state::story::{ClosingLine, Story};
 
 use super::programs;
 
-/// The beginnings of the lines about oracles, from the last one of a digest backwards.
-const ORACLE_LINES: [&[&str]; 3] = [&[runner::warnings::UNCHECKED], &["not applicable: "], &["proved   ", "vacuous  "]];
 /// The ratio of the ends of a range of waits. A wait that doubles always shows, and jitter seldom does.
 const WAIT_FACTOR: u64 = 2;
 
 /// Returns the text of a run's snapshot.
 pub fn render(plan: &Plan, report: &Report) -> String {
-    // A reason has times, offsets and paths.
-    let verdict = report.record.conclusion().label();
-    let last_line = if report.record.verdict == Verdict::Pass { verdict } else { &report.record.reason };
-    let digest = report.digest.trim_end();
-    let digest = digest.strip_suffix(last_line.trim_end()).unwrap_or(digest);
-    let mut lines: Vec<String> = digest.lines().map(str::to_owned).collect();
-    for beginnings in ORACLE_LINES {
-        lines.pop_if(|line| beginnings.iter().any(|beginning| line.starts_with(beginning)));
+    render_after(digest_lines(plan, &report.story), plan, report)
+}
+
+/// Returns the lines that a snapshot takes from the digest.
+fn digest_lines(plan: &Plan, story: &Story) -> Vec<String> {
+    // A run that broke has no story.
+    if story.title.is_empty() {
+        return Vec::new();
     }
-    let has_programs = plan.all_programs().next().is_some();
-    // The cluster's story is the purpose of a run on an original.
-    if has_programs && !plan.original.is_selected() {
-        let services: Vec<&str> = plan.all_programs().map(|program| program.service.as_str()).collect();
-        lines = programs::stable_lines(&lines, &services);
+    if let Some(services) = programs::reduced_services(plan) {
+        return programs::stable_lines(story, &services);
     }
+    let mut story = story.clone();
+    // The reason of a verdict has times, offsets and paths.
+    story.closing.retain(|line| !matches!(line, ClosingLine::Coverage(_) | ClosingLine::Verdict(_)));
+    story.to_digest().render(false).lines().map(str::to_owned).collect()
+}
+
+/// Returns the text of a snapshot that begins with these lines of the digest.
+pub(super) fn render_after(mut lines: Vec<String>, plan: &Plan, report: &Report) -> String {
     let wait_factor = if plan.has_processes() { programs::WAIT_FACTOR } else { WAIT_FACTOR };
     lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
     lines.extend(report.record.callers.iter().map(|(name, caller)| {
@@ -40,7 +44,7 @@ pub fn render(plan: &Plan, report: &Report) -> String {
     lines.extend(report.record.flows.iter().map(super::flows::line));
     lines.extend(missing_checks(&report.record.checks));
     lines.extend(super::guarantees::lines(plan, report));
-    lines.push(verdict.to_owned());
+    lines.push(report.record.conclusion().label().to_owned());
     printable(&lines.join("\n"))
 }
 

@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use harness::context::RunContext;
-use harness::judge::finding;
-use oracle::Finding;
+use harness::judge::Finding;
 use plan::{InputError, Query, Server};
 use processes::Severity;
 use processes::lines::truncate;
@@ -79,5 +78,5 @@ fn violation(Client { host, run, .. }: &Client, name: Name, rows: &[String], eve
     let summary =
         format!("the check `{name}` of {server} returned {count}: {}", truncate(rows.first()?, MAX_ROW_BYTES));
     let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.programs().secrets().hide(summary));
-    Some(finding(Query::SLUG, signature, summary, event, run.world.now_ns()))
+    Some(Finding::new(Query::SLUG, signature, summary, event, run.world.now_ns()))
 }

@@ -1,13 +1,14 @@
 //! Gives each check of a plan its result, from the violations and the vacuous checks of its run.
 
+use judge::{Finding, FindingSubject};
 use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
-use plan::{Flow, Plan, Query};
+use plan::{Plan, Query};
 
 use super::Recording;
 use super::queries::{is_allowed, names};
 use super::vacuous_checks::Vacuity;
 
-/// Lists the checks of a run. Those that explain the verdict best come first. `error` says why the run was not carried out.
+/// Lists the checks of a run, whose `violations` are the records of its findings. Those that explain the verdict best come first. `error` says why the run was not carried out.
 pub(crate) fn list(
     plan: &Plan,
     recording: &Recording,
@@ -17,8 +18,8 @@ pub(crate) fn list(
 ) -> Checks {
     let is_aborted = error.is_some() || recording.abort.is_some();
     let mut checks: Checks = error.map(CheckRecord::error).into_iter().collect();
-    for violation in violations {
-        let failed = violated_check(plan, violation).failed(&violation.summary);
+    for (finding, violation) in recording.results.findings.iter().zip(violations) {
+        let failed = violated_check(finding).failed(&violation.summary);
         checks.add(if violation.expected { failed.optional() } else { failed });
     }
     checks.extend(vacuities.iter().map(|vacuity| vacuity.check.clone()));
@@ -41,16 +42,17 @@ pub(crate) fn list(
 }
 
 /// The check to which a violation belongs.
-fn violated_check(plan: &Plan, ViolationRecord { oracle, signature, summary, .. }: &ViolationRecord) -> CheckRecord {
-    let signature = plan::Signature(signature);
-    // Flows that differ only in `where_output` share their signatures, and a summary begins with the name of its own.
-    let flows = plan.flows.iter().filter(|flow| flow.signature_suffix() == signature.subject());
-    match (oracle.as_str(), flows.min_by_key(|flow| !summary.starts_with(&format!("{}: ", flow.name())))) {
-        (Flow::SLUG, Some(flow)) => CheckRecord::held(CheckKind::Flow, flow.name()),
-        (Query::SLUG, _) => CheckRecord::held(CheckKind::Query, signature.detail()),
-        ("never", _) => CheckRecord::held(CheckKind::Never, signature.detail()),
-        ("eventually", _) => CheckRecord::held(CheckKind::Eventually, signature.detail()),
-        ("program", _) => CheckRecord::held(CheckKind::Service, signature.subject()),
-        _ => CheckRecord::held(CheckKind::Always, oracle),
+fn violated_check(finding: &Finding) -> CheckRecord {
+    // Flows that differ only in `where_output` share their signatures.
+    if let FindingSubject::Flow(name) = &finding.subject {
+        return CheckRecord::held(CheckKind::Flow, name);
+    }
+    let signature = plan::Signature(&finding.signature);
+    match finding.oracle {
+        Query::SLUG => CheckRecord::held(CheckKind::Query, signature.detail()),
+        "never" => CheckRecord::held(CheckKind::Never, signature.detail()),
+        "eventually" => CheckRecord::held(CheckKind::Eventually, signature.detail()),
+        "program" => CheckRecord::held(CheckKind::Service, signature.subject()),
+        oracle => CheckRecord::held(CheckKind::Always, oracle),
     }
 }

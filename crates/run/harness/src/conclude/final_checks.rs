@@ -1,8 +1,8 @@
 //! Makes the checks that need the whole run: those of the user, the flows, the queries, the oracles, the recovery and the conditions.
 
 use flows::inventory::Inventory;
-use flows::{Contents, FlowResult, Timeline};
-use oracle::{EndOfRun, Finding};
+use flows::{Contents, FlowResult};
+use judge::{ChangedBody, EndOfRun, Finding};
 use plan::{Condition, Flow, Plan, Signature};
 use trace::Name;
 
@@ -17,6 +17,7 @@ use crate::topology::Topology;
 pub(crate) struct FinalEvidence<'a> {
     /// The results of the final read and of the scan of the disks.
     pub end: EndOfRun,
+    pub changed_bodies: Vec<ChangedBody>,
     pub contents: &'a Contents,
     pub failing: &'a FailingRecords,
     pub steps: &'a steps::Log,
@@ -32,7 +33,7 @@ pub(crate) fn check(
     folds: &mut Folds,
     evidence: FinalEvidence<'_>,
 ) -> Vec<Extension> {
-    let FinalEvidence { end, contents, failing, steps, components, inventory } = evidence;
+    let FinalEvidence { end, changed_bodies, contents, failing, steps, components, inventory } = evidence;
     let Folds { state, history, oracles, findings, facts, flows, .. } = folds;
     let first_new = findings.len();
     // User checks and flows come first, because they describe a failure in the service's own terms.
@@ -59,8 +60,11 @@ pub(crate) fn check(
     }
     folds.queries = queries::judge(plan, &components.queries, findings);
     let first_of_oracles = findings.len();
-    oracles.finish(&end, findings);
-    let view = View { plan, state, history, oracles, now: state.at };
+    for delivery in changed_bodies {
+        oracles.add_changed_body(delivery);
+    }
+    oracles.check_end(&end, findings);
+    let view = View { plan, state, history, now: state.at };
     obstacles::explain(findings, first_new, &view);
     let exemptions: Vec<_> = oracles.exemptions().collect();
     let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
@@ -84,21 +88,29 @@ pub(crate) fn check(
 /// inputs have got an output. If inputs are known to wait, their flows report that, and these findings are removed. An allowed
 /// wait removes only those of its own topic or queue.
 fn has_retry_backlog(flows: &[FlowResult], findings: &mut Vec<Finding>, first_of_oracles: usize) -> bool {
-    let is_backlog = |finding: &Finding| {
-        ["unseen", "liveness/lag", "liveness/unsubscribed"]
-            .iter()
-            .any(|it| Signature(&finding.signature).begins_with(it))
-    };
     if flows.is_empty() || findings.iter().any(|finding| finding.oracle == Flow::SLUG) {
         return false;
     }
     let has_backlog = findings[first_of_oracles..].iter().any(is_backlog);
-    let is_reported = |finding: &Finding, Timeline { has_waiting, allowed_waiting_places, .. }: &Timeline| {
-        *has_waiting || allowed_waiting_places.iter().any(|place| finding.is_about(place))
-    };
-    let is_replaced = |it: &mut Finding| is_backlog(it) && flows.iter().any(|flow| is_reported(it, &flow.timeline));
-    findings.extract_if(first_of_oracles.., is_replaced).for_each(drop);
+    let mut of_oracles = findings.split_off(first_of_oracles);
+    of_oracles.retain(|finding| !is_backlog(finding) || !flows.iter().any(|flow| reports_wait(flow, finding)));
+    findings.append(&mut of_oracles);
     has_backlog
+}
+
+/// Whether an oracle's finding is about messages that are not processed yet.
+fn is_backlog(finding: &Finding) -> bool {
+    let signature = Signature(&finding.signature);
+    ["unseen", "liveness/lag", "liveness/unsubscribed"].iter().any(|stem| signature.begins_with(stem))
+}
+
+/// Whether the flow has reported waiting inputs, or allows them to wait in the finding's topic or queue.
+fn reports_wait(flow: &FlowResult, finding: &Finding) -> bool {
+    if flow.timeline.has_waiting {
+        return true;
+    }
+    let Some(name) = finding.subject.topic_or_queue() else { return false };
+    flow.timeline.allowed_waiting_places.iter().any(|place| place == name.as_str())
 }
 
 /// Says how to accept the loss of a message that no flow has missed, such as a heartbeat or the reply to a caller that has left.

@@ -25,6 +25,7 @@ pub mod warnings;
 
 use std::collections::BTreeMap;
 
+use judge::Finding;
 use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use outcome::{
     CheckKind, CheckRecord, Conclusion, ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records,
@@ -32,6 +33,7 @@ use outcome::{
 };
 use plan::Plan;
 use sorted::Map;
+use state::story::{ClosingLine, Story};
 
 pub use self::exemptions::is_excused;
 pub use self::extension::Extension;
@@ -55,11 +57,19 @@ pub struct Subject<'a> {
     pub reporter: &'a dyn Reporter,
 }
 
+/// The outcome of a run, with the story that its digest renders.
+pub struct Concluded {
+    /// The verdict, the digest and the events.
+    pub outcome: Outcome,
+    /// The typed lines of the digest.
+    pub story: Story,
+}
+
 /// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
 
 /// Decides the verdict and assembles the outcome.
-pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recording: Recording) -> Outcome {
+pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recording: Recording) -> Concluded {
     let Subject { cluster, reporter } = subject;
     let mut summary = recording.results.tally.summary();
     let violations = violations(plan, &recording);
@@ -110,28 +120,26 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recordi
         again: options.again.clone(),
     };
     let closing_lines = if is_aborted {
-        vec![record.reason.clone()]
+        vec![ClosingLine::Verdict(record.reason.clone())]
     } else {
         closing_lines(plan, reporter, &record, &summary, &recording.results)
     };
     let not_judging = not_applicable(&recording.results).into_iter().chain(not_checked(&record));
     let not_applicable: String = not_judging.map(|line| format!("\n{line}\n")).collect();
-    let mut digest = recording.results.digest.finish(closing_lines, &recording.results.state);
-    digest.title = title(plan, reporter, record.variant.as_deref(), record.original.as_ref());
+    let mut story = recording.results.digest.finish_story(&recording.results.state);
+    story.title = title(plan, reporter, record.variant.as_deref(), record.original.as_ref());
+    story.closing = closing_lines;
+    let digest = story.to_digest();
     if is_aborted {
         let tables = "The run ended before the final read, so it has no counts.\n".into();
-        return Outcome { tables, services: Vec::new(), record, digest, events: recording.events };
+        let outcome = Outcome { tables, services: Vec::new(), record, digest, events: recording.events };
+        return Concluded { outcome, story };
     }
     let services = cluster.map_or_else(Vec::new, |cluster| {
         service_rows::rows(plan, cluster, &recording.results.tally, &summary, &recording.results.fates)
     });
-    Outcome {
-        tables: tables::render(reporter, &record, &summary) + &not_applicable,
-        services,
-        record,
-        digest,
-        events: recording.events,
-    }
+    let tables = tables::render(reporter, &record, &summary) + &not_applicable;
+    Concluded { outcome: Outcome { tables, services, record, digest, events: recording.events }, story }
 }
 
 fn records(counts: &RecordCounts) -> Records {
@@ -157,12 +165,12 @@ fn oracle_record(report: &OracleReport) -> OracleRecord {
 }
 
 fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
-    let id = |finding: &oracle::Finding| {
+    let id = |finding: &Finding| {
         let mut journeys = recording.results.flows.iter().flat_map(|flow| &flow.journeys);
         let (_, journey) = journeys.find(|(signature, _)| *signature == finding.signature)?;
         Some(journey.messages.first()?.id.clone())
     };
-    let record = |(finding, subject): (&oracle::Finding, &Option<trace::Name>)| ViolationRecord {
+    let record = |finding: &Finding| ViolationRecord {
         oracle: finding.oracle.to_owned(),
         expected: plan.expect.violation.iter().any(|it| queries::names(it, finding.oracle, &finding.signature))
             && !flows::is_unfinished(finding),
@@ -170,11 +178,11 @@ fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
         event: finding.event.0,
         at: format!("{:.3}s", finding.at as f64 / 1e9),
         summary: finding.summary.clone(),
-        partition: finding.partition.map(|partition| partition.to_string()),
-        subject: subject.map(|subject| subject.to_string()),
+        partition: finding.subject.partition().map(|partition| partition.to_string()),
+        subject: finding.participant.map(|participant| participant.to_string()),
         id: id(finding),
     };
-    recording.results.findings.iter().zip(&recording.results.subjects).map(record).collect()
+    recording.results.findings.iter().map(record).collect()
 }
 
 fn by_topic(summary: &Summary, time: impl Fn(&TopicRow) -> u64) -> BTreeMap<String, f64> {
@@ -236,18 +244,18 @@ fn closing_lines(
     record: &RunRecord,
     summary: &Summary,
     results: &JudgeResults,
-) -> Vec<String> {
+) -> Vec<ClosingLine> {
     let mut lines = reporter.closing_lines(plan, summary);
-    lines.extend(record.callers.iter().map(|(name, caller)| caller.digest_line(name)));
+    lines.extend(record.callers.iter().map(|(name, caller)| ClosingLine::Result(caller.digest_line(name))));
     lines.extend(record_fates::digest(&results.fates));
-    lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
-    lines.push(coverage_line(record));
-    lines.extend(not_applicable(results));
-    lines.extend(not_checked(record));
-    lines.push(match record.verdict {
+    lines.extend(record.excused.iter().map(|exemption| ClosingLine::Result(format!("excused  {exemption}"))));
+    lines.push(ClosingLine::Coverage(coverage_line(record)));
+    lines.extend(not_applicable(results).map(ClosingLine::Coverage));
+    lines.extend(not_checked(record).map(ClosingLine::Coverage));
+    lines.push(ClosingLine::Verdict(match record.verdict {
         Verdict::Pass => "PASS".into(),
         Verdict::Fail | Verdict::Error => record.reason.clone(),
-    });
+    }));
     lines
 }
 

@@ -1,6 +1,6 @@
 //! Judges the results of the servers' `checks`.
 
-use oracle::{Finding, OracleReport};
+use judge::{Finding, OracleReport};
 use plan::{Plan, Query, Signature};
 
 /// Whether an entry of `allow` or `violation` names the violation with this oracle and signature.

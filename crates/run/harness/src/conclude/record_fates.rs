@@ -4,6 +4,7 @@ use oracle::{Fate, FateRow};
 use outcome::{FateRecord, RunRecord};
 use plan::Terms;
 use sorted::Map;
+use state::story::ClosingLine;
 
 /// Converts the rows for [`RunRecord::fates`].
 pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
@@ -33,15 +34,20 @@ fn is_notable(fate: Fate) -> bool {
 }
 
 /// The digest's lines about fates. They omit counts, which depend on the schedule.
-pub(crate) fn digest(rows: &[FateRow]) -> Vec<String> {
+pub(crate) fn digest(rows: &[FateRow]) -> Vec<ClosingLine> {
     let mut lines = Vec::new();
     for row in rows {
+        let topic = row.topic.as_str();
+        // The default exchange has no name, and no line in the snapshot of a run with programs.
+        let line = |text| {
+            if topic.is_empty() { ClosingLine::Measured { text, portable: None } } else { ClosingLine::Result(text) }
+        };
         for fate in row.counts.keys().filter(|fate| is_notable(**fate)) {
             let mut causes = row.causes.iter().filter(|cause| cause.fate == *fate).peekable();
             if causes.peek().is_none() {
-                lines.push(format!("{:<8} some {} ({})", row.topic.as_str(), fate.label(), row.reader));
+                lines.push(line(format!("{topic:<8} some {} ({})", fate.label(), row.reader)));
             }
-            lines.extend(causes.map(|cause| format!("{:<8} some {}: {}", row.topic.as_str(), fate.label(), cause.why)));
+            lines.extend(causes.map(|cause| line(format!("{topic:<8} some {}: {}", fate.label(), cause.why))));
         }
     }
     lines

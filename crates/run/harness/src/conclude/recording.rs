@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use oracle::Finding;
+use judge::Finding;
 use outcome::{Checks, Measures, OriginalRecord, Warning};
-use plan::Fault;
+use plan::{Fault, Program};
 use sorted::Map;
 use steps::StepKind;
 use trace::{Event, EventId, Name};
 
 use super::extension::{Extension, SettleRecord};
 use super::recovery::CallerHistory;
-use crate::judge::{JudgeResults, finding};
+use crate::judge::JudgeResults;
+use crate::topology::service_of;
 
 /// The data collected from a run, before its verdict is decided.
 pub struct Recording {
@@ -23,6 +24,7 @@ pub struct Recording {
     pub measures: Option<Measures>,
     /// The effect of each fault, in plan order.
     pub(crate) effects: Vec<Effect>,
+    /// The reason why the topics or queues could not be created, if they could not.
     pub(crate) setup_error: Option<String>,
     /// The reason why the run ended early, if it did.
     pub abort: Option<Abort>,
@@ -32,40 +34,42 @@ pub struct Recording {
     pub left_out: Checks,
     /// The services that are user code.
     pub user_services: Vec<String>,
+    /// The progress of the built-in services.
     pub(crate) services: ServiceRecords,
     /// The kinds of step from the start of chaos on.
     pub steps: Vec<StepKind>,
+    /// The changes to the planned length of settle.
     pub(crate) settle: SettleRecord,
     /// The events that the trace mode kept.
     pub events: Vec<Event>,
+    /// The number of all events, kept or not.
     pub(crate) event_count: u64,
     /// `None` on real sockets.
     pub fingerprint: Option<u64>,
+    /// The run's duration on its own clock.
     pub(crate) simulated_ns: u64,
 }
 
 impl Recording {
     /// Creates the recording of a run in which nothing happened but the events that the judge has seen.
     pub(crate) fn new(results: JudgeResults) -> Recording {
-        let (components, measures, effects, setup_error, abort, original, left_out, user_services) = Default::default();
-        let (services, steps, settle, events, event_count, fingerprint, simulated_ns) = Default::default();
         Recording {
             results,
-            components,
-            measures,
-            effects,
-            setup_error,
-            abort,
-            original,
-            left_out,
-            user_services,
-            services,
-            steps,
-            settle,
-            events,
-            event_count,
-            fingerprint,
-            simulated_ns,
+            components: ComponentRecords::default(),
+            measures: None,
+            effects: Vec::new(),
+            setup_error: None,
+            abort: None,
+            original: None,
+            left_out: Checks::default(),
+            user_services: Vec::new(),
+            services: ServiceRecords::default(),
+            steps: Vec::new(),
+            settle: SettleRecord::default(),
+            events: Vec::new(),
+            event_count: 0,
+            fingerprint: None,
+            simulated_ns: 0,
         }
     }
 
@@ -76,7 +80,7 @@ impl Recording {
 
     /// The services that published a message without asking for a confirm. Complete only in a run with programs.
     pub fn unconfirmed_publishers(&self) -> impl Iterator<Item = &'static str> {
-        self.results.load.unconfirmed_publishers.iter().map(|node| crate::topology::service_of(*node))
+        self.results.load.unconfirmed_publishers.iter().map(|node| service_of(*node))
     }
 }
 
@@ -141,9 +145,12 @@ impl Abort {
 
     /// The finding of a violation, in a run that ends at `at`.
     pub(crate) fn finding(&self, at: u64) -> Option<Finding> {
-        let Abort::Violation { node, event, problem, message } = self.clone() else { return None };
-        let signature = format!("{}/{problem}/{}", plan::Program::SLUG, crate::topology::service_of(node));
-        Some(finding(plan::Program::SLUG, signature, message, event, at))
+        let Abort::Violation { node, event, problem, message } = self else {
+            return None;
+        };
+        let service = service_of(*node);
+        let signature = format!("{}/{problem}/{service}", Program::SLUG);
+        Some(Finding::new(Program::SLUG, signature, message.clone(), *event, at))
     }
 }
 

@@ -3,6 +3,7 @@
 use oracle::Summary;
 use outcome::{RunRecord, Warning};
 use plan::Plan;
+use state::story::ClosingLine;
 use strings::counted;
 
 use super::Recording;
@@ -31,7 +32,7 @@ pub trait Reporter {
     }
 
     /// The digest's lines about topics or queues. Safety counts are exact, and durations are bucketed.
-    fn closing_lines(&self, _plan: &Plan, _summary: &Summary) -> Vec<String> {
+    fn closing_lines(&self, _plan: &Plan, _summary: &Summary) -> Vec<ClosingLine> {
         Vec::new()
     }
 

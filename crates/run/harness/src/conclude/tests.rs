@@ -10,7 +10,9 @@ fn conclude_with(change: impl FnOnce(&mut Recording)) -> RunRecord {
     let mut folds = Folds::new(&plan, Default::default(), new_digest(&plan), Vec::new(), Default::default());
     let mut recording = Recording::new(folds.take_results(&plan));
     change(&mut recording);
-    conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, &RunOptions::default(), recording).record
+    conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, &RunOptions::default(), recording)
+        .outcome
+        .record
 }
 
 #[test]
@@ -29,10 +31,7 @@ fn an_aborted_recording_is_an_error_with_the_reason_of_the_abort() {
 fn a_finding_fails_the_check_of_its_service() {
     let (node, event) = (trace::Name::new("api-1"), trace::EventId::ROOT);
     let exit = Abort::Violation { node, event, problem: "exit", message: "api-1 exited".into() };
-    let record = conclude_with(|recording| {
-        recording.results.findings.extend(exit.finding(0));
-        recording.results.subjects.push(None);
-    });
+    let record = conclude_with(|recording| recording.results.findings.extend(exit.finding(0)));
     let check = record.checks.decisive().unwrap();
     assert_eq!(
         (record.conclusion(), check.kind, check.subject.as_str()),
@@ -44,4 +43,14 @@ fn a_finding_fails_the_check_of_its_service() {
 fn durations_fall_into_coarse_buckets() {
     let buckets = [0, 999_999_999, 1_000_000_000, 29_000_000_000, 300_000_000_000].map(bucket);
     assert_eq!(buckets, ["0", "<1s", "<20s", "<45s", ">2m"]);
+}
+
+#[test]
+fn a_finding_of_a_flow_fails_the_check_of_its_subject_whatever_its_summary_says() {
+    let summary = "a to c: 1 input has no output".to_owned();
+    let mut finding = Finding::new(plan::Flow::SLUG, "flow/missing/a".into(), summary, trace::EventId::ROOT, 0);
+    finding.subject = judge::FindingSubject::Flow("a to b".into());
+    let record = conclude_with(|recording| recording.results.findings.push(finding));
+    let check = record.checks.decisive().unwrap();
+    assert_eq!((check.kind, check.subject.as_str()), (CheckKind::Flow, "a to b"));
 }

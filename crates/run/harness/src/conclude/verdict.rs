@@ -46,7 +46,8 @@ pub(crate) fn describe(
     let errors = reporter.describe_errors(plan, recording, summary)
         + &program_usage::describe_differences(plan, cluster, summary);
     let flows = recording.results.flows.iter().filter_map(|flow| flow.success.as_ref());
-    let flows: String = flows.map(|flow| format!("flow {flow}; ")).collect();
+    let held_flows: Vec<String> = flows.map(|flow| format!("flow {flow}")).collect();
+    let flows: String = held_flows.iter().map(|flow| format!("{flow}; ")).collect();
     match checks.decisive() {
         Some(check) => format!("{label}: {cause}{}{errors}", failure(recording, check, violations, vacuities)),
         None if plan.expect.violation.is_empty() => {
@@ -57,9 +58,9 @@ pub(crate) fn describe(
         None => match reporter.describe_expected_loss(plan, summary) {
             Some(loss) => format!("{label}: {flows}{loss}"),
             None => {
-                let (expected, flows) = (plan.expect.violation.join(", "), flows.trim_end_matches("; "));
-                let separator = if flows.is_empty() { "" } else { "; " };
-                format!("{EXPECTED_VIOLATION}: {expected}{separator}{flows}")
+                let expected = plan.expect.violation.join(", ");
+                let flows: String = held_flows.iter().map(|flow| format!("; {flow}")).collect();
+                format!("{EXPECTED_VIOLATION}: {expected}{flows}")
             }
         },
     }

@@ -61,6 +61,8 @@ pub struct RunState {
     pub created_topics: RefCell<Set<String>>,
     /// The hash of the body of each message of a built-in producer of a queue broker, by its id. Empty unless the plan names `preconditions`.
     pub body_hashes: RefCell<Map<u64, u64>>,
+    /// The deliveries whose body does not have that hash.
+    pub changed_bodies: RefCell<Vec<judge::ChangedBody>>,
     /// The records on which consumers have failed, and their copies.
     pub failing_records: FailingRecords,
     /// The keys and values that flows compare.

@@ -1,6 +1,6 @@
 //! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
 
-use oracle::Finding;
+use judge::Finding;
 use plan::{Condition, Duration, Eventually, Plan, Trigger};
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Impact, Phase};
@@ -116,7 +116,7 @@ impl Expectations {
                 // If time or traffic made the condition true, the preceding event is unrelated to it.
                 let obstacle = obstacle.map(|obstacle| obstacle.event);
                 let event = if obstacles::is_explained_by_event(condition) { cause } else { obstacle.unwrap_or(cause) };
-                let mut finding = super::finding("never", format!("never/{written}"), summary, event, view.now);
+                let mut finding = Finding::new("never", format!("never/{written}"), summary, event, view.now);
                 finding.evidence.extend(obstacle.filter(|obstacle| ![event, EventId::ROOT].contains(obstacle)));
                 findings.push(finding);
             }
@@ -203,6 +203,6 @@ impl EventuallyCondition {
     fn finding(&self, state: &str, event: EventId) -> Finding {
         let Eventually { that, within } = &self.spec;
         let summary = format!("{that} did not become true within {within} of healing{state}");
-        super::finding("eventually", format!("eventually/{that}"), summary, event, 0)
+        Finding::new("eventually", format!("eventually/{that}"), summary, event, 0)
     }
 }

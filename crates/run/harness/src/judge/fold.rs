@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use flows::{End, Message, Side};
-use oracle::Finding;
+use judge::Finding;
 use outcome::Warning;
 use plan::{Comparison, Flow, Function, Target};
 use state::{ClusterState, Obstacle};

@@ -3,7 +3,8 @@
 use std::rc::Rc;
 
 use flows::FlowResult;
-use oracle::{Context, FateRow, Finding, Tally};
+use judge::Finding;
+use oracle::{Context, FateRow, Tally};
 use outcome::guarantees::{Guarantees, Requests};
 use plan::{Condition, Plan};
 use state::{ClusterState, DigestBuilder, Router};
@@ -60,8 +61,6 @@ pub struct JudgeResults {
     pub(crate) digest: DigestBuilder,
     /// Violations of oracles and of the scenario's own conditions.
     pub(crate) findings: Vec<Finding>,
-    /// For each finding, the client, group, broker or topic that it is about.
-    pub(crate) subjects: Vec<Option<trace::Name>>,
     /// The result of each flow. Its findings are in `findings`.
     pub(crate) flows: Vec<FlowResult>,
     /// The `never` conditions that had no value at any time.
@@ -96,7 +95,6 @@ impl Folds {
             true => oracle::Judge::new(context, &plan.oracles()).for_release_of(plan).with_timing_of(plan),
             false => oracle::Judge::new::<&str>(context, &[]),
         };
-        let (findings, facts, served_readers, flows, queries, meter, coverage, emitted) = Default::default();
         Folds {
             state: initial_state(plan),
             expectations: Expectations::new(plan),
@@ -105,15 +103,15 @@ impl Folds {
             requests: Requests::new(plan),
             oracles,
             digest,
-            findings,
+            findings: Vec::new(),
             user_services,
-            facts,
-            served_readers,
-            flows,
-            queries,
-            meter,
-            coverage,
-            emitted,
+            facts: Vec::new(),
+            served_readers: ServedReaders::default(),
+            flows: Vec::new(),
+            queries: None,
+            meter: None,
+            coverage: None,
+            emitted: 0,
         }
     }
 
@@ -121,7 +119,7 @@ impl Folds {
         let Folds { state, history, oracles, findings, flows, .. } = self;
         // Every result leads with the flows. `violation:N` counts in the same order.
         sorted::sort_by_key(findings, |finding| finding.oracle != plan::Flow::SLUG);
-        let view = View { plan, state, history, oracles, now: state.at };
+        let view = View { plan, state, history, now: state.at };
         let mut of_components = FoldResults::default();
         view.folds().for_each(|fold| fold.finish(&view, &mut of_components));
         JudgeResults {
@@ -138,7 +136,6 @@ impl Folds {
             exemptions: oracles.exemptions().cloned().collect(),
             tally: oracles.take_tally(),
             digest: std::mem::replace(&mut self.digest, DigestBuilder::new(String::new(), Vec::new())),
-            subjects: findings.iter().map(|finding| oracles.subject_of(finding)).collect(),
             findings: std::mem::take(findings),
             load: std::mem::take(&mut history.load),
             marks: history.marks.counts(),

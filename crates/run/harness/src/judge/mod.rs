@@ -20,10 +20,11 @@ use std::rc::Rc;
 
 use ::flows::fact_of;
 use host::World;
-use oracle::Finding;
 use plan::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use tokio::sync::SetOnce;
-use trace::{Event, EventId, EventKind, EventRanges, Impact, Name};
+use trace::{Event, EventId, EventKind, EventRange, EventRanges, Impact, Name};
+
+pub use ::judge::{ChangedBody, Finding};
 
 pub use self::fold::{Fold, FoldResults};
 pub(crate) use self::folds::Folds;
@@ -93,8 +94,8 @@ impl Judge {
             self.process(&events);
             self.0.buffer.replace(events);
         }
-        let Folds { state, history, oracles, .. } = &*self.0.folds.borrow();
-        query(&View { plan: &self.0.plan, state, history, oracles, now: self.0.world.now_ns() })
+        let Folds { state, history, .. } = &*self.0.folds.borrow();
+        query(&View { plan: &self.0.plan, state, history, now: self.0.world.now_ns() })
     }
 
     /// Whether an `eventually` condition is still undecided.
@@ -213,7 +214,7 @@ impl Judge {
                 range.events().for_each(|event| self.observe(folds, &event));
                 is_waiting = has_pending_condition(folds);
             }
-            folds.oracles.observe_range(range, &mut folds.findings);
+            folds.oracles.check_range(range, &mut folds.findings);
         }
         if folds.findings.len() > folds.emitted {
             // An earlier batch may have set it already.
@@ -241,26 +242,32 @@ impl Judge {
         if let EventKind::NodePanicked { message } = &event.kind {
             let group = event.node.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
             let signature = format!("panic/{group}/{}", file_of(message.as_str()));
-            findings.push(finding("panic", signature, format!("{} panicked: {message}", event.node), event.id, now));
+            findings.push(Finding::new(
+                "panic",
+                signature,
+                format!("{} panicked: {message}", event.node),
+                event.id,
+                now,
+            ));
         }
         expectations.observe(event);
         history.observe(event, state);
         folds.requests.iter_mut().for_each(|requests| requests.observe(event));
         if let Some(flow_history) = &mut folds.flow_history {
             flow_history.observe(event);
-            folds.served_readers.sample(&View { plan, state, history, oracles, now });
+            folds.served_readers.sample(&View { plan, state, history, now });
         }
         state.apply(event);
         let first_new = findings.len();
         if self.0.mode == JudgeMode::Immediate {
-            oracles.observe(event, findings);
+            oracles.check_range(EventRange::of(event), findings);
         }
         if findings.len() > first_new {
-            obstacles::explain(findings, first_new, &View { plan, state, history, oracles, now });
+            obstacles::explain(findings, first_new, &View { plan, state, history, now });
         }
         folds.digest.observe(event, state);
         if impact != Impact::Nothing {
-            let view = View { plan, state, history, oracles, now };
+            let view = View { plan, state, history, now };
             self.0.triggers.evaluate(&view, Firing { cause: event.id, emitter: Some(event.node) }, impact);
             for note in expectations.evaluate(&view, event.id, impact, findings) {
                 self.0.world.emit(event.id, EventKind::NoteShown { note });
@@ -271,8 +278,8 @@ impl Judge {
     /// Re-evaluates the conditions because time has passed.
     fn tick(&self) {
         let mut folds = self.folds();
-        let Folds { state, expectations, history, findings, oracles, .. } = &mut *folds;
-        let view = View { plan: &self.0.plan, state, history, oracles, now: self.0.world.now_ns() };
+        let Folds { state, expectations, history, findings, .. } = &mut *folds;
+        let view = View { plan: &self.0.plan, state, history, now: self.0.world.now_ns() };
         self.0.triggers.evaluate(&view, Firing { cause: state.last, emitter: None }, Impact::Anything);
         for note in expectations.evaluate(&view, state.last, Impact::Anything, findings) {
             self.0.world.emit(state.last, EventKind::NoteShown { note });
@@ -314,11 +321,6 @@ impl Judge {
         self.catch_up();
         result
     }
-}
-
-/// A finding without evidence and without a partition. `at` is in nanoseconds.
-pub fn finding(oracle: &'static str, signature: String, summary: String, event: EventId, at: u64) -> Finding {
-    Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
 }
 
 /// Whether time alone may change a condition's truth.

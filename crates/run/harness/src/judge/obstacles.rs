@@ -1,6 +1,6 @@
 //! Explains a condition's value or a finding by the cluster state behind it and the event that caused that state.
 
-use oracle::Finding;
+use judge::Finding;
 use plan::{Argument, Comparison, Condition, Metrics, Target, Unit};
 use state::Obstacle;
 use trace::Name;
@@ -83,7 +83,7 @@ pub fn describe_state(condition: &Condition, view: &View<'_>) -> String {
 /// Adds the reasons that the oracles do not know to the findings from index `first_new` on.
 pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     for finding in findings[first_new..].iter_mut().filter(|finding| finding.signature == "unseen/retry-delay") {
-        let advice = view.subject_of(finding).and_then(|topic| describe_retry_delay(topic.as_str(), view));
+        let advice = finding.participant.and_then(|topic| describe_retry_delay(topic.as_str(), view));
         finding.summary.extend(advice);
     }
     view.folds().for_each(|fold| fold.explain(view, findings, first_new));

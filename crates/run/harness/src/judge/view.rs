@@ -14,7 +14,6 @@ pub struct View<'a> {
     /// The state after the last event.
     pub state: &'a ClusterState,
     pub(crate) history: &'a ConditionHistory,
-    pub(crate) oracles: &'a oracle::Judge,
     /// The current time in nanoseconds. The last event may be older.
     pub now: u64,
 }
@@ -22,11 +21,6 @@ pub struct View<'a> {
 impl View<'_> {
     pub(crate) fn folds(&self) -> impl Iterator<Item = &dyn Fold> {
         self.history.folds.iter().map(|fold| &**fold)
-    }
-
-    /// The client, group, broker or topic that a finding of the oracles is about.
-    pub fn subject_of(&self, finding: &oracle::Finding) -> Option<Name> {
-        self.oracles.subject_of(finding)
     }
 
     /// The `FatalError` with which the node's latest process ended, if it did.

@@ -30,6 +30,7 @@ impl Driver {
         } else if abort.is_none() && is_judged {
             let evidence = FinalEvidence {
                 end: EndOfRun { now, disks, reads, last_event },
+                changed_bodies: state.changed_bodies.take(),
                 contents: &state.contents,
                 failing: &state.failing_records,
                 steps: &state.steps.log.borrow(),

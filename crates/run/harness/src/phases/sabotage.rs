@@ -12,6 +12,8 @@ use crate::topology::nodes_of;
 pub const HANG_CONSUMERS: &str = "sabotage/hang-consumers";
 /// Built-in producers stop sending near the end of chaos.
 pub const SILENCE_PRODUCERS: &str = "sabotage/silence-producers";
+/// The messages that wait in queues near the end of chaos no longer have the bodies that their producers recorded.
+pub const CHANGE_BODIES: &str = "sabotage/change-bodies";
 
 /// The time before settle at which the services' defects begin, in nanoseconds.
 const LEAD_NS: u64 = 1_000_000_000;
@@ -20,12 +22,18 @@ const HANG_TIME: Duration = Duration::from_secs(365 * 86_400);
 
 /// Waits until the plan's defects of services are due, and starts them. Returns at once if it has none.
 pub(crate) async fn start_when_due(RunContext { world, plan, state, .. }: &RunContext) {
-    let [hangs, is_silent] = [HANG_CONSUMERS, SILENCE_PRODUCERS].map(|name| plan.buggify.iter().any(|it| it == name));
-    if !hangs && !is_silent {
+    let has = |name: &str| plan.buggify.iter().any(|it| it == name);
+    let hangs = has(HANG_CONSUMERS);
+    let is_silent = has(SILENCE_PRODUCERS);
+    let changes_bodies = has(CHANGE_BODIES);
+    if !hangs && !is_silent && !changes_bodies {
         return;
     }
     world.sleep_until(plan.phases.settle_starts().nanos().saturating_sub(LEAD_NS)).await;
     state.stop_producing.set(is_silent);
+    if changes_bodies {
+        state.body_hashes.borrow_mut().values_mut().for_each(|hash| *hash = !*hash);
+    }
     let nodes = plan.consumers.iter().filter(|_| hangs).flat_map(|it| nodes_of(plan, &it.name));
     state.processing_times.borrow_mut().extend(nodes.map(|node| (node, HANG_TIME)));
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 pub use flows::Fact;
 use host::{Host, LocalBoxFuture};
-use oracle::{Context, Finding};
+use judge::{Context, Finding, FindingSubject};
 use plan::Plan;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
@@ -100,7 +100,8 @@ impl UserServices {
                     event,
                     at,
                     evidence,
-                    partition: None,
+                    subject: FindingSubject::Run,
+                    participant: None,
                 });
             }
         }

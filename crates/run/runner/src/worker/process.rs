@@ -143,6 +143,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
     })?;
     let DetailedOutcome {
         mut outcome,
+        story,
         measures,
         programs: log,
         coverage,
@@ -164,7 +165,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
     }
-    let (report, cpu_seconds) = (Report::of(&plan, &outcome), cpu::process_seconds() - cpu_before);
+    let (report, cpu_seconds) = (Report::of(&plan, &outcome, story), cpu::process_seconds() - cpu_before);
     Ok(Attempt::Break(Report {
         measures,
         coverage,

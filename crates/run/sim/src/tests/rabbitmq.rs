@@ -43,6 +43,21 @@ fn a_run_has_the_same_fingerprint_and_marks_with_and_without_a_trace() {
 }
 
 #[test]
+fn a_changed_body_is_a_violation_of_preconditions_and_no_panic() {
+    let mut plan = plan(
+        r#"queue = [{ name = "mail" }]
+        consumer = [{ name = "mailer", queues = ["mail"], prefetch = 1, process = "250ms" }]
+        expect = { always = ["preconditions"] }"#,
+    );
+    assert_eq!(run(&plan).record.violations, []);
+    plan.buggify.push(harness::phases::sabotage::CHANGE_BODIES.into());
+    let record = run(&plan).record;
+    let signatures: Vec<&str> = record.violations.iter().map(|it| it.signature.as_str()).collect();
+    assert_eq!(signatures, ["preconditions/delivery/changed-body"], "{}", record.reason);
+    assert!(record.reason.starts_with("FAIL: preconditions: mail: mailer-0 received "), "{}", record.reason);
+}
+
+#[test]
 fn the_final_read_finds_the_messages_that_circle_in_a_retry_loop() {
     let outcome = run_passing(
         r#"queue = [

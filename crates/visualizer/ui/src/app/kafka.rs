@@ -1,6 +1,6 @@
 //! Moves the focus in a trace of Kafka.
 
-use trace::{EventKind, Partition};
+use trace::EventKind;
 
 use super::Navigation;
 use super::command::Command;
@@ -13,7 +13,7 @@ pub(crate) const NAVIGATION: Navigation =
 
 /// Selects the offset at which the logs diverge, or the lost record.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
-    let Some(partition) = partition_in(&item.summary).or(focus.partition) else { return focus };
+    let Some(partition) = item.partition().or(focus.partition) else { return focus };
     let events = proof(model, item).filter(|kind| kind.partition() == Some(partition));
     let offset_of = |kind| partition_and_offset(kind).1;
     let acknowledged = events.clone().find(|kind| matches!(kind, EventKind::RecordAcked { .. })).and_then(offset_of);
@@ -29,12 +29,6 @@ fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
     Focus { partition: Some(partition), offset, ..focus }
 }
 
-/// Parses the partition at the start of a violation's summary: `orders/0: ...`. The event has no field for it.
-fn partition_in(summary: &str) -> Option<Partition> {
-    let (topic, index) = summary.split_once(": ")?.0.rsplit_once('/')?;
-    Some(Partition::new(topic, index.parse().ok()?))
-}
-
 /// The event that committed a violation, and then its evidence.
 fn proof<'a>(model: &'a Model, item: &ViolationItem) -> impl Iterator<Item = &'a EventKind> + Clone {
     let evidence = match &model.events()[item.index].kind {
@@ -43,16 +37,4 @@ fn proof<'a>(model: &'a Model, item: &ViolationItem) -> impl Iterator<Item = &'a
     };
     let indexes = item.commits.into_iter().chain(evidence.iter().filter_map(|id| model.index_of(*id)));
     indexes.map(|index| &model.events()[index].kind)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_partition_is_parsed_from_a_violation_summary() {
-        let summary = "orders/0: broker-3 leads epoch 2 without 1 committed record, the first at offset 141 of epoch 0";
-        assert_eq!(partition_in(summary), Some(Partition::new("orders", 0)));
-        assert_eq!(partition_in("nothing here"), None);
-    }
 }

@@ -5,7 +5,10 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use figures::story::{Entry, Kind};
+use figures::story::Kind;
+use figures::text::broker_ids;
+use state::story::{IsrChange, PartitionChange, Statement, StoryLine};
+use trace::broker_name;
 
 use crate::app::pace::Pace;
 use crate::model::Model;
@@ -14,10 +17,36 @@ use crate::model::Model;
 /// triggers are a few milliseconds apart.
 const MOMENT_LENGTH: u64 = 100_000_000;
 
+/// A line of the story, in the words of the app.
+#[derive(Clone, Debug)]
+pub(crate) struct Line {
+    /// Simulated time, in ns.
+    pub at: u64,
+    pub kind: Kind,
+    pub text: String,
+    /// The index in `text` from which on it stays in one row, as the lists of replicas do.
+    pub unbroken_from: Option<usize>,
+    /// `None` unless the line may be folded with its neighbours.
+    foldable: Option<Foldable>,
+}
+
+impl Line {
+    fn new(at: u64, kind: Kind, text: String) -> Line {
+        Line { at, kind, text, unbroken_from: None, foldable: None }
+    }
+}
+
+/// The content of a line about the partitions of one topic.
+#[derive(Clone, Copy, Debug, Default)]
+struct Foldable {
+    changes_leader: bool,
+    changes_isr: bool,
+}
+
 /// The story of a trace in one language.
 pub(crate) struct Narrative {
     /// The lines in time order.
-    pub lines: Vec<Entry>,
+    pub lines: Vec<Line>,
     /// The lines that each line of counts stands for, by its index.
     details: BTreeMap<usize, Vec<String>>,
     /// The indexes of the lines of counts that show their details.
@@ -31,10 +60,10 @@ pub(crate) struct Narrative {
 
 impl Narrative {
     /// Prepares `story`, which is that of `model`.
-    pub fn new(model: &Model, story: Vec<Entry>) -> Narrative {
+    pub fn new(model: &Model, story: Vec<StoryLine>) -> Narrative {
         let mut faults = BTreeMap::new();
-        let plain = story.into_iter().map(|line| Entry { text: plain_text(&line, &mut faults), ..line });
-        let mut lines: Vec<Entry> = opening(model).chain(plain).collect();
+        let plain = story.iter().map(|line| plain_line(line, &mut faults));
+        let mut lines: Vec<Line> = opening(model).chain(plain).collect();
         lines.sort_by_key(|line| line.at);
         let (lines, details) = fold_partitions(lines);
         let mut starts: Vec<usize> = (0..lines.len()).collect();
@@ -50,7 +79,7 @@ impl Narrative {
     }
 
     /// A line as the story's panel shows it.
-    pub fn shown(&self, index: usize) -> Cow<'_, Entry> {
+    pub fn shown(&self, index: usize) -> Cow<'_, Line> {
         let line = &self.lines[index];
         let text = match self.details.get(&index) {
             None => return Cow::Borrowed(line),
@@ -59,7 +88,7 @@ impl Narrative {
             }
             Some(_) => format!("\u{25b8} {}", line.text),
         };
-        Cow::Owned(Entry { text, ..*line })
+        Cow::Owned(Line::new(line.at, line.kind, text))
     }
 
     /// Shows or hides the details of a line, if it has any.
@@ -85,39 +114,50 @@ impl Narrative {
 }
 
 /// Replaces each long run of lines about partitions by one with their counts. Also returns the replaced lines.
-fn fold_partitions(lines: Vec<Entry>) -> (Vec<Entry>, BTreeMap<usize, Vec<String>>) {
+fn fold_partitions(lines: Vec<Line>) -> (Vec<Line>, BTreeMap<usize, Vec<String>>) {
     /// More lines than this are folded, if each follows the last within [`FOLD_GAP`] ns.
     const MAX_LINES: usize = 4;
     const FOLD_GAP: u64 = 1_000_000_000;
-    let subject = |line: &Entry| {
-        let (subject, _) = line.text.split_once("  ").filter(|_| line.kind == Kind::Change)?;
-        (subject.contains('/') && !subject.contains(' ')).then_some(())
-    };
-    let (mut folded, mut details) = (Vec::new(), BTreeMap::new());
-    for run in lines.chunk_by(|one, next| subject(one).and(subject(next)).is_some() && next.at - one.at <= FOLD_GAP) {
+    let is_same_run =
+        |one: &Line, next: &Line| one.foldable.is_some() && next.foldable.is_some() && next.at - one.at <= FOLD_GAP;
+    let mut folded = Vec::new();
+    let mut details = BTreeMap::new();
+    for run in lines.chunk_by(is_same_run) {
         if run.len() <= MAX_LINES {
             folded.extend_from_slice(run);
             continue;
         }
-        let count = |part: &str| run.iter().filter(|line| line.text.contains(part)).count();
-        let counts = [(count("  leader "), "of leaders"), (count("in sync: "), "of in-sync replicas")];
-        let counts = counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}"));
         details.insert(folded.len(), run.iter().map(|line| line.text.clone()).collect());
-        let text = format!("{} changes to partitions: {}", run.len(), Vec::from_iter(counts).join(", "));
-        folded.push(Entry { text: text.trim_end_matches([':', ' ']).to_owned(), ..run[0] });
+        folded.push(Line::new(run[0].at, Kind::Change, count_changes(run)));
     }
     (folded, details)
 }
 
+/// For example `5 changes to partitions: 2 of leaders, 5 of in-sync replicas`.
+fn count_changes(run: &[Line]) -> String {
+    let changes = run.iter().filter_map(|line| line.foldable);
+    let of_leaders = changes.clone().filter(|change| change.changes_leader).count();
+    let of_isrs = changes.filter(|change| change.changes_isr).count();
+    let mut counts = Vec::new();
+    if of_leaders > 0 {
+        counts.push(format!("{of_leaders} of leaders"));
+    }
+    if of_isrs > 0 {
+        counts.push(format!("{of_isrs} of in-sync replicas"));
+    }
+    let total = format!("{} changes to partitions", run.len());
+    if counts.is_empty() { total } else { format!("{total}: {}", counts.join(", ")) }
+}
+
 /// The lines for the time before the first fault.
-fn opening(model: &Model) -> impl Iterator<Item = Entry> {
+fn opening(model: &Model) -> impl Iterator<Item = Line> {
     let intent = model.plan().map(|plan| &plan.intent).filter(|intent| !intent.is_empty());
     let intent = intent.map(|intent| (Kind::Change, format!("The scenario's intent: {intent}")));
     let lines = std::iter::once((Kind::Heading, "start".to_owned())).chain(intent);
-    lines.map(|(kind, text)| Entry { at: model.span().0, kind, text })
+    lines.map(|(kind, text)| Line::new(model.span().0, kind, text))
 }
 
-fn pace(model: &Model, lines: &[Entry]) -> Pace {
+fn pace(model: &Model, lines: &[Line]) -> Pace {
     let outline = model.outline();
     let faults = outline.faults.iter().filter(|fault| fault.without_effect.is_none()).map(|fault| fault.index);
     let violations = outline.violations.iter().map(|violation| violation.commits.unwrap_or(violation.index));
@@ -127,52 +167,110 @@ fn pace(model: &Model, lines: &[Entry]) -> Pace {
     Pace::new(major, lines.iter().map(|line| line.at).collect(), end.saturating_sub(start))
 }
 
-/// Rewrites a line of the terminal's story for readers who do not know its abbreviations. `faults` collects the headings
-/// of faults by number.
-fn plain_text(line: &Entry, faults: &mut BTreeMap<String, String>) -> String {
-    let text = line.text.as_str();
-    match (line.kind, text.strip_prefix('#').and_then(|text| text.split_once(' '))) {
-        (Kind::Note, _) => text.trim_start_matches("note: ").to_owned(),
-        (Kind::Violation, _) => text.replacen("VIOLATION", "violation of", 1).replacen("FAILURE", "failure", 1),
-        (Kind::Heading, Some((number, "healed"))) => {
-            faults.get(number).map_or_else(|| text.to_owned(), |fault| format!("healed: {fault}"))
+/// Words a line for readers who do not know the terminal's abbreviations. `faults` collects the labels of faults by number.
+fn plain_line(line: &StoryLine, faults: &mut BTreeMap<usize, String>) -> Line {
+    let statement = &line.statement;
+    let kind = Kind::of(statement);
+    let text = match statement {
+        Statement::FaultBegan(fault) => {
+            faults.insert(fault.number, fault.label());
+            format!("{}{}{}{}", fault.action, fault.roles, fault.step, fault.elected_roles)
         }
-        (Kind::Heading, Some((number, fault))) => {
-            faults.insert(number.to_owned(), fault.split(" (").next().unwrap_or(fault).to_owned());
-            fault.to_owned()
+        Statement::FaultHealed { number } => match faults.get(number) {
+            Some(fault) => format!("healed: {fault}"),
+            None => statement.to_string(),
+        },
+        Statement::Note { text, .. } => text.clone(),
+        Statement::Violation { oracle, summary } => format!("violation of {oracle}: {summary}"),
+        Statement::ProgramFailure { problem } => format!("failure of a program: {problem}"),
+        Statement::Partitions { partitions, change, repeats } => {
+            let mut plain = partitions_line(line.at, &partitions.label, change);
+            plain.text += repeats;
+            plain.foldable = foldable(statement);
+            return plain;
         }
-        (Kind::Heading, None) => text.to_owned(),
-        (Kind::Change, _) => plain_change(text),
+        _ if kind == Kind::Change => statement.to_string().replace(" -> ", " \u{2192} "),
+        _ => statement.to_string(),
+    };
+    Line { foldable: foldable(statement), ..Line::new(line.at, kind, text) }
+}
+
+/// The content of a statement about the partitions of one topic, or about a queue of a virtual host.
+fn foldable(statement: &Statement) -> Option<Foldable> {
+    let is_qualified = |name: &str| name.contains('/') && !name.contains(' ');
+    match statement {
+        Statement::Partitions { partitions, change, .. } => {
+            if partitions.topic_count > 1 || partitions.first_listed_topic.is_none() {
+                return None;
+            }
+            let PartitionChange::Updated { leader, isr, .. } = change else { return Some(Foldable::default()) };
+            Some(Foldable { changes_leader: leader.is_some(), changes_isr: isr.is_some() })
+        }
+        Statement::QueueLeader { subject, .. } if is_qualified(subject) => {
+            Some(Foldable { changes_leader: true, changes_isr: false })
+        }
+        Statement::ChangeOf { subject, .. } if is_qualified(subject) => Some(Foldable::default()),
+        _ => None,
     }
 }
 
-/// Spells out the leaders and the ISR in a line such as `email/0  leader 2 -> 3, epoch 0 -> 1; ISR 1,2,3 -> 1,3`.
-fn plain_change(text: &str) -> String {
-    let mut words: Vec<String> = text.split(' ').map(str::to_owned).collect();
-    let is_number = |word: &str| word.starts_with(|first: char| first.is_ascii_digit());
-    for index in 0..words.len() {
-        match &mut words[index..] {
-            [gap, role, from, _, to, ..] if gap.is_empty() && role == "leader" => {
-                [from, to].into_iter().filter(|id| is_number(id)).for_each(|id| id.insert_str(0, "broker-"));
-            }
-            [name, from, _, to, ..] if name == "ISR" => {
-                (*name, *from, *to) = ("in sync:".into(), from.replace(',', ", "), to.replace(',', ", "));
-            }
-            _ => {}
-        }
+/// Spells out the leaders and the ISR of a change.
+fn partitions_line(at: u64, label: &str, change: &PartitionChange) -> Line {
+    let mut line = Line::new(at, Kind::Change, format!("{label}  "));
+    let PartitionChange::Updated { leader, epoch, isr } = change else {
+        line.text += &change.to_string();
+        return line;
+    };
+    if let Some(ids) = leader {
+        let [old, new] = ids.map(|id| id.map_or("none", |id| broker_name(id).as_str()));
+        line.text += &format!("leader {old} \u{2192} {new}, ");
     }
-    words.join(" ").replace(" -> ", " \u{2192} ")
+    if let Some([old, new]) = epoch {
+        line.text += &format!("epoch {old} \u{2192} {new}");
+    }
+    if let Some(isr) = isr {
+        if epoch.is_some() {
+            line.text += "; ";
+            line.unbroken_from = Some(line.text.len());
+        }
+        line.text += &describe_isr(isr);
+    }
+    line
+}
+
+fn describe_isr(isr: &IsrChange) -> String {
+    let old = broker_ids(isr.old);
+    match (isr.smallest, isr.shrinks) {
+        (Some(smallest), _) => format!("in sync: {old} \u{2192} {} \u{2192} {}", broker_ids(smallest), isr.new),
+        (None, Some(times)) => format!("in sync: {old} \u{2192} {},  shrank {times} times", broker_ids(isr.new)),
+        (None, None) => format!("in sync: {old} \u{2192} {}", broker_ids(isr.new)),
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use state::{ClusterState, DigestBuilder};
+    use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase};
+
     use super::*;
+
+    fn decided(leader: i32, leader_epoch: i32, isr: &[i32]) -> EventKind {
+        EventKind::LeadershipDecided {
+            partition: Partition::new("email", 0),
+            leader,
+            leader_epoch,
+            isr: BrokerList::new(isr.iter().copied()),
+            partition_epoch: leader_epoch,
+            controller_epoch: 1,
+            unclean: false,
+        }
+    }
 
     #[test]
     fn five_lines_about_partitions_become_one_with_their_counts_and_four_stay() {
-        let line = |index| {
-            let change = if index < 2 { "leader broker-1 \u{2192} broker-2; in sync: 2" } else { "in sync: 2" };
-            Entry { at: 0, kind: Kind::Change, text: format!("orders/{index}  {change}") }
+        let line = |index| Line {
+            foldable: Some(Foldable { changes_leader: index < 2, changes_isr: true }),
+            ..Line::new(0, Kind::Change, format!("line {index}"))
         };
         assert_eq!(fold_partitions((0..4).map(line).collect()).0.len(), 4);
         let (lines, details) = fold_partitions((0..5).map(line).collect());
@@ -181,19 +279,33 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_rewritten_in_plain_words() {
-        let mut faults = BTreeMap::new();
-        for (kind, text, expected) in [
-            (Kind::Note, "note: From the ISR -> on.", "From the ISR -> on."),
-            (Kind::Heading, "#1 crash broker-2 (leads email/0)", "crash broker-2 (leads email/0)"),
-            (Kind::Heading, "#1 healed", "healed: crash broker-2"),
-            (
-                Kind::Change,
-                "email/0,1  leader 2 -> 3, epoch 0 -> 1; ISR 1,2,3 -> 1,3",
-                "email/0,1  leader broker-2 \u{2192} broker-3, epoch 0 \u{2192} 1; in sync: 1, 2, 3 \u{2192} 1, 3",
-            ),
-        ] {
-            assert_eq!(plain_text(&Entry { at: 0, kind, text: text.into() }, &mut faults), expected);
+    fn lines_are_written_in_plain_words() {
+        let fault = Name::new("f");
+        let kinds = [
+            decided(2, 0, &[1, 2, 3]),
+            EventKind::PhaseBegan { phase: Phase::Chaos },
+            EventKind::FaultBegan { fault, kind: Name::new("crash"), target: Name::new("broker-2") },
+            decided(3, 1, &[1, 3]),
+            EventKind::NoteShown { note: 0 },
+            EventKind::FaultEnded { fault },
+        ];
+        let mut state = ClusterState::default();
+        let mut builder = DigestBuilder::new(String::new(), vec!["From the ISR -> on.".to_owned()]);
+        for (kind, at) in kinds.into_iter().zip(1..) {
+            let event = Event { id: EventId(at), at, node: Name::new("broker-1"), cause: EventId::ROOT, kind };
+            state.apply(&event);
+            builder.observe(&event, &state);
         }
+        let mut faults = BTreeMap::new();
+        let story = figures::story::lines(&builder.finish_story(&state));
+        let lines: Vec<Line> = story.iter().map(|line| plain_line(line, &mut faults)).collect();
+        let expected = [
+            "crash broker-2 (leads email/0)",
+            "email/0  leader broker-2 \u{2192} broker-3, epoch 0 \u{2192} 1; in sync: 1, 2, 3 \u{2192} 1, 3",
+            "From the ISR -> on.",
+            "healed: crash broker-2",
+        ];
+        assert_eq!(Vec::from_iter(lines.iter().map(|line| line.text.as_str())), expected);
+        assert_eq!(lines[1].unbroken_from, expected[1].find("in sync"));
     }
 }

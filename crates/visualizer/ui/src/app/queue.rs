@@ -25,8 +25,8 @@ fn select(model: &Model, name: Name) -> Result<Command, String> {
     }
 }
 
-/// Selects the queue at the start of the summary.
+/// Selects the queue of the violation.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
-    let is_named = |queue: &Name| item.summary.strip_prefix(queue.as_str()).is_some_and(|rest| rest.starts_with(": "));
-    Focus { queue: model.queues().all.keys().copied().find(is_named).or(focus.queue), ..focus }
+    let queue = model.queues().all.keys().copied().find(|queue| item.is_in_queue(*queue));
+    Focus { queue: queue.or(focus.queue), ..focus }
 }

@@ -245,7 +245,7 @@ impl ViewState {
 
     /// The story, cached until the language changes or the trace grows.
     pub(crate) fn narrative(&self, model: &Model) -> Rc<Narrative> {
-        let story = model.story(&self.language);
+        let story = model.story_lines(&self.language);
         let (mut cache, key) = (self.narrative.borrow_mut(), (self.language.clone(), story.len(), model.len()));
         cache.take_if(|(cached_key, _)| *cached_key != key);
         Rc::clone(&cache.get_or_insert_with(|| (key, Rc::new(Narrative::new(model, story)))).1)

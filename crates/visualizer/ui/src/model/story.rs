@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::PoisonError;
 use std::time::Instant;
 
-use figures::story::{Entry, Kind, entries};
+use figures::story::{self, Entry};
 use scenario::Plan;
+use state::story::{Statement, StoryLine};
 use state::{ClusterState, DigestBuilder};
 use trace::{Event, EventKind, Phase};
 
 use super::Model;
 
-/// The beginning of a note's line in the story.
-const NOTE_PREFIX: &str = "note: ";
 /// The story of a growing trace is refreshed without a pause up to this number of events.
 const SMALL_TRACE_EVENTS: usize = 20_000;
 /// Refreshing the story of a larger trace takes at most one part in this many of the time.
@@ -22,22 +21,21 @@ const REFRESH_PAUSE_FACTOR: u32 = 50;
 pub(super) struct StoryFold {
     /// `None` once the story was requested.
     builder: Option<DigestBuilder>,
-    /// The story, with the number of each note in place of its text.
-    entries: Vec<Entry>,
-    /// The number of events that `entries` covers.
+    /// The story, whose notes have no text.
+    lines: Vec<StoryLine>,
+    /// The number of events that `lines` covers.
     events: usize,
     next_refresh: Instant,
 }
 
 impl StoryFold {
     pub(super) fn new(plan: Option<&Plan>) -> StoryFold {
-        StoryFold { builder: Some(new_builder(plan)), entries: Vec::new(), events: 0, next_refresh: Instant::now() }
+        StoryFold { builder: Some(new_builder(plan)), lines: Vec::new(), events: 0, next_refresh: Instant::now() }
     }
 }
 
 fn new_builder(plan: Option<&Plan>) -> DigestBuilder {
-    let notes = 0..plan.map_or(0, |plan| plan.notes.len());
-    let builder = DigestBuilder::new(String::new(), notes.map(|note| note.to_string()).collect());
+    let builder = DigestBuilder::new(String::new(), Vec::new());
     match plan {
         Some(plan) => builder.with_plan(plan),
         None => builder,
@@ -81,21 +79,27 @@ impl Model {
     /// The story that `odradek run` prints, with all notes in `language`. Cheap enough for every frame. The story of a
     /// large trace that grows may be a few seconds behind.
     pub fn story(&self, language: &str) -> Vec<Entry> {
+        self.story_lines(language).iter().map(Entry::of).collect()
+    }
+
+    /// The typed lines of [`Model::story`].
+    pub(crate) fn story_lines(&self, language: &str) -> Vec<StoryLine> {
         let mut fold = self.story.lock().unwrap_or_else(PoisonError::into_inner);
         let start = Instant::now();
         let is_due = fold.events != self.len() && (self.len() <= SMALL_TRACE_EVENTS || start >= fold.next_refresh);
         if let Some(builder) = fold.builder.take().or_else(|| is_due.then(|| self.replay_story())) {
-            (fold.entries, fold.events) = (self.finish_story(builder), self.len());
+            fold.lines = self.finish_story(builder);
+            fold.events = self.len();
             fold.next_refresh = start + start.elapsed() * REFRESH_PAUSE_FACTOR;
         }
-        let translate = |entry: &Entry| match entry.kind {
-            Kind::Note => {
-                let note = self.note(entry.text.strip_prefix(NOTE_PREFIX)?.parse().ok()?, language)?;
-                Some(Entry { text: format!("{NOTE_PREFIX}{}", state::one_line(note)), ..*entry })
+        let translate = |line: &StoryLine| match line.statement {
+            Statement::Note { index, .. } => {
+                let text = state::one_line(self.note(index, language)?).into_owned();
+                Some(StoryLine::new(line.at, Statement::Note { index, text }))
             }
-            _ => Some(entry.clone()),
+            _ => Some(line.clone()),
         };
-        fold.entries.iter().filter_map(translate).collect()
+        fold.lines.iter().filter_map(translate).collect()
     }
 
     /// Adds an event, which the state already includes, to the story.
@@ -115,14 +119,14 @@ impl Model {
         builder
     }
 
-    fn finish_story(&self, builder: DigestBuilder) -> Vec<Entry> {
-        let mut story = entries(&builder.finish(Vec::new(), self.last_state()));
+    fn finish_story(&self, builder: DigestBuilder) -> Vec<StoryLine> {
+        let mut story = story::lines(&builder.finish_story(self.last_state()));
         // The digest lacks the last notes if no chapter is open, as in a trace that ends before its first fault.
-        let listed = story.iter().filter(|entry| entry.kind == Kind::Note).count();
+        let listed = story.iter().filter(|line| matches!(line.statement, Statement::Note { .. })).count();
         for event in self.outline.notes.iter().skip(listed).map(|index| &self.events[*index as usize]) {
             let EventKind::NoteShown { note } = event.kind else { continue };
-            let entry = Entry { at: event.at, kind: Kind::Note, text: format!("{NOTE_PREFIX}{note}") };
-            story.insert(story.partition_point(|it| it.at <= event.at), entry);
+            let line = StoryLine::new(event.at, Statement::Note { index: note, text: String::new() });
+            story.insert(story.partition_point(|it| it.at <= event.at), line);
         }
         story
     }

@@ -74,10 +74,14 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 "\u{25cb}"
             };
             let name = match item.without_effect {
-                Some(_) => format!("{glyph} {}: no effect", item.fault),
-                None => format!("{glyph} {} {}", item.kind, item.target),
+                Some(_) => format!("{}: no effect", item.fault),
+                None => format!("{} {}", item.kind, item.target),
             };
-            let text = RichText::new(&name).color(if active { scene.tokens.fault } else { scene.tokens.text });
+            let text = RichText::new(format!("{glyph} {name}")).color(if active {
+                scene.tokens.fault
+            } else {
+                scene.tokens.text
+            });
             let until = item.ended.map_or("open".into(), |(_, at)| format_time(at));
             let label = format!("fault {}: {} {}", item.fault, item.kind, item.target);
             let mut tip =
@@ -88,7 +92,7 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             let active_for =
                 if active { format!("+{}", format_time(now.saturating_sub(item.at))) } else { format_time(item.at) };
             let seconds = format!("{} s", item.at / 1_000_000_000);
-            let shown = first_that_fits(ui, name.split_once(' ').map_or("", |(_, name)| name), [&active_for, &seconds]);
+            let shown = first_that_fits(ui, &name, [&active_for, &seconds]);
             let response = line(ui, scene.view.focus.event == item.index, text, shown, &label).on_hover_text(tip);
             if response.clicked() {
                 commands.push(Command::Event(item.index));

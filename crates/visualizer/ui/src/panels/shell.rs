@@ -1,10 +1,11 @@
 //! Paints the bars around the panels, and the notices that float above them.
 
 use egui::{Align, Align2, Layout, RichText, Ui, WidgetInfo, accesskit::Role, vec2};
-use figures::story::{Entry, Kind};
+use figures::story::Kind;
 
 use crate::app::command::Command;
 use crate::app::fonts;
+use crate::app::narrative::Line;
 use crate::app::story::Story;
 use crate::panels::story::short_time;
 use crate::panels::toolbar::{self, language_name, primary_button};
@@ -106,7 +107,7 @@ pub fn caption(scene: &Scene, ui: &mut Ui) {
         ui.label(RichText::new(short_time(first.at)).color(scene.tokens.muted));
         let has = |kind| moment.iter().any(|line| line.kind == kind);
         let kind = [Kind::Violation, Kind::Note].into_iter().find(|kind| has(*kind));
-        let is_shown = |line: &&Entry| kind.is_none_or(|kind| line.kind == kind);
+        let is_shown = |line: &&Line| kind.is_none_or(|kind| line.kind == kind);
         let texts: Vec<&str> = moment.iter().filter(is_shown).take(8).map(|line| line.text.as_str()).collect();
         let text = fonts::readable(ui.ctx(), &texts.join("  \u{b7}  ")).0.into_owned();
         let colour = if kind == Some(Kind::Violation) { scene.tokens.violation_text } else { scene.tokens.text };

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use egui::text::{LayoutJob, TextFormat};
 use egui::{Align, Align2, FontId, Galley, Rect, Ui, pos2, vec2};
-use figures::story::{Entry, Kind};
+use figures::story::Kind;
 
 use crate::app::command::Command;
 use crate::app::fonts;
-use crate::app::narrative::Narrative;
+use crate::app::narrative::{Line, Narrative};
 use crate::model::At;
 use crate::panels::{Scene, mark};
 use crate::theme::{Tokens, thin};
@@ -102,12 +102,12 @@ fn gap_above(story: &Narrative, index: usize) -> f32 {
     if story.begins_moment(index) { MOMENT_GAP } else { 0.0 }
 }
 
-fn padding(line: &Entry) -> egui::Vec2 {
+fn padding(line: &Line) -> egui::Vec2 {
     if line.kind == Kind::Note { NOTE_PADDING } else { egui::Vec2::ZERO }
 }
 
 /// Wraps a line's text, with each broker's name in its colour.
-fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
+fn lay_out(ui: &Ui, line: &Line, width: f32, tokens: &Tokens) -> Arc<Galley> {
     let (size, colour) = match line.kind {
         Kind::Heading => (14.0, tokens.text),
         Kind::Note => (13.0, tokens.text),
@@ -117,11 +117,8 @@ fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     let format = |colour| TextFormat::simple(FontId::proportional(size), colour);
     let mut job = LayoutJob::default();
     job.wrap.max_width = (width - TIME_WIDTH - RIGHT_MARGIN - 2.0 * padding(line).x).max(40.0);
-    let text = match line.text.split_once("; in sync: ").filter(|_| !line.text.contains('\n')) {
-        // Keep the lists of replicas in one row.
-        Some((start, lists)) => format!("{start}; {}", format!("in sync: {lists}").replace(' ', "\u{a0}")),
-        None => line.text.clone(),
-    };
+    let (start, unbroken) = line.text.split_at(line.unbroken_from.unwrap_or(line.text.len()));
+    let text = format!("{start}{}", unbroken.replace(' ', "\u{a0}"));
     for word in fonts::readable(ui.ctx(), &text).0.split_inclusive(' ') {
         let id = word.trim_end_matches([' ', ',', ';', ':', '.', ')']).strip_prefix("broker-");
         job.append(word, 0.0, format(id.and_then(|id| id.parse().ok()).map_or(colour, |id| tokens.broker(id))));
@@ -129,7 +126,7 @@ fn lay_out(ui: &Ui, line: &Entry, width: f32, tokens: &Tokens) -> Arc<Galley> {
     ui.painter().layout_job(job)
 }
 
-fn paint_line(ui: &Ui, line: &Entry, rect: Rect, has_time: bool, opacity: f32, tokens: &Tokens) {
+fn paint_line(ui: &Ui, line: &Line, rect: Rect, has_time: bool, opacity: f32, tokens: &Tokens) {
     let mut painter = ui.painter().clone();
     painter.multiply_opacity(opacity);
     let galley = lay_out(ui, line, rect.width(), tokens);

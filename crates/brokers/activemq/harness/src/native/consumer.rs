@@ -136,7 +136,7 @@ impl Service<'_> {
         let id = ids::producer_id_of(&message);
         let info = identify(&id, message.delivery_count, queue.as_str());
         let body = ids::native_of(&message).map_or_else(|| message.body.clone(), |amqp| amqp.body_bytes());
-        worker.assert_body(queue, info, || &body);
+        worker.check_body(queue, info, cause, || &body);
         let original = worker.failures.makes_copies().then(|| Original {
             identity: message.correlation_id.clone().or_else(|| String::from_utf8(id.to_vec()).ok()),
             body: body.clone(),

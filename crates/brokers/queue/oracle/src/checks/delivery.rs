@@ -11,7 +11,7 @@
 //! Sources: AMQP 0-9-1, Basic.Deliver; RabbitMQ's guide on reliability.
 //! Legal: a redelivery after an acknowledgement that never reached the queue; an unmarked second copy of a message that
 //! was sent again; the delivery of a nacked message; the route of an alternate exchange while a queue is absent.
-//! Not checked: the content of messages, which built-in consumers compare under `preconditions`; in a run with programs, routes and selectors, and queues that only a program declares.
+//! Not checked: the content of messages, which built-in consumers compare for `preconditions`; in a run with programs, routes and selectors, and queues that only a program declares.
 
 use judge::Findings;
 use plan::Queueing;

@@ -53,7 +53,7 @@ impl QueueOracle for Liveness {
                 None => check_poison(ctx, queue).or_else(|| check_consumers(ctx, queue)),
             };
             for (kind, problem, evidence) in problem.into_iter().chain(of_consumers) {
-                let draft = draft(ctx, kind, format!("{queue}: {problem}"));
+                let draft = draft(ctx, kind, problem).in_queue(queue);
                 findings.raise(draft.with_evidence([evidence]));
             }
         }

@@ -3,17 +3,18 @@
 //!
 //! - `confirm/not-enqueued`: each queue that the scenario declares for a confirmed message has it. With a shared store, the
 //!   primary has handled the message.
+//! - `delivery/changed-body`: a built-in consumer gets the body that a built-in producer sent.
 //! - [`Replicas`] and [`StoredEntries`] have the others.
 //!
 //! Legal: a confirm for a message that a broker has refused or taken for a duplicate, or whose queue was deleted.
 //! Not checked: that a classic queue has written a message, or its mirrors have it; the messages of programs.
 
-use judge::{Findings, ViolationDraft};
+use judge::{ChangedBody, Findings, ViolationDraft};
 use trace::{Event, EventKind, Name};
 
 use crate::activemq::StoredEntries;
 use crate::broker::Problem;
-use crate::judge::QueueOracle;
+use crate::judge::{FinalContext, Grouped, QueueOracle};
 use crate::ledger::Ledger;
 use crate::rabbitmq::{Replicas, local_random};
 use crate::{MessageLife, MessageStep, StepKind};
@@ -37,6 +38,32 @@ impl QueueOracle for Preconditions {
         if let Some((kind, summary, evidence)) = problem {
             findings.raise(ViolationDraft::at(event, None, kind, summary).with_evidence([evidence]));
         }
+    }
+
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        let mut violations = Grouped::default();
+        for delivery in ctx.changed_bodies {
+            // Consumers report only the bodies that differ, so the other comparisons are not counted.
+            findings.count_check();
+            violations.add(delivery.queue, "delivery/changed-body", &|kind| draft_changed_body(ctx, kind, delivery));
+        }
+        violations.raise(findings);
+    }
+}
+
+/// Drafts the violation at the consumer's receipt of the message, with its publishing as evidence.
+fn draft_changed_body(ctx: &FinalContext, kind: &str, delivery: &ChangedBody) -> ViolationDraft {
+    let summary = |message: &str| format!("{} received {message} with another body than was sent", delivery.consumer);
+    let Some(life) = ctx.ledger.messages.get(&delivery.message) else {
+        return ViolationDraft::at_end(ctx.end, None, kind, summary(&format!("message {}", delivery.message)));
+    };
+    let draft =
+        ViolationDraft::at_end(ctx.end, None, kind, summary(&life.label())).with_evidence([life.steps[0].event]);
+    let is_receipt =
+        |step: &&MessageStep| step.is_receipt() && step.node == delivery.consumer && step.event > delivery.cause;
+    match life.steps_in(delivery.queue).find(is_receipt) {
+        Some(receipt) => draft.caused_by(receipt.event, receipt.at),
+        None => draft,
     }
 }
 

@@ -16,6 +16,8 @@ use crate::judge::{FinalContext, Grouped, QueueOracle};
 use crate::ledger::Ledger;
 use crate::{MessageLife, MessageStep, StepKind};
 
+const DELAYED_BY_CLOCK: &str = "retry-delay/clock";
+
 pub(super) struct Unseen;
 
 impl QueueOracle for Unseen {
@@ -77,14 +79,14 @@ fn check_unfinished(ctx: &FinalContext, mut reported: Set<Name>, findings: &mut 
         let kind = match unfinished.hindrance {
             Hindrance::Undelivered if !account.is_dead_letter && consumed.contains_key(&account.queue) => continue,
             _ if is_partitioned && ctx.final_holder(life, account.queue).is_none() => "left-in-queue/partitioned",
-            Hindrance::AwaitsRetry(_) if is_delayed_by_clock(ctx.ledger, life) => "retry-delay/clock",
+            Hindrance::AwaitsRetry(_) if is_delayed_by_clock(ctx.ledger, life) => DELAYED_BY_CLOCK,
             hindrance => hindrance.kind(),
         };
         findings.count_check();
         violations.add(account.queue, kind, &|kind| {
             let mut draft = unfinished.draft(ctx.end, None, &life.label());
             draft.kind = kind.into();
-            if kind.ends_with("/clock") {
+            if kind == DELAYED_BY_CLOCK {
                 draft.summary += ", behind a message whose time to live began on a clock that a fault had moved";
             }
             if let Hindrance::AwaitsRetry(queue) = unfinished.hindrance { draft.about(queue) } else { draft }

@@ -13,6 +13,23 @@ fn a_confirm_before_the_queue_has_the_message_is_reported() {
 }
 
 #[test]
+fn a_delivery_with_a_changed_body_is_reported_in_its_queue() {
+    let mut run = TestRun::new();
+    run.name(SLUG).publish(0).enqueue(0).confirm(0);
+    let mut judge = QueueJudge::new(run.context.clone(), &[SLUG]);
+    let mut findings = Vec::new();
+    run.events.iter().for_each(|event| judge.observe(event, &mut findings));
+    let queue = Name::new("mail");
+    let last = run.events.last().unwrap();
+    let consumer = Name::new("mailer-0");
+    judge.add_changed_body(judge::ChangedBody { queue, message: 0, consumer, cause: last.id });
+    judge.finish(&EndOfRun { now: run.now, last_event: last.id, ..EndOfRun::default() }, &mut findings);
+    let [finding] = &findings[..] else { panic!("{findings:#?}") };
+    assert_eq!(finding.signature, "preconditions/delivery/changed-body");
+    assert_eq!(finding.subject, judge::FindingSubject::Queue(queue));
+}
+
+#[test]
 fn a_confirm_for_a_deleted_queue_passes() {
     let deleted = K::QueueDeleted { queue: Name::new("mail"), reason: Name::new("client"), index: 3 };
     TestRun::new().name(SLUG).publish(0).emit("broker-1", deleted).confirm(0).assert_passes(SLUG);

@@ -1,7 +1,9 @@
 //! Formats sets of partitions compactly. Partitions of user topics are listed, and those of internal topics counted.
 
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::{Name, Partition};
+
+use crate::story::PartitionSet;
 
 /// Whether a topic is `__consumer_offsets`, `__transaction_state` or `__share_group_state`.
 pub fn is_internal(topic: Name) -> bool {
@@ -26,6 +28,20 @@ impl PartitionCounts {
     /// The topic's partition count, or 0 for an unknown topic.
     pub fn size(&self, topic: Name) -> usize {
         self.0.get(&topic).copied().unwrap_or(0)
+    }
+
+    /// The subject of a line about these distinct partitions, which are of user topics or the only one of theirs.
+    pub fn set_of(&self, partitions: &[Partition]) -> PartitionSet {
+        let topics: Set<Name> = partitions.iter().map(|partition| partition.topic).collect();
+        let is_listed = |topic: &&Name| {
+            let count = partitions.iter().filter(|partition| partition.topic == **topic).count();
+            count <= MAX_LISTED || count == self.size(**topic)
+        };
+        PartitionSet {
+            label: self.label(partitions),
+            first_listed_topic: topics.iter().next().filter(is_listed).map(Name::to_string),
+            topic_count: topics.len(),
+        }
     }
 
     /// A short label: `email/*` for a whole topic, otherwise `email/0,2` or `334 of 1000 partitions of email`. Internal

@@ -10,7 +10,8 @@ use super::groups::{self, GroupSummary};
 use super::metadata::{ZxidFilter, zxid_of};
 use crate::ClusterState;
 use crate::digest::changes::{Granularity, join_with_counts, render_occurrences, render_timeline};
-use crate::digest::timeline::{Step, Timeline, collapse, group_by_burst, is_same_burst};
+use crate::digest::timeline::{Collapsible, Step, Timeline, collapse, group_by_burst, is_same_burst};
+use crate::story::{PartitionChange, Statement};
 use labels::PartitionCounts;
 pub use labels::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_internal};
 use render::{Controller, LeaderAndIsr};
@@ -40,7 +41,30 @@ pub(crate) struct KafkaChanges {
     /// Transactions that were aborted after blocking `read_committed` consumers for a long time.
     aborted: Vec<(u64, Name)>,
     /// The rendered steps of each partition's reassignment.
-    reassignments: Map<Partition, Vec<(u64, String)>>,
+    reassignments: Map<Partition, Vec<(u64, Statement)>>,
+}
+
+/// The change of one partition, before it shares a line with others.
+#[derive(PartialEq)]
+struct ChangeOfPartition {
+    change: PartitionChange,
+    repeats: String,
+}
+
+impl ChangeOfPartition {
+    fn new(change: PartitionChange) -> ChangeOfPartition {
+        ChangeOfPartition { change, repeats: String::new() }
+    }
+}
+
+impl Collapsible for ChangeOfPartition {
+    fn unchanged() -> ChangeOfPartition {
+        ChangeOfPartition::new(PartitionChange::Unchanged)
+    }
+
+    fn add_repeats(&mut self, suffix: &str) {
+        self.repeats.push_str(suffix);
+    }
 }
 
 impl KafkaChanges {
@@ -85,7 +109,9 @@ impl KafkaChanges {
                 let target = BrokerList::new(replicas.iter().filter(|id| !removing.contains(*id)));
                 let is_complete = adding.is_empty() && removing.is_empty();
                 let verb = if is_complete { "is on brokers" } else { "is being moved to brokers" };
-                self.reassignments.entry(*partition).or_default().push((at, format!("{partition} {verb} {target}")));
+                let step =
+                    Statement::Sentence { subject: partition.to_string(), predicate: format!("{verb} {target}") };
+                self.reassignments.entry(*partition).or_default().push((at, step));
             }
             EventKind::ShareRecordsSettled { group, partition, outcome, .. } => {
                 let expired = (*outcome == ShareOutcome::LockExpired).then_some("locks expired");
@@ -138,24 +164,26 @@ impl KafkaChanges {
     }
 
     /// The chapter's lines with their times, ordered by kind of change. User topics come before internal topics.
-    pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, String)> {
+    pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, Statement)> {
         let sizes = PartitionCounts::of(self.partitions.keys());
         let mut lines = Vec::new();
         lines.extend(render_occurrences(&self.expired, granularity, |brokers| {
-            format!("ZooKeeper session expired: {}", join_with_counts(brokers))
+            Statement::Change(format!("ZooKeeper session expired: {}", join_with_counts(brokers)))
         }));
         lines.extend(render_occurrences(&self.fenced, granularity, |brokers| {
-            format!("fenced: {}", join_with_counts(brokers))
+            Statement::Change(format!("fenced: {}", join_with_counts(brokers)))
         }));
         lines.extend(render_timeline(&self.ensemble, granularity, |history| {
             let name = |step: Option<&Step<Option<Name>>>| {
                 step.and_then(|step| step.value).map_or("none", |name| name.as_str())
             };
             let (before, after) = (name(history.first()), name(history.last()));
-            (before != after).then(|| format!("ZooKeeper leader {before} -> {after}"))
+            (before != after).then(|| Statement::Change(format!("ZooKeeper leader {before} -> {after}")))
         }));
         let was_race = granularity == Granularity::Net && self.was_race(state);
-        lines.extend(render_timeline(&self.controller, granularity, |history| render::controller(history, was_race)));
+        lines.extend(render_timeline(&self.controller, granularity, |history| {
+            render::controller(history, was_race).map(Statement::Change)
+        }));
         lines.extend(self.render_user_partitions(granularity, &sizes));
         lines.extend(self.render_internal_topics(granularity, &sizes));
         for steps in self.reassignments.values() {
@@ -164,13 +192,13 @@ impl KafkaChanges {
         }
         for (broker, partitions) in &self.truncated {
             lines.extend(render_occurrences(partitions, granularity, |it| {
-                format!("{broker} truncated {}", sizes.label(it))
+                Statement::Change(format!("{broker} truncated {}", sizes.label(it)))
             }));
         }
         for (name, group) in &self.groups {
             lines.extend(render_timeline(group, granularity, |history| {
                 let history: Vec<&Option<GroupSummary>> = history.iter().map(|step| &step.value).collect();
-                Some(format!("group {name}  {}", groups::render_change(&history)?))
+                Some(Statement::change_of(format!("group {name}"), groups::render_change(&history)?))
             }));
         }
         for ((group, change), partitions) in &self.shares {
@@ -178,14 +206,19 @@ impl KafkaChanges {
                 // The partition of a record depends on the schedule, so the digest names none.
                 let place =
                     if granularity == Granularity::Net { String::new() } else { format!(" in {}", sizes.label(it)) };
-                format!("group {group}  {change}{place}")
+                Statement::change_of(format!("group {group}"), format!("{change}{place}"))
             }));
         }
         lines.extend(render_occurrences(&self.aborted, granularity, |ids| {
-            format!("aborted after it had held readers back: the transaction of {}", join_with_counts(ids))
+            Statement::Change(format!(
+                "aborted after it had held readers back: the transaction of {}",
+                join_with_counts(ids)
+            ))
         }));
         // The log cleaner runs continually, so one line per chapter is enough.
-        let cleaned = render_occurrences(&self.cleaned, granularity, |it| format!("cleaned {}", sizes.label(it)));
+        let cleaned = render_occurrences(&self.cleaned, granularity, |it| {
+            Statement::Change(format!("cleaned {}", sizes.label(it)))
+        });
         lines.extend(cleaned.into_iter().take(1));
         lines
     }
@@ -197,12 +230,13 @@ impl KafkaChanges {
     }
 
     /// Renders the partitions of user topics. Partitions with the same change in the same burst share a line.
-    fn render_user_partitions(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, String)> {
-        let mut lines: Vec<(u64, String, Vec<Partition>)> = Vec::new();
+    fn render_user_partitions(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, Statement)> {
+        let mut lines: Vec<(u64, ChangeOfPartition, Vec<Partition>)> = Vec::new();
         for (partition, timeline) in self.partitions.iter().filter(|(partition, _)| !is_internal(partition.topic)) {
-            for (at, change) in render_timeline(timeline, granularity, render::partition) {
-                let is_same_change = |(first, text, _): &&mut (u64, String, Vec<Partition>)| {
-                    *text == change && (is_same_burst(*first, at) && is_same_burst(at, *first))
+            let change_in = |history: &[Step<_>]| render::partition(history).map(ChangeOfPartition::new);
+            for (at, change) in render_timeline(timeline, granularity, change_in) {
+                let is_same_change = |(first, other, _): &&mut (u64, ChangeOfPartition, Vec<Partition>)| {
+                    *other == change && (is_same_burst(*first, at) && is_same_burst(at, *first))
                 };
                 match lines.iter_mut().find(is_same_change) {
                     Some((first, _, partitions)) => {
@@ -215,12 +249,14 @@ impl KafkaChanges {
         }
         lines
             .into_iter()
-            .map(|(at, change, partitions)| (at, format!("{}  {change}", sizes.label(&partitions))))
+            .map(|(at, ChangeOfPartition { change, repeats }, partitions)| {
+                (at, Statement::Partitions { partitions: sizes.set_of(&partitions), change, repeats })
+            })
             .collect()
     }
 
     /// Renders internal topics, with one line per topic instead of per partition.
-    fn render_internal_topics(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, String)> {
+    fn render_internal_topics(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, Statement)> {
         let topics: Set<Name> = self.partitions.keys().map(|it| it.topic).filter(|topic| is_internal(*topic)).collect();
         let mut lines = Vec::new();
         for topic in topics {
@@ -234,8 +270,12 @@ impl KafkaChanges {
                 let change = render::internal(histories, sizes.size(topic))?;
                 Some(match histories {
                     // A topic with one partition is rendered like a user partition.
-                    [history] if sizes.size(topic) == 1 => format!("{topic}/0  {}", render::partition(history)?),
-                    _ => format!("{topic}: {change}"),
+                    [history] if sizes.size(topic) == 1 => Statement::Partitions {
+                        partitions: sizes.set_of(&[Partition { topic, index: 0 }]),
+                        change: render::partition(history)?,
+                        repeats: String::new(),
+                    },
+                    _ => Statement::Change(format!("{topic}: {change}")),
                 })
             };
             let full_histories: Vec<&[Step<Option<LeaderAndIsr>>]> =

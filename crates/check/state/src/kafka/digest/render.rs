@@ -1,8 +1,9 @@
-//! Describes changes of the controller, of partitions and of internal topics as text.
+//! Describes changes of the controller, of partitions and of internal topics.
 
 use trace::{BrokerList, Name, broker_id};
 
 use crate::digest::timeline::Step;
+use crate::story::{IsrChange, PartitionChange};
 
 /// A partition's stored leader, leader epoch and ISR.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,44 +42,43 @@ pub(super) fn controller(history: &[Step<Controller>], was_race: bool) -> Option
 }
 
 /// Describes the changes of a partition's leader and ISR.
-pub(super) fn partition(history: &[Step<Option<LeaderAndIsr>>]) -> Option<String> {
+pub(super) fn partition(history: &[Step<Option<LeaderAndIsr>>]) -> Option<PartitionChange> {
     let (old, new) = match first_and_last(history) {
         (None, None) => return None,
-        (None, Some(_)) => return Some("created".into()),
-        (Some(_), None) => return Some("deleted".into()),
+        (None, Some(_)) => return Some(PartitionChange::Created),
+        (Some(_), None) => return Some(PartitionChange::Deleted),
         (Some(_), Some(_)) if history.iter().any(|step| step.value.is_none()) => {
-            return Some("deleted and created again".into());
+            return Some(PartitionChange::Recreated);
         }
         (Some(old), Some(new)) => (old, new),
     };
-    let mut parts = Vec::new();
-    let name = |leader: Option<i32>| leader.map_or("none".to_owned(), |id| id.to_string());
+    let isr = isr(old.isr, new.isr, history);
+    let epochs = [old.epoch, new.epoch];
     if new.leader != old.leader {
-        parts.push(format!(
-            "leader {} -> {}, epoch {} -> {}",
-            name(old.leader),
-            name(new.leader),
-            old.epoch,
-            new.epoch
-        ));
+        Some(PartitionChange::Updated { leader: Some([old.leader, new.leader]), epoch: Some(epochs), isr })
     } else if new.epoch != old.epoch {
-        parts.push(format!("epoch {} -> {}", old.epoch, new.epoch));
+        Some(PartitionChange::Updated { leader: None, epoch: Some(epochs), isr })
+    } else if isr.is_some() {
+        Some(PartitionChange::Updated { leader: None, epoch: None, isr })
+    } else {
+        None
     }
-    parts.extend(isr(old.isr, new.isr, history));
-    (!parts.is_empty()).then(|| parts.join("; "))
 }
 
 /// Describes the changes of an ISR, even if it ends as it began.
-fn isr(old: BrokerList, new: BrokerList, history: &[Step<Option<LeaderAndIsr>>]) -> Option<String> {
+fn isr(old: BrokerList, new: BrokerList, history: &[Step<Option<LeaderAndIsr>>]) -> Option<IsrChange> {
     let isrs: Vec<BrokerList> = history.iter().filter_map(|step| step.value.map(|stored| stored.isr)).collect();
     let smallest = isrs.iter().copied().min_by_key(BrokerList::len).unwrap_or(new);
-    if smallest.len() == old.len().min(new.len()) {
-        return (old != new).then(|| format!("ISR {old} -> {new}"));
+    let mut change = IsrChange { old, new, smallest: None, shrinks: None };
+    if smallest.len() != old.len().min(new.len()) {
+        match count_shrinks(&isrs) {
+            0 | 1 => change.smallest = Some(smallest),
+            times => change.shrinks = Some(times),
+        }
+    } else if old == new {
+        return None;
     }
-    Some(match count_shrinks(&isrs) {
-        0 | 1 => format!("ISR {old} -> {smallest} -> {new}"),
-        times => format!("ISR {old} -> {new}, shrank {times} times"),
-    })
+    Some(change)
 }
 
 /// Counts how often an ISR started to shrink. Consecutive shrinks count once.
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn a_temporary_isr_shrink_shows_the_smallest_isr_or_a_count() {
         let once = history(&[(1, 0, &[1, 2, 3]), (1, 0, &[1, 3]), (1, 0, &[1]), (1, 0, &[1, 2, 3])]);
-        assert_eq!(partition(&once).unwrap(), "ISR 1,2,3 -> 1 -> 1,2,3");
+        assert_eq!(partition(&once).unwrap().to_string(), "ISR 1,2,3 -> 1 -> 1,2,3");
         let full_isr: &[i32] = &[1, 2, 3];
         let thrice = history(&[
             (1, 0, full_isr),
@@ -140,7 +140,7 @@ mod tests {
             (1, 0, &[1, 2]),
             (1, 0, full_isr),
         ]);
-        assert_eq!(partition(&thrice).unwrap(), "ISR 1,2,3 -> 1,2,3, shrank 3 times");
+        assert_eq!(partition(&thrice).unwrap().to_string(), "ISR 1,2,3 -> 1,2,3, shrank 3 times");
     }
 
     #[test]

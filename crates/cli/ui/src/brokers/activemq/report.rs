@@ -6,7 +6,7 @@ use state::{ClusterState, QueueState, limit_name};
 use trace::{Event, EventKind, Name};
 
 use crate::brokers::queue::report::{Layout, ServerLanes};
-use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
+use crate::report::lanes::{Bar, Lane, LaneBuilder};
 
 pub(super) static LAYOUT: Layout = Layout {
     new_lanes: || Box::<PrimaryLanes>::default(),
@@ -28,7 +28,7 @@ impl ServerLanes for PrimaryLanes {
     fn observe(&mut self, event: &Event, state: &ClusterState) -> bool {
         let store = &state.queueing.store;
         if matches!(event.kind, EventKind::StoreLockChanged { .. }) {
-            let bar = |holder| (broker_class(holder), holder.to_string(), format!("{holder} holds the store's lock"));
+            let bar = |holder| Bar::of_broker(holder, "", format!("{holder} holds the store's lock"));
             self.lock.transition(event.at, store.lock_holder.map(bar));
         }
         let has_changed = self.primaries != store.primaries;
@@ -55,11 +55,11 @@ impl ServerLanes for PrimaryLanes {
 
 fn primary_bar(primaries: &[Name]) -> Bar {
     match primaries {
-        [] => ("down".into(), "no primary".into(), "no broker serves the clients".into()),
-        [broker] => (broker_class(*broker), broker.to_string(), format!("{broker} is the primary")),
+        [] => Bar::vacant("primary", "no broker serves the clients".into()),
+        [broker] => Bar::of_broker(*broker, "", format!("{broker} is the primary")),
         several => {
             let nodes = several.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
-            ("short".into(), nodes.clone(), format!("{nodes} all act as the primary"))
+            Bar::of_list("short", several.len(), &nodes, format!("{nodes} all act as the primary"))
         }
     }
 }

@@ -5,7 +5,7 @@ use state::{ClusterState, QueueState};
 use trace::{Event, EventKind, Name};
 
 use crate::brokers::queue::report::{Layout, ServerLanes};
-use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
+use crate::report::lanes::{Bar, Lane, LaneBuilder};
 
 pub static LAYOUT: Layout = Layout {
     new_lanes: || Box::<LeaderLanes>::default(),
@@ -70,7 +70,7 @@ impl LeaderLanes {
         // A deposed Raft leader cannot commit anything, so only queues without terms have a split brain.
         let bar = if queue.serving.len() > 1 && queue.term == 0 {
             let nodes = queue.serving.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
-            ("down".into(), format!("split brain: {nodes}"), format!("{nodes} all serve {name}"))
+            Bar::down(&format!("split brain: {nodes}"), format!("{nodes} all serve {name}"))
         } else {
             leader_bar(name.as_str(), queue.leader, queue.term)
         };
@@ -85,7 +85,7 @@ impl LeaderLanes {
 }
 
 fn leader_bar(subject: &str, leader: Option<Name>, term: u64) -> Bar {
-    let Some(leader) = leader else { return ("down".into(), "no leader".into(), format!("{subject} has no leader")) };
+    let Some(leader) = leader else { return Bar::vacant("leader", format!("{subject} has no leader")) };
     let term = if term == 0 { String::new() } else { format!(" (term {term})") };
-    (broker_class(leader), format!("{leader}{term}"), format!("{leader} leads {subject}{term}"))
+    Bar::of_broker(leader, &term, format!("{leader} leads {subject}{term}"))
 }

@@ -35,5 +35,6 @@ const ROWS: &[Row] = &[
     ("unprocessed", "taken-for-duplicate after-processing before-processing auto rejected"),
     ("skipped", "failed"),
     ("out-of-order", "first-delivery resent retried"),
-    ("preconditions", "confirm/not-enqueued raft-commit/not-flushed raft-state/differs enqueue/not-flushed recovery/incomplete"),
+    ("preconditions", "confirm/not-enqueued raft-commit/not-flushed raft-state/differs enqueue/not-flushed recovery/incomplete
+        delivery/changed-body"),
 ];

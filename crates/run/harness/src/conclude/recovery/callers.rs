@@ -3,7 +3,7 @@
 use callers::Calls;
 use callers::acceptance::{Acceptance, Outcome};
 use judge::FaultPeriod;
-use oracle::Finding;
+use judge::Finding;
 use plan::Endpoint;
 use plan::{Plan, Program};
 

@@ -1,6 +1,7 @@
 //! Checks that fresh input has passed through a flow after the last fault, and that no output came later than `within`.
 
 use flows::{FlowResult, Passage, Timeline};
+use judge::{Finding, FindingSubject};
 use plan::Flow;
 
 use super::{Extension, FinalContext, Problem, SECOND, finding, is_allowed, seconds};
@@ -24,7 +25,9 @@ pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -
         ((timeline.has_stored || has_long_limit) && !context.plan.programs.is_empty()).then_some(Extension::Wait);
     for problem in [unrecovered, check_delays(context, flow, timeline)].into_iter().flatten() {
         match problem {
-            Problem::Violation(finding) => result.add_violation(finding),
+            Problem::Violation(finding) => {
+                result.add_violation(Finding { subject: FindingSubject::Flow(flow.name()), ..finding });
+            }
             Problem::Vacuity(reason) => result.add_vacuity(reason),
         }
     }
@@ -111,5 +114,5 @@ fn check_delays(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) ->
         passed.count()
     );
     let violation = finding(Flow::SLUG, signature, summary, output);
-    Some(Problem::Violation(oracle::Finding { evidence: vec![input.event], ..violation }))
+    Some(Problem::Violation(Finding { evidence: vec![input.event], ..violation }))
 }

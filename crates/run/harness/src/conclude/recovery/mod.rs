@@ -8,8 +8,7 @@ mod flows;
 mod stalls;
 
 use ::flows::{FlowResult, Stamp};
-use judge::FaultPeriod;
-use oracle::Finding;
+use judge::{FaultPeriod, Finding};
 use plan::allowances::covers_signature;
 use plan::{Core, Plan, Program};
 
@@ -121,7 +120,7 @@ pub fn is_allowed(plan: &Plan, signature: &str) -> bool {
 }
 
 fn finding(oracle: &'static str, signature: String, summary: String, Stamp { event, at }: Stamp) -> Finding {
-    Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
+    Finding::new(oracle, signature, summary, event, at)
 }
 
 /// For example `12.5 s`.

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use flows::{Stamp, Timeline, workers};
-use oracle::Finding;
+use judge::Finding;
 use plan::{Flow, FlowEnd, Plan, Program};
 
 use super::{SECOND, finding, is_allowed, seconds};

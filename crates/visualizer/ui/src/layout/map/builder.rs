@@ -118,8 +118,13 @@ pub(super) fn name_tone(status: Status, running: Tone) -> Tone {
 
 /// A rate such as `0.5/s` or `1,200/s`.
 pub(super) fn rate_text(rate: f32) -> String {
+    format!("{}/s", rate_number(rate))
+}
+
+/// A rate without its unit.
+pub(super) fn rate_number(rate: f32) -> String {
     match rate {
-        0.05..0.95 => format!("{rate:.1}/s"),
-        _ => format!("{}/s", crate::layout::grouped(rate.round() as u64)),
+        0.05..0.95 => format!("{rate:.1}"),
+        _ => crate::layout::grouped(rate.round() as u64),
     }
 }

@@ -1,6 +1,6 @@
 //! Lays out the two columns of clients, with the records that pile up beside them.
 
-use super::builder::{Builder, Column, Port, name_tone, rate_text, trouble};
+use super::builder::{Builder, Column, Port, name_tone, rate_number, rate_text, trouble};
 use super::content::{Client, End, PartKind, Status};
 use super::geometry::{Rect, point};
 use super::shapes::{Card, Pile, Subject, Tone};
@@ -46,7 +46,10 @@ fn divide<'a>(area: Rect, column: Column, lists: [(&'static str, &'a [Client]); 
 /// The status line of a card without trouble.
 fn activity(kind: Option<&PartKind>, column: Column, rate: f32) -> String {
     let text = rate_text(rate);
-    let with_noun = |noun: &str| text.replace("/s", &format!(" {noun}{}/s", if text == "1/s" { "" } else { "s" }));
+    let with_noun = |noun: &str| {
+        let plural = if (0.95..1.5).contains(&rate) { "" } else { "s" };
+        format!("{} {noun}{plural}/s", rate_number(rate))
+    };
     match kind {
         Some(PartKind::Server(status)) => status.clone(),
         Some(PartKind::Service) if rate < 0.05 => "no requests".to_owned(),

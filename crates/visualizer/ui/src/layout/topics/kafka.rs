@@ -133,13 +133,13 @@ fn row(at: Instant, channel: Channel, reader: Option<Name>, room: usize) -> Row 
         Cell::Record { number: offset.to_string(), key: key.unwrap_or_default(), state, target }
     };
     let focus = cursor.unwrap_or(if reader.is_some() { start } else { end });
-    let (positions, index) = window((end - start) as u64, (focus - start).max(0) as u64, room);
+    let (slots, index) = window((end - start) as u64, (focus - start).max(0) as u64, room);
     let lag = reader.and_then(|reader| at.model.lag(at.state, reader, partition)).map(|lag| lag.max(0) as u64);
     let parts = [cursor.map(|it| format!("{cursor_name} {it}")), lag.map(|lag| format!("lag {}", grouped(lag)))];
     Row {
         name: partition.to_string(),
         leader: stored.leader.filter(|_| stored.leaderless_since.is_none()).map(broker_name),
-        cells: positions.into_iter().map(|position| position.map_or_else(Cell::Omitted, cell)).collect(),
+        cells: slots.into_iter().map(|slot| slot.into_cell(cell)).collect(),
         cursor: cursor.map(|_| index),
         progress: Phrase::new(Vec::from_iter(parts.into_iter().flatten()).join(", "), false),
         owner: match (owner, group) {

@@ -120,41 +120,69 @@ pub(crate) enum Target {
     Message(u64),
 }
 
-/// Chooses at most `room` cells for the positions `0..count`: a few before `cursor`, those from it on, and the last ones.
-/// `Err` stands for so many omitted positions. Also returns the index of the cell at the cursor.
-fn window(count: u64, cursor: u64, room: usize) -> (Vec<Result<u64, u64>>, usize) {
-    let (room, cursor) = (room.max(5) as u64, cursor.min(count));
-    // The last cells are those of the finished positions, as far as the unfinished ones leave room.
-    let start = match count <= room {
-        true => 0,
-        false => (count - (room - 1)).min(cursor.saturating_sub((room / 5).max(1))),
-    };
-    let mut cells = Vec::from_iter((start > 0).then_some(Err(start)));
-    let index = cells.len() + (cursor - start) as usize;
-    let left = room - cells.len() as u64;
+/// The content of one cell of a row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Slot {
+    /// The record at this position.
+    Position(u64),
+    /// So many omitted positions.
+    Gap(u64),
+}
+
+impl Slot {
+    fn into_cell(self, record_at: impl FnOnce(u64) -> Cell) -> Cell {
+        match self {
+            Slot::Position(position) => record_at(position),
+            Slot::Gap(length) => Cell::Omitted(length),
+        }
+    }
+}
+
+/// Chooses at most `room` slots for the positions `0..count`: a few before `cursor`, those from it on, and the last ones.
+/// Also returns the index of the slot at the cursor.
+fn window(count: u64, cursor: u64, room: usize) -> (Vec<Slot>, usize) {
+    let room = room.max(5) as u64;
+    let cursor = cursor.min(count);
+    // The last slots are those of the finished positions, as far as the unfinished ones leave room.
+    let start = if count <= room { 0 } else { (count - (room - 1)).min(cursor.saturating_sub((room / 5).max(1))) };
+    let mut slots = Vec::new();
+    if start > 0 {
+        slots.push(Slot::Gap(start));
+    }
+    let index = slots.len() + (cursor - start) as usize;
+    let left = room - slots.len() as u64;
     if count - start <= left {
-        cells.extend((start..count).map(Ok));
+        slots.extend((start..count).map(Slot::Position));
     } else {
         let tail = (room / 4).max(1);
         let end = start + left - tail - 1;
-        cells.extend((start..end).map(Ok).chain([Err(count - tail - end)]).chain((count - tail..count).map(Ok)));
+        slots.extend((start..end).map(Slot::Position));
+        slots.push(Slot::Gap(count - tail - end));
+        slots.extend((count - tail..count).map(Slot::Position));
     }
-    (cells, index)
+    (slots, index)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::window;
+    use super::{Slot, window};
+
+    fn covered(slots: &[Slot]) -> u64 {
+        let length = |slot: &Slot| match slot {
+            Slot::Position(_) => 1,
+            Slot::Gap(length) => *length,
+        };
+        slots.iter().map(length).sum()
+    }
 
     #[test]
     fn a_window_fits_its_room_accounts_for_every_position_and_shows_the_cursor_and_the_end() {
         for (room, count) in (5..16).flat_map(|room| (0..40).map(move |count| (room, count))) {
             for cursor in 0..=count {
                 let (cells, index) = window(count, cursor, room);
-                let covered = |cells: &[Result<u64, u64>]| cells.iter().map(|it| it.err().unwrap_or(1)).sum::<u64>();
                 assert!(cells.len() <= room && covered(&cells) == count, "{cells:?}");
                 assert_eq!(covered(&cells[..index]), cursor, "{cells:?}");
-                assert_eq!(cells.last().copied(), count.checked_sub(1).map(Ok));
+                assert_eq!(cells.last().copied(), count.checked_sub(1).map(Slot::Position));
             }
         }
     }

@@ -85,12 +85,12 @@ fn row(at: Instant, channel: Channel, _: Option<Name>, room: usize) -> Row {
         };
         Cell::Record { number, key, state, target: Target::Message(message) }
     };
-    let (positions, cursor) = window(unlisted + all.len() as u64, unlisted + listed, room);
+    let (slots, cursor) = window(unlisted + all.len() as u64, unlisted + listed, room);
     let dead_letters = (queue.dead_letters > 0).then(|| format!("{} dead-lettered", grouped(queue.dead_letters)));
     Row {
         name: at.state.topic_of(name).map_or(name.to_string(), str::to_owned),
         leader: queue.leader.filter(|_| queue.leaderless_since.is_none()),
-        cells: positions.into_iter().map(|position| position.map_or_else(Cell::Omitted, cell)).collect(),
+        cells: slots.into_iter().map(|slot| slot.into_cell(cell)).collect(),
         cursor: Some(cursor),
         progress: Phrase::new(format!("{} ready, {} unacknowledged", grouped(ready), grouped(unacked)), false),
         owner: Phrase::new(dead_letters.unwrap_or_default(), true),

@@ -98,7 +98,7 @@ impl Violation<'_> {
 
     /// The broker that the violation is about.
     fn broker(&self) -> Option<i32> {
-        broker_id(self.draft.subject?)
+        broker_id(self.draft.participant?)
     }
 
     /// The violation's event and evidence.
@@ -112,7 +112,7 @@ impl Violation<'_> {
 
     /// The consumer group or share group that the violation is about, or that of its client.
     fn group(&self) -> Option<Name> {
-        let subject = self.draft.subject?;
+        let subject = self.draft.participant?;
         self.context.memberships().find(|(client, group)| [*client, *group].contains(&subject)).map(|(_, group)| group)
     }
 
@@ -120,7 +120,7 @@ impl Violation<'_> {
     fn clients(&self) -> impl Iterator<Item = Name> {
         let group = self.group();
         let members = self.context.memberships().filter(move |(_, of)| Some(*of) == group);
-        members.map(|(client, _)| client).chain(self.draft.subject)
+        members.map(|(client, _)| client).chain(self.draft.participant)
     }
 
     /// The violation's partition. A client also needs those of its coordinators and of its output, and a transaction

@@ -4,7 +4,7 @@
 use sorted::Map;
 use trace::{BrokerList, Name, Partition};
 
-use crate::report::lanes::{Lane, LaneBuilder};
+use crate::report::lanes::{Bar, Lane, LaneBuilder};
 
 /// A partition's replication state, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,14 +34,17 @@ impl InternalTopicLanes {
             _ => Health::InSync,
         };
         topic.partitions.insert(partition.index, health);
-        let (class, description) = match topic.partitions.values().max() {
-            Some(Health::Leaderless) => ("down", "some partitions have no leader"),
-            Some(Health::UnderReplicated) => ("short", "some partitions lack a replica"),
-            _ => ("whole", "every replica is in sync"),
+        let tooltip = |description: &str| format!("{}: {description}", partition.topic);
+        let served = |class: &str, description: &str| Bar::of_list(class, 1, description, tooltip(description));
+        let bar = match topic.partitions.values().max() {
+            Some(Health::Leaderless) => {
+                let description = "some partitions have no leader";
+                Bar::down(description, tooltip(description))
+            }
+            Some(Health::UnderReplicated) => served("short", "some partitions lack a replica"),
+            _ => served("whole", "every replica is in sync"),
         };
-        topic
-            .lane
-            .transition(at, Some((class.into(), description.into(), format!("{}: {description}", partition.topic))));
+        topic.lane.transition(at, Some(bar));
     }
 
     /// Closes the lanes at the end of the run.

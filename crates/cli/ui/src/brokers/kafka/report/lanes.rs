@@ -53,7 +53,7 @@ fn isr_segment(partition: Partition, isr: BrokerList, replicas: &Map<Partition, 
         _ => "short",
     };
     let text = broker_ids(isr);
-    (class.into(), text.clone(), format!("{partition} in sync: {text}"))
+    Bar::of_list(class, isr.len(), &text, format!("{partition} in sync: {text}"))
 }
 
 #[cfg(test)]
@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn lanes_show_faults_downtime_leaders_and_isrs() {
         let lanes = lanes(&crash_and_failover(), &[]);
-        let seconds = |it: &Segment| (it.from / 1_000_000_000, it.to / 1_000_000_000, it.class.clone());
+        let seconds = |it: &Segment| (it.from / 1_000_000_000, it.to / 1_000_000_000, it.bar.class.clone());
         let brief = |lane: &Lane| (lane.name.clone(), lane.segments.iter().map(seconds).collect::<Vec<_>>());
         let brief: Vec<_> = lanes.lanes.iter().map(brief).collect();
         let lane = |name: &str, segments: &[(u64, u64, &str)]| {

@@ -6,7 +6,7 @@ use figures::kafka::{LeaderSpan, LeaderTracker, leaderships};
 use sorted::Set;
 use trace::{Event, EventKind, Partition, broker_name};
 
-use crate::report::lanes::{Bar, Lane, LaneBuilder, broker_class};
+use crate::report::lanes::{Bar, Lane, LaneBuilder};
 
 /// A deposed leader is shown only if it lasts at least this long, because a short overlap is normal.
 const MIN_DEPOSED_NS: u64 = 1_000_000_000;
@@ -47,20 +47,16 @@ impl LeaderLanes {
 
     fn leader_bar(&self, partition: Partition, leader: Option<LeaderSpan>) -> Bar {
         let Some(LeaderSpan { broker, epoch, .. }) = leader else {
-            return ("down".into(), "no leader".into(), format!("{partition} has no leader"));
+            return Bar::vacant("leader", format!("{partition} has no leader"));
         };
         let note = if self.unclean.contains(&(partition, epoch)) { ", elected while not in sync" } else { "" };
         let node = broker_name(broker);
-        (
-            broker_class(node),
-            format!("{node} (epoch {epoch})"),
-            format!("{node} leads {partition} (epoch {epoch}){note}"),
-        )
+        Bar::of_broker(node, &format!(" (epoch {epoch})"), format!("{node} leads {partition} (epoch {epoch}){note}"))
     }
 }
 
 fn deposed_bar(partition: Partition, deposed: &[LeaderSpan]) -> Option<Bar> {
     let nodes: Vec<&str> = deposed.iter().map(|span| broker_name(span.broker).as_str()).collect();
     let text = format!("{} still {} as leader", nodes.join(", "), if nodes.len() == 1 { "acts" } else { "act" });
-    (!nodes.is_empty()).then(|| ("down".into(), text.clone(), format!("{text} of {partition}")))
+    (!nodes.is_empty()).then(|| Bar::down(&text, format!("{text} of {partition}")))
 }

@@ -7,7 +7,7 @@ use trace::{Event, EventKind, Name, Phase};
 
 use crate::brokers::View;
 use crate::report::chart::{DepthChart, Sample};
-use crate::report::lanes::{Lane, LaneBuilder};
+use crate::report::lanes::{Bar, Lane, LaneBuilder};
 
 /// Queues beyond this many get no lanes.
 const MAX_QUEUES: usize = 16;
@@ -109,7 +109,7 @@ impl Builder {
     }
 
     fn set_warning(&mut self, event: &Event, text: String, is_active: bool) {
-        let bar = is_active.then(|| ("short".into(), text.clone(), format!("{}: {text}", event.node)));
+        let bar = is_active.then(|| Bar::of_list("short", 1, &text, format!("{}: {text}", event.node)));
         self.warnings.entry((event.node, text)).or_default().transition(event.at, bar);
     }
 

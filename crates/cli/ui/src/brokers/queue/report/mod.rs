@@ -148,7 +148,7 @@ mod tests {
     fn a_crashed_leader_leaves_a_gap_and_a_repeated_change_counts_once() {
         let QueueLanes { lanes, totals, .. } = QueueLanes::of(&examples::plan(), &events(), (LAYOUT.new_lanes)());
         let leaders = lanes.iter().find(|lane| lane.name == "<i>q leader").unwrap().segments.iter();
-        let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.text.as_str())).collect();
+        let leaders: Vec<_> = leaders.map(|it| (it.from / 1_000_000_000, it.bar.text.as_str())).collect();
         assert_eq!(leaders, [(2, "broker-1 (term 1)"), (5, "no leader"), (6, "broker-2 (term 2)")]);
         let QueueTotals { enqueued, peak, dead_letters, left, .. } = totals[0];
         assert_eq!((enqueued, peak, dead_letters, left), (1, 1, 1, 0));
