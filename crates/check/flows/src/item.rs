@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
+use steps::LoggedStep;
 use trace::{DeadLetter, Event, EventId, Name, Partition, RemovalReason};
 
 /// An event and its time.
@@ -19,6 +20,12 @@ impl Stamp {
     /// The stamp of an event.
     pub fn of(event: &Event) -> Stamp {
         Stamp { event: event.id, at: event.at }
+    }
+}
+
+impl From<&LoggedStep> for Stamp {
+    fn from(step: &LoggedStep) -> Stamp {
+        Stamp { event: step.event, at: step.at }
     }
 }
 
@@ -104,6 +111,16 @@ impl Location {
     /// Whether the item is a row, whose stamp does not say when it was written.
     pub(crate) fn is_row(self) -> bool {
         matches!(self, Location::Row { .. })
+    }
+
+    /// Whether the item's stamp says when it or its origin arrived.
+    pub(crate) fn has_time(self) -> bool {
+        !matches!(self, Location::Row { has_origin: false, .. })
+    }
+
+    /// Whether the item is a record of Kafka.
+    pub(crate) fn is_record(self) -> bool {
+        matches!(self, Location::Record(..))
     }
 }
 
@@ -208,7 +225,13 @@ impl End {
 
 impl Default for End {
     fn default() -> End {
-        let (items, requests, refused, initial) = Default::default();
-        End { items, gap: None, unreported: Some(0), requests, refused, initial }
+        End {
+            items: Vec::new(),
+            gap: None,
+            unreported: Some(0),
+            requests: BTreeMap::new(),
+            refused: Vec::new(),
+            initial: Vec::new(),
+        }
     }
 }

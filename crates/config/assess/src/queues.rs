@@ -37,7 +37,7 @@ pub(crate) fn fault(at: u64, kind: &str, target: Table, length: &str, seconds: u
     table
 }
 
-/// The trial of a failure of the consumers. The fields are those of a broker's `Script`.
+/// The scenario of a failure of the consumers. The fields are those of a broker's `Script`.
 pub(crate) struct ConsumerFaults {
     pub event: &'static str,
     pub faults: Vec<Table>,

@@ -36,7 +36,7 @@ pub(crate) trait Simulate {
 
     /// The scenarios of a failure, which together cover `rows`; none if the failure cannot happen in this cluster. The
     /// rows may be those of the cluster before a [`Remedy`] changed it.
-    fn trials(&self, failure: Failure, rows: &[RowSpec]) -> Result<Vec<Trial>, Error>;
+    fn failure_scenarios(&self, failure: Failure, rows: &[RowSpec]) -> Result<Vec<FailureScenario>, Error>;
 }
 
 /// Proposes changes. Only runs decide whether they help.
@@ -80,15 +80,15 @@ pub(crate) struct RowSpec {
     pub assumed_library: scenario::ClientLibrary,
 }
 
-/// One scenario of a failure, such as the crash of one broker. A cell shows the worst of its trials.
-pub(crate) struct Trial {
-    /// The end of the scenario's name, such as a broker's number; empty if the failure has one trial.
+/// One scenario of a failure, such as the crash of one broker. A cell shows the worst of its scenarios.
+pub(crate) struct FailureScenario {
+    /// The end of the scenario's name, such as a broker's number; empty if the failure has one scenario.
     pub suffix: String,
     /// The scenario as TOML, without its `name`.
     pub text: String,
     /// Whether the effect may depend on the seed even if the first runs agree, as that of a power loss does.
     pub depends_on_chance: bool,
-    /// Judges a run: an observation for each index into the `rows` that the trial covers. The error says why the run
+    /// Judges a run: an observation for each index into the `rows` that the scenario covers. The error says why the run
     /// proves nothing.
     pub judge: Box<Judge>,
 }
@@ -138,6 +138,6 @@ pub(crate) struct Remedy<C> {
     /// for each record, or a setting of an assumed client.
     pub is_optional: bool,
     /// Applies the change. To change an assumed client, it adds a client with the name [`RowSpec::clients`], which
-    /// [`Simulate::trials`] then uses for that row. Remedies can be applied one after another.
+    /// [`Simulate::failure_scenarios`] then uses for that row. Remedies can be applied one after another.
     pub apply: Box<dyn Fn(&mut C)>,
 }

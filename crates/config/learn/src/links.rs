@@ -54,7 +54,7 @@ pub fn links<'a>(way: &'a Way<'a>, is_usable: &dyn Fn(&Link<'_>) -> bool) -> Vec
 /// Whether an effect that cannot be taken back obliges its service to the later one, as a charge does to storing the order.
 fn obliges(earlier: &Stop<'_>, later: &Stop<'_>) -> bool {
     let Some((first, second)) = earlier.write.zip(later.write) else { return false };
-    let is_question = first.name.starts_with("GET ") || has_any(&first.name, QUESTIONS);
+    let is_question = first.name.verb() == "GET" || first.name.parts().any(|part| has_any(part, QUESTIONS));
     !earlier.has_rows() && later.has_rows() && first.service == second.service && !is_question
 }
 

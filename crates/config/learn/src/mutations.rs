@@ -1,7 +1,7 @@
 //! Tests the learned flows: withholds, repeats and alters each effect of one input, and lists those that no flow notices.
 
+use flows::inventory::replay::{Entries, holds};
 use flows::inventory::{Entry, Inventory, PlaceKind};
-use flows::replay::{Entries, holds};
 use indexmap::IndexSet;
 use plan::{FlowEnd, Plan};
 use serde_json::Value;
@@ -20,21 +20,20 @@ const MAX_NAMED: usize = 8;
 pub fn unnoticed(plan: &Plan, checks: &Checks<'_>, before: &Inventory) -> Vec<String> {
     let mut lines = IndexSet::new();
     for link in checks.links.iter().filter(|link| !link.is_secondary) {
-        let trial = Trial::new(plan, checks, link, before);
+        let to_place = FlowsToPlace::new(plan, checks, link, before);
         let (to, own) = (link.ends[1].0, link.outputs(link.ends[1].0).swap_remove(INPUT));
         let noun = match to.place.kind {
             _ if link.is_to_responses() => "response",
             PlaceKind::Rows(..) => "row",
             PlaceKind::Messages => "message",
-            // The label begins with the kind of fact, as in `request to payments`.
-            PlaceKind::Facts => ["request", "mail"].into_iter().find(|it| to.label.starts_with(it)).unwrap_or("fact"),
+            PlaceKind::Facts => noun_of_fact(plan, &to.place.name),
         };
         let mut changes = Vec::new();
         if !link.is_to_responses() {
-            changes.extend(own.iter().any(|entry| trial.passes(entry, &[])).then(|| format!("a missing {noun}")));
-            changes.extend(trial.passes(own[0], &[own[0], own[0]]).then(|| format!("a repeated {noun}")));
+            changes.extend(own.iter().any(|entry| to_place.passes(entry, &[])).then(|| format!("a missing {noun}")));
+            changes.extend(to_place.passes(own[0], &[own[0], own[0]]).then(|| format!("a repeated {noun}")));
         }
-        let may_differ = |field: &&str| altered(own[0], field).is_some_and(|entry| trial.passes(own[0], &[&entry]));
+        let may_differ = |field: &&str| altered(own[0], field).is_some_and(|entry| to_place.passes(own[0], &[&entry]));
         let fields = Vec::from_iter(written_fields(link, before).into_iter().filter(may_differ));
         if !fields.is_empty() {
             let more = if fields.len() > MAX_NAMED { " and more" } else { "" };
@@ -45,24 +44,32 @@ pub fn unnoticed(plan: &Plan, checks: &Checks<'_>, before: &Inventory) -> Vec<St
     lines.into_iter().collect()
 }
 
+fn noun_of_fact(plan: &Plan, name: &str) -> &'static str {
+    match plan.stubs.iter().find(|stub| stub.facts().any(|fact| fact == name)) {
+        Some(stub) if stub.preset.is_some() => "mail",
+        Some(_) => "request",
+        None => "fact",
+    }
+}
+
 /// The flows that end at one link's destination, and hold on the inputs of its way.
-struct Trial<'a> {
+struct FlowsToPlace<'a> {
     plan: &'a Plan,
     to: &'a Stop<'a>,
     initial: Vec<&'a Entry>,
     flows: Vec<(&'a plan::Flow, &'a Stop<'a>)>,
 }
 
-impl<'a> Trial<'a> {
-    fn new(plan: &'a Plan, checks: &'a Checks<'a>, link: &'a Link<'a>, before: &'a Inventory) -> Trial<'a> {
+impl<'a> FlowsToPlace<'a> {
+    fn new(plan: &'a Plan, checks: &'a Checks<'a>, link: &'a Link<'a>, before: &'a Inventory) -> FlowsToPlace<'a> {
         let to = link.ends[1].0;
         let initial = to.entries.iter().flatten().filter_map(|row| initial_row(link, row, before)).collect();
         let stops = |end: &'a FlowEnd| checks.ends.iter().filter(move |(it, _)| it == end).map(|(_, stop)| *stop);
         let ending_there = plan.flows.iter().filter(|flow| stops(&flow.to).any(|stop| std::ptr::eq(stop, to)));
         let flows = ending_there.flat_map(|flow| stops(&flow.from).map(move |from| (flow, from)));
-        let mut trial = Trial { plan, to, initial, flows: Vec::new() };
-        trial.flows = flows.filter(|(flow, from)| trial.holds(flow, from, &to.entries.concat())).collect();
-        trial
+        let mut to_place = FlowsToPlace { plan, to, initial, flows: Vec::new() };
+        to_place.flows = flows.filter(|(flow, from)| to_place.holds(flow, from, &to.entries.concat())).collect();
+        to_place
     }
 
     fn holds(&self, flow: &plan::Flow, from: &Stop<'_>, outputs: &[&Entry]) -> bool {

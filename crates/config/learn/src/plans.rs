@@ -77,7 +77,7 @@ pub fn with_aborts(scenario: &Plan, writes: &[&ProgramStep]) -> Plan {
     for (index, write) in (1..).zip(writes) {
         let (id, trigger) = (format!("abort-{index}"), Trigger::At(Duration::from_secs(2 * index)));
         let kind = FaultKind::ResetConnections { from: Selector::emitter(), to: Selector::Node(write.peer.clone()) };
-        plan.fault_steps.insert(id.clone(), AtStep::new(write.service.clone(), write.name.clone(), true, 1));
+        plan.fault_steps.insert(id.clone(), AtStep::new(write.service.clone(), write.name.to_string(), true, 1));
         plan.faults.push(Fault { id, trigger, kind, optional: true, max_down: None });
     }
     let inputs = Duration::from_secs((2 * writes.len() + INPUTS_AFTER_ABORTS) as u64);

@@ -65,7 +65,7 @@ impl Runner for Application<'_> {
                 at,
                 service,
                 peer: peer.replace("topic", "broker-1"),
-                name: format!("INSERT {name} to {peer}"),
+                name: steps::StepName::new("INSERT").with_object(name).with_destination(peer),
                 role: Role::Write,
                 content,
             };

@@ -68,7 +68,7 @@ pub fn failed_steps(plan: &Plan, way: &Way<'_>) -> Vec<String> {
     let describe = |ProgramStep { service, name, peer, content, .. }: &ProgramStep| {
         let is_to_server = plan.servers.iter().any(|server| server.name == *peer);
         let help = if is_to_server { format!(". If {peer} lacks its tables, give it `init`") } else { String::new() };
-        format!("`{}` of {service} failed for every input: {content}{help}", name.trim_start_matches("response to "))
+        format!("`{}` of {service} failed for every input: {content}{help}", name.request_text())
     };
     IndexSet::<String>::from_iter(errors().filter(is_constant).map(describe)).into_iter().collect()
 }
@@ -108,7 +108,9 @@ fn has_effect(plan: &Plan, step: &ProgramStep, place: &Place) -> bool {
 /// The queue or exchange to which a program has published, if no place but that of the inputs has got a message.
 fn undeclared_target<'a>(plan: &Plan, inventory: &'a Inventory) -> Option<&'a str> {
     let filled = inventory.places.iter().filter(|it| it.kind == PlaceKind::Messages && !it.entries.is_empty());
-    let mut targets = inventory.steps.iter().filter_map(|step| step.name.strip_prefix("basic.publish to "));
+    let publishes =
+        inventory.steps.iter().filter(|step| step.role == Role::Write && step.name.verb() == "basic.publish");
+    let mut targets = publishes.filter_map(|step| step.name.destination());
     let target = targets.find(|name| !name.contains('*') && inventory.places.iter().all(|it| it.name != *name));
     target.filter(|_| filled.count() <= plan.producers.len())
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use flows::inventory::{Entry, Inventory};
 use plan::write::{key, text};
+use steps::StepName;
 
 use crate::ids::{self, common_value, is_time};
 use crate::links::Link;
@@ -190,7 +191,7 @@ impl<'a> Sample<'_, 'a> {
     }
 
     fn constant(&self, value: &'a str) -> Option<Rule<'a>> {
-        let is_update = |name: &str| has_any(name, "update modify");
+        let is_update = |step: &StepName| step.parts().any(|part| has_any(part, "update modify"));
         let mut writes = self.way.steps.iter().filter(|it| writes_rows(it, self.to.place) && is_update(&it.name));
         let is_updated = writes.any(|it| it.content.contains(leaf(self.field)));
         let is_word = value.chars().all(|it| it.is_alphabetic() || " _-".contains(it));

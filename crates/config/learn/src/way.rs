@@ -24,6 +24,9 @@ pub struct Way<'a> {
     pub steps: &'a [ProgramStep],
 }
 
+/// The [exclusion](Stop::exclusion) of a place whose name is that of a log.
+const LOG: &str = "a log";
+
 /// One place of a way.
 pub struct Stop<'a> {
     pub place: &'a Place,
@@ -62,8 +65,8 @@ pub fn writes_rows(step: &ProgramStep, place: &Place) -> bool {
     };
     matches!(&place.kind, PlaceKind::Rows(server, _) if *server == step.peer)
         && step.role == Role::Write
-        && (step.name.to_lowercase().split(' ').nth(1).is_some_and(is_named)
-            || (step.name.starts_with("EVAL") && step.content.to_lowercase().contains(&name)))
+        && (step.name.object().is_some_and(|object| is_named(&object.to_lowercase()))
+            || (step.name.verb().starts_with("EVAL") && step.content.to_lowercase().contains(&name)))
 }
 
 /// The reason why the name or the kind of a place makes it no destination.
@@ -77,7 +80,7 @@ pub fn exclusion(place: &Place) -> Option<&'static str> {
         PlaceKind::Messages if steps::labels::stable_name(&place.name).contains('*') => Some("temporary"),
         PlaceKind::Rows(..) if has_any(&place.name, "outbox") => Some("an outbox"),
         PlaceKind::Rows(_, table) if table.expires || has_any(&place.name, "cache cached lock") => Some("a cache"),
-        _ => has_any(&place.name, "log logging audit metric trace").then_some("a log"),
+        _ => has_any(&place.name, "log logging audit metric trace").then_some(LOG),
     }
 }
 
@@ -199,7 +202,7 @@ impl<'a> Way<'a> {
         }
         // An application that keeps nothing else exists to write its log.
         if self.stops[1..].iter().all(|it| it.exclusion.is_some() || it.place.kind == PlaceKind::Messages) {
-            self.stops.iter_mut().for_each(|stop| _ = stop.exclusion.take_if(|it| *it == "a log"));
+            self.stops.iter_mut().for_each(|stop| _ = stop.exclusion.take_if(|it| *it == LOG));
         }
     }
 
@@ -221,12 +224,12 @@ impl<'a> Way<'a> {
     }
 
     /// The service of each delivery from a topic or queue.
-    pub fn readers_of(&self, stop: &Stop<'_>) -> impl Iterator<Item = &'a String> + use<'a> {
-        let delivery = Some(format!(" from {}", stop.place.name)).filter(|_| stop.place.kind == PlaceKind::Messages);
-        let steps = self.steps.iter().filter(move |step| {
-            step.role == Role::Input && delivery.as_ref().is_some_and(|it| step.name.ends_with(it))
-        });
-        steps.map(|step| &step.service)
+    pub fn readers_of(&self, stop: &Stop<'a>) -> impl Iterator<Item = &'a String> + use<'a> {
+        let place = stop.place;
+        let steps = if place.kind == PlaceKind::Messages { self.steps } else { &[] };
+        let is_delivery =
+            move |step: &&ProgramStep| step.role == Role::Input && step.name.source() == Some(place.name.as_str());
+        steps.iter().filter(is_delivery).map(|step| &step.service)
     }
 
     pub fn input_count(&self) -> usize {

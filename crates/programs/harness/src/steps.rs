@@ -10,7 +10,7 @@ use processes::frames::FrameBuffer;
 use processes::{Connections, Failure, Peer};
 use sorted::Map;
 use steps::protocols::deadlock;
-use steps::{ErrorSeries, Item, LoggedStep, Role, Step, StepReader, Stream, protocols, without_ids};
+use steps::{ErrorSeries, Item, LoggedStep, Role, Step, StepName, StepReader, Stream, protocols, without_ids};
 use trace::{Name, Protocol};
 use tracer::ConnectionId;
 
@@ -115,7 +115,7 @@ impl<'a> ProcessSteps<'a> {
                 index: 0,
                 body_hash: None,
             }],
-            ..Step::new(Step::fact_name(fact), Role::Fact)
+            ..Step::new(StepName::of_fact(fact.as_str()), Role::Fact)
         };
         Found {
             steps: lines.iter().flat_map(|line| self.node.facts.find(line)).map(step).collect(),
@@ -124,7 +124,7 @@ impl<'a> ProcessSteps<'a> {
     }
 
     pub fn in_sync(file: &str) -> Found {
-        Found { steps: vec![Step::new(format!("fsync of {}", without_ids(file)), Role::Sync)], ..Found::default() }
+        Found { steps: vec![Step::new(StepName::of_sync(&without_ids(file)), Role::Sync)], ..Found::default() }
     }
 
     pub fn on_closed(&mut self, id: ConnectionId) {

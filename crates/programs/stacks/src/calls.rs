@@ -1,6 +1,7 @@
 //! Knows the names of the calls with which client libraries make each kind of step.
 
-use outcome::causes::{Action, Mark};
+use outcome::causes::Action;
+use steps::StepName;
 
 /// The calls that run a library's event loop. The steps that it makes there are not those of the calling line.
 const LOOPS: &str =
@@ -53,11 +54,11 @@ pub fn called_in(line: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Rates how much a line resembles the call that makes a step: 0 for not at all, and one more for each word of the step's name.
-pub fn resemblance(mark: &Mark, line: &str) -> usize {
-    let (own, mut of_step) = (words(line), words(&mark.step));
-    of_step.retain(|word| word != "to");
-    let shared = of_step.iter().filter(|word| own.contains(word)).count();
+pub fn resemblance(action: Action, step: &StepName, line: &str) -> usize {
+    let of_line = words(line);
+    // The `to` of a name such as `SendToBank` is in too many lines to tell them apart.
+    let shared = step.parts().flat_map(words).filter(|word| word != "to" && of_line.contains(word)).count();
     // The verb and the table of a statement are often in a constant.
-    let is_statement = mark.action == Action::Statement && shared >= 2;
-    if is_statement || called_in(line).any(|name| is_call_of(mark.action, name)) { 1 + shared } else { 0 }
+    let is_statement = action == Action::Statement && shared >= 2;
+    if is_statement || called_in(line).any(|name| is_call_of(action, name)) { 1 + shared } else { 0 }
 }

@@ -1,6 +1,7 @@
 //! Finds the thread that makes a step or waits for it, and returns the user's frames of its stack.
 
 use outcome::causes::{Action, Code, Mark, SourceLine};
+use steps::StepName;
 use tracer::Runtime;
 
 use crate::calls::{called_in, is_call_of, is_loop, resemblance};
@@ -89,9 +90,11 @@ impl Project {
 
     /// The line of the project that resembles the step more than any other does.
     fn guess(&self, mark: &Mark) -> Option<SourceLine> {
-        let mut lines = self.search(|line| resemblance(mark, line) > 0);
-        let best = lines.iter().map(|line| resemblance(mark, &line.text)).max()?;
-        lines.retain(|line| resemblance(mark, &line.text) == best);
+        let step = StepName::parse(&mark.step);
+        let rate = |line: &str| resemblance(mark.action, &step, line);
+        let mut lines = self.search(|line| rate(line) > 0);
+        let best = lines.iter().map(|line| rate(&line.text)).max()?;
+        lines.retain(|line| rate(&line.text) == best);
         lines.pop().filter(|_| lines.is_empty())
     }
 }

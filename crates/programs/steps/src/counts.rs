@@ -5,6 +5,7 @@ use sorted::Map;
 use trace::Name;
 
 use crate::labels::Mode;
+use crate::name::response_text;
 use crate::{Role, Step};
 
 /// The number of a kind's occurrences that are kept.
@@ -53,7 +54,7 @@ pub struct Occurrence {
 impl StepKind {
     /// Whether this kind has the responses to the steps of `request`.
     pub fn responds_to(&self, request: &StepKind) -> bool {
-        self.service == request.service && self.name == Step::response_name(&request.name)
+        self.service == request.service && self.name == response_text(&request.name)
     }
 }
 
@@ -77,7 +78,7 @@ impl Counts {
         timeout_ms: u64,
         (at_ns, peer): (u64, Option<Name>),
     ) {
-        let key = (service.to_owned(), step.name.clone());
+        let key = (service.to_owned(), step.name.as_str().to_owned());
         if !self.indexes.contains_key(&key) && self.kinds.len() < MAX_KINDS {
             let (service, name) = key.clone();
             self.indexes.insert(key.clone(), self.kinds.len());

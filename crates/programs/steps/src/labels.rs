@@ -106,7 +106,7 @@ impl Step {
 
     /// The successful response to this step, whose items must have consecutive indexes in one stream.
     pub fn response(&self) -> Step {
-        let response = Step::new(Step::response_name(&self.name), Role::Response);
+        let response = Step::new(self.name.response(), Role::Response);
         match self.items.first().zip(self.items.last()) {
             Some((first, last)) => response.covering(first.stream.clone(), first.index..=last.index),
             None => response,

@@ -7,6 +7,9 @@ use crate::Step;
 
 /// The size from which further steps are not kept, in bytes.
 const MAX_BYTES: usize = 32 << 20;
+/// The bytes that a step counts for besides its name and its items. The limit decides which steps a journey has, so it does not
+/// depend on the layout of a type.
+const STEP_BYTES: usize = 144;
 
 /// A step that has taken effect.
 #[derive(Clone, Debug)]
@@ -61,7 +64,7 @@ impl Log {
             return;
         }
         self.bytes += logged.step.items.iter().map(|item| size_of_val(item) + item.content.len()).sum::<usize>();
-        self.bytes += size_of::<LoggedStep>() + logged.step.name.len();
+        self.bytes += STEP_BYTES + logged.step.name.as_str().len();
         self.steps.push(logged);
     }
 }

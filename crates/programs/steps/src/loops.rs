@@ -1,6 +1,6 @@
 //! Finds a process that repeats a failing control request without a pause.
 
-use crate::{Role, Step};
+use crate::{Role, Step, StepName};
 
 /// The number of errors within [`WINDOW_NS`] that are a loop.
 const MIN_ERRORS: u32 = 2_000;
@@ -14,7 +14,7 @@ const PAUSE_NS: u64 = 1_000_000_000;
 #[derive(Default)]
 pub struct ErrorSeries {
     /// The name of the response to the latest control request.
-    response: String,
+    response: StepName,
     count: u32,
     first_ns: u64,
     last_ns: u64,
@@ -24,7 +24,7 @@ impl ErrorSeries {
     /// Counts a step. If it is part of a loop, returns the number of errors and their duration in seconds.
     pub fn add(&mut self, step: &Step, now_ns: u64) -> Option<(u32, f64)> {
         if step.role == Role::Control {
-            self.response = Step::response_name(&step.name);
+            self.response = step.name.response();
         }
         if step.role != Role::Error || step.name != self.response {
             return None;
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     fn has_loop(interval_ms: u64, role: Role) -> bool {
-        let (mut series, request) = (ErrorSeries::default(), Step::new("a".into(), role));
+        let (mut series, request) = (ErrorSeries::default(), Step::new(StepName::new("a"), role));
         let steps = [request.clone(), request.response().or_error(Some("no"))];
         (0..5000).any(|n| steps.iter().any(|step| series.add(step, n * interval_ms * 1_000_000).is_some()))
     }

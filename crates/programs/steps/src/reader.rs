@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use trace::Name;
 
 use crate::labels::Mode;
+use crate::name::StepName;
 
 /// The part that a step has in the work on a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -82,9 +83,8 @@ pub struct Cover {
 /// One action of a program that another node or its disk can notice, or one input.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Step {
-    /// The name that equal steps share, such as `COMMIT to db`, `Produce to invoices` or `basic.ack`. Plans store it, so it has
-    /// no id, count or node's number.
-    pub name: String,
+    /// The name that equal steps share, such as `COMMIT to db`, `Produce to invoices` or `basic.ack`.
+    pub name: StepName,
     /// The step's part in the work.
     pub role: Role,
     /// The option that decides when the effect is final.
@@ -101,7 +101,7 @@ pub struct Step {
 
 impl Step {
     /// A step without a detail, items or covers.
-    pub fn new(name: String, role: Role) -> Step {
+    pub fn new(name: StepName, role: Role) -> Step {
         Step {
             name,
             role,
@@ -115,17 +115,7 @@ impl Step {
 
     /// The topic, the queue or the peer from which an input comes.
     pub fn source(&self) -> Option<&str> {
-        Some(self.name.split_once(" from ").filter(|_| self.role == Role::Input)?.1)
-    }
-
-    /// The name of the step that prints this fact.
-    pub fn fact_name(fact: impl std::fmt::Display) -> String {
-        format!("fact {fact}")
-    }
-
-    /// The name of the response to the step with this name, whether it is a success or an error.
-    pub fn response_name(request: &str) -> String {
-        format!("response to {request}")
+        if self.role == Role::Input { self.name.source() } else { None }
     }
 }
 

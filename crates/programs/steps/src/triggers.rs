@@ -48,7 +48,7 @@ fn is_meant(step: &Step, awaited: &str) -> bool {
     match awaited {
         AtStep::ANY_REQUEST => !step.role.is_response() && !matches!(step.role, Role::Input | Role::Fact | Role::Sync),
         AtStep::ANY_CONTROL_REQUEST => step.role == Role::Control,
-        name => super::labels::is_named(&step.name, name),
+        name => super::labels::is_named(step.name.as_str(), name),
     }
 }
 
@@ -105,13 +105,14 @@ impl Triggers {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::StepName;
 
     #[test]
     fn a_fault_is_due_once_at_the_nth_step_of_its_service_and_side_after_its_time() {
         let triggers = Triggers::default();
         triggers.arm(7, &AtStep::new("billing".into(), "basic.ack".into(), true, 3), 10);
         let due = |service, names: &[&str], is_before, now| {
-            let steps: Vec<Step> = names.iter().map(|name| Step::new((*name).into(), Role::Acknowledge)).collect();
+            let steps: Vec<Step> = names.iter().map(|name| Step::new(StepName::new(name), Role::Acknowledge)).collect();
             triggers.count(service, &steps, is_before, now).into_iter().map(|(index, _)| index).collect::<Vec<_>>()
         };
         let acks = ["basic.ack"; 3];

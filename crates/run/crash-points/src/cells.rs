@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use results::crash_points::{Failure, Load, Row};
 use sim::{StepKind, StepRole};
 
+use crate::base_run::{BaseRun, row_of};
+use crate::base_runs::BaseRuns;
 use crate::faults::{group_of, rank};
 use crate::filter::Filter;
-use crate::recording::{Recording, row_of};
-use crate::recordings::Recordings;
 use crate::runs::Trials;
 
 /// The number of places in [`Failure::ALL`] that a cell loses for each likelier step of its service. So a cheap failure reaches its
 /// second step before a costly one has had its first, but no service or failure waits for all cells of another.
 const STEP_PENALTY: usize = 7;
 
-impl Recordings {
+impl BaseRuns {
     /// The rows of each service: the steps of its work, and then those of its start.
     pub fn rows(&self) -> Vec<Row> {
-        let at_start = self.with_restart.iter().flat_map(|(service, recording)| {
-            recording
+        let at_start = self.with_restart.iter().flat_map(|(service, base_run)| {
+            base_run
                 .rows()
                 .into_iter()
                 .filter(move |(kind, _)| kind.service == *service && kind.role == StepRole::Control)
         });
         let mut rows: Vec<Row> = Vec::new();
-        for (kind, position) in self.as_written.iter().flat_map(Recording::rows).chain(at_start) {
+        for (kind, position) in self.as_written.iter().flat_map(BaseRun::rows).chain(at_start) {
             let row = row_of(kind, position, None);
             if !rows.iter().any(|known| known.is_same(&row)) {
                 rows.push(row);

@@ -10,9 +10,9 @@ use runner::Report;
 use scenario::{Burst, Duration, Fault, Plan, Trigger};
 use sim::{Conclusion, FlowRecord};
 
+use crate::base_run::BaseRun;
 use crate::faults::LATENESS;
 use crate::plans::RATE;
-use crate::recording::Recording;
 use crate::runs::Trials;
 
 /// A shorter chain saves less than its failure would cost.
@@ -37,7 +37,7 @@ pub struct Chains<'a> {
 
 struct Chain<'a> {
     plan: Plan,
-    base: &'a Recording,
+    base: &'a BaseRun,
     /// The time of each link from the start of chaos.
     starts: Vec<Duration>,
     /// Set by the first trial that needs it. `None` if the run has no report.
@@ -50,7 +50,7 @@ impl<'a> Chains<'a> {
     where
         'a: 'c,
     {
-        let mut groups: Vec<(Failure, &Recording, Vec<Link<'_>>)> = Vec::new();
+        let mut groups: Vec<(Failure, &BaseRun, Vec<Link<'_>>)> = Vec::new();
         // Only a trial's own count of occurrences tells apart the rows of one step.
         for (cell, trials) in cells.filter(|(_, it)| rows[it.row].repeats == 0 && rows[it.row].follows.is_none()) {
             let plans = trials.plans.iter().enumerate();
@@ -84,7 +84,7 @@ impl<'a> Chains<'a> {
 }
 
 /// Whether a trial is one brief reset, delay or error. Later inputs would repair the state that a last backlog leaves.
-fn is_short(failure: Failure, plan: &Plan, base: &Recording) -> bool {
+fn is_short(failure: Failure, plan: &Plan, base: &BaseRun) -> bool {
     let is_brief = |fault: &Fault| fault.kind.lasts().is_some_and(|lasts| lasts <= LATENESS);
     let is_prompt = |flow: &FlowRecord| flow.longest_delay_ms.is_none_or(|delay| delay < GAP.millis());
     matches!(failure, Failure::RequestLost | Failure::ResponseLost | Failure::Late | Failure::Error)
@@ -94,7 +94,7 @@ fn is_short(failure: Failure, plan: &Plan, base: &Recording) -> bool {
 }
 
 impl<'a> Chain<'a> {
-    fn new<'p>(base: &'a Recording, links: impl Iterator<Item = &'p Plan>) -> Chain<'a> {
+    fn new<'p>(base: &'a BaseRun, links: impl Iterator<Item = &'p Plan>) -> Chain<'a> {
         let (mut plan, mut starts) = (base.plan.clone(), Vec::new());
         (plan.phases.chaos, plan.extension) = (Duration::ZERO, Some(Duration::ZERO));
         plan.bursts.values_mut().for_each(Vec::clear);

@@ -12,10 +12,10 @@ use runner::{Checkpoints, Pool};
 use scenario::{Plan, Scenario};
 use sim::{Checks, Conclusion};
 
+use crate::base_run::{BaseRun, row_of};
+use crate::base_runs::BaseRuns;
 use crate::cost::Cost;
 use crate::journal::{Journal, Recovery};
-use crate::recording::{Recording, row_of};
-use crate::recordings::Recordings;
 use crate::runs::{Options, Runs, Trials};
 
 /// The crash points of one scenario and seed.
@@ -25,7 +25,7 @@ pub struct Search<'a> {
     pub(super) table: Table,
     pub(super) warnings: AllWarnings,
     /// The rows of the second round, each with the first trial that has shown its step.
-    recovery_rows: Vec<(Row, Recording)>,
+    recovery_rows: Vec<(Row, BaseRun)>,
     pub(super) cost: Cost,
     /// The services whose files have changed since the latest stored cell.
     pub(super) changed: Vec<String>,
@@ -98,23 +98,23 @@ impl<'a> Search<'a> {
 
     fn try_recorded_steps(&mut self, executor: &mut Executor<'_>, journal: &mut Journal) -> Result<(), CliError> {
         let started = Instant::now();
-        let recordings = self.record(executor)?;
+        let base_runs = self.record(executor)?;
         self.table.wall_seconds += started.elapsed().as_secs_f64();
-        let Some(recordings) = recordings else { return Ok(()) };
+        let Some(base_runs) = base_runs else { return Ok(()) };
         let of_whole_runs = std::mem::take(&mut self.table.rows);
-        let (trials, (shard, shards)) = (self.add_rows(&recordings), self.runs.options.shard);
+        let (trials, (shard, shards)) = (self.add_rows(&base_runs), self.runs.options.shard);
         let trials: Vec<Trials> = trials.into_iter().skip(shard).step_by(shards).collect();
         self.table.left_to_other_shards = self.table.cells().count() - trials.len();
         self.table.rows.extend(of_whole_runs);
-        let changed = recordings.files.iter().filter(|(_, files)| journal.has_changed(files));
-        (self.cost, self.changed) = (recordings.cost, changed.map(|(service, _)| service.clone()).collect());
+        let changed = base_runs.files.iter().filter(|(_, files)| journal.has_changed(files));
+        (self.cost, self.changed) = (base_runs.cost, changed.map(|(service, _)| service.clone()).collect());
         if let Some(advice) = self.cost.advice(&self.runs.plan).filter(|_| self.runs.options.is_verbose) {
             errln!("{advice}");
         }
         for (earlier, recovery) in self.fill(executor, journal, "failures at each step", &trials)? {
             for (kind, position) in recovery.rows() {
                 let label = format!("{}: {}", kind.service, kind.name);
-                let is_known = recordings.as_written.iter().any(|it| it.kind(&kind.service, &kind.name).is_some());
+                let is_known = base_runs.as_written.iter().any(|it| it.kind(&kind.service, &kind.name).is_some());
                 let row = row_of(kind, position, Some(earlier.clone()));
                 if !is_known && self.runs.options.filter.has_row(&row) && !self.table.recovery_steps.contains(&label) {
                     self.table.recovery_steps.push(label);
@@ -140,9 +140,9 @@ impl<'a> Search<'a> {
     }
 
     /// Adds the rows of the first round, and returns the trials of their cells.
-    fn add_rows<'r>(&mut self, recordings: &'r Recordings) -> Vec<Trials<'r>> {
+    fn add_rows<'r>(&mut self, base_runs: &'r BaseRuns) -> Vec<Trials<'r>> {
         let (filter, rows) = (&self.runs.options.filter, &mut self.table.rows);
-        *rows = recordings.rows();
+        *rows = base_runs.rows();
         if let Some(text) = filter.unknown_step(rows) {
             let names = rows.drain(..).map(|row| format!("{}: {}", row.service, row.name()));
             let details = std::iter::once("The steps are:".to_owned()).chain(names).collect();
@@ -150,7 +150,7 @@ impl<'a> Search<'a> {
                 Some(Obstacle::new(Conclusion::Incomplete, &format!("no step contains `{text}`"), details));
         }
         rows.retain(|row| filter.has_row(row));
-        let trials = recordings.cells(rows, filter);
+        let trials = base_runs.cells(rows, filter);
         trials.iter().for_each(|it| _ = rows[it.row].cells.insert(it.failure, Cell::NOT_TRIED));
         trials
     }
@@ -162,7 +162,7 @@ impl<'a> Search<'a> {
         journal: &mut Journal,
         title: &str,
         trials: &[Trials<'_>],
-    ) -> Result<Vec<(String, Recording)>, CliError> {
+    ) -> Result<Vec<(String, BaseRun)>, CliError> {
         let (started, mut passed) = (Instant::now(), Vec::new());
         for (trials, result) in trials.iter().zip(self.resume_or_run(executor, journal, title, trials)?) {
             let row = &mut self.table.rows[trials.row];
@@ -176,7 +176,7 @@ impl<'a> Search<'a> {
             self.warnings.merge(&result.warnings);
             passed.extend(result.recoveries.into_iter().filter_map(|Recovery { trial, steps, flows, .. }| {
                 let (plan, base) = trials.plans.get(trial)?;
-                Some((row.describe(trials.failure), Recording { plan: plan.clone(), load: base.load, steps, flows }))
+                Some((row.describe(trials.failure), BaseRun { plan: plan.clone(), load: base.load, steps, flows }))
             }));
         }
         self.table.wall_seconds += started.elapsed().as_secs_f64();

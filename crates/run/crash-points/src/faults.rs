@@ -6,8 +6,8 @@ use results::crash_points::{Failure, Load};
 use scenario::{AtStep, Direction, Duration, FaultKind, FaultType, FlowEnd, Keep, Latency, Plan, Selector};
 use sim::{StepKind, StepRole};
 
+use crate::base_run::{BaseRun, Position};
 use crate::plans::RESTART;
-use crate::recording::{Position, Recording};
 use crate::trial::Trial;
 
 const fn seconds(count: u64) -> Duration {
@@ -39,7 +39,7 @@ const INPUTS_AT_REBALANCE: usize = 3;
 const BROKERS: &str = "brokers";
 
 /// The plans with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
-pub fn trials(base: &Recording, kind: &StepKind, position: Position<'_>, failure: Failure) -> Vec<Plan> {
+pub fn trials(base: &BaseRun, kind: &StepKind, position: Position<'_>, failure: Failure) -> Vec<Plan> {
     // In a backlog, the steps of different inputs are mixed.
     if position.follows.is_some() && base.load != Load::Single {
         return Vec::new();
@@ -72,7 +72,7 @@ pub fn trials(base: &Recording, kind: &StepKind, position: Position<'_>, failure
 
 /// One occurrence of a step.
 struct Point<'a> {
-    base: &'a Recording,
+    base: &'a BaseRun,
     kind: &'a StepKind,
     position: Position<'a>,
     has_response: bool,

@@ -10,6 +10,8 @@
 extern crate runner;
 
 pub mod accepted;
+mod base_run;
+mod base_runs;
 mod cells;
 mod chains;
 mod code;
@@ -20,8 +22,6 @@ mod fill;
 mod filter;
 mod journal;
 mod plans;
-mod recording;
-mod recordings;
 mod rounds;
 mod runs;
 mod schedule;

@@ -17,11 +17,11 @@ use sim::Conclusion;
 use sim::retries::Retry;
 use strings::fnv;
 
+use crate::base_run::{BaseRun, Position};
 use crate::chains::Chains;
 use crate::cost::Cost;
 use crate::filter::Filter;
 use crate::journal::{CellResult, Recovery};
-use crate::recording::{Position, Recording};
 
 /// The length at which the step in the name of a run's folder is cut.
 const MAX_SLUG_LENGTH: usize = 40;
@@ -57,7 +57,7 @@ pub struct Trials<'a> {
     pub failure: Failure,
     /// The end of the name of a saved run's folder.
     pub label: String,
-    pub plans: Vec<(Plan, &'a Recording)>,
+    pub plans: Vec<(Plan, &'a BaseRun)>,
     /// The service of the row.
     pub service: String,
     /// See [`Row::cell_name`].
@@ -70,10 +70,10 @@ impl<'a> Trials<'a> {
         index: usize,
         row: &Row,
         failure: Failure,
-        bases: impl IntoIterator<Item = &'a Recording>,
+        bases: impl IntoIterator<Item = &'a BaseRun>,
     ) -> Option<Trials<'a>> {
         let position = Position { index: row.position, repeats: row.repeats, follows: row.follows.as_deref() };
-        let of_base = |base: &'a Recording| {
+        let of_base = |base: &'a BaseRun| {
             let kind = base.kind(&row.service, &row.step).into_iter();
             kind.flat_map(move |kind| crate::faults::trials(base, kind, position, failure))
                 .map(move |plan| (plan, base))

@@ -4,8 +4,8 @@ use results::crash_points::Failure;
 use scenario::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
 use sim::StepKind;
 
+use crate::base_run::BaseRun;
 use crate::plans::{RESTART, limits_delay};
-use crate::recording::Recording;
 
 /// The time by which chaos outlasts the faults.
 const MARGIN: Duration = Duration::from_millis(500);
@@ -31,7 +31,7 @@ pub struct Trial<'a> {
 
 impl<'a> Trial<'a> {
     /// A trial whose faults fire before a step. `None` if the run lacks that occurrence.
-    pub fn new(base: &Recording, kind: &'a StepKind, index: usize, failure: Failure) -> Option<Trial<'a>> {
+    pub fn new(base: &BaseRun, kind: &'a StepKind, index: usize, failure: Failure) -> Option<Trial<'a>> {
         let (occurrence, mut plan) = (kind.occurrences.get(index)?, base.plan.clone());
         plan.ends_early = true;
         plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
@@ -125,7 +125,7 @@ mod tests {
     fn chaos_outlasts_the_inputs_of_a_last_backlog_even_if_the_fault_is_over_at_once() {
         let text = "schema = 1\nname = 'a'\nintent = 'b'\nphases.inputs_stop = '1s'\nservice = [{ name = 'app', command = ['true'] }]";
         let plan = Scenario::parse("a.toml", text).unwrap().resolve(1, None).unwrap();
-        let base = Recording { plan, load: Load::LastBacklog, steps: Vec::new(), flows: Vec::new() };
+        let base = BaseRun { plan, load: Load::LastBacklog, steps: Vec::new(), flows: Vec::new() };
         let kind = json!({ "service": "app", "name": "COMMIT", "role": sim::StepRole::Commit, "is_received": false, "occurrences": [{ "at_ns": 5 }] });
         let (kind, node) = (serde_json::from_value(kind).unwrap(), Selector::emitter());
         let trial = Trial::new(&base, &kind, 0, Failure::RequestLost).unwrap();

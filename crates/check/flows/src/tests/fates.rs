@@ -1,6 +1,6 @@
 //! Tests the fates of an input that lacks its output, beside three inputs that have theirs.
 
-use steps::{Cover, Log, LoggedStep, Role, Step, Stream};
+use steps::{Cover, Log, LoggedStep, Role, Step, StepName, Stream};
 use trace::{Event, EventKind, Phase};
 
 use super::*;
@@ -42,9 +42,10 @@ impl Run {
     fn with_step(mut self, peer: &str, name: &str, role: Role, content: &str) -> Run {
         let (index, Stamp { event, at }) = (self.log.steps.len() as i64, stamp(12));
         let item = steps::Item::new(Stream::Connection(0), index, &[content.as_bytes()]);
-        let request = Step { items: vec![item], ..Step::new(name.into(), role) };
+        let request = Step { items: vec![item], ..Step::new(StepName::parse(name), role) };
         let covers = vec![Cover { stream: Stream::Connection(0), indexes: index..=index }];
-        let response = (role == Role::Write).then(|| Step { covers, ..Step::new("response".into(), Role::Response) });
+        let response =
+            (role == Role::Write).then(|| Step { covers, ..Step::new(StepName::new("response"), Role::Response) });
         for step in [request].into_iter().chain(response) {
             let (node, connection, is_received) =
                 (Name::new("billing-0"), Some((0, Name::new(peer))), step.role != Role::Write);

@@ -1,7 +1,7 @@
 //! Tests alternatives, `where`, and the forms of `by`.
 
 use super::*;
-use crate::part::NoId;
+use crate::ids::{NoId, Selection, fields};
 
 /// Judges a flow from `orders` with the given keys. Each item is its value, and each output list belongs to one destination.
 fn judged(keys: &str, inputs: &[&str], outputs: &[&[&str]]) -> FlowResult {
@@ -129,7 +129,7 @@ fn a_field_of_a_request_is_found_in_its_form_or_query() {
         r#"{"to":{"street":"o 1+"},"body":"to.street=other","response":1}"#,
     ] {
         assert_eq!(ids("'to.street'", &request(id)).unwrap(), ["o 1+"], "{id}");
-        assert!(part::fields(&request(id)).contains(&FlowKey::Field(vec!["to".into(), "street".into()])), "{id}");
+        assert!(fields(&request(id)).contains(&FlowKey::Field(vec!["to".into(), "street".into()])), "{id}");
     }
     // A program's line is no form, and a request without the field is compared as it is.
     let line = Item { envelope: Envelope::default(), location: Location::Fact(Name::new("api-0")), ..request("id=1") };

@@ -3,16 +3,18 @@
 mod applications;
 mod causes;
 mod fates;
+mod journeys;
 mod matching;
 mod model;
 mod order;
 mod values;
 
-use plan::{FlowEnd, FlowKey, Times};
+use plan::{Flow, FlowEnd, FlowKey, Plan, Times};
 use scenario::Scenario;
 use trace::{DeadLetter, EventId, Name, Partition, RemovalReason, StopReason};
 
-use crate::item::{Item, Location, Progress, Stamp};
+use crate::history::{FaultSpan, Stop};
+use crate::verdict::{Circumstances, judge};
 use crate::*;
 
 const SECOND: u64 = 1_000_000_000;

@@ -1,5 +1,7 @@
 //! Compares the judging of random histories with a model that tries every way to give each row to a request.
 
+use std::collections::BTreeSet;
+
 use plan::matching::Per;
 use serde_json::json;
 use trace::EventKind;

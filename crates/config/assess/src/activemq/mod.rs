@@ -1,9 +1,9 @@
 //! Assesses a primary of ActiveMQ Classic with its standbys.
 
 mod describe;
+mod failure_scenarios;
 mod remedies;
 mod shape;
-mod trials;
 
 use deployment::activemq::{Cluster, Destination, Setting};
 

@@ -32,10 +32,10 @@ pub(super) struct Attempt<'a, C> {
 /// The steps of an attempt. Only an attempt whose runs are better so far goes on, so a useless remedy costs one run.
 #[derive(Clone, Copy)]
 enum Step {
-    /// The trial that showed the harm, with one seed.
-    WorstTrial,
-    /// All trials, with a few seeds where chance decides.
-    AllTrials,
+    /// The scenario that showed the harm, with one seed.
+    WorstScenario,
+    /// All scenarios, with a few seeds where chance decides.
+    AllScenarios,
     /// As many seeds as before, within the budget.
     AllSeeds,
     /// The seeds without which a rare effect would be missed, whatever the budget.
@@ -51,12 +51,12 @@ impl Case {
     fn seeds(&self, series: &Series, step: Step) -> u32 {
         const SCREENING_SEEDS: u32 = 4;
         let cell = &self.before.cell;
-        let is_worst = series.trial.suffix == self.before.suffix;
+        let is_worst = series.failure_scenario.suffix == self.before.suffix;
         let is_rare = cell.occurrences < cell.runs;
-        let all_seeds = if series.trial.depends_on_chance || (is_worst && is_rare) { cell.runs } else { 1 };
+        let all_seeds = if series.failure_scenario.depends_on_chance || (is_worst && is_rare) { cell.runs } else { 1 };
         match step {
-            Step::WorstTrial => is_worst.into(),
-            Step::AllTrials => all_seeds.min(if is_worst { SCREENING_SEEDS } else { 1 }),
+            Step::WorstScenario => is_worst.into(),
+            Step::AllScenarios => all_seeds.min(if is_worst { SCREENING_SEEDS } else { 1 }),
             Step::AllSeeds => all_seeds,
             Step::RequiredSeeds if is_worst && is_rare => cell.runs,
             Step::RequiredSeeds => 0,
@@ -94,7 +94,7 @@ impl<C: Simulate + Clone> Baseline<'_, C> {
             // A cluster that cannot be simulated after a remedy is no proof, and no reason to end the assessment.
             experiments.extend(self.experiment(runs, failure, &group).ok().map(|experiment| (experiment, members)));
         }
-        for step in [Step::WorstTrial, Step::AllTrials, Step::AllSeeds, Step::RequiredSeeds] {
+        for step in [Step::WorstScenario, Step::AllScenarios, Step::AllSeeds, Step::RequiredSeeds] {
             let mut wanted = Vec::new();
             for (experiment, members) in &mut experiments {
                 let cases = members.iter().map(|index| attempts[*index].case).enumerate();

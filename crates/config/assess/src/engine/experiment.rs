@@ -1,26 +1,26 @@
-//! Runs the trials of a failure with several seeds, and reduces their observations to cells.
+//! Runs the scenarios of a failure with several seeds, and reduces their observations to cells.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::runs::Runs;
-use crate::subject::{Observation, RowSpec, Simulate, Trial};
+use crate::subject::{FailureScenario, Observation, RowSpec, Simulate};
 use crate::{Cell, Effect, Error, Failure, Run, RunReference, ScenarioFile};
 
-/// The number of seeds of a trial whose effect does not seem to depend on the seed.
+/// The number of seeds of a scenario whose effect does not seem to depend on the seed.
 pub(super) const FEW_SEEDS: u32 = 2;
-/// The number of seeds of a trial whose effect depends on the seed.
+/// The number of seeds of a scenario whose effect depends on the seed.
 pub(super) const MANY_SEEDS: u32 = 20;
 
-/// The trials of one failure on one cluster.
+/// The scenarios of one failure on one cluster.
 pub(super) struct Experiment {
     pub failure: Failure,
     pub series: Vec<Series>,
 }
 
-/// The runs of one trial, with the seeds from 1.
+/// The runs of one scenario, with the seeds from 1.
 pub(super) struct Series {
-    pub trial: Trial,
+    pub failure_scenario: FailureScenario,
     scenario: Arc<ScenarioFile>,
     /// The number of seeds that have run.
     seeds: u32,
@@ -37,7 +37,7 @@ pub(super) struct Series {
 pub(super) struct Outcome {
     pub cell: Cell,
     pub observation: Observation,
-    /// The [`Trial::suffix`] of the run.
+    /// The [`FailureScenario::suffix`] of the run.
     pub suffix: String,
 }
 
@@ -50,30 +50,31 @@ impl Experiment {
         rows: &[RowSpec],
         label: &str,
     ) -> Result<Experiment, Error> {
-        let series = |trial: Trial| {
-            let scenario = runs.scenario(&format!("{}-{}-{label}", failure.id(), trial.suffix), &trial.text);
-            Series { trial, scenario, seeds: 0, cost: 0, observations: BTreeMap::new(), error: None }
+        let series = |failure_scenario: FailureScenario| {
+            let scenario =
+                runs.scenario(&format!("{}-{}-{label}", failure.id(), failure_scenario.suffix), &failure_scenario.text);
+            Series { failure_scenario, scenario, seeds: 0, cost: 0, observations: BTreeMap::new(), error: None }
         };
-        Ok(Experiment { failure, series: cluster.trials(failure, rows)?.into_iter().map(series).collect() })
+        Ok(Experiment { failure, series: cluster.failure_scenarios(failure, rows)?.into_iter().map(series).collect() })
     }
 
-    /// The error of a trial none of whose runs could be judged.
+    /// The error of a scenario none of whose runs could be judged.
     pub fn error(&self) -> Option<&Error> {
         self.series.iter().filter(|series| series.observations.is_empty()).find_map(|series| series.error.as_ref())
     }
 
-    /// The first run of each trial that could not be judged.
+    /// The first run of each scenario that could not be judged.
     pub fn unjudged(&self) -> impl Iterator<Item = &Error> {
         self.series.iter().filter_map(|series| series.error.as_ref())
     }
 
-    /// The worst outcome of a row in any trial, or `None` if no trial covers the row.
+    /// The worst outcome of a row in any scenario, or `None` if no scenario covers the row.
     pub fn outcome(&self, row: usize) -> Option<Outcome> {
         let rank = |Outcome { cell, .. }: &Outcome| match cell.effect {
             Effect::Fine | Effect::Waits => (cell.effect, cell.wait_seconds),
             Effect::Twice | Effect::Stops | Effect::Lost => (cell.effect, percentage(cell)),
         };
-        // `max_by_key` returns the last of equals, and the first trial is the better example.
+        // `max_by_key` returns the last of equals, and the first scenario is the better example.
         self.series.iter().rev().filter_map(|series| series.outcome(self.failure, row)).max_by_key(rank)
     }
 }
@@ -90,7 +91,7 @@ impl Series {
             let effects = || runs.iter().map(|(_, observation)| observation.effect.max(Effect::Waits));
             effects().min() != effects().max()
         };
-        self.trial.depends_on_chance || self.error.is_some() || self.observations.values().any(disagree)
+        self.failure_scenario.depends_on_chance || self.error.is_some() || self.observations.values().any(disagree)
     }
 
     fn outcome(&self, failure: Failure, row: usize) -> Option<Outcome> {
@@ -105,7 +106,7 @@ impl Series {
             detail: worst.detail.clone(),
             run: RunReference { scenario: self.scenario.name.clone(), seed: *seed },
         };
-        Some(Outcome { cell, observation: worst.clone(), suffix: self.trial.suffix.clone() })
+        Some(Outcome { cell, observation: worst.clone(), suffix: self.failure_scenario.suffix.clone() })
     }
 
     /// Judges the runs that have ended since the last call, up to the seed `last`.
@@ -115,7 +116,7 @@ impl Series {
             let Some(result) = runs.result(&self.scenario, seed) else { return };
             self.seeds += 1;
             self.cost = result.record.events;
-            match (self.trial.judge)(result) {
+            match (self.failure_scenario.judge)(result) {
                 Ok(observations) => {
                     for (row, observation) in observations {
                         self.observations.entry(row).or_default().push((seed, observation));

@@ -18,7 +18,7 @@ pub(super) fn fill(
     let experiments = failures.into_iter().map(|failure| Experiment::new(runs, cluster, failure, rows, label));
     let mut experiments = experiments.collect::<Result<Vec<_>, _>>()?;
     let stage = if label.is_empty() { "failures" } else { "failures after the fixes" };
-    // The budget goes first to the trials that are known to depend on chance.
+    // The budget goes first to the scenarios that are known to depend on chance.
     let if_uncertain = |series: &Series| if series.is_uncertain() { MANY_SEEDS } else { 0 };
     let rounds: [fn(&Series) -> u32; 4] = [|_| 1, if_uncertain, |_| FEW_SEEDS, if_uncertain];
     for seeds in rounds {

@@ -2,9 +2,9 @@
 
 mod describe;
 mod effective;
+mod failure_scenarios;
 mod remedies;
 mod text;
-mod trials;
 
 use deployment::kafka::Cluster;
 

@@ -1,9 +1,9 @@
 //! Assesses a RabbitMQ cluster.
 
 mod describe;
+mod failure_scenarios;
 mod remedies;
 mod storage;
-mod trials;
 
 use std::collections::BTreeSet;
 

@@ -7,7 +7,7 @@ use http1::{Body, RequestHead, ResponseHead};
 use super::requests::expect;
 use super::{Parsed, Protocol};
 use crate::labels::{append, printable};
-use crate::{Item, Role, Step, Stream, without_ids};
+use crate::{Item, Role, Step, StepName, Stream, without_ids};
 
 const METHODS: [&str; 7] = ["GET ", "HEAD ", "OPTIONS ", "POST ", "PUT ", "PATCH ", "DELETE "];
 /// The beginnings of the names of headers that carry no id, but numbers that look like one.
@@ -49,12 +49,12 @@ fn path_label(target: &str) -> String {
 
 /// The step of a request. `is_accepted` means that the program is the server.
 pub fn request_step(method: &str, target: &str, peer: &str, is_accepted: bool) -> Step {
-    let (direction, role) = match method {
-        _ if is_accepted => ("from", Role::Input),
-        "GET" | "HEAD" | "OPTIONS" => ("to", Role::Read),
-        _ => ("to", Role::Write),
-    };
-    Step::new(format!("{} {} {direction} {peer}", printable(method), path_label(target)), role)
+    let name = StepName::new(&printable(method)).with_object(&path_label(target));
+    if is_accepted {
+        return Step::new(name.with_source(peer), Role::Input);
+    }
+    let role = if matches!(method, "GET" | "HEAD" | "OPTIONS") { Role::Read } else { Role::Write };
+    Step::new(name.with_destination(peer), role)
 }
 
 /// Gives a response its role. A server's own response finishes its input.
@@ -65,7 +65,7 @@ pub fn response_step(response: Step, is_success: bool, peer: &str, is_accepted: 
         (false, true) => Role::Response,
         (false, false) => Role::Error,
     };
-    let name = if is_accepted { format!("response to {peer}") } else { response.name };
+    let name = if is_accepted { StepName::new("response").with_destination(peer) } else { response.name };
     Step { name, role, ..response }
 }
 

@@ -10,7 +10,7 @@ use super::http::{request_step, response_step};
 use super::requests::remember;
 use super::{Parsed, Protocol};
 use crate::labels::{append, printable};
-use crate::{Item, Role, Step, Stream};
+use crate::{Item, Role, Step, StepName, Stream};
 
 /// The first bytes of a client.
 pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -174,8 +174,13 @@ impl Http2 {
         let (request, content) = if is_grpc {
             // The package is left out of `/shop.v1.Orders/Place`.
             let method = printable(path.trim_start_matches('/').rsplit('.').next().unwrap_or_default());
-            let (direction, role) = if self.is_accepted { ("from", Role::Input) } else { ("to", Role::Write) };
-            (Step::new(format!("{method} {direction} {}", self.peer), role), Vec::new())
+            let name = StepName::new(&method);
+            let request = if self.is_accepted {
+                Step::new(name.with_source(&self.peer), Role::Input)
+            } else {
+                Step::new(name.with_destination(&self.peer), Role::Write)
+            };
+            (request, Vec::new())
         } else {
             (request_step(method, path, &self.peer, self.is_accepted), format!("{path}\n").into())
         };

@@ -7,7 +7,7 @@ use formats::bson::{self, Value};
 use super::requests::{Requests, remember};
 use super::{Parsed, Protocol};
 use crate::labels::{MAX_CONTENT_BYTES, stable_name};
-use crate::{Role, Step};
+use crate::{Role, Step, StepName};
 
 const HEADER_LENGTH: usize = 16;
 const OP_MSG: u32 = 2013;
@@ -79,7 +79,10 @@ impl MongoDb {
             _ => Role::Write,
         };
         let collection = text(argument).or_else(|| text(fields.get("collection")?));
-        let label = stable_name(command) + &collection.map(|it| format!(" {}", stable_name(it))).unwrap_or_default();
+        let mut label = StepName::new(&stable_name(command));
+        if let Some(collection) = collection {
+            label = label.with_object(&stable_name(collection));
+        }
         if matches!(role, Role::Commit | Role::Rollback) {
             // A transaction can span the connections of a pool, so its writes may be unknown here, and the name has none.
             let covers = self.requests.end_transaction(&label, role).map(|step| step.covers).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::requests::{Requests, expect};
 use super::{Parsed, Protocol, first_line, is_among};
 use crate::labels::{MAX_CONTENT_BYTES, append, printable};
-use crate::{Role, Step, without_ids};
+use crate::{Role, Step, StepName, without_ids};
 
 const ROUTINE: &str =
     "HELLO AUTH PING ECHO SELECT CLIENT INFO COMMAND CONFIG CLUSTER SCRIPT TIME QUIT UNWATCH READONLY";
@@ -74,8 +74,8 @@ impl Redis {
                 self.requests.is_in_transaction = true;
                 return None;
             }
-            "EXEC" => return self.requests.end_transaction(command, Role::Commit),
-            "DISCARD" => return self.requests.end_transaction(command, Role::Rollback),
+            "EXEC" => return self.requests.end_transaction(&StepName::new(command), Role::Commit),
+            "DISCARD" => return self.requests.end_transaction(&StepName::new(command), Role::Rollback),
             _ if is_among(command, ROUTINE) => return None,
             _ if is_among(command, WITHOUT_KEY) => None,
             // A script and the number of its keys come first.
@@ -84,7 +84,10 @@ impl Redis {
             }
             _ => self.arguments.get(1),
         };
-        let label = key.map_or(command.to_owned(), |key| format!("{command} {}", key_label(key)));
+        let mut label = StepName::new(command);
+        if let Some(key) = key {
+            label = label.with_object(&key_label(key));
+        }
         let role = if is_among(command, READS) { Role::Read } else { Role::Write };
         Some(self.requests.step(&label, role, &[&self.content]))
     }
@@ -125,7 +128,7 @@ impl Protocol for Redis {
             && kind != b'>'
             && let Some(Some(response)) = self.expected.pop_front()
         {
-            let is_aborted = kind == b'_' && response.name.starts_with(&Step::response_name("EXEC "));
+            let is_aborted = kind == b'_' && response.name.verb() == "EXEC";
             steps.push(match kind {
                 b'-' | b'!' => response.or_error(Some(&String::from_utf8_lossy(text))),
                 b'_' => response.with_detail("nil").or_error(is_aborted.then_some("a watched key has changed")),

@@ -3,7 +3,7 @@
 use super::requests::Requests;
 use super::{Parsed, Protocol, first_line};
 use crate::labels::append;
-use crate::{Role, Step};
+use crate::{Role, Step, StepName};
 
 #[derive(Default)]
 pub struct Smtp {
@@ -24,7 +24,7 @@ impl Protocol for Smtp {
         let line = first_line(bytes)?;
         let is_command = |name: &[u8]| line.get(..name.len()).is_some_and(|it| it.eq_ignore_ascii_case(name));
         if let Some(mail) = self.mail.take_if(|_| line.trim_ascii_end() == b".") {
-            let step = self.requests.step("mail", Role::Write, &[&mail]);
+            let step = self.requests.step(&StepName::new("mail"), Role::Write, &[&mail]);
             self.response = Some(step.response());
             steps.push(step);
         } else if let Some(mail) = &mut self.mail {

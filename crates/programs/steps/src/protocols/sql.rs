@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::is_among;
 use super::requests::Requests;
 use crate::labels::{MAX_CONTENT_BYTES, stable_name};
-use crate::{Role, Step};
+use crate::{Role, Step, StepName};
 
 /// The number of a statement's tokens that decide its label.
 const MAX_TOKENS: usize = 2000;
@@ -35,9 +35,9 @@ enum Meaning {
     Begin,
     Commit,
     Rollback,
-    Request(String, Role),
+    Request(StepName, Role),
     /// A query whose function may write.
-    Function(String),
+    Function(StepName),
 }
 
 /// One statement. A clone is cheap, since a prepared statement is labelled once and executed often.
@@ -54,8 +54,8 @@ impl Statement {
                 requests.is_in_transaction = true;
                 None
             }
-            Meaning::Commit => requests.end_transaction("COMMIT", Role::Commit),
-            Meaning::Rollback => requests.end_transaction("ROLLBACK", Role::Rollback),
+            Meaning::Commit => requests.end_transaction(&StepName::new("COMMIT"), Role::Commit),
+            Meaning::Rollback => requests.end_transaction(&StepName::new("ROLLBACK"), Role::Rollback),
             Meaning::Function(label) => Some(requests.possible_write(label, &[parameters, text])),
             // The parameters come first, since a long content is cut.
             Meaning::Request(label, role) => Some(requests.step(label, *role, &[parameters, text])),
@@ -148,7 +148,11 @@ fn meaning(tokens: &[Token]) -> Meaning {
     let name_after = |at: usize| (at + 1..tokens.len()).map(word).find(|it| !is_among(it, MODIFIERS)).unwrap_or("");
     let label = |verb: &str, name: &str| {
         let name = name.rsplit('.').next().filter(|name| *name != "(").unwrap_or_default();
-        format!("{} {}", stable_name(&verb.to_uppercase()), stable_name(name)).trim_end().to_owned()
+        let verb = stable_name(&verb.to_uppercase());
+        match stable_name(name).trim_end() {
+            "" => StepName::new(verb.trim_end()),
+            table => StepName::new(&verb).with_object(table),
+        }
     };
     match word(verb) {
         "begin" | "start" => Meaning::Begin,

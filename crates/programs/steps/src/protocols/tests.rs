@@ -229,7 +229,7 @@ fn mutated_and_random_bytes_give_printable_names_and_never_panic() {
                 *byte = if entropy.chance(ppm) { entropy.below(256) as u8 } else { *byte };
             }
             let steps = conversation.read(&mut || 1 + entropy.below(100) as usize);
-            assert!(steps.iter().all(|step| !step.name.contains(char::is_control)));
+            assert!(steps.iter().all(|step| !step.name.as_str().contains(char::is_control)));
         }
     }
 }
@@ -244,7 +244,8 @@ fn a_statement_is_named_by_its_verb_and_its_table() {
         ("select 1; select version(); select a from pg_catalog.pg_type; rollback to savepoint a; commit", ""),
     ] {
         let (mut requests, all) = (requests::Requests::new("p"), statements(text.as_bytes(), Dialect::Postgres));
-        let names: String = all.iter().filter_map(|it| it.step(&mut requests, &[])).map(|step| step.name).collect();
+        let names: String =
+            all.iter().filter_map(|it| it.step(&mut requests, &[])).map(|step| step.name.to_string()).collect();
         assert_eq!(names, name);
     }
 }
@@ -268,6 +269,6 @@ fn a_function_that_may_write_gives_its_transaction_a_commit() {
         let (mut requests, all) =
             (requests::Requests::new("p"), statements(format!("begin; {text}; commit").as_bytes(), Dialect::Postgres));
         let steps: Vec<Step> = all.iter().filter_map(|it| it.step(&mut requests, &[])).collect();
-        assert_eq!(steps.last().unwrap().name, last);
+        assert_eq!(steps.last().unwrap().name.as_str(), last);
     }
 }

@@ -1,6 +1,6 @@
 //! Reads a connection whose protocol is unknown: each write and each arrival is a step.
 
-use crate::{Item, Role, Step, Stream};
+use crate::{Item, Role, Step, StepName, Stream};
 
 const STREAM: Stream = Stream::Connection(u64::MAX);
 
@@ -19,21 +19,27 @@ impl Unknown {
 
     /// Whether this reader's steps can have the name.
     pub fn has_step(&self, name: &str) -> bool {
-        let write = format!("data to {}", self.peer);
-        [Step::response_name(&write), write, format!("data from {}", self.peer)].iter().any(|it| it == name)
+        let write = self.write_name();
+        [write.response(), write, self.arrival_name()].iter().any(|own| own.as_str() == name)
+    }
+
+    fn write_name(&self) -> StepName {
+        StepName::new("data").with_destination(&self.peer)
+    }
+
+    fn arrival_name(&self) -> StepName {
+        StepName::new("data").with_source(&self.peer)
     }
 
     pub fn step(&mut self, bytes: &[u8], is_sent: bool) -> Step {
-        let write = format!("data to {}", self.peer);
         if let Some(first) = self.unanswered.take_if(|_| !is_sent) {
-            return Step::new(Step::response_name(&write), Role::Response).covering(STREAM, first..=self.last_index);
+            return Step::new(self.write_name().response(), Role::Response).covering(STREAM, first..=self.last_index);
         }
         self.last_index += 1;
         if is_sent && !self.is_accepted {
             self.unanswered.get_or_insert(self.last_index);
         }
-        let (name, role) =
-            if is_sent { (write, Role::Write) } else { (format!("data from {}", self.peer), Role::Input) };
+        let (name, role) = if is_sent { (self.write_name(), Role::Write) } else { (self.arrival_name(), Role::Input) };
         Step::new(name, role).with_item(Item::new(STREAM, self.last_index, &[bytes]))
     }
 }

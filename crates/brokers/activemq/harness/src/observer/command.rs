@@ -19,7 +19,7 @@ pub trait Reader {
     fn on_received(&mut self, frame: &Bytes) -> Option<Notice>;
 }
 
-/// The names of steps, some of which a destination follows.
+/// The verbs in the names of steps.
 pub struct StepNames {
     pub send: &'static str,
     pub subscribe: &'static str,

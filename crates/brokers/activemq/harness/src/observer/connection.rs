@@ -11,7 +11,7 @@ use queue_harness::message::MessageInfo;
 use queue_harness::observer::{Decoder, Observation, Transaction, Unconfirmed};
 use queue_harness::step_label;
 use steps::labels::Mode;
-use steps::{Item, Role, Step, StepReader, Stream};
+use steps::{Item, Role, Step, StepName, StepReader, Stream};
 use trace::{Name, PublishFailure, Settlement};
 
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source};
@@ -145,13 +145,16 @@ impl Connection {
             Request::Settle { range, outcome, transaction } => return self.settle(&range, outcome, transaction, out),
             Request::Commit(transaction) => {
                 let Work { transaction, settled, stream } = self.transactions.remove(&transaction)?;
-                let step = Step::new(names.commit.into(), Role::Commit).covering(stream, 0..=i64::MAX);
+                let step = Step::new(StepName::new(names.commit), Role::Commit).covering(stream, 0..=i64::MAX);
                 (step.with_item(self.item(REQUESTS, None)), Pending::Write(transaction.commit(out), settled))
             }
             Request::Rollback(transaction) => {
                 let Work { settled, stream, .. } = self.transactions.remove(&transaction)?;
                 self.deliveries.extend(settled);
-                (Step::new(names.rollback.into(), Role::Rollback).covering(stream, 0..=i64::MAX), Pending::Other)
+                (
+                    Step::new(StepName::new(names.rollback), Role::Rollback).covering(stream, 0..=i64::MAX),
+                    Pending::Other,
+                )
             }
         };
         Some((Some(step), pending))
@@ -167,7 +170,8 @@ impl Connection {
 
     fn send(&mut self, sent: Message, transaction: Option<String>, out: &mut Vec<Observation>) -> (Step, Pending) {
         let stream = transaction.as_ref().map_or(REQUESTS, |it| self.work(it).stream.clone());
-        let step = Step::new(format!("{} {}", self.reader.names().send, label(&sent.address)), Role::Write);
+        let name = StepName::new(self.reader.names().send).with_destination(&label(&sent.address));
+        let step = Step::new(name, Role::Write);
         let (step, message) = (step.with_item(self.item(stream, Some(&sent))), ids::of_sent(&sent));
         let (exchange, routing_key) = route(&sent.address);
         let content = Publish {
@@ -191,7 +195,8 @@ impl Connection {
 
     fn subscribe(&mut self, id: Rc<str>, source: Source, out: &mut Vec<Observation>) -> (Step, Pending) {
         self.unsubscribe(&|it| it == &*id, "closed", out);
-        let step = Step::new(format!("{} {}", self.reader.names().subscribe, label(&source.address)), Role::Control);
+        let name = StepName::new(self.reader.names().subscribe).with_destination(&label(&source.address));
+        let step = Step::new(name, Role::Control);
         let address = members(&source.address).find(|it| is_topic(it)).unwrap_or_else(|| source.address.clone());
         let (queue, stream) = (queue(&address, &source.client_id, &source.name), self.next_number());
         let consumer = Consumer { source, queue, stream: Stream::Connection(stream), is_started: false };
@@ -242,8 +247,8 @@ impl Connection {
             .map(|(tag, it)| Observation::settled(it.queue, it.message, *tag, outcome));
         let names = self.reader.names();
         let mut step = match outcome {
-            Settlement::Reject => Step::new(names.reject.into(), Role::Reject).with_mode(Mode::NoRequeue),
-            _ => Step::new(names.acknowledge.into(), Role::Acknowledge),
+            Settlement::Reject => Step::new(StepName::new(names.reject), Role::Reject).with_mode(Mode::NoRequeue),
+            _ => Step::new(StepName::new(names.acknowledge), Role::Acknowledge),
         };
         let pending = match transaction {
             None => {
@@ -274,7 +279,10 @@ impl Connection {
                 self.on_response(pending, error.is_some(), out);
                 match response {
                     Some(response) => Some(response.or_error(error.as_deref())),
-                    None => Some(Step::new(self.reader.names().error.into(), Role::Control).with_detail(&error?)),
+                    None => {
+                        let name = StepName::new(self.reader.names().error).with_source("the broker");
+                        Some(Step::new(name, Role::Control).with_detail(&error?))
+                    }
                 }
             }
         }
@@ -323,7 +331,8 @@ impl Connection {
         let is_list =
             source.address.contains(',') || (is_queue(&source.address) && source.address.contains(['*', '>']));
         let queue = if is_list && !is_from_topic { queue_name(&delivered.address) } else { *queue };
-        let step = Step::new(format!("{} {}", self.reader.names().deliver, label(&source.address)), Role::Input);
+        let name = StepName::new(self.reader.names().deliver).with_source(&label(&source.address));
+        let step = Step::new(name, Role::Input);
         let (consumer, is_automatic) = (consumer.clone(), source.ack_mode == AckMode::Automatic);
         // A subscription that is not durable never delivers again, and with `DUPS_OK_ACKNOWLEDGE` the Java client
         // acknowledges only after thousands of its messages.

@@ -10,14 +10,14 @@ use trace::Settlement;
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source, StepNames};
 
 const NAMES: StepNames = StepNames {
-    send: "send to",
-    subscribe: "subscribe to",
-    deliver: "dispatch from",
+    send: "send",
+    subscribe: "subscribe",
+    deliver: "dispatch",
     acknowledge: "acknowledge",
     reject: "poison",
     commit: "commit",
     rollback: "rollback",
-    error: "error from the broker",
+    error: "error",
 };
 
 const ADVISORY_PREFIX: &str = "ActiveMQ.Advisory.";

@@ -10,14 +10,14 @@ use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source, S
 use super::ids::without_added_prefix;
 
 const NAMES: StepNames = StepNames {
-    send: "SEND to",
-    subscribe: "SUBSCRIBE to",
-    deliver: "MESSAGE from",
+    send: "SEND",
+    subscribe: "SUBSCRIBE",
+    deliver: "MESSAGE",
     acknowledge: "ACK",
     reject: "NACK",
     commit: "COMMIT",
     rollback: "ABORT",
-    error: "ERROR from the broker",
+    error: "ERROR",
 };
 
 /// The headers that are no properties of the message.

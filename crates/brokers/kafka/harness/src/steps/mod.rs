@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use steps::labels::{MAX_ENTRIES, Mode, stable_name};
-use steps::{Cover, Item, NewStepReader, Role, Step, StepReader, Stream};
+use steps::{Cover, Item, NewStepReader, Role, Step, StepName, StepReader, Stream};
 use trace::Name;
 use wire::kafka::messages::{FetchResponse, ProduceRequest, ShareFetchResponse};
 use wire::kafka::share::AcknowledgeType;
@@ -137,14 +137,15 @@ macro_rules! acknowledgements {
 }
 
 fn share_steps(acknowledgements: &[(i8, Cover)]) -> Vec<Step> {
+    let name = || StepName::new("ShareAcknowledge");
     let kinds = [
-        (AcknowledgeType::Accept, "ShareAcknowledge", Role::Acknowledge, Mode::Plain),
-        (AcknowledgeType::Release, "ShareAcknowledge release", Role::Reject, Mode::Requeue),
-        (AcknowledgeType::Reject, "ShareAcknowledge reject", Role::Reject, Mode::NoRequeue),
+        (AcknowledgeType::Accept, name(), Role::Acknowledge, Mode::Plain),
+        (AcknowledgeType::Release, name().with_object("release"), Role::Reject, Mode::Requeue),
+        (AcknowledgeType::Reject, name().with_object("reject"), Role::Reject, Mode::NoRequeue),
     ];
     let steps = kinds.into_iter().map(|(kind, name, role, mode)| {
         let covers = acknowledgements.iter().filter(|it| it.0 == kind as i8).map(|it| it.1.clone()).collect();
-        Step { covers, ..Step::new(name.into(), role) }.with_mode(mode)
+        Step { covers, ..Step::new(name, role) }.with_mode(mode)
     });
     steps.filter(|step| !step.covers.is_empty()).collect()
 }
@@ -155,7 +156,8 @@ fn produce_steps(shared: &mut Shared, request: &ProduceRequest) -> Vec<Step> {
         None => (REQUESTS, if request.acks == 0 { Mode::WithoutConfirms } else { Mode::Plain }),
     };
     let steps = request.topic_data.iter().map(|topic| {
-        let mut step = Step::new(format!("Produce to {}", stable_name(&topic.name)), Role::Write).with_mode(mode);
+        let name = StepName::new("Produce").with_destination(&stable_name(&topic.name));
+        let mut step = Step::new(name, Role::Write).with_mode(mode);
         for data in &topic.partition_data {
             records::for_each(&data.records, &mut |_, parts| step.items.push(shared.item(stream.clone(), parts)));
         }
@@ -166,14 +168,16 @@ fn produce_steps(shared: &mut Shared, request: &ProduceRequest) -> Vec<Step> {
 
 /// The step of one topic in a response, unless it has no records.
 fn input(api: Api, topic: &str, items: Vec<Item>) -> Option<Step> {
-    let name = || format!("{} from {}", api.name(), stable_name(topic));
+    let name = || StepName::new(api.name()).with_source(&stable_name(topic));
     (!items.is_empty()).then(|| Step { items, ..Step::new(name(), Role::Input) })
 }
 
 impl KafkaSteps {
     fn request_steps(&mut self, request: &Request) -> Vec<Step> {
         let shared = &mut *self.shared.borrow_mut();
-        let step = |suffix: &str, role| Step::new(format!("{}{suffix}", request.api().name()), role);
+        let name = || StepName::new(request.api().name());
+        let step = |role| Step::new(name(), role);
+        let variant = |object, role| Step::new(name().with_object(object), role);
         let steps = match request {
             Request::Metadata(_) => Vec::new(),
             Request::Produce(request) => return produce_steps(shared, request),
@@ -193,27 +197,27 @@ impl KafkaSteps {
                 });
                 let covers: Vec<Cover> = covers.collect();
                 let is_routine = covers.iter().all(|cover| self.committed.contains(cover));
-                if is_routine { Vec::new() } else { vec![Step { covers, ..step("", Role::Acknowledge) }] }
+                if is_routine { Vec::new() } else { vec![Step { covers, ..step(Role::Acknowledge) }] }
             }
             Request::TxnOffsetCommit(request) => {
                 let covers = request.topics.iter().flat_map(|topic| {
                     topic.partitions.iter().map(|it| before(&topic.name, it.partition_index, it.committed_offset))
                 });
                 let stream = shared.join_transaction(&request.transactional_id);
-                let step = Step { covers: covers.collect(), ..step("", Role::Acknowledge) };
+                let step = Step { covers: covers.collect(), ..step(Role::Acknowledge) };
                 return vec![step.with_mode(Mode::InTransaction).with_item(shared.item(stream, &[]))];
             }
             Request::EndTxn(request) => {
                 let step =
-                    if request.committed { step(" commit", Role::Commit) } else { step(" abort", Role::Rollback) };
+                    if request.committed { variant("commit", Role::Commit) } else { variant("abort", Role::Rollback) };
                 vec![Step { covers: shared.end_transaction(&request.transactional_id).into_iter().collect(), ..step }]
             }
             Request::ConsumerGroupHeartbeat(request) => match request.member_epoch {
-                0 => vec![step(" join", Role::Control)],
-                ..0 => vec![step(" leave", Role::Control)],
+                0 => vec![variant("join", Role::Control)],
+                ..0 => vec![variant("leave", Role::Control)],
                 _ => Vec::new(),
             },
-            _ => vec![step("", Role::Control)],
+            _ => vec![step(Role::Control)],
         };
         steps.into_iter().map(|step| step.with_item(shared.item(REQUESTS, &[]))).collect()
     }

@@ -6,7 +6,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use amqp::v091::{Assembler, Command, Content, Frame, Method, Payload};
 use bytes::Bytes;
 use steps::labels::{MAX_ENTRIES, Mode, expect};
-use steps::{Item, Role, Step, StepReader, Stream};
+use steps::{Item, Role, Step, StepName, StepReader, Stream};
 
 use super::label;
 use crate::observer::decode_v091;
@@ -98,7 +98,7 @@ impl Channel {
         Item::new(self.requests(), self.last_index, parts)
     }
 
-    fn request(&mut self, name: String, role: Role, nowait: bool) -> Step {
+    fn request(&mut self, name: StepName, role: Role, nowait: bool) -> Step {
         let step = Step::new(name, role).with_item(self.item(&[]));
         if !nowait {
             expect(&mut self.responses, step.response());
@@ -107,7 +107,7 @@ impl Channel {
     }
 
     fn on_sent(&mut self, Command { method, content }: Command) -> Option<Step> {
-        let name = method.name().to_owned();
+        let name = StepName::new(method.name());
         let requeue_mode = |requeue| if requeue { Mode::Requeue } else { Mode::NoRequeue };
         let (tag, multiple, role, mode) = match method {
             Method::BasicAck { delivery_tag, multiple } => (
@@ -131,7 +131,7 @@ impl Channel {
         Some(if self.transaction.is_some() { step.with_item(self.item(&[])) } else { step })
     }
 
-    fn on_request(&mut self, name: String, method: Method) -> Option<Step> {
+    fn on_request(&mut self, name: StepName, method: Method) -> Option<Step> {
         match method {
             Method::ConfirmSelect { .. } if !self.has_confirms => {
                 (self.has_confirms, self.sequence, self.publishes) = (true, 0, BTreeMap::new());
@@ -140,7 +140,7 @@ impl Channel {
             Method::BasicGet { queue, no_ack, .. } => expect(&mut self.requested, (label(queue.as_str()), no_ack)),
             Method::BasicConsume { queue, consumer_tag, no_ack, nowait, .. } => {
                 let queue = label(queue.as_str());
-                let step = self.request(format!("{name} from {queue}"), Role::Control, nowait);
+                let step = self.request(name.with_source(&queue), Role::Control, nowait);
                 match nowait {
                     true => self.add_consumer(consumer_tag.as_str(), (queue, no_ack)),
                     false => expect(&mut self.requested, (queue, no_ack)),
@@ -169,7 +169,8 @@ impl Channel {
     }
 
     fn publish(&mut self, exchange: &str, routing_key: &str, is_mandatory: bool, content: &Content) -> Step {
-        let name = format!("basic.publish to {}", label(if exchange.is_empty() { routing_key } else { exchange }));
+        let destination = label(if exchange.is_empty() { routing_key } else { exchange });
+        let name = StepName::new("basic.publish").with_destination(&destination);
         let mode = match self.transaction {
             Some(_) => Mode::InTransaction,
             None if self.has_confirms => Mode::Plain,
@@ -190,7 +191,7 @@ impl Channel {
 
     fn delivery(&self, (queue, no_ack): &Source, tag: u64, routing_key: &str, content: &Content) -> Option<Step> {
         let parts = [routing_key.as_bytes(), &content.properties, &content.body];
-        let step = Step::new(format!("basic.deliver from {queue}"), Role::Input);
+        let step = Step::new(StepName::new("basic.deliver").with_source(queue), Role::Input);
         let step = step.with_item(Item::new(self.deliveries(), tag.try_into().ok()?, &parts));
         Some(step.with_mode(if *no_ack { Mode::AutomaticallyAcknowledged } else { Mode::Plain }))
     }
@@ -232,13 +233,13 @@ impl Channel {
             }
             Method::BasicCancel { consumer_tag, .. } => {
                 self.consumers.remove(consumer_tag.as_str());
-                Some(Step::new("basic.cancel from the broker".into(), Role::Control))
+                Some(Step::new(StepName::new("basic.cancel").with_source("the broker"), Role::Control))
             }
             Method::ChannelClose { reply_text, .. } => {
                 let error = Some(reply_text.as_str());
                 let mut steps = if self.has_confirms { self.confirm(0, true, error) } else { Vec::new() };
                 steps.extend(self.responses.drain(..).map(|response| response.or_error(error)));
-                let closed = Step::new("channel.close from the broker".into(), Role::Control);
+                let closed = Step::new(StepName::new("channel.close").with_source("the broker"), Role::Control);
                 steps.push(closed.with_detail(reply_text.as_str()));
                 return Some(steps);
             }

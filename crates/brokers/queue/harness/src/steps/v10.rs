@@ -8,7 +8,7 @@ use amqp::v10::{
 };
 use bytes::{Bytes, BytesMut};
 use steps::labels::{MAX_ENTRIES, Mode};
-use steps::{Item, Role, Step, StepReader, Stream};
+use steps::{Item, Role, Step, StepName, StepReader, Stream};
 
 use super::label;
 
@@ -88,7 +88,9 @@ impl Connection {
             Performative::Detach(detach) => {
                 session.links.remove(&(is_sent, detach.handle.0));
                 let condition = condition_name(&detach.error.filter(|_| !is_sent)?.condition);
-                Some(Step::new("detach from the broker".into(), Role::Control).with_detail(&condition))
+                Some(
+                    Step::new(StepName::new("detach").with_source("the broker"), Role::Control).with_detail(&condition),
+                )
             }
             _ => None,
         };
@@ -128,7 +130,9 @@ fn discharge(bytes: Bytes, transactions: &mut BTreeSet<Vec<u8>>) -> Option<Step>
         return None;
     };
     let (name, role) = if fail { ("rollback", Role::Rollback) } else { ("commit", Role::Commit) };
-    transactions.remove(&id).then(|| Step::new(name.into(), role).covering(transaction_stream(&id), -1..=i64::MAX))
+    transactions
+        .remove(&id)
+        .then(|| Step::new(StepName::new(name), role).covering(transaction_stream(&id), -1..=i64::MAX))
 }
 
 /// The delivery ids of a disposition: two ranges if they wrap around.
@@ -153,8 +157,8 @@ impl Session {
             self.attach_count += 1;
             let address = terminus.flatten().map(label);
             let item = Item::new(Stream::Connection(3 * self.number + 2), self.attach_count, &[]);
-            let step =
-                Step::new(format!("attach {}", address.as_deref().unwrap_or("*")), Role::Control).with_item(item);
+            let step = Step::new(StepName::new("attach").with_object(address.as_deref().unwrap_or("*")), Role::Control)
+                .with_item(item);
             if self.attaching.len() < MAX_ENTRIES {
                 self.attaching.insert(attach.name.clone(), (address.clone(), step.response()));
             }
@@ -196,17 +200,20 @@ impl Session {
             link.partial = (!transfer.aborted).then_some((id, is_settled, transaction, bytes));
             return None;
         }
-        let (direction, role, mode) = match (is_sent, is_settled) {
-            (true, _) if transaction.is_some() => ("to", Role::Write, Mode::InTransaction),
-            (true, _) => ("to", Role::Write, if is_settled { Mode::WithoutConfirms } else { Mode::Plain }),
-            (false, _) => ("from", Role::Input, if is_settled { Mode::AutomaticallyAcknowledged } else { Mode::Plain }),
+        let (role, mode) = match (is_sent, is_settled) {
+            (true, _) if transaction.is_some() => (Role::Write, Mode::InTransaction),
+            (true, _) => (Role::Write, if is_settled { Mode::WithoutConfirms } else { Mode::Plain }),
+            (false, _) => (Role::Input, if is_settled { Mode::AutomaticallyAcknowledged } else { Mode::Plain }),
         };
         let step = if link.is_coordinator {
             discharge(bytes, transactions)?.with_item(Item::new(stream, id.into(), &[]))
         } else {
             let own_address = || Message::decode(bytes.clone()).ok()?.properties().to.as_deref().map(label);
             let address = link.address.clone().or_else(|| own_address().filter(|_| is_sent));
-            let step = Step::new(format!("transfer {direction} {}", address.unwrap_or_else(|| label(""))), role);
+            let address = address.unwrap_or_else(|| label(""));
+            let name = StepName::new("transfer");
+            let name = if is_sent { name.with_destination(&address) } else { name.with_source(&address) };
+            let step = Step::new(name, role);
             step.with_item(Item::new(transaction.unwrap_or(stream), id.into(), &[&bytes]))
         };
         if is_sent && !is_settled && self.unsettled.len() < MAX_ENTRIES {
@@ -217,12 +224,13 @@ impl Session {
 
     fn settlement(&self, disposition: &Disposition, transaction: Option<Stream>) -> Option<Step> {
         let (name, role, mode) = outcome(disposition)?;
-        let step = match transaction {
-            Some(stream) => {
-                Step::new(name.into(), role).with_mode(Mode::InTransaction).with_item(Item::new(stream, -1, &[]))
-            }
-            None => Step::new(name.into(), role).with_mode(mode),
-        };
+        let step =
+            match transaction {
+                Some(stream) => Step::new(StepName::new(name), role)
+                    .with_mode(Mode::InTransaction)
+                    .with_item(Item::new(stream, -1, &[])),
+                None => Step::new(StepName::new(name), role).with_mode(mode),
+            };
         let cover =
             |step: Step, (first, last): (u32, u32)| step.covering(self.transfers(false), first.into()..=last.into());
         Some(delivery_ids(disposition).into_iter().fold(step, cover))

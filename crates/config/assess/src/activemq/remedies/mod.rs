@@ -6,8 +6,8 @@ mod settings;
 use deployment::activemq::{Cluster, Setting};
 
 use super::destination;
+use super::failure_scenarios::{Cause, causes_of_erasure};
 use super::shape::Shape;
-use super::trials::{Cause, causes_of_erasure};
 use crate::subject::{Improve, Limit, Observation, Remedy, RowSpec};
 use crate::{Effect, Failure};
 

@@ -6,8 +6,8 @@ use deployment::Sourced;
 use deployment::activemq::{Cluster, Destination, Setting};
 
 use crate::activemq::DEFAULT_LOCK_MILLIS;
+use crate::activemq::failure_scenarios::{Cause, causes_of_erasure};
 use crate::activemq::shape::is_reached;
-use crate::activemq::trials::{Cause, causes_of_erasure};
 use crate::queues::subject;
 use crate::subject::Remedy;
 use crate::{Change, Failure, Rollout};

@@ -6,8 +6,8 @@ use deployment::{Location, Message, Origin, Sourced};
 use super::group_by;
 use crate::kafka::effective::{self, BROKER_RETENTION_BYTES, REPLICAS, RETENTION_BYTES, SAFE_MIN_ISR};
 use crate::kafka::effective::{MIN_ISR, TRANSACTION_MIN_ISR, TRANSACTIONS, brokers, is_internal};
+use crate::kafka::failure_scenarios::weekend_rate;
 use crate::kafka::text::{count, names};
-use crate::kafka::trials::weekend_rate;
 
 /// The load of a partition that is ordinary, in bytes a second: ten records of 1 kB.
 const ORDINARY_RATE: u64 = 10_000;

@@ -1,0 +1,23 @@
+//! Step 4: finds the cause of a case.
+//!
+//! `example` follows the failed input and one that succeeded. `mistakes` compares the order of their steps with the `catalogue`,
+//! `decisive` finds the step that is missing or repeated, `marks` the steps around it, and `difference` aligns both inputs' steps.
+//! `faults`, `aftermath` and `buffering` need no steps.
+
+mod aftermath;
+mod buffering;
+mod catalogue;
+mod decisive;
+mod diagnosis;
+mod difference;
+mod example;
+mod explain;
+mod faults;
+mod marks;
+mod mistakes;
+
+pub use self::aftermath::lasting_faults;
+pub use self::buffering::has_buffered_facts;
+pub use self::example::{Example, FollowedInput, shorten};
+pub use self::explain::{distinct_causes, explain};
+pub use self::faults::{FaultGroup, group_by_fault, nearest_fault};

@@ -1,0 +1,69 @@
+//! Collects the inputs of a flow, and marks those that need no output.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use plan::Flow;
+
+use super::ends::end;
+use super::run::{FinishedRun, Side};
+use super::{copies, rows};
+use crate::ids::{IdReader, Selection};
+use crate::item::{End, Progress};
+
+/// The items of the flow's `from`, before `where` is applied.
+pub fn inputs(run: &FinishedRun<'_>, flow: &Flow) -> End {
+    let reader = IdReader::new(flow.part(0));
+    let mut inputs = end(run, flow, &flow.from, Side::Input);
+    copies::remove_from_inputs(run, &mut inputs.items, &reader);
+    if run.is_query(&flow.from) {
+        rows::add_origins(run, &flow.from, &mut inputs.items, &mut Vec::new());
+        // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
+        if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
+            rows::make_initial_optional(&mut inputs, &reader);
+        }
+    }
+    make_uncertain_optional(&mut inputs, flow);
+    inputs
+}
+
+/// Marks the requests that `where` excludes, although the lost response to an earlier attempt may have passed it.
+fn make_uncertain_optional(inputs: &mut End, flow: &Flow) {
+    let selection = Selection::new(&flow.filters);
+    for input in &mut inputs.items {
+        let request = inputs.requests.get(&input.stored.event);
+        let is_uncertain = request.is_some_and(|request| request.uncertain_attempts > 0);
+        if is_uncertain && selection.selects(input) == Ok(false) {
+            input.progress = Progress::Optional;
+        }
+    }
+}
+
+/// The ids of the inputs that other flows lead to one of this flow's destinations.
+pub fn other_inputs(run: &FinishedRun<'_>, flow: &Flow) -> BTreeSet<Bytes> {
+    let mut ids = BTreeSet::new();
+    for other in &run.plan.flows {
+        if other.from == flow.from && other.filters == flow.filters {
+            continue;
+        }
+        let Some((ours, theirs)) = shared_destination(flow, other) else { continue };
+        // The other flow's ids mean nothing here if it reads them from another part of the outputs.
+        let reads_same_part = flow.part(1 + ours) == other.part(1 + theirs);
+        let reader = IdReader::new(if reads_same_part { other.part(0) } else { flow.part(0) });
+        let selection = Selection::new(&other.filters);
+        for input in inputs(run, other).items {
+            if selection.selects(&input) == Ok(true) {
+                ids.extend(reader.ids(&input).unwrap_or_default());
+            }
+        }
+    }
+    ids
+}
+
+/// The first destination that both flows have, as its index in each.
+fn shared_destination(flow: &Flow, other: &Flow) -> Option<(usize, usize)> {
+    flow.destinations().enumerate().find_map(|(ours, to)| {
+        let theirs = other.destinations().position(|other_to| other_to == to)?;
+        Some((ours, theirs))
+    })
+}

@@ -1,0 +1,20 @@
+//! Step 5: words the results of a flow, and selects the events that prove them.
+
+mod description;
+mod detour;
+mod journey;
+mod missing;
+mod phrases;
+mod rows;
+mod standstill;
+mod success;
+mod surplus;
+mod vacuity;
+mod violation;
+
+pub use self::description::Description;
+pub use self::journey::journey;
+pub use self::standstill::standstill;
+pub use self::success::success;
+pub use self::vacuity::{ambiguity, no_id, obstacle};
+pub use self::violation::{Violation, violation};

@@ -1,0 +1,145 @@
+//! Describes a program that has stopped working: its last request, its last attempt to connect, and the error that it repeats.
+
+use steps::labels::Mode;
+use steps::{LoggedStep, Role};
+use trace::ConnectFailure;
+
+use crate::evidence::{Evidence, covers};
+use crate::history::{ConnectAttempt, ConnectState, Line};
+use crate::item::Stamp;
+
+/// The time without a finished input or an output from which a program is not merely slow, in nanoseconds.
+const MIN_STANDSTILL: u64 = 30_000_000_000;
+/// The number of equal requests that count as a repetition.
+const MIN_REPEATS: usize = 3;
+
+/// Returns sentences without the last full stop. `None` if the flow's programs were still at work at the end.
+pub fn standstill(run: &Evidence<'_>) -> Option<String> {
+    let steps: Vec<&LoggedStep> =
+        run.log.steps.iter().filter(|step| step.at < run.verify.at && run.is_reader(step.node)).collect();
+    let last_work = last_work(&steps);
+    let since = last_work.map_or(0, |index| steps[index].at);
+    if run.log.is_full() || since + MIN_STANDSTILL > run.verify.at {
+        return None;
+    }
+    let healed = run.healed().max(since);
+    let steps = &steps[last_work.unwrap_or(0)..];
+    let mut sentences = Vec::new();
+    sentences.extend(last_request(run, steps));
+    sentences.extend(last_refusal(run, healed).or_else(|| last_attempt_to_connect(run, steps, since)));
+    sentences.extend(printed_error(run, since, healed));
+    if sentences.is_empty() { None } else { Some(sentences.join(". ")) }
+}
+
+/// The index of the last step that has finished an input. An acknowledgement that got an error has finished none.
+fn last_work(steps: &[&LoggedStep]) -> Option<usize> {
+    let mut last: Option<usize> = None;
+    let mut previous = None;
+    for (index, logged) in steps.iter().enumerate() {
+        let step = &logged.step;
+        if matches!(step.role, Role::Acknowledge | Role::Fact) || step.mode == Mode::AutomaticallyAcknowledged {
+            previous = last;
+            last = Some(index);
+        } else if last.is_some_and(|last| is_error_of(logged, steps[last])) {
+            last = previous;
+        }
+    }
+    last
+}
+
+/// Whether a step is an error for a request of this kind and process.
+fn is_error_of(later: &LoggedStep, request: &LoggedStep) -> bool {
+    later.step.role == Role::Error
+        && later.process == request.process
+        && later.step.name.responds_to(&request.step.name)
+}
+
+fn responds_to(later: &LoggedStep, request: &LoggedStep) -> bool {
+    // OffsetCommit has no items that a response could cover.
+    if request.step.items.is_empty() {
+        return is_error_of(later, request);
+    }
+    later.step.role.is_response() && request.step.items.iter().any(|item| covers(later, request, item))
+}
+
+fn last_request(run: &Evidence<'_>, steps: &[&LoggedStep]) -> Option<String> {
+    let is_request =
+        |step: &LoggedStep| !step.is_received && step.connection.is_some_and(|(_, peer)| !run.calls.is_caller(peer));
+    let index = steps.iter().rposition(|step| is_request(step))?;
+    let request = steps[index];
+    let later = &steps[index + 1..];
+    let node = request.node;
+    let name = &request.step.name;
+    let at = Stamp::from(request);
+    let result = result_of(run, request, later);
+    let repeats = steps.iter().filter(|other| other.step.name == *name).count();
+    let mut text = if repeats < MIN_REPEATS {
+        format!("The last request of {node} was `{name}` at {at}{result}")
+    } else {
+        format!("{node} sent `{name}` {repeats} times without finishing an input, last at {at}{result}")
+    };
+    if let Some(input) = later.iter().rfind(|other| other.step.role == Role::Input && other.node == node) {
+        text.push_str(&format!("; it got `{}` after that", input.step.name));
+    }
+    Some(text)
+}
+
+/// For example `, which failed`. Empty if the request needs no response.
+fn result_of(run: &Evidence<'_>, request: &LoggedStep, later: &[&LoggedStep]) -> String {
+    if let Some(response) = later.iter().find(|step| responds_to(step, request)) {
+        return match (response.step.role, response.step.detail.as_str()) {
+            (Role::Error, "") => ", which failed".into(),
+            (Role::Error, detail) => format!(", which failed ({detail})"),
+            _ => ", which succeeded".into(),
+        };
+    }
+    // Brokers may respond only to the commit of a transaction.
+    let is_to_broker = request.connection.is_some_and(|(_, peer)| run.brokers.contains(&peer));
+    let expects_response = !request.step.items.is_empty() && (request.step.mode == Mode::Plain || !is_to_broker);
+    if expects_response { ", which got no response".into() } else { String::new() }
+}
+
+/// Describes the last request that a broker has refused since the healing.
+fn last_refusal(run: &Evidence<'_>, healed: u64) -> Option<String> {
+    let refusals =
+        run.connections.refusals.iter().filter(|(node, refusal)| run.is_reader(**node) && refusal.stamp.at >= healed);
+    let (node, last) = refusals.max_by_key(|(_, refusal)| refusal.stamp)?;
+    Some(format!("A broker last refused a request of {node} at {}: {}", last.stamp, last.reason))
+}
+
+/// Describes an attempt to connect that no step has followed.
+fn last_attempt_to_connect(run: &Evidence<'_>, steps: &[&LoggedStep], since: u64) -> Option<String> {
+    let (node, peer, ConnectAttempt { stamp, state }) = run.last_attempt(&run.readers)?;
+    if stamp.at <= since || steps.last().is_some_and(|step| step.at >= stamp.at) {
+        return None;
+    }
+    let result = match state {
+        ConnectState::Failed(ConnectFailure::Refused) => "was refused",
+        ConnectState::Failed(ConnectFailure::TimedOut) => "timed out",
+        ConnectState::Failed(ConnectFailure::Unknown) => "found no such host",
+        ConnectState::Closed => "gave a connection that was closed before any step",
+        ConnectState::Open(_) => "gave a connection that is still open, and no step has followed",
+    };
+    Some(format!("The last attempt of {node} to connect to {peer}, at {stamp}, {result}"))
+}
+
+/// Quotes the error that is printed most often after the healing. The first error after a fault is usually the fault itself.
+fn printed_error(run: &Evidence<'_>, since: u64, healed: u64) -> Option<String> {
+    let is_own = |line: &Line| (since..run.verify.at).contains(&line.stamp.at) && run.is_reader(line.node);
+    let errors: Vec<&Line> =
+        run.activity.lines.iter().filter(|line| is_own(line) && state::is_error_line(&line.text)).collect();
+    let mut counts: sorted::Map<String, (usize, &Line)> = sorted::Map::new();
+    for line in errors.iter().filter(|line| line.stamp.at >= healed) {
+        let (count, last) = counts.entry(steps::without_ids(&line.text)).or_insert((0, line));
+        *count += 1;
+        *last = line;
+    }
+    // Of the lines of one traceback, the last has the error.
+    if let Some((count, line)) = counts.values().max_by_key(|(count, line)| (*count, line.stamp))
+        && *count >= MIN_REPEATS
+    {
+        return Some(format!("It printed this error {count} times, last at {}: \"{}\"", line.stamp, line.text));
+    }
+    let first = errors.first()?;
+    Some(format!("The first error since its last finished input, at {}: \"{}\"", first.stamp, first.text))
+}

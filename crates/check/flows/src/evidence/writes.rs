@@ -1,0 +1,44 @@
+//! Lists the writes of one input to servers, stubs and other programs, from which `fate` tells the input's path.
+
+use steps::{Role, StepName};
+use trace::Name;
+
+use super::outbox::trail_with_relay;
+use super::run::Evidence;
+use crate::item::Stamp;
+
+/// A write that has succeeded, or lacks only its response.
+pub struct Write<'a> {
+    pub name: &'a StepName,
+    pub service: &'static str,
+    /// The statement or the body of each request in the step.
+    pub contents: Vec<&'a [u8]>,
+    pub stamp: Stamp,
+    pub has_succeeded: bool,
+    /// The server with the table or the key, which is empty if the step has no object. `None` for a peer that is no server.
+    pub table: Option<(Name, &'a str)>,
+}
+
+impl<'a> Evidence<'a> {
+    /// The writes with this id, and those of a relay for its row in an outbox.
+    pub fn writes(&self, id: &[u8]) -> Vec<Write<'a>> {
+        let trail = trail_with_relay(&self.log.steps, self.id(id), &[], &(0..u64::MAX));
+        let mut writes = Vec::new();
+        for hop in trail.hops().filter(|hop| hop.role() == Role::Write && trail.may_be_permanent(hop)) {
+            let Some(peer) = hop.peer() else { continue };
+            if self.brokers.contains(&peer) {
+                continue;
+            }
+            let table = hop.name().object().unwrap_or_default();
+            writes.push(Write {
+                name: hop.name(),
+                service: hop.service(),
+                contents: hop.items.iter().copied().map(|item| &*item.content).collect(),
+                stamp: hop.logged.into(),
+                has_succeeded: trail.success(hop).is_some(),
+                table: if self.servers.contains(&peer) { Some((peer, table)) } else { None },
+            });
+        }
+        writes
+    }
+}

@@ -1,0 +1,112 @@
+//! Finds the inputs without an output and the outputs too many, from the counts of each id.
+
+use trace::{DeadLetter, RemovalReason};
+
+use super::anomaly::{Anomaly, Case};
+use crate::item::{Item, Progress};
+use crate::matching::{Comparison, Group};
+
+/// A service may take this long between a commit and its output, or between two outputs, in nanoseconds.
+const WORK_TIME: u64 = 2_000_000_000;
+
+/// Finds the anomalies of a flow that is `exactly-once`. `end` is the time at which the services' work ended, and `last_work` that
+/// of the last sign of work besides the items.
+pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
+    let frontier = frontier(comparison, end, last_work);
+    let mut cases = Vec::new();
+    for (id, group) in &comparison.groups {
+        let case = |anomaly, item| Case::new(anomaly, id, item);
+        let Some(first) = group.required().next().or(group.inputs.first().copied()) else {
+            cases.extend(group.outputs.iter().map(|output| case(Anomaly::Unexpected, *output)));
+            continue;
+        };
+        cases.extend(surplus_outputs(group).into_iter().map(|output| case(Anomaly::Duplicate, output)));
+        let inputs = inputs_without_output(group);
+        // An input that needs no output must not have a part of one either.
+        if inputs.is_empty() && !group.mismatches.is_empty() {
+            let anomaly = if group.outputs.is_empty() { Anomaly::Missing } else { Anomaly::Wrong };
+            cases.push(case(anomaly, first));
+        }
+        cases.extend(inputs.into_iter().map(|input| case(explain(input, frontier, end), input)));
+    }
+    cases
+}
+
+/// The further outputs with each id that no input has.
+pub fn duplicates_without_input<'a>(comparison: &Comparison<'a>) -> Vec<Case<'a>> {
+    let mut cases = Vec::new();
+    for (id, group) in comparison.groups.iter().filter(|(_, group)| group.inputs.is_empty()) {
+        cases.extend(group.outputs.iter().skip(1).map(|output| Case::new(Anomaly::Duplicate, id, output)));
+    }
+    cases
+}
+
+/// If items still arrived at the end, the time of the latest input that certainly has an output.
+fn frontier(comparison: &Comparison<'_>, end: u64, last_work: Option<u64>) -> Option<u64> {
+    let items = comparison.groups.values().flat_map(|group| group.inputs.iter().chain(&group.outputs));
+    let mut times = items.filter(|item| item.location.has_time()).map(|item| item.stored.at).chain(last_work);
+    if !times.any(|at| at + WORK_TIME > end) {
+        return None;
+    }
+    let complete = comparison.groups.values().filter(|group| group.outputs.len() >= group.required().count());
+    let latest = complete.filter_map(|group| group.required().last()).map(|input| input.stored.at).max();
+    Some(latest.unwrap_or(0))
+}
+
+/// Decides why an input has no output. A service that commits early and is still at work has not lost the input.
+fn explain(input: &Item, frontier: Option<u64>, end: u64) -> Anomaly {
+    match input.progress {
+        Progress::Done(commit) if commit.at + WORK_TIME > end => Anomaly::Unfinished,
+        Progress::Done(_) if frontier.is_some_and(|frontier| input.stored.at >= frontier) => Anomaly::Unfinished,
+        Progress::Unknown if frontier.is_some() => Anomaly::Unfinished,
+        Progress::Done(_) | Progress::Unknown => Anomaly::Missing,
+        Progress::Skipped(_) => Anomaly::Skipped,
+        Progress::Pending | Progress::Unread | Progress::Unsubscribed(..) => Anomaly::Unfinished,
+        Progress::Removed(RemovalReason::Acked, ..) | Progress::Optional => unreachable!("{input:?} needs no reason"),
+        Progress::Removed(_, DeadLetter::No, _) => Anomaly::Dropped,
+        Progress::Removed(..) | Progress::DeadLettered(..) => Anomaly::DeadLettered,
+        Progress::Lost => Anomaly::Lost,
+    }
+}
+
+/// Outputs count first for the inputs that the service has finished, so that it is accused only if they are too few for those.
+fn inputs_without_output<'a>(group: &Group<'a>) -> Vec<&'a Item> {
+    let is_done = |input: &&Item| matches!(input.progress, Progress::Done(_) | Progress::Unknown);
+    let is_waiting =
+        |input: &Item| matches!(input.progress, Progress::Pending | Progress::Unread | Progress::Unsubscribed(..));
+    let (done, mut others): (Vec<&Item>, Vec<&Item>) = group.required().partition(is_done);
+    sorted::sort_by_key(&mut others, |input| !is_waiting(input));
+    let mut found = pair_by_time(&done, &group.outputs).inputs;
+    found.truncate(done.len().saturating_sub(group.outputs.len()));
+    let outputs_for_others = group.outputs.len().saturating_sub(done.len());
+    found.extend(others.into_iter().skip(outputs_for_others));
+    found
+}
+
+fn surplus_outputs<'a>(group: &Group<'a>) -> Vec<&'a Item> {
+    let unpaired = pair_by_time(&group.inputs, &group.outputs).outputs;
+    let count = group.outputs.len().saturating_sub(group.inputs.len());
+    unpaired[unpaired.len() - count..].to_vec()
+}
+
+#[derive(Default)]
+struct Unpaired<'a> {
+    inputs: Vec<&'a Item>,
+    outputs: Vec<&'a Item>,
+}
+
+/// Pairs each output with the latest unpaired input before it. The pairs only choose the examples for a report.
+fn pair_by_time<'a>(inputs: &[&'a Item], outputs: &[&'a Item]) -> Unpaired<'a> {
+    let mut later_inputs = inputs.iter().copied().peekable();
+    let mut unpaired = Unpaired::default();
+    for output in outputs {
+        while let Some(input) = later_inputs.next_if(|input| input.stored <= output.stored) {
+            unpaired.inputs.push(input);
+        }
+        if unpaired.inputs.pop().is_none() {
+            unpaired.outputs.push(output);
+        }
+    }
+    unpaired.inputs.extend(later_inputs);
+    unpaired
+}

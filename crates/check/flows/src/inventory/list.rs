@@ -1,0 +1,152 @@
+//! Defines the inventory, and fills it from a finished run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use plan::{Flow, FlowEnd, FlowKey, Times};
+use serde::{Deserialize, Serialize};
+use steps::{LoggedStep, Role, StepName};
+use trace::Name;
+
+use super::entry::Entry;
+use crate::collect::{self, FinishedRun, Side};
+use crate::history::{Activity, Change, ProcessChange};
+
+/// The number of items above which a place is not searched.
+pub const MAX_ITEMS: usize = 2000;
+/// The number of lines that are quoted from before a program's exit.
+const LAST_LINES: usize = 5;
+
+/// The result of a run whose plan has `learning`. All times are nanoseconds since the start of the run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The topics, queues, facts and tables.
+    pub places: Vec<Place>,
+    /// The places that could not be read, each with the reason.
+    pub unread: Vec<String>,
+    /// The programs' inputs, writes, subscriptions and errors, in the order of time.
+    pub steps: Vec<ProgramStep>,
+    /// The first failure of each service that has one.
+    pub problems: BTreeMap<String, String>,
+    /// The first exit with a failure of each node, with the lines that it had printed last.
+    pub exits: Vec<String>,
+    /// The time at which each service first listened, or finished as a job.
+    pub started: BTreeMap<String, u64>,
+    /// Each service with each port on which other nodes can reach it.
+    pub ports: BTreeSet<(String, u16)>,
+}
+
+/// A possible end of a flow.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Place {
+    /// The name of the topic, queue, fact, table or collection, or a pattern of Redis keys.
+    pub name: String,
+    /// The kind of place.
+    pub kind: PlaceKind,
+    /// The items, oldest first.
+    pub entries: Vec<Entry>,
+}
+
+/// The kind of a [`Place`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PlaceKind {
+    /// A topic or a queue.
+    Messages,
+    /// The requests of a caller or to a stub, mails, or printed lines.
+    Facts,
+    /// Rows on the server with this name.
+    Rows(String, plan::StoredTable),
+}
+
+/// One step of a program.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ProgramStep {
+    /// The time.
+    pub at: u64,
+    /// The program's service.
+    pub service: String,
+    /// The node at the other end.
+    pub peer: String,
+    /// As in the table of crash points.
+    pub name: StepName,
+    /// The step's part in the work.
+    pub role: Role,
+    /// The statement or the messages of a write, or the name of an error.
+    pub content: String,
+}
+
+impl Inventory {
+    /// Adds a place, or notes that it is too large.
+    pub fn add(&mut self, name: String, kind: PlaceKind, entries: impl ExactSizeIterator<Item = Entry>) {
+        if entries.len() > MAX_ITEMS {
+            self.unread.push(format!("{name}: it has more than {MAX_ITEMS} items"));
+        } else {
+            self.places.push(Place { name, kind, entries: entries.collect() });
+        }
+    }
+
+    /// Adds these topics or queues, all facts and the steps.
+    pub fn add_run(&mut self, run: &FinishedRun<'_>, topics: impl Iterator<Item = Name>) {
+        for topic in topics {
+            self.add_end(run, FlowEnd::Messages(topic.to_string()));
+        }
+        let of_stubs = run.plan.stubs.iter().flat_map(|stub| stub.facts().map(|name| name.to_owned()));
+        let facts: sorted::Set<String> = run.facts.iter().map(|fact| fact.what.to_string()).chain(of_stubs).collect();
+        for fact in facts {
+            self.add_end(run, FlowEnd::Facts(fact));
+        }
+        let is_listed =
+            |logged: &&LoggedStep| matches!(logged.step.role, Role::Input | Role::Write | Role::Control | Role::Error);
+        self.steps = run.steps.steps.iter().filter(is_listed).map(ProgramStep::of).collect();
+        self.exits = describe_exits(run);
+    }
+
+    fn add_end(&mut self, run: &FinishedRun<'_>, end: FlowEnd) {
+        let flow = Flow::new(end.clone(), end.clone(), FlowKey::Value, Times::AtLeastOnce);
+        // An unread message is not an output unless the final read includes its queue.
+        let (name, kind, side) = match end {
+            FlowEnd::Messages(name) => (name, PlaceKind::Messages, Side::Input),
+            FlowEnd::Facts(name) => (name, PlaceKind::Facts, Side::Output),
+        };
+        self.add(name, kind, collect::end(run, &flow, &flow.to, side).items.iter().map(Entry::of));
+    }
+}
+
+impl ProgramStep {
+    fn of(LoggedStep { step, at, node, connection, .. }: &LoggedStep) -> ProgramStep {
+        ProgramStep {
+            at: *at,
+            service: judge::service_of(*node).to_owned(),
+            peer: connection.map(|(_, peer)| peer.to_string()).unwrap_or_default(),
+            name: step.name.clone(),
+            role: step.role,
+            content: match step.role {
+                Role::Error => step.detail.clone(),
+                Role::Write => step.items.iter().map(|item| String::from_utf8_lossy(&item.content)).collect(),
+                _ => String::new(),
+            },
+        }
+    }
+}
+
+fn describe_exits(run: &FinishedRun<'_>) -> Vec<String> {
+    let activity = &run.history.activity;
+    let secrets = run.plan.secrets();
+    let mut nodes = BTreeSet::new();
+    let mut exits = Vec::new();
+    for exit in &activity.changes {
+        let Change::Exited { status, was_requested: false } = exit.change else { continue };
+        if status.as_str() != "exit status 0" && nodes.insert(exit.node) {
+            let output = last_lines(activity, exit);
+            let remark = if output.is_empty() { "without any output" } else { "after these lines:" };
+            exits.push(secrets.hide(format!("{} ended with {status} at {} {remark}{output}", exit.node, exit.stamp)));
+        }
+    }
+    exits
+}
+
+/// The lines that a node printed last before its exit, each after a line break.
+fn last_lines(activity: &Activity, exit: &ProcessChange) -> String {
+    let lines: Vec<_> =
+        activity.lines.iter().filter(|line| line.node == exit.node && line.stamp < exit.stamp).collect();
+    lines[lines.len().saturating_sub(LAST_LINES)..].iter().map(|line| format!("\n{}", line.text)).collect()
+}

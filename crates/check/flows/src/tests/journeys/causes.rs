@@ -1,0 +1,150 @@
+//! Tests the first difference, the marks and the description of a service that is stuck.
+
+use outcome::causes::Cause;
+use trace::{ConnectFailure, Event, EventKind};
+
+use super::*;
+use crate::cause::distinct_causes;
+
+impl Run {
+    fn cause(&self, anomaly: Anomaly) -> Cause {
+        self.with_case(anomaly, |evidence, comparison, case| {
+            distinct_causes(evidence, comparison, [case].into_iter(), true).remove(0)
+        })
+    }
+
+    fn observe(&mut self, node: Name, kind: EventKind) {
+        let Stamp { event: id, at } = self.tick();
+        self.connections.observe(&Event { id, at, cause: EventId::ROOT, node, kind });
+    }
+
+    fn standstill(&self) -> String {
+        describe::standstill(&self.evidence(&Calls::default())).unwrap()
+    }
+}
+
+/// `o-17` is stored, acknowledged and then finished by `last`. `o-1` is killed before that.
+fn stored_then(last: impl Fn(&mut Run)) -> Run {
+    let mut run = Run {
+        target: Target::Rows { server: Name::new("db"), query: "done".into(), text: String::new() },
+        ..Run::new()
+    };
+    for id in ["o-17", "o-1"] {
+        let input = run.fetch(id);
+        run.store("INSERT jobs", id);
+        run.ack(input);
+        if id == "o-17" {
+            last(&mut run);
+        }
+    }
+    run.kill();
+    run
+}
+
+#[test]
+fn the_missing_step_has_the_statement_of_the_other_input_and_equal_steps_are_folded() {
+    let cause =
+        stored_then(|run| run.store("INSERT mails", "insert into mails values ($1)\no-17")).cause(Anomaly::Missing);
+    assert_eq!((&*cause.name, &*cause.step), ("billing/acknowledging-first/fetch-from-orders", "INSERT mails to db"));
+    let rows =
+        cause.difference.rows.iter().map(|it| format!("{} {} {}{}", it.kind.symbol(), it.label, it.remark, it.request));
+    let missing = "! billing: INSERT mails to db killed before thisinsert into mails values ($1) o-17";
+    assert_eq!(
+        Vec::from_iter(rows),
+        ["= 3 equal steps ", "= billing: OffsetCommit ", missing, "- billing: COMMIT to db "]
+    );
+    let marks = Vec::from_iter(cause.marks.iter().map(|it| (&*it.step, &*it.result)));
+    assert_eq!(marks, [("OffsetCommit", "took effect"), ("INSERT mails to db", "killed before this")]);
+}
+
+#[test]
+fn an_input_that_was_handed_over_to_a_table_is_not_acknowledged_too_early() {
+    assert_eq!(stored_then(|run| run.store("UPDATE jobs", "o-17")).slug(Anomaly::Stuck), "");
+}
+
+#[test]
+fn a_publish_without_confirms_is_named_although_a_reset_has_kept_it_from_the_steps() {
+    let mut run = on_queue();
+    let input = run.fetch("o-17");
+    run.add("broker-1", "basic.publish to invoices; without confirms", Role::Write, "o-17");
+    run.ack(input);
+    let input = run.fetch("o-1");
+    run.ack(input);
+    run.kill();
+    assert_eq!(run.slug(Anomaly::Missing), "publishing-without-confirms");
+}
+
+#[test]
+fn an_id_in_binary_data_is_whole_after_its_length() {
+    let uuid = "1aaaaaaa-aaaa-4aaa-8aaa-000000000001";
+    assert!(has_word(format!("\n${uuid}B\u{2}").as_bytes(), uuid.as_bytes()) && has_word(b"\n\x03o-12\x01", b"o-1"));
+    assert!(!has_word(b"values ($1)", b"1") && !has_word(b"\n\x04o-12", b"o-1"));
+}
+
+#[test]
+fn a_stuck_service_shows_its_repeated_error_and_its_last_attempt_to_connect() {
+    let ended = Stamp { event: EventId(5), at: 5 * MILLISECOND };
+    let mut run = Run { progress: Progress::Unsubscribed(Name::new("reset"), ended), ..on_queue() };
+    assert_eq!(run.slug(Anomaly::Unfinished), "no-reconnection-or-resubscription");
+    for text in ["Error: EOF", "Error: busy 1", "Error: busy 2", "Error: busy 3"] {
+        let stamp = run.tick();
+        run.activity.lines.push(Line { node: run.node, stamp, text: text.into() });
+    }
+    let broker = Name::new("broker-1");
+    run.observe(run.node, EventKind::ConnectFailed { peer: broker, reason: ConnectFailure::TimedOut });
+    let expected =
+        "connect to broker-1, at 0.015 s, timed out. It printed this error 3 times, last at 0.014 s: \"Error: busy 3\"";
+    assert!(run.standstill().ends_with(expected), "{}", run.standstill());
+
+    run.observe(run.node, EventKind::ConnectionOpened { connection: 1, peer: broker });
+    run.observe(broker, EventKind::RequestRefused { peer: run.node, reason: "403 ACCESS_REFUSED".into() });
+    assert!(run.standstill().contains("403 ACCESS_REFUSED"), "{}", run.standstill());
+    assert_eq!(run.slug(Anomaly::Unfinished), "", "the service has tried to subscribe again");
+}
+
+#[test]
+fn a_service_whose_commits_all_fail_stands_still_and_their_error_is_named() {
+    let mut run = Run::new();
+    run.fetch("o-1");
+    for _ in 0..3 {
+        let commit = run.add("broker-1", "OffsetCommit", Role::Acknowledge, "");
+        run.log.steps[commit].step.items.clear();
+        run.add("broker-1", "response to OffsetCommit; NOT_COORDINATOR", Role::Error, "");
+    }
+    let text = run.standstill();
+    assert!(text.contains("`OffsetCommit` 3 times") && text.contains("which failed (NOT_COORDINATOR)"), "{text}");
+}
+
+/// `o-17` stores a key and then its mail. `o-1` stores the key, and fails to store the mail.
+fn failed_after_key() -> (Run, usize) {
+    let mut run = Run {
+        target: Target::Rows { server: Name::new("db"), query: "mails".into(), text: "select id from mails".into() },
+        ..Run::new()
+    };
+    let input = run.fetch("o-17");
+    run.store("INSERT keys", "o-17");
+    run.store("INSERT mails", "o-17");
+    run.ack(input);
+    let input = run.fetch("o-1");
+    run.store("INSERT keys", "o-1");
+    let write = run.add("db", "INSERT mails to db", Role::Write, "o-1");
+    run.cover(write, "error", Role::Error);
+    (run, input)
+}
+
+#[test]
+fn a_retry_that_finds_its_own_key_has_not_ignored_the_error() {
+    let (mut run, input) = failed_after_key();
+    run.store("INSERT keys", "o-1");
+    run.ack(input);
+    assert_eq!(run.slug(Anomaly::Missing), "a-deduplication-key-outside-the-transaction");
+}
+
+#[test]
+fn a_consumer_that_exits_after_a_failure_has_not_ignored_it() {
+    let (mut run, input) = failed_after_key();
+    run.ack(input);
+    assert_eq!(run.slug(Anomaly::Missing), "ignored-send-errors");
+    run.end(Change::Exited { status: Name::new("1"), was_requested: false });
+    assert_eq!(run.slug(Anomaly::Missing), "acknowledging-first");
+}

@@ -1,0 +1,70 @@
+//! Defines the result of one flow.
+
+use judge::Finding;
+use outcome::FlowRecord;
+use plan::secrets::Secrets;
+use trace::Journey;
+
+use crate::fate::{Detours, Timeline};
+
+/// The result of one flow.
+#[derive(Default)]
+pub struct FlowResult {
+    /// For example `orders to invoices`.
+    pub name: String,
+    /// One violation for each kind of anomaly.
+    pub findings: Vec<Finding>,
+    /// The journeys of the violations, by signature.
+    pub journeys: Vec<(String, Journey)>,
+    /// The reason why the flow could not be judged, or only in part.
+    pub vacuity: Option<String>,
+    /// The flow with its counts, if it holds.
+    pub success: Option<String>,
+    /// `None` if nothing could be compared.
+    pub record: Option<FlowRecord>,
+    /// The times of the inputs and their outputs.
+    pub timeline: Timeline,
+    /// Sentences about the flow's program, if it has stopped working.
+    pub standstill: Option<String>,
+    pub(super) detours: Detours,
+    pub(super) checks: u64,
+    pub(super) violations: u64,
+    pub(super) allowed: u64,
+}
+
+impl FlowResult {
+    /// Adds a violation that a later check has found.
+    pub fn add_violation(&mut self, finding: Finding) {
+        self.findings.push(finding);
+        self.violations += 1;
+        self.success = None;
+    }
+
+    /// Keeps an earlier reason, which is the more basic one.
+    pub fn add_vacuity(&mut self, reason: String) {
+        self.vacuity.get_or_insert(reason);
+        self.success = None;
+    }
+
+    /// Hides the secrets in the texts that quote items and steps.
+    pub(super) fn hide_secrets(&mut self, secrets: &Secrets) {
+        secrets.hide_all(self.findings.iter_mut().map(|finding| &mut finding.summary));
+        secrets.hide_all(self.vacuity.as_mut());
+        secrets.hide_all(self.standstill.as_mut());
+        if let Some(record) = &mut self.record {
+            secrets.hide_all(record.mistakes.values_mut().map(|mistake| &mut mistake.text));
+            secrets.hide_all(record.causes.values_mut().flatten().flat_map(|cause| cause.texts_mut()));
+        }
+        for (_, journey) in &mut self.journeys {
+            hide_in_journey(secrets, journey);
+        }
+    }
+}
+
+fn hide_in_journey(secrets: &Secrets, journey: &mut Journey) {
+    secrets.hide_all(journey.mistake.as_mut().map(|mistake| &mut mistake.text));
+    for message in &mut journey.messages {
+        secrets.hide_all(message.rows.iter_mut().map(|row| &mut row.text));
+        secrets.hide_all([&mut message.id, &mut message.result]);
+    }
+}

@@ -1,0 +1,268 @@
+//! Runs a scenario without faults to record its steps, and finds the reasons why trials would prove nothing.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
+use runner::error::CliError;
+use runner::programs::CAUSES_OF_DIFFERENCE;
+use runner::programs::files::{self, Hashes};
+use runner::progress::BatchProgress;
+use runner::warnings::AllWarnings;
+use runner::{Reached, Worker, resume};
+use scenario::{Duration, Plan};
+use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
+
+use crate::base_run::BaseRun;
+use crate::cost::Cost;
+use crate::explore::{Executor, Search};
+use crate::faults::is_delivery;
+use crate::plans;
+use crate::runs::Run;
+
+const INPUTS_BEFORE_RESTART: usize = 4;
+
+/// The runs whose steps the trials hit.
+pub struct BaseRuns {
+    /// The scenario without faults, with each load.
+    pub as_written: Vec<BaseRun>,
+    /// For each service that has one instance and also works with two, the runs with two.
+    pub with_second_instance: BTreeMap<String, Vec<BaseRun>>,
+    /// For each service that reads from a broker, a run in which it restarts.
+    pub with_restart: BTreeMap<String, BaseRun>,
+    pub cost: Cost,
+    /// The project's files that each service has read.
+    pub files: BTreeMap<String, Hashes>,
+}
+
+impl Search<'_> {
+    /// Runs the plans without faults. Returns `None` if the table has an obstacle instead, or a signal has arrived.
+    pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<BaseRuns>, CliError> {
+        let single = plans::without_faults(&self.runs.plan);
+        let mut jobs = with_loads(single.clone());
+        // A second worker begins with the repeated run, since the others can then use the first one's checkpoints.
+        jobs.insert(1, (single.clone(), Load::Single));
+        let Some(mut runs) = self.run_all(executor, &jobs, "no-fault")? else { return Ok(None) };
+        let (repeated, _, table) = (runs.remove(1), jobs.remove(1), &mut self.table);
+        table.fingerprint = runs[0].report.record.fingerprint.clone();
+        table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
+        if self.runs.options.shard.1 > 1 {
+            table.plan = Some(resume::key_of_scenario(self.runs.plan.clone(), self.runs.variant));
+            table.installed = runs[0].report.programs.as_ref().map(|it| files::key_of_contents(&it.installed));
+        }
+        table.checks.merge(&plans::left_out(&self.runs.plan, &single));
+        runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
+        table.obstacle = find_obstacle(&jobs, &runs, &repeated);
+        if table.obstacle.is_some() {
+            return Ok(None);
+        }
+        if runs.len() == 1 {
+            table.not_tried.push("a backlog: only programs produce the inputs".into());
+        }
+        let limits = single.expect.never.iter().filter(|condition| plans::limits_delay(condition));
+        table
+            .not_tried
+            .extend(limits.map(|it| format!("never {it} under the failures that last long, such as `peer-down`")));
+        let cost = Cost::of(&single, &repeated.report);
+        let files = repeated.report.programs.map(|it| it.files_by_service).unwrap_or_default();
+        let (with_second_instance, with_restart) = Default::default();
+        let mut base_runs =
+            BaseRuns { as_written: base_runs_of(jobs, runs), with_second_instance, with_restart, cost, files };
+        let filter = &self.runs.options.filter;
+        let is_needed =
+            |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
+        for service in single.programs.iter().map(|program| &program.service).filter(|it| filter.has_service(it)) {
+            if is_needed(Failure::applies_to_start) {
+                let restart = self.record_restart(executor, &base_runs.as_written[0], service)?;
+                base_runs.with_restart.extend(restart.map(|it| (service.clone(), it)));
+            }
+            let kinds = base_runs.as_written.iter().flat_map(|it| &it.steps).filter(|kind| kind.service == *service);
+            let roles: Vec<StepRole> = kinds.map(|kind| kind.role).collect();
+            let with_two =
+                plans::with_second_instance(&single, service).filter(|_| is_needed(Failure::uses_second_instance));
+            if roles.is_empty() {
+                self.table.not_tried.push(format!("{service}: it made no step after warm-up"));
+            } else if let Some(plan) = with_two.filter(|_| !self.scenario.single_instances().contains(service)) {
+                if roles.contains(&StepRole::Sync) {
+                    let reason = "it keeps its state in files, which another instance would not have";
+                    self.table.not_tried.push(format!("a second instance of {service}: {reason}"));
+                } else if let Some(passed) = self.record_two_instances(executor, plan, service)? {
+                    base_runs.with_second_instance.insert(service.clone(), passed);
+                }
+            }
+        }
+        Ok(Some(base_runs))
+    }
+
+    /// Returns `None` unless the runs pass.
+    fn record_two_instances(
+        &mut self,
+        executor: &mut Executor<'_>,
+        plan: Plan,
+        service: &str,
+    ) -> Result<Option<Vec<BaseRun>>, CliError> {
+        let jobs = with_loads(plan);
+        let Some(runs) = self.run_all(executor, &jobs, &format!("no-fault-two-{service}"))? else { return Ok(None) };
+        let row = whole_run(service, "two instances without a fault");
+        let (problem, help) =
+            (format!("two instances of {service} do not pass even without a fault"), row.single_instance_help());
+        let has_passed = self.require_pass(
+            &jobs,
+            &runs,
+            (row, Failure::Rebalance),
+            format!("two instances of {service}"),
+            &problem,
+            &help,
+        );
+        if self.table.checks.conclusion() >= Conclusion::Fail && !has_passed {
+            self.runs.options.limits.on_failure();
+        }
+        Ok(has_passed.then(|| base_runs_of(jobs, runs)))
+    }
+
+    /// Returns `None` for a service that reads from no broker, or whose run does not pass.
+    fn record_restart(
+        &mut self,
+        executor: &mut Executor<'_>,
+        base: &BaseRun,
+        service: &str,
+    ) -> Result<Option<BaseRun>, CliError> {
+        let input = base.steps.iter().find(|kind| kind.service == service && is_delivery(&base.plan, kind));
+        // The service has committed some inputs by then, and is between two.
+        let Some(input) = input.and_then(|kind| kind.occurrences.iter().take(INPUTS_BEFORE_RESTART).next_back()) else {
+            return Ok(None);
+        };
+        let at = Duration::from_millis(input.at_ns / 1_000_000).plus(plans::RESTART);
+        let jobs = vec![(plans::with_restart(&base.plan, service, at), Load::Single)];
+        let Some(runs) = self.run_all(executor, &jobs, &format!("restart-{service}"))? else { return Ok(None) };
+        let problem = format!("{service} does not pass a restart between two inputs");
+        let cell = (whole_run(service, "a restart between two inputs"), Failure::Sigterm);
+        let help = "The steps of its start were not tried";
+        let has_passed = self.require_pass(&jobs, &runs, cell, format!("a restart of {service}"), &problem, help);
+        Ok(base_runs_of(jobs, runs).pop().filter(|_| has_passed))
+    }
+
+    /// Returns whether all runs have passed. The first that has not gives a check with its result, and if it has failed also a cell, so that
+    /// it is a finding.
+    fn require_pass(
+        &mut self,
+        jobs: &[(Plan, Load)],
+        runs: &[Run],
+        (mut row, failure): (Row, Failure),
+        subject: String,
+        problem: &str,
+        help: &str,
+    ) -> bool {
+        let saved = jobs
+            .iter()
+            .zip(runs)
+            .find_map(|((_, load), run)| Some((*load, &run.report.record, run.directory.as_ref()?)));
+        let Some((load, record, directory)) = saved else { return true };
+        if record.conclusion() == Conclusion::Fail {
+            let (outcome, mut cell) = (Outcome::of(record, &[]), Cell::default());
+            let trial = FailedTrial::new(record, outcome, &row.service, load, directory.clone());
+            cell.add_failure(outcome, FailedTrial { adds_instance: failure == Failure::Rebalance, ..trial });
+            cell.apply(&row.cell_name(failure), &self.runs.accepted);
+            let is_known = !cell.has_new_failure();
+            row.cells.insert(failure, cell);
+            self.table.rows.push(row);
+            if is_known {
+                self.table.not_tried.push(format!("the crash points that need {subject}, which has a known finding"));
+                return false;
+            }
+        }
+        let cause = record.checks.decisive().expect("the run did not pass");
+        let mut check = CheckRecord::held(CheckKind::Sweep, subject);
+        check.result = cause.result;
+        check.reason =
+            format!("{problem}: {}. The run is in {}. {help}", cause.reason.trim_end_matches('.'), directory.display());
+        self.table.checks.add(check);
+        false
+    }
+
+    /// Returns `None` if a signal has arrived.
+    fn run_all(
+        &mut self,
+        executor: &mut Executor<'_>,
+        jobs: &[(Plan, Load)],
+        name: &str,
+    ) -> Result<Option<Vec<Run>>, CliError> {
+        let mut progress = BatchProgress::new("runs");
+        progress.start(&format!("{}: recording the steps", self.table.scenario), jobs.len() as u64);
+        let (Executor { pool, checkpoints }, progress) = (executor, Mutex::new(progress));
+        let progress = || progress.lock().expect("the lock is not poisoned");
+        let run = |worker: &mut Worker, (index, (plan, load)): &(usize, &(Plan, Load))| {
+            let label = match (load, index) {
+                (Load::Backlog, _) => "-backlog",
+                (Load::LastBacklog, _) => "-last-backlog",
+                (Load::Single, 0) => "",
+                (Load::Single, _) => "-again",
+            };
+            // With the cache, a repeated run would be compared with its own tape.
+            let checkpoints = checkpoints.filter(|_| *load != Load::Single || *index == 0);
+            let on_progress = &mut |reached: Reached| progress().show(reached.starting);
+            self.runs.run(worker, plan, &format!("{name}{label}"), checkpoints, None, on_progress)
+        };
+        let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress().step());
+        progress().finish();
+        runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
+        Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
+    }
+}
+
+fn whole_run(service: &str, description: &str) -> Row {
+    let (service, step) = (service.to_owned(), description.to_owned());
+    Row {
+        service,
+        step,
+        position: 0,
+        repeats: 0,
+        follows: None,
+        after: None,
+        is_whole_run: true,
+        cells: BTreeMap::new(),
+    }
+}
+
+fn with_loads(plan: Plan) -> Vec<(Plan, Load)> {
+    let backlog = plans::with_backlog(&plan).map(|plan| (plan, Load::Backlog));
+    let last = backlog.as_ref().and_then(|(plan, _)| plans::with_last_backlog(plan)).map(|it| (it, Load::LastBacklog));
+    std::iter::once((plan, Load::Single)).chain(backlog).chain(last).collect()
+}
+
+fn base_runs_of(jobs: Vec<(Plan, Load)>, runs: Vec<Run>) -> Vec<BaseRun> {
+    let base_run = |((plan, load), Run { report, .. })| BaseRun {
+        plan,
+        load,
+        steps: report.programs.map(|it| it.steps).unwrap_or_default(),
+        flows: report.record.flows,
+    };
+    jobs.into_iter().zip(runs).map(base_run).collect()
+}
+
+/// Finds the reason why trials would prove nothing. `repeated` is a second run of the first plan.
+fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Run) -> Option<Obstacle> {
+    if let Some(((_, load), Run { report, directory })) = jobs.iter().zip(runs).find(|(_, run)| run.directory.is_some())
+    {
+        let backlog = if *load != Load::Single { ", when inputs arrive in a burst" } else { "" };
+        let result = if report.record.incomplete { "is incomplete" } else { "fails" };
+        let output = report.programs.iter().flat_map(|it| it.summary.last_lines.clone());
+        let details = output.chain(report.record.reason.lines().map(str::to_owned)).collect();
+        let summary = format!("the scenario {result} without any fault{backlog}");
+        return Some(Obstacle {
+            directory: directory.clone(),
+            ..Obstacle::new(report.record.conclusion(), &summary, details)
+        });
+    }
+    if runs[0].report.record.fingerprint != repeated.report.record.fingerprint {
+        let summary = "two runs without faults differ, so a trial would not reach its step again";
+        return Some(Obstacle::new(
+            Conclusion::Fail,
+            summary,
+            CAUSES_OF_DIFFERENCE.lines().map(str::to_owned).collect(),
+        ));
+    }
+    let has_steps = runs.iter().flat_map(|run| &run.report.programs).any(|programs| !programs.steps.is_empty());
+    let help = "steps count from the start of chaos; shorten `warmup`, or let the inputs continue".to_owned();
+    (!has_steps).then(|| Obstacle::new(Conclusion::Incomplete, "no program made a step after warm-up", vec![help]))
+}
