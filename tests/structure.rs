@@ -1,8 +1,10 @@
 //! Checks the layers of the code, and that shared code can serve any broker: it uses no broker's crates, and seldom asks which system a run has.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::support::imports::{Imports, Module};
 use crate::support::{file, root};
 
 /// The folders and modules that belong to one broker.
@@ -11,6 +13,8 @@ const BROKER_FOLDERS: &[&str] = &["kafka", "kafka.rs", "rdkafka", "rabbitmq", "r
 const ASSEMBLING: &[&str] = &["crates/run/sim", "crates/check/oracle"];
 /// The most lines of shared code that may name or test the system. Each crate chooses a broker's table in one place.
 const MAX_BRANCHES: usize = 40;
+/// The most files of a layered crate that may import from each other in a cycle.
+const MAX_CYCLE: usize = 5;
 
 /// The Rust files below `folder`, except those in a broker's `own_folders`.
 fn shared_sources(folder: &Path, own_folders: &[&str]) -> Vec<PathBuf> {
@@ -161,36 +165,54 @@ fn every_ignored_test_is_run_by_a_script_of_ci() {
     }
 }
 
-/// The first name after each `prefix` in the production code of a file or folder, also for each item of a braced list.
-fn names_after(prefix: &str, path: &Path) -> Vec<String> {
-    let files =
-        if path.is_dir() { shared_sources(path, &["tests", "tests.rs"]) } else { vec![path.with_extension("rs")] };
-    let mut names = Vec::new();
-    for code in files.iter().map(|file| fs::read_to_string(file).unwrap()) {
-        let lines = code.lines().take_while(|line| *line != "mod tests {");
-        let code: String = lines.map(|line| line.split("//").next().unwrap_or(line)).collect();
-        for rest in code.split(prefix).skip(1) {
-            let list =
-                rest.strip_prefix('{').map_or(vec![rest], |list| list.split(';').next().unwrap().split(',').collect());
-            names.extend(
-                list.iter().filter_map(|item| paths(item.trim()).next()?.split("::").next()).map(str::to_owned),
-            );
-        }
+/// Asserts that a crate has exactly these top-level modules, and that each imports only from those before it.
+fn assert_layers(source: &str, modules: &str) {
+    let layers: Vec<&str> = modules.split(' ').collect();
+    let imports = Imports::of_folder(&file(source));
+    let found: BTreeSet<&str> = imports.0.keys().filter_map(|module| module.first()).map(String::as_str).collect();
+    assert_eq!(found, layers.iter().copied().collect(), "give each module of {source} a place in its list");
+    let layer_of = |module: &Module| layers.iter().position(|layer| module.first().is_some_and(|top| top == layer));
+    for (module, used) in imports.0.iter().filter(|(module, _)| !module.is_empty()) {
+        let later: Vec<&Module> = used.iter().filter(|other| layer_of(other) > layer_of(module)).collect();
+        assert!(later.is_empty(), "{source}/{} imports from the later modules {later:?}", module.join("/"));
     }
-    names
 }
 
-/// Asserts that a crate has exactly these top-level modules, and that each uses only those before it.
-fn assert_layers(source: &str, modules: &str) {
-    let modules: Vec<&str> = modules.split(' ').collect();
-    let entries = fs::read_dir(file(source)).unwrap().map(|entry| entry.unwrap().path());
-    let mut found: Vec<String> = entries.map(|path| path.file_stem().unwrap().display().to_string()).collect();
-    found.retain(|name| name != "lib" && !modules.contains(&name.as_str()));
-    assert!(found.is_empty(), "put {found:?} into a module of {source}, or give it a place in this list");
-    for (index, module) in modules.iter().enumerate() {
-        let mut used = names_after("crate::", &file(source).join(module));
-        used.retain(|name| modules[index + 1..].contains(&name.as_str()));
-        assert!(used.is_empty(), "{source}/{module} uses the later modules {used:?}");
+#[test]
+fn plan_scenario_and_flows_have_no_large_cycle_of_files() {
+    for source in ["crates/model/plan/src", "crates/model/scenario/src", "crates/check/flows/src"] {
+        let cycle = Imports::of_folder(&file(source)).largest_cycle();
+        assert!(cycle.len() <= MAX_CYCLE, "these files of {source} import from each other: {cycle:?}");
+    }
+}
+
+#[test]
+fn each_module_of_plan_uses_only_earlier_ones() {
+    let modules = "diagnostics values settings checks expressions fault keys tables plan write link systems";
+    assert_layers("crates/model/plan/src", modules);
+}
+
+#[test]
+fn each_module_of_scenario_uses_only_earlier_ones() {
+    let modules = "syntax help table names draw read lint systems templates api import link";
+    assert_layers("crates/model/scenario/src", modules);
+}
+
+#[test]
+fn each_module_of_flows_uses_only_earlier_ones() {
+    let modules = "item ids history collect matching evidence fate cause describe verdict inventory";
+    assert_layers("crates/check/flows/src", modules);
+}
+
+/// `System::catalogue` is a method, so no import shows that it leads to the last module.
+#[test]
+fn no_module_before_plan_reaches_a_catalogue() {
+    for module in ["diagnostics", "values", "settings", "checks", "expressions", "fault", "keys", "tables"] {
+        for path in shared_sources(&file("crates/model/plan/src").join(module), &[]) {
+            let text = fs::read_to_string(&path).unwrap();
+            let code = text.split("#[cfg(test)]").next().unwrap();
+            assert!(!code.contains(".catalogue()"), "{}", path.display());
+        }
     }
 }
 
@@ -208,11 +230,14 @@ fn each_module_of_the_command_line_uses_only_earlier_ones() {
 
 #[test]
 fn no_broker_of_the_command_line_uses_another() {
+    let imports = Imports::of_folder(&file("crates/cli/ui/src"));
     let brokers = ["kafka", "rabbitmq", "activemq"];
     for broker in brokers {
-        let mut used = names_after("brokers::", &file("crates/cli/ui/src/brokers").join(broker));
-        assert!(used.iter().any(|name| name == "served"), "{used:?}");
-        used.retain(|name| name != broker && brokers.contains(&name.as_str()));
+        let own = imports.0.iter().filter(|(module, _)| module.starts_with(&["brokers".to_owned(), broker.to_owned()]));
+        let siblings = own.flat_map(|(_, used)| used).filter(|other| other.len() > 1 && other[0] == "brokers");
+        let mut used: Vec<&str> = siblings.map(|other| other[1].as_str()).collect();
+        assert!(used.contains(&"served"), "{used:?}");
+        used.retain(|name| *name != broker && brokers.contains(name));
         assert!(used.is_empty(), "{broker} uses {used:?}");
     }
 }

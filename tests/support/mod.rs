@@ -1,6 +1,7 @@
 //! Helpers shared by the end-to-end tests.
 
 pub mod data_directory;
+pub mod imports;
 pub mod queue;
 
 use std::fs;
@@ -80,7 +81,7 @@ pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
         let is_listed = plan.system.signatures().contains(signature);
         assert!(
             is_listed || !is_of_oracle,
-            "add `{signature}` to crates/model/plan/src/kafka/signatures.rs or queue/signatures.rs"
+            "add `{signature}` to crates/model/plan/src/systems/kafka/signatures.rs or queue/signatures.rs"
         );
     }
 }

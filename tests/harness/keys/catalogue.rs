@@ -68,12 +68,20 @@ const OF_PROGRAMS: [&str; 2] = ["program", "container"];
 pub fn keys(system: System) -> Vec<Key> {
     let mut keys = accepted_keys(system);
     if system != System::Kafka {
-        let is_shared = |table: &&scenario::TableForm| System::Kafka.tables().any(|it| std::ptr::eq(it, *table));
-        let shared: Vec<&str> = system.tables().filter(is_shared).map(|table| table.name).collect();
+        let shared: Vec<&str> = system.tables().map(|table| table.name).filter(|it| is_shared(system, it)).collect();
         let is_own = |key: &Key| !shared.contains(&key.table) && !OF_PROGRAMS.contains(&key.section);
         keys.retain(|key| is_own(key) || APPLIED_BY_QUEUE_BROKERS.contains(&key.section));
     }
     keys
+}
+
+/// Whether the system declares this table as Kafka does.
+fn is_shared(system: System, table: &str) -> bool {
+    let declaration = |system: System| {
+        let form = system.tables().find(|it| it.name == table);
+        format!("{form:?} {:?}", Vec::from_iter(system.keys_of(table)))
+    };
+    declaration(system) == declaration(System::Kafka)
 }
 
 /// Returns every key that the parser accepts.

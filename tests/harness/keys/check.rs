@@ -130,9 +130,9 @@ fn sweep(document: &Table) -> String {
 fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String> {
     let text = format!("`{}` has no effect", key.name);
     let is_warned = plan.warnings().iter().any(|warning| warning.message.contains(&text));
+    let source = "crates/model/scenario/src/systems/kafka/warnings/unapplied.rs";
     require(is_warned == expected, || match expected {
-        true => "not applied, and the parser does not warn: see crates/model/scenario/src/kafka/warnings/unapplied.rs"
-            .into(),
+        true => format!("not applied, and the parser does not warn: see {source}"),
         false => "the case names an effect, but the parser warns that there is none".into(),
     })
 }

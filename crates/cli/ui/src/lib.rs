@@ -38,7 +38,10 @@ use runner::error::CliError;
 
 // The tests of this repository compare their runs through the code of `odradek test`.
 #[doc(hidden)]
-pub use snapshot::{check as check_snapshot, check_detailed as check_snapshot_detailed};
+pub use snapshot::{
+    check as check_snapshot, check_detailed as check_snapshot_detailed,
+    check_with_warnings as check_snapshot_with_warnings,
+};
 
 /// Parses the arguments of this process and runs the command.
 pub fn main(embedded: Embedded) -> ExitCode {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use plan::keys::Section;
 use plan::{Binding, Exchange, ExchangeType, Plan, Producer, Queueing};
 use sorted::Map;
 use trace::{EventKind, Name};
@@ -71,8 +72,11 @@ impl Router {
                 exchanges.retain(|it| it.name != name);
                 if exists {
                     let known = ExchangeType::ALL.iter().find(|(text, _)| *text == exchange_type.as_str());
-                    let declared =
-                        |it: &(_, ExchangeType)| Exchange { name: name.into(), exchange_type: it.1, alternate: None };
+                    let declared = |it: &(_, ExchangeType)| Exchange {
+                        name: name.into(),
+                        exchange_type: it.1,
+                        ..Exchange::blank()
+                    };
                     exchanges.extend(known.map(declared));
                 } else {
                     bindings.retain(|it| it.exchange != name && !(it.to_exchange && it.destination == name));
@@ -81,7 +85,7 @@ impl Router {
             EventKind::BindingChanged { exchange, destination, to_exchange, routing_key, exists, .. } => {
                 let [exchange, destination, routing_key] =
                     [exchange, destination, routing_key].map(|it| it.to_string());
-                let binding = Binding { exchange, destination, to_exchange, routing_key, headers: BTreeMap::new() };
+                let binding = Binding { exchange, destination, to_exchange, routing_key, ..Binding::blank() };
                 bindings.retain(|it| *it != binding);
                 bindings.extend(exists.then_some(binding));
             }

@@ -15,7 +15,7 @@ use std::path::Path;
 use runner::Report;
 use runner::error::CliError;
 use scenario::{Plan, Scenario};
-use sim::{DetailedOutcome, Outcome};
+use sim::{DetailedOutcome, Outcome, RunWarning};
 use state::story::Story;
 
 use self::file::Comparison;
@@ -33,7 +33,22 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 /// # Errors
 /// The difference, or the reason why the files cannot be used.
 pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, outcome: &Outcome) -> Result<(), String> {
-    let report = Report::of(plan, outcome, Story::default());
+    check_with_warnings(file, folder, plan, outcome, &[])
+}
+
+/// Like [`check`], for a run that may have warnings, which its snapshot names.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_with_warnings(
+    file: &Path,
+    folder: Option<&Path>,
+    plan: &Plan,
+    outcome: &Outcome,
+    warnings: &[RunWarning],
+) -> Result<(), String> {
+    let mut report = Report::of(plan, outcome, Story::default());
+    report.warnings.extend(warnings.iter().cloned().map(Into::into));
     let text = text::render_after(compat::digest_lines(plan, &report), plan, &report);
     compare(file, folder, outcome.record.variant.as_deref(), text)
 }

@@ -1,5 +1,6 @@
 //! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
 
+use plan::keys::Section;
 use scenario::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
@@ -81,6 +82,7 @@ pub fn declare_internal_topics(plan: &mut Plan, events: &[Event]) {
             replication,
             assignment: Some(assignment),
             config,
+            ..Topic::blank()
         });
         let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value));
         plan.original.topic_configs.insert(name.to_owned(), configs.collect());

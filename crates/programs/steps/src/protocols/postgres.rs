@@ -8,6 +8,7 @@ use super::{Parsed, Protocol};
 use crate::labels::append;
 use crate::{Role, Step};
 
+#[expect(clippy::large_enum_variant, reason = "a connection has only a few at a time")]
 enum Expected {
     /// The end of a statement, with its response unless it is routine.
     Completion { response: Option<Step>, is_commit: bool },

@@ -61,7 +61,10 @@ pub(crate) fn email() -> Partition {
 pub(crate) fn assert_is_listed(oracle: &str, draft: &ViolationDraft, cause: Option<&KnownCause>) {
     let suffix = cause.map(|cause| format!("/{}", cause.name)).unwrap_or_default();
     let signature = format!("{oracle}/{}{suffix}", draft.kind);
-    assert!(System::Kafka.signatures().contains(&signature), "add `{signature}` to plan/src/kafka/signatures.rs");
+    assert!(
+        System::Kafka.signatures().contains(&signature),
+        "add `{signature}` to plan/src/systems/kafka/signatures.rs"
+    );
 }
 
 fn broker(id: i32) -> String {

@@ -52,7 +52,10 @@ const TO_DEAD: &str = r#"x-dead-letter-exchange = "", x-dead-letter-routing-key 
 /// Asserts that `expect.allow` accepts a signature that an oracle reports in a test.
 pub(crate) fn assert_is_listed(oracle: &str, draft: &ViolationDraft) {
     let signature = format!("{oracle}/{}", draft.kind);
-    assert!(System::RabbitMq.signatures().contains(&signature), "add `{signature}` to plan/src/queue/signatures.rs");
+    assert!(
+        System::RabbitMq.signatures().contains(&signature),
+        "add `{signature}` to plan/src/systems/queue/signatures.rs"
+    );
 }
 
 /// A run in which `shop-0` publishes, and `mailer-0` consumes `mail` as consumer 1. A message's id is its number.

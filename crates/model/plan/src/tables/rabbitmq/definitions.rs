@@ -160,6 +160,7 @@ impl PlanDefinitions {
             to_exchange: entry.to_exchange,
             routing_key: entry.routing_key.clone(),
             headers: entry.arguments.inner().iter().map(|(name, value)| (name.to_string(), header(value))).collect(),
+            ..Binding::blank()
         }
     }
 

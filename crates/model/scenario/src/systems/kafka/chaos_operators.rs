@@ -1,5 +1,6 @@
 //! Draws the actions of operators during a long outage of a Kafka cluster.
 
+use plan::keys::Section;
 use plan::random::Stream;
 
 use super::chaos::FaultGenerator;
@@ -80,7 +81,7 @@ pub(crate) fn declare_scratch_topics(plan: &mut Plan) {
             let mut config = Config::new(Scope::Topic);
             config.set("min.insync.replicas", crate::Value::Integer(1));
             let (name, partitions) = (name.to_owned(), SCRATCH_PARTITIONS);
-            plan.topics.push(Topic { name, partitions, replication, assignment: None, config });
+            plan.topics.push(Topic { name, partitions, replication, config, ..Topic::blank() });
         }
     }
 }

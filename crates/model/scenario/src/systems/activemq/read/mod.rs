@@ -29,10 +29,21 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     let cluster = crate::systems::queue::read::cluster(reader, table, default_brokers);
     reader.report.check(span, check_broker_names(&cluster));
     let mut queueing = Queueing { version: VERSION.into(), ..Queueing::default() };
-    queueing.queues = destinations(reader, root, "queue", queue::NAME).into_iter().map(shared_queue).collect();
+    for mut table in tables(reader, root, "queue") {
+        if let Some(name) = destination(reader, &mut table, "queue", queue::NAME) {
+            let mut queue = shared_queue(name);
+            table.fields(&mut queue, &mut reader.report);
+            queueing.queues.push(queue);
+        }
+        table.finish(&mut reader.report);
+    }
     reader.names.queues.insert(DEAD_LETTER_QUEUE.into());
-    let topic = |name| Exchange { name, exchange_type: ExchangeType::Fanout, ..Exchange::blank() };
-    queueing.exchanges = destinations(reader, root, "topic", topic::NAME).into_iter().map(topic).collect();
+    for mut table in tables(reader, root, "topic") {
+        if let Some(name) = destination(reader, &mut table, "topic", topic::NAME) {
+            queueing.exchanges.push(Exchange { name, exchange_type: ExchangeType::Fanout, ..Exchange::blank() });
+        }
+        table.finish(&mut reader.report);
+    }
     let (producers, consumers) = clients::services(reader, root, &mut queueing);
     Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
 }
@@ -45,25 +56,19 @@ fn check_broker_names(cluster: &Cluster) -> Result<(), Problem> {
     }
 }
 
-/// Reads and declares the names of `[[queue]]` or `[[topic]]`.
-fn destinations(reader: &mut Reader, root: &mut Table<'_>, kind: &'static str, key: &TypedKey<String>) -> Vec<String> {
-    let mut names = Vec::new();
-    for mut table in tables(reader, root, kind) {
-        if let Some(Spanned { value: name, span }) = table.required_spanned(key, &mut reader.report) {
-            let result = check_destination(reader, kind, &name);
-            reader.report.check(span, result);
-            reader.record_location(format!("{kind}.{name}"), span);
-            match kind {
-                "queue" => _ = reader.names.queues.insert(name.clone()),
-                // The name stays the queue's, so that its users get no errors of their own.
-                _ if reader.names.queues.contains(&name) => {}
-                _ => _ = reader.names.topics.insert(name.clone(), 0),
-            }
-            names.push(name);
-        }
-        table.finish(&mut reader.report);
+/// Reads and declares the name of a `[[queue]]` or a `[[topic]]`.
+fn destination(reader: &mut Reader, table: &mut Table<'_>, kind: &str, key: &TypedKey<String>) -> Option<String> {
+    let Spanned { value: name, span } = table.required_spanned(key, &mut reader.report)?;
+    let result = check_destination(reader, kind, &name);
+    reader.report.check(span, result);
+    reader.record_location(format!("{kind}.{name}"), span);
+    if kind == "queue" {
+        reader.names.queues.insert(name.clone());
+    } else if !reader.names.queues.contains(&name) {
+        // Otherwise the name stays the queue's, so that its users get no errors of their own.
+        reader.names.topics.insert(name.clone(), 0);
     }
-    names
+    Some(name)
 }
 
 fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {
