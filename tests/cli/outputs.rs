@@ -336,7 +336,10 @@ fn commands_reach_files_and_standard_output_only_through_the_modules_that_guard_
         if guards.iter().chain(&exempt).any(|allowed| name.starts_with(allowed)) {
             continue;
         }
-        let text = String::from_utf8(text).unwrap().replace("OutputFile::", "").replace("SettingsFile::", "");
+        let mut text = String::from_utf8(text).unwrap();
+        for own_type in ["OutputFile::", "SettingsFile::", "VerdictFile::"] {
+            text = text.replace(own_type, "");
+        }
         let code = text.split("#[cfg(test)]").next().unwrap();
         found.extend(raw.iter().filter(|call| code.contains(**call)).map(|call| format!("{name}: {call}")));
         let prints_no_user_text = ["worker/process.rs", "commands/completions.rs"].contains(&name.as_str());

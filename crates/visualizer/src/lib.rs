@@ -1,5 +1,9 @@
-//! The desktop app's window. Everything else is in `ui/`, a package without `eframe`, so that its tests compile no window library.
+//! The desktop app's window and command line. Everything else is in `ui/`, a package without `eframe`, so that its tests compile no window library.
 
+mod command_line;
 pub mod window;
+
+#[doc(hidden)]
+pub use command_line::main;
 
 pub use visualizer_ui::{app, film, headless, layout, model, panels, raster, run, theme};

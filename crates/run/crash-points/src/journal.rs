@@ -24,8 +24,10 @@ pub struct CellResult {
     /// See [`Row::cell_name`](results::crash_points::Row::cell_name). Only people read it.
     #[serde(default)]
     pub name: String,
+    #[serde(with = "results::json")]
     pub cell: Cell,
     /// The checks that failed.
+    #[serde(with = "results::json")]
     pub checks: Checks,
     /// The fingerprint of the first trial that failed.
     pub fingerprint: String,
@@ -51,6 +53,8 @@ pub struct CellResult {
     pub cpu_seconds: f64,
 }
 
+results::impl_json!(CellResult);
+
 /// A trial that passed.
 #[derive(Serialize, Deserialize)]
 pub struct Recovery {
@@ -59,6 +63,7 @@ pub struct Recovery {
     #[serde(default)]
     pub fingerprint: String,
     pub steps: Vec<StepKind>,
+    #[serde(with = "results::json")]
     pub flows: Vec<FlowRecord>,
 }
 

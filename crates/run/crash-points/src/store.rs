@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use results::crash_points::Table;
+use results::json::Json;
 use runner::error::CliError;
-use runner::files::{input, output};
+use runner::files::{input, lines, output};
 
 pub const TABLES: output::Kind =
     output::Kind("a table of crash points", |file| output::start_of(file).starts_with(PREFIX));
@@ -17,8 +18,7 @@ pub const FILE: &str = results::crash_points::TABLES;
 pub const PREFIX: &str = "{\"type\":\"crash-points\"";
 
 pub fn to_lines(tables: &[Table]) -> Result<String, CliError> {
-    let line = |table| serde_json::to_string(table).map_err(|error| CliError::broken(format!("error: {error}")));
-    tables.iter().map(|table| Ok(line(table)? + "\n")).collect()
+    tables.iter().map(|table| lines::end_line(table.to_json())).collect()
 }
 
 pub fn write(folder: &Path, tables: &[Table]) -> Result<(), CliError> {

@@ -5,6 +5,7 @@
 #![allow(missing_docs)]
 
 pub mod crash_points;
+pub mod json;
 mod key;
 pub mod page;
 pub mod programs;
@@ -13,6 +14,8 @@ mod shell;
 pub mod sweep;
 pub mod system;
 pub mod variants;
+mod verdict_file;
 
 pub use self::key::Key;
 pub use self::shell::shell_quote;
+pub use self::verdict_file::VerdictFile;

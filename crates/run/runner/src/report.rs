@@ -18,6 +18,7 @@ use crate::{Job, WorkerError, programs};
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Report {
     /// The verdict and the counts, as in `verdict.json`.
+    #[serde(with = "results::json")]
     pub record: RunRecord,
     /// The facts that limit the meaning of the verdict.
     pub warnings: Vec<Warning>,
@@ -26,6 +27,7 @@ pub struct Report {
     /// The scenario, the seed and the cluster in one line.
     pub title: String,
     /// The story, with times.
+    #[serde(with = "results::json")]
     pub story: Story,
     /// The record counts of each service.
     pub services: Vec<ServiceRow>,

@@ -48,6 +48,8 @@ struct InstalledFiles {
     contents: Hashes,
 }
 
+results::impl_json!(InstalledFiles);
+
 impl InstalledFiles {
     fn new(key: Key, files: Hashes) -> InstalledFiles {
         // A file that has changed since the run gets no content, and so counts as changed.

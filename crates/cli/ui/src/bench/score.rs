@@ -16,6 +16,8 @@ pub struct Run {
     pub findings: Vec<(String, String)>,
 }
 
+results::impl_json!(Run);
+
 impl Run {
     pub fn of(key: String, record: &RunRecord) -> Run {
         Run { key, seconds: record.wall_seconds, verdict: record.verdict, findings: findings(record) }
@@ -90,6 +92,8 @@ pub struct Shrunk {
     /// The kinds of those faults.
     pub kinds: Vec<String>,
 }
+
+results::impl_json!(Shrunk);
 
 /// All results of one flaw.
 #[derive(Clone, PartialEq, Debug, Serialize)]

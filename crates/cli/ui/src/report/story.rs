@@ -2,6 +2,7 @@
 
 pub use figures::story::{Entry, Kind, entries_of};
 
+use results::json::Json;
 use runner::programs::output::Printed;
 use sim::RunRecord;
 
@@ -27,5 +28,5 @@ pub fn interleave<'a>(entries: &'a [Entry], mut lines: &'a [Printed]) -> Vec<Row
 
 /// Reads a record as the desktop app reads `verdict.json`.
 pub fn outcome(record: &RunRecord) -> figures::outcome::Outcome {
-    serde_json::to_value(record).and_then(serde_json::from_value).unwrap_or_default()
+    record.to_json().and_then(|text| results::json::read_outcome(&text)).unwrap_or_default()
 }

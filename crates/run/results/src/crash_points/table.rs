@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Accepted, FailedTrial, Failure, Finding, Outcome};
 use crate::Key;
+use crate::json::Json;
 use crate::programs::{Hashes, is_listing};
 
 /// The file of a sweep's tables.
@@ -242,7 +243,7 @@ impl Table {
     /// # Errors
     /// The reason why the line is no table.
     pub fn parse(line: &str) -> Result<Table, String> {
-        let problem = match serde_json::from_str::<Table>(line) {
+        let problem = match Table::from_json(line.as_bytes()) {
             Ok(table) if table.schema != Table::SCHEMA => format!("it has schema {}", table.schema),
             Ok(table) if !(0.0..1e9).contains(&table.wall_seconds) => "`wall_seconds` is out of range".into(),
             Ok(mut table) if table.checks.is_empty() => {

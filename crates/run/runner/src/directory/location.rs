@@ -10,7 +10,7 @@ use super::{EarlierRun, PLAN, VerdictFile, verdict_file};
 use crate::Report;
 use crate::error::CliError;
 use crate::files::input;
-use crate::files::lines::json_line;
+use crate::files::lines::end_line;
 
 /// The source of every scenario that comes from standard input or a pipe.
 const STREAM: &str = "-";
@@ -118,7 +118,7 @@ impl Location {
     pub(super) fn verdict(&self, report: &Report) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
         let file = verdict_file(&report.record, report.measures, &report.warnings);
-        json_line(&VerdictFile { source: Some(self.source.clone()), directory, ..file })
+        end_line(VerdictFile { source: Some(self.source.clone()), directory, ..file }.to_json())
     }
 }
 

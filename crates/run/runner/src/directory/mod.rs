@@ -3,10 +3,11 @@
 mod draft;
 mod location;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use outcome::Warning;
-use serde::{Deserialize, Serialize};
+use results::VerdictFile;
+use serde::Deserialize;
 use sim::{Measures, RunRecord};
 
 pub use draft::Draft;
@@ -15,7 +16,7 @@ pub use location::{Location, continue_option, source_of};
 use crate::build;
 use crate::error::CliError;
 use crate::files::input;
-use crate::files::lines::json_line;
+use crate::files::lines::end_line;
 
 /// The file name of the trace in a run directory.
 pub const TRACE: &str = "trace.jsonl.zst";
@@ -45,28 +46,6 @@ pub fn protect(directory: &Path) {
     FILES.iter().chain(&[OUTPUT]).for_each(|name| input::protect(&directory.join(name)));
 }
 
-/// The content of `verdict.json`: a run's record, and the build that ran it.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct VerdictFile<Record = RunRecord> {
-    /// The record.
-    #[serde(flatten)]
-    pub record: Record,
-    /// The facts that limit the meaning of the verdict.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<Warning>,
-    /// The figures for a comparison with other systems, if the scenario makes one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub measures: Option<Measures>,
-    /// The commit of the build. Older builds did not record it.
-    pub commit: Option<String>,
-    /// The scenario that the directory belongs to: see [`source_of`].
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub source: Option<String>,
-    /// The run directory, if the default one belongs to another scenario of the same name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub directory: Option<PathBuf>,
-}
-
 /// A record with this build's commit.
 fn verdict_file<'a>(
     record: &'a RunRecord,
@@ -79,7 +58,7 @@ fn verdict_file<'a>(
 
 /// Serializes a record with this build's commit, for `verdict.json` and `--json`.
 pub fn record_line(record: &RunRecord, measures: Option<Measures>, warnings: &[Warning]) -> Result<String, CliError> {
-    json_line(&verdict_file(record, measures, warnings))
+    end_line(verdict_file(record, measures, warnings).to_json())
 }
 
 /// The fields of an earlier run's verdict that decide whether it may be replaced. Every release writes `type` and `again`.
@@ -126,7 +105,7 @@ pub fn read_verdict(directory: &Path) -> Result<Option<VerdictFile>, CliError> {
         return Ok(None);
     }
     let text = input::text(&path)?;
-    let recorded = serde_json::from_str(&text).map_err(|error| {
+    let recorded = VerdictFile::from_json(text.as_bytes()).map_err(|error| {
         CliError::input(format!(
             "error: {}:{}:{}: not a verdict of this version: {error}",
             path.display(),

@@ -7,8 +7,8 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use results::json::Json;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use crate::error::CliError;
 use crate::files::input::{self, TEXT_LIMIT};
@@ -24,7 +24,7 @@ pub struct JsonLines<T> {
     line_type: PhantomData<fn(&T)>,
 }
 
-impl<T: Serialize + DeserializeOwned> JsonLines<T> {
+impl<T: Json> JsonLines<T> {
     /// Opens or creates the file and its folder, and passes each existing line to `on_line`.
     pub fn open(path: &Path, mut on_line: impl FnMut(T)) -> Result<JsonLines<T>, CliError> {
         // Reading the file makes it an input, which only this type may open again.
@@ -53,7 +53,7 @@ impl<T: Serialize + DeserializeOwned> JsonLines<T> {
 
     /// Appends one line under the file lock.
     pub fn append(&mut self, line: &T) -> Result<(), CliError> {
-        let line = json_line(line)?;
+        let line = end_line(line.to_json())?;
         let written = with_lock(&self.file, |mut file| file.write_all(line.as_bytes()));
         written.map_err(|error| CliError::file(&self.path, "write", &error))
     }
@@ -61,7 +61,12 @@ impl<T: Serialize + DeserializeOwned> JsonLines<T> {
 
 /// Serializes a value as one line, with its ending.
 pub fn json_line(value: &impl Serialize) -> Result<String, CliError> {
-    Ok(serde_json::to_string(value).map_err(CliError::broken)? + "\n")
+    end_line(serde_json::to_string(value))
+}
+
+/// Adds the line ending to a value that has been serialized.
+pub fn end_line(json: serde_json::Result<String>) -> Result<String, CliError> {
+    Ok(json.map_err(CliError::broken)? + "\n")
 }
 
 /// Runs `action` under an exclusive file lock. Lock errors are ignored, so a file system without locks still works for
@@ -82,14 +87,11 @@ enum LastLine {
 }
 
 /// Passes each line of a file to `on_line`. Skips an incomplete last line.
-pub fn read<T: DeserializeOwned>(path: &Path, on_line: impl FnMut(T) -> Result<(), CliError>) -> Result<(), CliError> {
+pub fn read<T: Json>(path: &Path, on_line: impl FnMut(T) -> Result<(), CliError>) -> Result<(), CliError> {
     read_lines(path, on_line).map(drop)
 }
 
-fn read_lines<T: DeserializeOwned>(
-    path: &Path,
-    mut on_line: impl FnMut(T) -> Result<(), CliError>,
-) -> Result<LastLine, CliError> {
+fn read_lines<T: Json>(path: &Path, mut on_line: impl FnMut(T) -> Result<(), CliError>) -> Result<LastLine, CliError> {
     let mut file = BufReader::new(input::open(path)?);
     let (mut line, mut number, mut start) = (Vec::new(), 0, 0);
     loop {
@@ -110,7 +112,7 @@ fn read_lines<T: DeserializeOwned>(
         let is_last = !line.ends_with(b"\n");
         // A file with a single line may belong to another program, and must then not be truncated.
         let is_ours = start > 0 || line.iter().zip(LINE_PREFIX).all(|(found, expected)| found == expected);
-        match serde_json::from_slice(&line) {
+        match T::from_json(&line) {
             Ok(line) => on_line(line)?,
             Err(error) if is_last && is_ours && !error.is_data() => return Ok(LastLine::TruncatedAt(start)),
             Err(error) => return Err(invalid(format!("not a result of this version: {error}"))),

@@ -60,7 +60,7 @@ impl Model {
     pub(crate) fn set_verdict(&mut self, text: &str) {
         let is_own = |record: &RunRecord| record.scenario == self.header.scenario && record.seed == self.header.seed;
         self.record = serde_json::from_str(text).ok().filter(is_own);
-        self.outcome = self.record.as_ref().and_then(|_| serde_json::from_str(text).ok());
+        self.outcome = self.record.as_ref().and_then(|_| results::json::read_outcome(text).ok());
         self.figures = self.record.as_ref().and_then(|_| Some(Figures::of(&serde_json::from_str(text).ok()?)));
     }
 

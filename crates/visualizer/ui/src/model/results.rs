@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use results::crash_points::{TABLES, Table};
+use results::json::Json;
 use results::page::{Page, locate_run};
 use results::sweep::{Line, RESULTS};
 
@@ -25,7 +26,7 @@ impl Results {
     pub fn read(folder: &Path) -> Result<Results, String> {
         let mut pages: Vec<Page> = read_lines(&folder.join(TABLES), Table::parse)?.iter().map(Page::of_table).collect();
         let lines: Vec<Line> =
-            read_lines(&folder.join(RESULTS), |line| serde_json::from_str(line).map_err(|it| it.to_string()))?;
+            read_lines(&folder.join(RESULTS), |line| Json::from_json(line.as_bytes()).map_err(|it| it.to_string()))?;
         pages.extend((!lines.is_empty()).then(|| Page::of_sweep(folder, &lines)));
         let locate = |stored: &Path| {
             Some(folder.join(locate_run(folder, stored)?)).filter(|run| run.join("trace.jsonl.zst").is_file())

@@ -34,6 +34,8 @@ pub struct StoredRun {
     pub observation: Observation,
 }
 
+results::impl_json!(StoredRun);
+
 impl StoredRun {
     fn of_record(key: Key, record: &RunRecord, cpu_seconds: f64) -> StoredRun {
         let observation = Observation::new(0, false, []);

@@ -59,6 +59,8 @@ struct StoredAttempt {
     attempt: Attempt,
 }
 
+results::impl_json!(StoredAttempt);
+
 /// The state that all workers share.
 struct Comparison<'a> {
     options: &'a CompareOptions<'a>,

@@ -7,6 +7,7 @@
 
 mod plot;
 
+use plan::keys::Section;
 use scenario::{Duration, Plan, Reseed, System};
 use serde::Serialize;
 use state::describe_on;
@@ -18,7 +19,7 @@ pub use plot::text;
 pub fn with_tail(plan: &Plan, at: Duration, seed: u64, faults: bool) -> Plan {
     let mut tail = plan.clone();
     tail.reseeds.retain(|reseed| reseed.at < at);
-    tail.reseeds.push(Reseed { at, seed, faults });
+    tail.reseeds.push(Reseed { at, seed, faults, ..Reseed::blank() });
     tail
 }
 
