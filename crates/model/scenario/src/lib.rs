@@ -42,11 +42,11 @@ pub use plan::{
     Target, Terms, Times, Topic, Transactions, Trigger, Unit, Until, User, Value, WireProtocol, consulted_flaws,
     fault_form, flaw, hide_secrets, is_idempotent, limits, oracle, setting,
 };
-pub use plan::{AtStep, Caller, Chaos, HttpUrl, Original, SERVICE_KEYS, TABLES};
+pub use plan::{AtStep, Caller, Chaos, HttpUrl, Original, SERVICE_KEYS, ServiceKey, TABLES};
 pub use plan::{Query, Server, ServerInit, ServerPreset, ServerReady};
 
 pub use self::api::explain::{explain, explain_index, explain_nearest};
-pub use self::api::keys::{ServiceKey, keys, keys_of};
+pub use self::api::keys::{keys, keys_of};
 #[doc(hidden)]
 pub use self::api::paths::{is_version, original_paths};
 pub use self::api::scenario::Scenario;

@@ -2,9 +2,6 @@
 
 use crate::{Key, System};
 
-/// A key of a service's table.
-pub type ServiceKey = Key;
-
 /// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {
     System::default().keys()

@@ -12,8 +12,11 @@ pub(super) const GRAMMAR: Grammar =
 /// Every table of a Kafka scenario, in the usual order of a scenario file.
 pub static TABLES: &[TableForm] = GRAMMAR.forms;
 
+/// A key of a service's table.
+pub type ServiceKey = Key;
+
 /// The keys of producers and consumers, in the usual order of a scenario file.
-pub static SERVICE_KEYS: &[Key] = SERVICES.keys;
+pub static SERVICE_KEYS: &[ServiceKey] = SERVICES.keys;
 
 const SERVICES: Grammar = grammar!(&[&[PRODUCER, CONSUMER]]);
 
