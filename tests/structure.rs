@@ -35,7 +35,15 @@ fn paths(line: &str) -> impl Iterator<Item = &str> {
 fn uses_crate(code: &str, name: &str) -> bool {
     let lines = code.lines().map(|line| line.split("//").next().unwrap_or(line));
     code.contains(&format!("{name}::"))
+        && !has_module(code, name)
         && lines.flat_map(paths).any(|path| path.split_once("::").is_some_and(|(first, _)| first == name))
+}
+
+/// Whether the code declares a module of this name, or imports one in a list. Such a module hides the crate.
+fn has_module(code: &str, name: &str) -> bool {
+    let mut lists = code.lines().filter_map(|line| line.strip_prefix("use ")?.split_once('{'));
+    let is_imported = lists.any(|(_, list)| list.split([',', ' ', '}']).any(|item| item == name));
+    is_imported || code.contains(&format!("mod {name} {{"))
 }
 
 /// Asserts that only the `own_folders` use the crates in `crates/brokers/SYSTEM`, which code imports as `prefix` and the folder's name.
