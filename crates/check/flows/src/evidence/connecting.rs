@@ -21,7 +21,7 @@ impl Evidence<'_> {
         self.last_attempt(&self.readers).is_some_and(|(.., attempt)| matches!(attempt.state, ConnectState::Open(_)))
     }
 
-    /// Whether a service has tried in vain to get a connection after its subscription had ended, or was started anew.
+    /// Whether a service has failed to get a connection after its subscription had ended, or was restarted.
     pub fn fails_to_connect(&self, service: &str, ended: Stamp) -> bool {
         let is_own_and_later = |node: Name, stamp: Stamp| service_of(node) == service && stamp > ended;
         let was_refused =

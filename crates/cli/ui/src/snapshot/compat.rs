@@ -1,5 +1,5 @@
 //! Reads the lines of a snapshot from the text of a digest, for [`check`](super::check), which earlier releases export.
-//! Its caller has only an `Outcome`. `odradek test` renders the same lines from the typed story.
+//! The caller of `check` has only an `Outcome`. `odradek test` renders the same lines from the typed story.
 
 use std::collections::BTreeSet;
 
