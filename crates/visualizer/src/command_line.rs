@@ -61,7 +61,7 @@ enum Command {
         /// Select time up to here.
         #[arg(long, requires = "from")]
         to: Option<At>,
-        /// How long a GIF plays, seconds.
+        /// The length of a GIF in seconds.
         #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=120))]
         seconds: u32,
         /// Light or dark.

@@ -28,7 +28,9 @@ pub fn entries(digest: &Digest) -> Vec<Entry> {
             }
             entries.push(Entry { at: line.at, kind, text: format!("{}{}", line.text, line.detail) });
         }
-        if let Some(last) = chapter.lines.last().filter(|_| unlisted > 0) {
+        if unlisted > 0
+            && let Some(last) = chapter.lines.last()
+        {
             let text = format!("... and {unlisted} more of these violations");
             entries.push(Entry { at: last.at, kind: Kind::Violation, text });
         }

@@ -139,7 +139,10 @@ impl Search<'_> {
         let cell = (whole_run(service, "a restart between two inputs"), Failure::Sigterm);
         let help = "The steps of its start were not tried";
         let has_passed = self.require_pass(&jobs, &runs, cell, format!("a restart of {service}"), &problem, help);
-        Ok(base_runs_of(jobs, runs).pop().filter(|_| has_passed))
+        if !has_passed {
+            return Ok(None);
+        }
+        Ok(base_runs_of(jobs, runs).pop())
     }
 
     /// Returns whether all runs have passed. The first that has not gives a check with its result, and if it has failed also a cell, so that

@@ -56,7 +56,8 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
-        let Some(partition) = finding.subject.partition().filter(|_| finding.oracle == "liveness") else {
+        let stalled_partition = if finding.oracle == "liveness" { finding.subject.partition() } else { None };
+        let Some(partition) = stalled_partition else {
             index += 1;
             continue;
         };

@@ -355,7 +355,7 @@ pub struct Report {
 
 /// `odradek export`
 #[derive(Args)]
-#[command(after_help = format!("ShiViz reads its log with the regular expression on the file's first line:\n  {}", crate::export::shiviz::REGEX))]
+#[command(after_help = format!("ShiViz reads its log with the regular expression on the file's first line:\n  {}", export::shiviz::REGEX))]
 pub struct Export {
     /// A trace file or a run directory.
     pub trace: PathBuf,

@@ -9,10 +9,10 @@ use scenario::System;
 use trace::Event;
 
 use crate::arguments::{Export, Format};
-use crate::export::{csv, perfetto, shiviz, svg};
 use crate::input::Events;
 use crate::output::{OutputFile, Printable};
 use crate::{input, output};
+use export::{csv, perfetto, shiviz, svg};
 
 /// ShiViz is unusably slow with more events than this.
 const MAX_SHIVIZ_EVENTS: usize = 20_000;
@@ -131,7 +131,7 @@ fn kind_of(format: Format) -> output::Kind {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::examples::events;
+    use export::examples::events;
 
     #[test]
     fn too_many_events_are_refused_with_a_window_that_fits() {

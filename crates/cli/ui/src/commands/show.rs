@@ -250,7 +250,7 @@ fn print_state(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::examples::events;
+    use export::examples::events;
 
     #[test]
     fn a_causal_chain_without_a_fault_ends_with_the_last_earlier_fault() {

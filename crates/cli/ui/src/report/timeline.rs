@@ -57,8 +57,9 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     // A fault has its row to itself, so a label that does not fit goes beside the bar.
     let beside_width = chars as f64 * CHARACTER_WIDTH + 4.0;
     let has_room = |x: &f64| *x >= LABEL_WIDTH && x + beside_width <= LABEL_WIDTH + WIDTH;
-    let beside = [left + width + 4.0, left - beside_width].into_iter().find(has_room);
-    let beside = beside.filter(|_| segment.bar.class == "fault" && chars > max_chars);
+    let needs_label_beside = segment.bar.class == "fault" && chars > max_chars;
+    let beside =
+        if needs_label_beside { [left + width + 4.0, left - beside_width].into_iter().find(has_room) } else { None };
     html! {
         rect class=(segment.bar.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR_HEIGHT) {
             title { (segment.bar.tooltip) ", " (format_time(segment.from)) " to " (format_time(segment.to)) }

@@ -39,8 +39,11 @@ impl System {
 pub fn check_suffix(system: System, entry: &str) -> Result<(), Problem> {
     let signatures = system.signatures();
     let is_known = |prefix: &str| signatures.iter().any(|signature| Signature(signature).begins_with(prefix));
+    if is_known(entry) {
+        return Ok(());
+    }
     let mut stems = entry.rmatch_indices('/').map(|(index, _)| (&entry[..index], &entry[index + 1..]));
-    let Some((stem, rest)) = stems.find(|(stem, _)| is_known(stem)).filter(|_| !is_known(entry)) else { return Ok(()) };
+    let Some((stem, rest)) = stems.find(|(stem, _)| is_known(stem)) else { return Ok(()) };
     let endings = signatures.iter().filter_map(|it| it.strip_prefix(stem)?.strip_prefix('/'));
     let mut parts: Vec<&str> = endings.clone().filter_map(|ending| ending.split('/').next()).collect();
     parts.sort_unstable();

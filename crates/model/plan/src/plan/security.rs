@@ -27,7 +27,8 @@ impl Plan {
     }
 
     fn tls_ports(&self) -> impl Iterator<Item = &(u16, u16)> {
-        self.system.catalogue().tls_ports.iter().filter(|_| self.security.tls)
+        let ports = if self.security.tls { self.system.catalogue().tls_ports } else { &[] };
+        ports.iter()
     }
 
     /// RabbitMQ's `default_pass`, unless that is the well-known default.

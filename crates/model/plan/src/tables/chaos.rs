@@ -32,10 +32,10 @@ declare_keys! {
         /// The time between two faults: a constant, or the mean of an exponential distribution.
         GAP("gap", example = r#""exp(2s)""#):
             Distribution = Distribution::Exponential(Duration::from_secs(2)), without_cluster => gap;
-        /// How many nodes of each group may be down at once. A broker counts as down until it is back in every ISR.
+        /// The number of nodes of each group that may be down at once. A broker counts as down until it is back in every ISR.
         /// `servers` limits the servers, and `clients` the services.
         MAX_DOWN("max_down", example = "{ brokers = 1, zookeepers = 1 }"): Custom, without_cluster;
-        /// How often each kind is drawn, relative to the others; `rebalance` draws a change of a group's members.
+        /// The frequency of each kind, relative to the others; `rebalance` draws a change of a group's members.
         WEIGHTS("weights", example = "{ crash = 4, pause = 2 }"): Custom, without_cluster;
         /// Settings that each seed draws: a path, and a range such as "2s..30s" or alternatives such as "all|1".
         VARY("vary", example = r#"{ "topic.orders.config.min.insync.replicas" = "1..2" }"#): Custom, without_cluster;

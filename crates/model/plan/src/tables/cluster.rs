@@ -151,7 +151,7 @@ impl Cluster {
         }
     }
 
-    /// How many log directories each broker has.
+    /// The number of log directories of each broker.
     pub fn log_dirs(&self) -> u32 {
         let paths = self.config.only(crate::Scope::Broker).text("log.dirs").unwrap_or_default();
         paths.split(',').filter(|path| !path.trim().is_empty()).count().max(1) as u32

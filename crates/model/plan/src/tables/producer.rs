@@ -18,7 +18,7 @@ declare_keys! {
         pub topic: String,
         /// The consumer to call directly, without a broker, as a baseline for comparison.
         pub direct: Option<String>,
-        /// How often each node sends a record, with constant spacing.
+        /// The rate at which each node sends records, with constant spacing.
         pub rate: Rate = Rate::LOWEST,
         /// The template of a key: `{k}` is its number, below `keys`.
         pub key: String,

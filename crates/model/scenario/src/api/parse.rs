@@ -83,7 +83,7 @@ fn read(
     let chosen = layout.choose(options.variant.as_deref());
     // A line that all variants share may be wrong in only one of them.
     let is_ambiguous = layout.has_tables && (options.variant.is_some() || layout.default.is_none());
-    report.variant = chosen.filter(|_| is_ambiguous).map(str::to_owned);
+    report.variant = if is_ambiguous { chosen.map(str::to_owned) } else { None };
     variants::apply_tables(&mut document, chosen);
     apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
     let (sections, mut report) = read::document(file, &document, systems::of_document, report);

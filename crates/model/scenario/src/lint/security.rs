@@ -10,7 +10,9 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     if plan.programs.is_empty() && plan.security.tls {
         warnings.add(&["cluster.tls".into()], needs_program("`tls` has no effect: only programs use TLS"));
     }
-    if let Some(user) = plan.security.users.first().filter(|_| plan.programs.is_empty()) {
+    if plan.programs.is_empty()
+        && let Some(user) = plan.security.users.first()
+    {
         warnings.add(&[format!("user.{}", user.name)], needs_program("[[user]] has no effect on built-in services"));
     }
     crate::lint::programs::check_placeholders(plan, warnings, without_value);

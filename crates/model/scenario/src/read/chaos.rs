@@ -98,9 +98,9 @@ fn counts(table: &mut Table<'_>, key: &TypedKey<Custom>, known: &[&str], report:
     let mut counts = BTreeMap::new();
     for entry in inner.all() {
         if !known.contains(&entry.key.as_str()) {
-            let problem = match FaultType::parse(&entry.key).filter(|_| key.name() == keys::WEIGHTS.name()) {
-                Some(_) => unknown_kind(&entry.key, report.system),
-                None => Section::Selectors.explain(
+            let problem = match FaultType::parse(&entry.key) {
+                Some(_) if key.name() == keys::WEIGHTS.name() => unknown_kind(&entry.key, report.system),
+                _ => Section::Selectors.explain(
                     report.help,
                     &entry.key,
                     unknown("name", &entry.key, known.iter().copied()),

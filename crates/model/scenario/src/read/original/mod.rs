@@ -86,7 +86,10 @@ fn entries<'d>(item: &'d Item, report: &mut Report) -> &'d [Entry] {
 
 /// Records the keys of `[chaos]` that ask for draws which an original does not get.
 fn record_undrawn(reader: &mut Reader, root: &mut Table<'_>) {
-    let Some(chaos) = root.entry("chaos").filter(|_| reader.plan.original.is_selected()) else { return };
+    let Some(chaos) = root.entry("chaos") else { return };
+    if !reader.plan.original.is_selected() {
+        return;
+    }
     for key in [chaos::keys::BUGGIFY.name(), chaos::keys::AT_EVENTS.name(), chaos::keys::AT_WRITES.name()] {
         let is_on = |item: &&Item| !matches!(item.node, Node::Boolean(false)) && item.text() != Some("0%");
         if let Some(item) = chaos.item.get(key).filter(is_on) {

@@ -40,7 +40,9 @@ pub(crate) fn read(reader: &mut Reader, table: &mut Table<'_>, id: &str, kind: F
 pub(crate) fn check_targets(document: &Item, plan: &Plan, report: &mut Report) {
     for (item, fault) in document.elements("fault").iter().zip(&plan.faults) {
         let target = fault.kind.selectors().0;
-        if let Some(release) = item.get(UPGRADE_TO.name()).filter(|_| !selects_originals(plan, target)) {
+        if let Some(release) = item.get(UPGRADE_TO.name())
+            && !selects_originals(plan, target)
+        {
             let message = format!("`{UPGRADE_TO}` applies only to brokers and metadata nodes, and not to `{target}`");
             report.error(release.span, Problem::with_help(message, "give the other nodes a fault of their own"));
         }

@@ -189,7 +189,7 @@ impl Properties {
         let (name, text) = (property.name.as_str(), property.value.as_str());
         // The addresses of a real cluster mean nothing in a run, so only the names of its own brokers apply.
         let has_other_hosts = name == "bootstrap.servers" && !text.split(',').all(|it| broker_at(it).is_some());
-        let setting = setting(scope, name).filter(|_| !has_other_hosts);
+        let setting = if has_other_hosts { None } else { setting(scope, name) };
         let value =
             setting.map_or(Ok(None), |setting| setting.read(text)).map_err(|problem| (property.line, problem))?;
         // `changes` and `conflicts` handle the settings that correspond to keys of a scenario.

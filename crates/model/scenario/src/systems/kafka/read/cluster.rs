@@ -50,8 +50,10 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         let help = "add `controllers = 3` for KRaft, or `zookeepers = 3` for a cluster with ZooKeeper";
         reader.report.error(table.span, Problem::with_help("`controllers` is missing in [cluster]", help));
     }
-    let zookeepers = nodes(reader, &mut table, kafka::ZOOKEEPERS, false).filter(|_| has_ensemble);
-    cluster.zookeepers = zookeepers.unwrap_or(cluster.zookeepers);
+    let zookeepers = nodes(reader, &mut table, kafka::ZOOKEEPERS, false);
+    if has_ensemble && let Some(zookeepers) = zookeepers {
+        cluster.zookeepers = zookeepers;
+    }
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
     reader.record_location("cluster.zookeepers", table.value_span(kafka::ZOOKEEPERS));

@@ -1,7 +1,11 @@
 //! Converts traces to the formats of other tools. Perfetto and CSV are streamed; ShiViz and SVG take a limited number
 //! of events.
+//!
+//! This crate is internal.
 
 pub mod csv;
+#[doc(hidden)]
+pub mod examples;
 pub mod perfetto;
 mod queue;
 pub mod shiviz;
@@ -10,7 +14,7 @@ pub mod svg;
 use trace::{Event, Name, NodeName};
 
 /// Returns the nodes of these events: `world` first, and then in the order of [`sort_key`].
-pub fn nodes(events: &[Event]) -> Vec<Name> {
+fn nodes(events: &[Event]) -> Vec<Name> {
     let mut nodes: Vec<Name> = events.iter().map(|event| event.node).collect::<sorted::Set<_>>().into_iter().collect();
     sort(&mut nodes);
     nodes
@@ -32,7 +36,7 @@ fn sort_key(node: NodeName) -> (u8, &'static str, u32) {
 }
 
 /// Escapes text for XML and HTML, including quoted attributes.
-pub fn escape_xml(text: &str) -> String {
+fn escape_xml(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
@@ -48,43 +52,6 @@ pub fn escape_xml(text: &str) -> String {
         }
     }
     escaped
-}
-
-/// Events that the tests of all formats share.
-#[cfg(test)]
-pub mod examples {
-    use trace::{Event, EventId, EventKind, FrameInfo, Name, Protocol};
-
-    /// Returns a fault whose target needs escaping, a delivered frame and a dropped frame.
-    pub fn events() -> Vec<Event> {
-        let name = Name::new;
-        let frame = |peer: &str| FrameInfo {
-            connection: 1,
-            peer: name(peer),
-            api: name("Produce"),
-            correlation: 7,
-            bytes: 120,
-            protocol: Protocol::Kafka,
-            response: false,
-        };
-        let event = |id: u64, at: u64, node: &str, cause: u64, kind| Event {
-            id: EventId(id),
-            at: at * 1_000_000,
-            node: name(node),
-            cause: EventId(cause),
-            kind,
-        };
-        let cut = EventKind::FaultBegan { fault: name("cut"), kind: name("partition"), target: name("a <-> \"b\", c") };
-        vec![
-            event(1, 0, "broker-2", 0, EventKind::NodeStarted { incarnation: 0 }),
-            event(2, 1, "shop-0", 0, EventKind::FrameSent(frame("broker-2"))),
-            event(3, 3, "broker-2", 2, EventKind::FrameDelivered(frame("shop-0"))),
-            event(4, 4, "world", 0, cut),
-            event(5, 5, "shop-0", 3, EventKind::FrameSent(frame("broker-2"))),
-            event(6, 6, "broker-2", 4, EventKind::FrameDropped(frame("shop-0"))),
-            event(7, 9, "world", 4, EventKind::FaultEnded { fault: name("cut") }),
-        ]
-    }
 }
 
 #[cfg(test)]

@@ -155,7 +155,7 @@ text.turn{fill:#79c0ff}circle.bad{fill:#ff7b72}circle.turn{fill:#79c0ff}circle.p
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::examples::events;
+    use crate::examples::events;
 
     /// Returns the names of a document's elements. Panics unless the tags are properly nested.
     fn elements(text: &str) -> Vec<String> {

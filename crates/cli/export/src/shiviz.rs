@@ -41,7 +41,7 @@ pub fn log(system: System, events: &[Event]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::examples::events;
+    use crate::examples::events;
 
     /// Parses the host, clock and text of each event, as [`REGEX`] would.
     fn parse(text: &str) -> Vec<(String, BTreeMap<String, u64>, String)> {

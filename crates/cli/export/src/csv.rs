@@ -4,6 +4,7 @@ use scenario::System;
 use state::{describe_on, one_line};
 use trace::Event;
 
+/// The first line of the file, which names the columns.
 pub const HEADER: &str = "id,at_ns,node,cause,kind,description,fields";
 
 /// Formats an event as a row. `fields` is the kind's JSON, as in the trace file.
@@ -26,7 +27,7 @@ fn cell(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::examples::events;
+    use crate::examples::events;
 
     /// An independent RFC 4180 parser.
     fn parse(text: &str) -> Vec<Vec<String>> {

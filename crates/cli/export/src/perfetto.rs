@@ -58,8 +58,8 @@ pub const PREFIX: &str = r#"{"displayTimeUnit":"ms","traceEvents":["#;
 
 /// Writes one JSON object, with one entry of `traceEvents` per line. Memory use grows with the tracks, not with the
 /// events.
-pub struct Writer<W> {
-    out: W,
+pub struct Writer<'a> {
+    out: &'a mut dyn Write,
     system: System,
     /// The text before the next entry of the JSON array.
     separator: &'static str,
@@ -71,9 +71,9 @@ pub struct Writer<W> {
     now: u64,
 }
 
-impl<W: Write> Writer<W> {
+impl<'a> Writer<'a> {
     /// Writes the start of the JSON object.
-    pub fn new(mut out: W, system: System) -> io::Result<Writer<W>> {
+    pub fn new(out: &'a mut dyn Write, system: System) -> io::Result<Writer<'a>> {
         out.write_all(PREFIX.as_bytes())?;
         Ok(Writer {
             out,
@@ -259,7 +259,7 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::export::examples::events;
+    use crate::examples::events;
 
     fn trace(events: &[Event]) -> Value {
         let mut text = Vec::new();
