@@ -6,6 +6,7 @@ mod chains;
 mod checkpoints;
 mod cli;
 mod closed;
+mod comparison;
 mod connecting;
 mod counting;
 mod crash_points;

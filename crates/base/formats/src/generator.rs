@@ -51,7 +51,11 @@ impl Generator {
     /// # Errors
     /// If the producer's schema is invalid.
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Result<Option<Generator>, EncodeError> {
-        let Some(mut input) = plan.inputs.get(&producer.name).cloned() else { return Ok(None) };
+        let mut input = match plan.inputs.get(&producer.name) {
+            Some(input) => input.clone(),
+            None if plan.sends_odd_inputs => Input::default(),
+            None => return Ok(None),
+        };
         input.headers.extend(plan.queueing.publisher(&producer.name).into_iter().flat_map(|it| it.headers.clone()));
         if let Payload::Fields(texts) = &producer.payload {
             let fields = texts.iter().map(|(name, text)| (name.clone(), Field::Text(text.clone())));

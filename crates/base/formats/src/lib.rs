@@ -5,12 +5,14 @@
 mod avro;
 pub mod bson;
 mod generator;
+mod odd;
 mod protobuf;
 mod registry;
 #[cfg(test)]
 mod tests;
 
 pub use generator::{Generator, Record};
+pub use odd::{INPUTS_WITH_ODD_ONES, OddInput};
 pub use protobuf::plain_decoder;
 pub use registry::{Registry, Response, SCHEMA_ID_HEADER, Unsupported};
 

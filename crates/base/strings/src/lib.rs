@@ -1,8 +1,10 @@
 //! Small functions on text that many crates need. This crate is internal.
 
 pub mod fnv;
+mod names;
 mod percent;
 
+pub use names::{has_any_word, name_words};
 pub use percent::{percent_decode, percent_encode};
 
 /// A count with its noun, such as `1 record` or `2 records`.

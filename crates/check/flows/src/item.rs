@@ -99,6 +99,14 @@ impl Location {
         !matches!(self, Location::Record(..) | Location::Message(_))
     }
 
+    /// The node that has reported the item, unless that is a record, a message or a row.
+    pub(crate) fn node(self) -> Option<Name> {
+        match self {
+            Location::Fact(node) | Location::Request(node) => Some(node),
+            _ => None,
+        }
+    }
+
     /// The topic or queue.
     pub(crate) fn place(self) -> Option<Name> {
         match self {
@@ -209,6 +217,8 @@ pub struct End {
     pub refused: Vec<(Item, u16)>,
     /// The rows that the query returned before the run.
     pub initial: Vec<Item>,
+    /// Whether the odd inputs of `phases.odd_inputs` have been removed from the items.
+    pub lacks_odd_inputs: bool,
 }
 
 impl End {
@@ -232,6 +242,7 @@ impl Default for End {
             requests: BTreeMap::new(),
             refused: Vec::new(),
             initial: Vec::new(),
+            lacks_odd_inputs: false,
         }
     }
 }

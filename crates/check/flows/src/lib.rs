@@ -9,6 +9,7 @@
 //! 5. `describe` words the result.
 //!
 //! `verdict` calls them in this order. `ids` reads ids from items, and `evidence` finds the steps of programs that have one.
+//! `reference` compares all other values with those of an undisturbed run.
 //!
 //! This crate is internal.
 
@@ -22,6 +23,7 @@ mod ids;
 pub mod inventory;
 mod item;
 mod matching;
+pub mod reference;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -31,4 +33,4 @@ pub use self::fate::{Passage, Timeline};
 pub use self::history::{Contents, Fact, History, PartitionContents, Publish, StoredRecord, fact_of, record_hash};
 pub use self::ids::IdReader;
 pub use self::item::{End, Envelope, Headers, Item, Location, Message, MessageState, Progress, Stamp};
-pub use self::verdict::{FlowResult, check, is_unfinished, report};
+pub use self::verdict::{ComparedRuns, FlowResult, check, is_unfinished, report};

@@ -32,6 +32,9 @@ pub struct FlowRecord {
     /// The inputs whose outputs lack the flow's `values`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub wrong: u64,
+    /// Only in the record of `expect.reference`: the inputs whose effects differ from those in the undisturbed run.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub differing: u64,
     /// The fields in which any output differs from the flow's `values`.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub differing_fields: BTreeSet<String>,
@@ -45,11 +48,18 @@ pub struct FlowRecord {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[doc(hidden)]
     pub causes: BTreeMap<String, Vec<crate::causes::Cause>>,
+    /// The distinct behaviours of the inputs of each violation, by its signature.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
+    pub behaviours: BTreeMap<String, BTreeSet<Behaviour>>,
     /// The faults after which an output was repeated, or between which an input waited. Only a run with programs and several faults has any.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub lasting_faults: BTreeSet<String>,
 }
+
+/// All that is unusual about one input: the signatures of its violations, and its differences from the undisturbed run.
+pub type Behaviour = BTreeSet<String>;
 
 fn is_zero(count: &u64) -> bool {
     *count == 0

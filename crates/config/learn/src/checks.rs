@@ -1,18 +1,19 @@
 //! Writes the flows, queries and checks of the ways into the scenario, each with its evidence.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use flows::inventory::{Inventory, Place, PlaceKind};
-use plan::write::text;
+use plan::write::{key, text};
 use plan::{FlowEnd, Plan, Query, Terms};
 use strings::counted;
 
 use crate::document::Document;
-use crate::ids::common_value;
-use crate::links::{Link, links};
+use crate::links::{Link, by_to_toml, links};
 use crate::names::{self, leaf};
+use crate::probes::Varying;
 use crate::queries::{self, Table};
-use crate::totals::{Total, is_column};
+use crate::totals::{HASH_FIELD, Total};
 use crate::values::{self, Rule, Value};
 use crate::way::{self, Stop, Way};
 use crate::{RunResult, counters};
@@ -29,10 +30,29 @@ pub struct Observations<'a> {
     pub later: &'a [Way<'a>],
     /// The run with aborted requests, if a link rests on a counter.
     pub aborted: Option<&'a Inventory>,
+    pub varying: &'a Varying,
+    /// The places that hold no result, each with its kind, such as `a cache`.
+    pub exclusions: &'a BTreeMap<String, &'static str>,
 }
 
 /// A link with the values of its outputs.
 type Check<'a> = (Link<'a>, Vec<Value<'a>>);
+
+/// One place in the line of a way.
+struct Stage {
+    place: String,
+    details: Vec<String>,
+}
+
+impl fmt::Display for Stage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.details.is_empty() {
+            f.write_str(&self.place)
+        } else {
+            write!(f, "{} ({})", self.place, self.details.join(", "))
+        }
+    }
+}
 
 /// A check that has been added.
 struct Subject {
@@ -44,6 +64,8 @@ struct Subject {
     from: String,
     /// The fields whose rules are only guesses.
     guesses: Vec<String>,
+    /// The signature of a violation of its `order`, if it has one.
+    reordered: Option<String>,
 }
 
 /// A scenario with the derived checks.
@@ -71,13 +93,20 @@ impl<'a> Observations<'a> {
             !rejected.contains_key(&link.ends[1].0.label)
                 && !self.aborted.is_some_and(|it| counters::have_diverged(link, it))
         };
-        let with_values = |link: Link<'a>| {
+        let with_values = |mut link: Link<'a>| {
+            let label = &link.ends[1].0.label;
             let mut values = values::derive(way, &link, way.among(self.later), self.before);
-            values.retain(|it| !rejected.contains_key(&format!("{}.{}", link.ends[1].0.label, it.field)));
+            values
+                .retain(|it| !matches!(it.rule, Rule::Constant(_)) || self.varying.of_field(label, it.field).is_none());
+            values.extend(values::kept_in_repeats(way, &link, self.varying, self.before));
+            values.retain(|it| !rejected.contains_key(&format!("{label}.{}", it.field)));
+            if rejected.contains_key(&order_label(label)) {
+                link.order = None;
+            }
             (link, values)
         };
         let responses = Link::to_responses(way).filter(|link| is_usable(link));
-        links(way, &is_usable).into_iter().chain(responses).map(with_values).collect()
+        links(way, self.varying, &is_usable).into_iter().chain(responses).map(with_values).collect()
     }
 }
 
@@ -88,17 +117,25 @@ impl<'a> Checks<'a> {
             Checks { document, ways, links, ends, covered, partly_covered, plan: plan.clone(), flows, subjects };
         let all = Vec::from_iter(observed.ways.iter().map(|way| observed.checks(way, rejected)));
         for (way, own) in observed.ways.iter().zip(&all) {
-            let mut line = vec![way.stops[0].label.clone()];
+            let mut line = vec![Stage { place: way.stops[0].label.clone(), details: Vec::new() }];
             for check @ (link, values) in own {
                 checks.links.push(link.clone());
                 if !link.is_to_responses() || !values.is_empty() {
-                    let ends = link.ends.map(|(stop, _)| checks.end(plan, stop, &all));
+                    let ends = link.ends.map(|(stop, _)| checks.end(plan, stop, &all, way));
                     checks.add_link(way, check, ends, observed.ways);
                 }
                 line.extend((!link.is_secondary && !link.is_to_responses()).then(|| checks.describe(check)));
             }
-            line.extend(way.totals.iter().filter_map(|total| checks.add_total(plan, way, own, total, rejected)));
-            checks.ways.extend((line.len() > 1).then(|| line.join(" -> ")));
+            for totals in way.totals.chunk_by(share_flow) {
+                let Some(stage) = checks.add_totals(plan, way, &all, totals, rejected) else { continue };
+                match line[1..].iter_mut().find(|earlier| earlier.place == stage.place) {
+                    Some(earlier) => earlier.details.extend(stage.details),
+                    None => line.push(stage),
+                }
+            }
+            if line.len() > 1 {
+                checks.ways.push(Vec::from_iter(line.iter().map(Stage::to_string)).join(" -> "));
+            }
         }
         checks
     }
@@ -107,7 +144,10 @@ impl<'a> Checks<'a> {
     /// rejected with them. Returns whether it has rejected any.
     pub fn reject(&self, run: &RunResult, rejected: &mut Rejected) -> bool {
         let count = rejected.len();
-        for Subject { name, label, guesses, .. } in &self.subjects {
+        for Subject { name, label, guesses, reordered, .. } in &self.subjects {
+            if reordered.as_ref().is_some_and(|signature| run.signatures.contains(signature)) {
+                rejected.insert(order_label(label), "the outputs overtake each other even without a fault".to_owned());
+            }
             let differing =
                 run.differing_fields.get(name).into_iter().flatten().filter(|field| guesses.contains(field));
             rejected.extend(differing.map(|field| (format!("{label}.{field}"), "its value varies".to_owned())));
@@ -128,8 +168,8 @@ impl<'a> Checks<'a> {
         self.subjects.iter().any(|subject| subject.name == name)
     }
 
-    /// Returns the name of an entry in `queries` or `checks`, which is added unless the server has an equal one.
-    fn add_query(&mut self, table: Table<'_>, kind: &str, name: &str, remark: &str, query: Query) -> String {
+    /// Returns the name of an entry in `queries`, which is added unless the server has an equal one.
+    fn add_query(&mut self, table: Table<'_>, name: &str, remark: &str, query: Query) -> String {
         let plan = &self.plan;
         let is_taken = |name: &str| {
             plan.servers.iter().any(|it| it.queries.contains_key(name) || it.checks.contains_key(name))
@@ -140,17 +180,17 @@ impl<'a> Checks<'a> {
         let name = names::unused(&names::for_query(name), is_taken);
         let server =
             self.plan.servers.iter_mut().find(|it| it.name == table.server.name).expect("the plan has the server");
-        let entries = if kind == "checks" { &mut server.checks } else { &mut server.queries };
+        let entries = &mut server.queries;
         if let Some((name, _)) = entries.iter().find(|(_, known)| **known == query) {
             return name.clone();
         }
-        self.document.add_query(&server.name, kind, &name, remark, &queries::to_toml(&query));
+        self.document.add_query(&server.name, &name, remark, &queries::to_toml(&query));
         entries.insert(name.clone(), query);
         name
     }
 
-    /// The end of a flow at a stop. A query selects the fields that any link reads.
-    fn end(&mut self, plan: &Plan, stop: &'a Stop<'a>, all: &[Vec<Check<'_>>]) -> FlowEnd {
+    /// The end of a flow at a stop. A query selects the fields that any link or total reads.
+    fn end(&mut self, plan: &Plan, stop: &'a Stop<'a>, all: &[Vec<Check<'_>>], way: &Way<'_>) -> FlowEnd {
         let Stop { place, entries, .. } = stop;
         let end = match Table::of(plan, place) {
             None if place.kind == PlaceKind::Facts => FlowEnd::Facts(place.name.clone()),
@@ -158,20 +198,13 @@ impl<'a> Checks<'a> {
             Some(table) => {
                 let fields =
                     all.iter().flatten().flat_map(read_fields).filter(|(it, _)| std::ptr::eq(it.place, *place));
-                let query = table.select(&fields.map(|(_, field)| field).collect());
+                let totals = way.totals.iter().filter(|total| std::ptr::eq(way.stops[total.from].place, *place));
+                let of_totals =
+                    totals.flat_map(|total| total.key.iter().map(|(key, _)| *key).chain(total.formula.source()));
+                let query = table.select(&fields.map(|(_, field)| field).chain(of_totals).collect());
                 let (inputs, rows) = (counted(entries.len(), "input"), counted(entries.concat().len(), "row"));
-                // A scenario cannot leave a topic or queue to its programs if a fact has the same name.
-                let mut places = all.iter().flatten().flat_map(|(link, _)| link.ends).map(|(stop, _)| stop.place);
-                let is_taken = places.any(|it| it.kind == PlaceKind::Messages && it.name == place.name)
-                    || plan.undeclared.contains(&place.name);
-                let name = format!("{}{}", place.name, if is_taken { "_rows" } else { "" });
-                FlowEnd::Facts(self.add_query(
-                    table,
-                    "queries",
-                    &name,
-                    &format!("Learned: {inputs} left {rows} here."),
-                    query,
-                ))
+                let name = query_name(plan, way, place);
+                FlowEnd::Facts(self.add_query(table, &name, &format!("Learned: {inputs} left {rows} here."), query))
             }
         };
         self.ends.push((end.clone(), stop));
@@ -197,6 +230,9 @@ impl<'a> Checks<'a> {
         let inputs = counted(way.input_count(), "input");
         let mut remark = match link.is_secondary {
             _ if link.is_to_responses() => format!("Learned: each of {inputs} got a response with its own values."),
+            true if from.place.kind == PlaceKind::Messages && std::ptr::eq(from, &way.stops[0]) => {
+                format!("Learned: the records in {} have the keys of their inputs.", to.label)
+            }
             true => format!(
                 "Learned: each {} was followed by its row in {}. Remove this if the first may stay alone.",
                 from.label, to.label
@@ -205,19 +241,30 @@ impl<'a> Checks<'a> {
                 "Learned: each of {inputs} got from {} to {} ({}), found by its `{}`.",
                 from.label,
                 to.label,
-                link.kind.map_or_else(|| self.amount(to), |(_, kind)| kind.to_owned()),
+                link.kind.map_or_else(|| self.amount(to), |kind| kind.text.trim().to_owned()),
                 reader.field,
             ),
         };
         remark.extend(has_other_outputs.then_some(" Others write there too, so see `allow`."));
-        let entries = Vec::from_iter(values.iter().map(Value::to_toml)).join(", ");
-        let keys = link.keys(way) + &if values.is_empty() { entries } else { format!("values = {{ {entries} }}\n") };
-        let kind = link.kind.map(|(_, kind)| format!(" ({kind})")).unwrap_or_default();
+        remark.extend(link.order.map(|_| " Remove `order` if the readers do not rely on it."));
+        let entries = |is_same: bool| {
+            let values = values.iter().filter(|value| (value.rule == Rule::Same) == is_same);
+            Vec::from_iter(values.map(Value::to_toml)).join(", ")
+        };
+        let mut keys = link.keys(way);
+        if !entries(false).is_empty() {
+            keys += &format!("values = {{ {} }}\n", entries(false));
+        }
+        if !entries(true).is_empty() {
+            keys += &format!("same_in_repeats = [{}]\n", entries(true));
+        }
+        let kind = link.kind.filter(|kind| !kind.is_prefix).map(|kind| format!(" ({})", kind.text)).unwrap_or_default();
         let subject = Subject {
             name: format!("{} to {}{kind}", ends[0], ends[1]),
             label: to.label.clone(),
             from: from.label.clone(),
             guesses: values.iter().filter(|it| it.rule.is_guess()).map(|it| it.field.to_owned()).collect(),
+            reordered: link.order.map(|_| format!("flow/reordered/{}/{}", ends[0], ends[1])),
         };
         if self.add_flow(&ends, subject, &remark, &keys) && has_other_outputs {
             self.document.allow(&format!("flow/unexpected/{}/{}", ends[0], ends[1]));
@@ -241,67 +288,110 @@ impl<'a> Checks<'a> {
     }
 
     /// The destination's part of the way.
-    fn describe(&self, (link, values): &Check<'_>) -> String {
+    fn describe(&self, (link, values): &Check<'_>) -> Stage {
         let stop = link.ends[1].0;
         let state = |it: &Value<'_>| match &it.rule {
             Rule::State(states) => Some(format!("{} \"{}\"", leaf(it.field), states.join("\" and later \""))),
             _ => None,
         };
-        let amount = link.kind.map(|(_, kind)| kind.to_owned()).or_else(|| stop.has_rows().then(|| self.amount(stop)));
+        let amount =
+            link.kind.map(|kind| kind.text.trim().to_owned()).or_else(|| stop.has_rows().then(|| self.amount(stop)));
         let details = Vec::from_iter(amount.into_iter().chain(values.iter().filter_map(state)));
-        if details.is_empty() { stop.label.clone() } else { format!("{} ({})", stop.label, details.join(", ")) }
+        Stage { place: stop.label.clone(), details }
     }
 
-    /// Compares a total with the inputs' rows if they are in its database, and otherwise with the inputs. Returns its part of the way.
-    fn add_total(
+    /// Adds the flow of totals that share their place, their inputs and their key. Returns its part of the way.
+    fn add_totals(
         &mut self,
         plan: &Plan,
         way: &'a Way<'a>,
-        checks: &[Check<'_>],
-        total: &Total<'a>,
+        all: &[Vec<Check<'_>>],
+        totals: &[Total<'a>],
         rejected: &Rejected,
-    ) -> Option<String> {
-        let (table, place, field) = (Table::of(plan, total.place)?, way::label(plan, total.place), leaf(total.field));
-        let label = Some(format!("{place}.{field}")).filter(|label| !rejected.contains_key(label))?;
-        let subject = |name| Subject { name, label: label.clone(), from: String::new(), guesses: Vec::new() };
-        let (name, inputs) = (format!("{}_{field}", total.place.name), way.input_count());
-        let remark = format!(
-            "Learned: the sum of {label} began at {}, and moved by {} for each of {inputs} inputs.",
-            total.initial, total.amount
-        );
-        let compare = |(link, values): &Check<'_>| {
-            let (stop, state) = (link.ends[1].0, values.iter().find_map(final_state));
-            let has_state =
-                |row: &&_| state.is_none_or(|(field, state)| common_value(&[row], field).is_some_and(|it| it == state));
-            let seeded = stop.place.entries.iter().filter(has_state).count().checked_sub(inputs)?;
-            table.compare(total, Table::of(plan, stop.place)?, seeded, state)
-        };
-        let mut single =
-            checks.iter().rev().filter(|(link, _)| !link.is_secondary && link.ends[1].0.count() == Some(1));
-        if let Some(query) = single.find_map(compare) {
-            let name = self.add_query(table, "checks", &name, &remark, query);
-            self.subjects.push(subject(name));
-        } else {
-            let rows = self.add_query(
-                table,
-                "queries",
-                &name,
-                "Learned: one row for each time that the sum has moved.",
-                table.count(total)?,
-            );
-            let ends = [self.end(plan, &way.stops[0], &[]), FlowEnd::Facts(rows)];
-            // A service that can recognise a repeated request must not move the total again.
-            let has_identity =
-                checks.iter().any(|(link, _)| link.has_identity() && !link.id.field.starts_with("response"));
-            let per =
-                if way.stops[0].place.kind == PlaceKind::Facts && !has_identity { "per = \"request\"" } else { "" };
-            let keys = format!("by = {{ pattern = \"^()\" }}\ntimes = \"exactly-once\"\n{per}");
-            let remark = format!("{remark} With an empty id, the counts are compared.");
-            self.add_flow(&ends, subject(format!("{} to {}", ends[0], ends[1])), &remark, &keys);
+    ) -> Option<Stage> {
+        let Total { place, from, key: shared_key, hash_field, .. } = &totals[0];
+        let from = &way.stops[*from];
+        let place_label = way::label(plan, place);
+        let label = format!("{place_label}.{}", totals[0].name());
+        let link_to_inputs =
+            all.iter().flatten().find(|(link, _)| std::ptr::eq(link.ends[1].0, from) && !link.is_secondary);
+        if rejected.contains_key(&label) || (from.has_rows() && link_to_inputs.is_none()) {
+            return None;
         }
-        self.covered.push(total.place);
-        Some(format!("{place} ({field} {:+})", total.amount))
+        let to = match Table::of(plan, place) {
+            Some(table) => {
+                let fields = totals
+                    .iter()
+                    .map(|total| total.field)
+                    .chain(shared_key.iter().map(|(_, reader)| reader.field.as_str()));
+                let name = query_name(plan, way, place);
+                FlowEnd::Facts(self.add_query(
+                    table,
+                    &name,
+                    "Learned: many inputs change these rows.",
+                    table.select(&fields.collect()),
+                ))
+            }
+            None => FlowEnd::Messages(place.name.clone()),
+        };
+        let ends = [self.end(plan, from, all, way), to];
+
+        let mut keys = String::new();
+        if let Some((field, reader)) = shared_key {
+            keys += &format!("by = {}\n", by_to_toml(&text(field), &reader.to_toml()));
+        }
+        // A service that can recognise a repeated request must not count it again.
+        let has_identity =
+            all.iter().flatten().any(|(link, _)| link.has_identity() && !link.id.field.starts_with("response"));
+        if from.place.kind == PlaceKind::Facts && !has_identity {
+            keys += "per = \"request\"\n";
+        }
+        // An order that is cancelled moves no total.
+        if from.has_rows()
+            && let Some((field, state)) = link_to_inputs.and_then(|(_, values)| values.iter().find_map(final_state))
+        {
+            keys += &format!("where = {{ {} = {} }}\n", key(field), text(state));
+        }
+        if let Some(name) = hash_field {
+            keys += &format!("where_output = {{ {} = {} }}\n", key(HASH_FIELD), text(name));
+        }
+        let entries: Vec<String> =
+            totals.iter().map(|total| format!("{} = {}", key(total.field), total.formula.to_toml())).collect();
+        keys += &format!("aggregates = {{ {} }}\n", entries.join(", "));
+
+        let for_each = shared_key.as_ref().map(|(field, _)| format!(" for each {}", leaf(field))).unwrap_or_default();
+        let remark = format!("Learned: these formulas gave the final values in {place_label}{for_each}.");
+        let kind = hash_field.map(|name| format!(" ({name})")).unwrap_or_default();
+        let name = format!("{} to {}{kind}", ends[0], ends[1]);
+        self.add_flow(
+            &ends,
+            Subject { name, label, from: String::new(), guesses: Vec::new(), reordered: None },
+            &remark,
+            &keys,
+        );
+        self.covered.push(place);
+        let formulas: Vec<String> =
+            totals.iter().map(|total| format!("{} {}", total.name(), total.formula.describe())).collect();
+        Some(Stage { place: place_label, details: vec![formulas.join(", ") + &for_each] })
     }
+}
+
+/// A scenario cannot leave a topic or queue to its programs if a fact has the same name.
+fn query_name(plan: &Plan, way: &Way<'_>, place: &Place) -> String {
+    let name = names::for_query(&place.name);
+    let is_taken = way.stops.iter().any(|stop| stop.place.kind == PlaceKind::Messages && stop.place.name == name);
+    if is_taken || plan.undeclared.contains(&name) { format!("{name}_rows") } else { name }
+}
+
+fn share_flow(one: &Total<'_>, other: &Total<'_>) -> bool {
+    let key = |total: &Total<'_>| total.key.as_ref().map(|(field, reader)| (field.to_string(), reader.to_toml()));
+    std::ptr::eq(one.place, other.place)
+        && (one.from, one.hash_field, key(one)) == (other.from, other.hash_field, key(other))
+}
+
+/// The label under which the `order` of the flows to a place is rejected.
+fn order_label(place: &str) -> String {
+    format!("the order in {place}")
 }
 
 /// The fields that a flow reads, each with its stop.
@@ -312,14 +402,17 @@ fn read_fields<'c>((link, values): &'c Check<'_>) -> Vec<(&'c Stop<'c>, &'c str)
         _ => None,
     });
     let of_inputs = [input_id.field.as_str()].into_iter().chain(link.filter.as_ref().map(|it| it.0)).chain(sources);
-    let of_outputs =
-        [output_id.field.as_str()].into_iter().chain(link.kind.map(|it| it.0)).chain(values.iter().map(|it| it.field));
+    let of_outputs = [output_id.field.as_str()]
+        .into_iter()
+        .chain(link.kind.map(|it| it.field))
+        .chain(values.iter().map(|it| it.field));
     of_inputs.map(|field| (from, field)).chain(of_outputs.map(|field| (to, field))).collect()
 }
 
-/// A column with its only state, if SQL can compare that as a text in quotes.
+/// A field with its only state.
 fn final_state<'a>(value: &Value<'a>) -> Option<(&'a str, &'a str)> {
-    let Rule::State(states) = &value.rule else { return None };
-    let is_word = states[0].chars().all(|it| it.is_alphanumeric() || " _-".contains(it));
-    (states.len() == 1 && is_word && is_column(value.field)).then_some((value.field, states[0]))
+    match &value.rule {
+        Rule::State(states) if states.len() == 1 => Some((value.field, states[0])),
+        _ => None,
+    }
 }

@@ -5,6 +5,7 @@ use steps::Role;
 
 use crate::links::{Link, links};
 use crate::plans::INPUTS_AFTER_ABORTS;
+use crate::probes::Varying;
 use crate::way::Way;
 
 /// The number of writes that are aborted.
@@ -12,7 +13,8 @@ const MAX_ABORTS: usize = 6;
 
 /// One write of each kind, to abort in a further run. Empty if no link rests on a counter.
 pub fn writes_to_abort<'a>(ways: &'a [Way<'a>]) -> Vec<&'a ProgramStep> {
-    let with_counters = ways.iter().filter(|way| links(way, &|_| true).iter().any(|link| link.id.is_counter()));
+    let with_counters =
+        ways.iter().filter(|way| links(way, &Varying::default(), &|_| true).iter().any(|link| link.id.is_counter()));
     let mut writes: Vec<&ProgramStep> = Vec::new();
     for step in with_counters.flat_map(|way| way.steps).filter(|step| step.role == Role::Write) {
         if writes.len() < MAX_ABORTS && writes.iter().all(|it| (&it.service, &it.name) != (&step.service, &step.name)) {

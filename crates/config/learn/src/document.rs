@@ -52,6 +52,19 @@ fn push(array: &mut Item, remark: &str, mut table: Table) {
     array.set_trailing("\n");
 }
 
+/// Appends a text on a line of its own, unless the array has it.
+fn push_text(array: &mut Item, remark: Option<&str>, text: &str) {
+    let array = array.as_array_mut().expect(VALID);
+    if array.iter().any(|known| known.as_str() == Some(text)) {
+        return;
+    }
+    let indent = remark.map_or("    ".to_owned(), |remark| comment("    ", remark));
+    let before = array.trailing().as_str().unwrap_or_default().trim_end().to_owned();
+    array.push_formatted(Value::from(text).decorated(format!("{before}\n{indent}"), ""));
+    array.set_trailing_comma(true);
+    array.set_trailing("\n");
+}
+
 /// Parses the keys of a table. A table without a position follows the one before it.
 fn parse_table(keys: &str, position: Option<isize>) -> Table {
     let mut table = keys.parse::<DocumentMut>().expect(GENERATED).into_table();
@@ -188,6 +201,24 @@ impl Document {
         }
     }
 
+    /// A text of the caller or producer with this name.
+    pub fn text_in_client(&mut self, name: &str, key: &str) -> Option<String> {
+        ["caller", "producer"]
+            .into_iter()
+            .find_map(|array| Some(self.named(array, name)?.get(key)?.as_str()?.to_owned()))
+    }
+
+    /// Adds a key with a comment to a table at the top level, unless the table has the key. `value` is TOML.
+    pub fn add_key(&mut self, table: &str, key: &str, value: &str, remark: &str) {
+        if self.table(table).contains_key(key) {
+            return;
+        }
+        self.table(table).insert(key, value.parse::<Value>().expect(GENERATED).into());
+        if let Some(mut key) = self.toml[table].as_table_mut().and_then(|table| table.key_mut(key)) {
+            key.leaf_decor_mut().set_prefix(comment("", remark));
+        }
+    }
+
     pub fn add_flow(&mut self, remark: &str, keys: &str) {
         push(self.table("expect").entry("flows").or_insert(Array::new().into()), remark, parse_table(keys, None));
     }
@@ -198,10 +229,7 @@ impl Document {
         if !expect.contains_key("flows") || expect.contains_key("crash_points") {
             return;
         }
-        expect.insert("crash_points", Value::from(true).into());
-        if let Some(mut key) = self.toml["expect"].as_table_mut().and_then(|it| it.key_mut("crash_points")) {
-            key.leaf_decor_mut().set_prefix(comment("", "`odradek test` keeps their table as a snapshot."));
-        }
+        self.add_key("expect", "crash_points", "true", "`odradek test` keeps their table as a snapshot.");
         let text = self.toml.to_string();
         let lines = text.split_inclusive('\n').filter(|line| !line.starts_with(CRASH_POINTS_HINT));
         self.toml = String::from_iter(lines).parse().unwrap_or_else(|_| self.toml.clone());
@@ -215,24 +243,27 @@ impl Document {
         sets.filter_map(|set| set.get_mut("expect.allow")?.as_array_mut()).for_each(|list| list.push(signature));
     }
 
-    /// Adds the entries that `expect.unchecked` lacks.
-    pub fn add_unchecked(&mut self, effects: &[String]) {
-        for effect in effects {
+    /// Adds the entries that a list in `[expect]` lacks. `remark` stands before the first entry of a new list.
+    pub fn add_to_list(&mut self, key: &str, remark: &str, entries: &[String]) {
+        for entry in entries {
             let expect = self.table("expect");
-            let is_new = !expect.contains_key("unchecked");
-            let array = expect.entry("unchecked").or_insert(Array::new().into()).as_array_mut().expect(VALID);
-            if array.iter().all(|known| known.as_str() != Some(effect)) {
-                let remark = if is_new { comment("    ", "Learned: each result lists these.") } else { "    ".into() };
-                let before = array.trailing().as_str().unwrap_or_default().trim_end().to_owned();
-                array.push_formatted(Value::from(effect).decorated(format!("{before}\n{remark}"), ""));
-                array.set_trailing_comma(true);
-                array.set_trailing("\n");
-            }
+            let remark = if expect.contains_key(key) { None } else { Some(remark) };
+            push_text(expect.entry(key).or_insert(Array::new().into()), remark, entry);
         }
     }
 
-    /// Adds an entry to a server's `queries` or `checks`. `value` is TOML.
-    pub fn add_query(&mut self, server: &str, kind: &str, name: &str, remark: &str, value: &str) {
+    /// Adds `expect.reference`, and those entries to its `except` that it lacks. Each entry comes with its reason.
+    pub fn add_reference(&mut self, except: &[(String, String)]) {
+        let remark = "Learned: all other values of an input must be those of a run without faults.";
+        self.add_key("expect", "reference", if except.is_empty() { "{}" } else { "{ except = [] }" }, remark);
+        for (entry, reason) in except {
+            let reference = self.table("expect").get_mut("reference").and_then(Item::as_table_like_mut).expect(VALID);
+            push_text(reference.entry("except").or_insert(Array::new().into()), Some(reason), entry);
+        }
+    }
+
+    /// Adds an entry to a server's `queries`. `value` is TOML.
+    pub fn add_query(&mut self, server: &str, name: &str, remark: &str, value: &str) {
         let mut dotted = Table::new();
         dotted.set_dotted(true);
         let new = if self.toml["server"].is_array_of_tables() {
@@ -240,7 +271,7 @@ impl Document {
         } else {
             toml_edit::InlineTable::new().into()
         };
-        let item = self.named("server", server).expect(VALID).entry(kind).or_insert(new);
+        let item = self.named("server", server).expect(VALID).entry("queries").or_insert(new);
         let (is_inline, table) = (item.is_value(), item.as_table_like_mut().expect(VALID));
         table.insert(name, value.parse::<Value>().expect(GENERATED).into());
         if let Some(mut key) = table.key_mut(name).filter(|_| !is_inline) {

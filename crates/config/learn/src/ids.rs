@@ -94,13 +94,18 @@ impl Id {
                 && (is_id(field) || !is_time(it))
                 && !it.contains(['{', '[', '\u{fffd}'])
         };
-        let mut subject =
-            words(&if words(leaf(field)).len() > 1 { leaf(field).to_owned() } else { format!("{label} {field}") });
-        subject.retain(|word| !has_any(word, "id response post put api v db topic queue"));
-        let id = Id { values, field: field.to_owned(), subject };
+        let id = Id::with_values(label, field, values);
         let is_unique = BTreeSet::from_iter(&id.values).len() == id.values.len();
         (is_unique && id.values.iter().all(is_usable) && (!id.is_counter() || is_id(field) || field == "response"))
             .then_some(id)
+    }
+
+    /// An id with these distinct values, which may also be a key that inputs share.
+    pub fn with_values(label: &str, field: &str, values: Vec<String>) -> Id {
+        let mut subject =
+            words(&if words(leaf(field)).len() > 1 { leaf(field).to_owned() } else { format!("{label} {field}") });
+        subject.retain(|word| !has_any(word, "id response post put api v db topic queue"));
+        Id { values, field: field.to_owned(), subject }
     }
 
     /// Whether the values are small numbers, which the counter of any other table has too.

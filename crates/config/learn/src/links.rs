@@ -8,6 +8,7 @@ use plan::{Flow, Times};
 
 use crate::ids::{self, Id, Reader, common_value, regex};
 use crate::names::{has_any, is_id, leaf};
+use crate::probes::Varying;
 use crate::way::{Stop, Way};
 
 /// The number of values that a `where` may exclude.
@@ -27,14 +28,40 @@ pub struct Link<'a> {
     pub id: &'a Id,
     /// A field and its test in TOML, which leave out the inputs that belong to no way through both ends.
     pub filter: Option<(&'a str, String)>,
-    /// The field and the value of the outputs, if their place may have several kinds.
-    pub kind: Option<(&'a str, &'a str)>,
+    /// The kind of the outputs, if their place may have several.
+    pub kind: Option<Kind<'a>>,
+    /// The field of the inputs within whose values the outputs keep their order.
+    pub order: Option<&'a str>,
     /// Whether another link leads to the same outputs, and this one only ties them to an earlier effect.
     pub is_secondary: bool,
 }
 
+/// The text in one field by which some items of a place differ from the others.
+#[derive(Clone, Copy)]
+pub struct Kind<'a> {
+    pub field: &'a str,
+    pub text: &'a str,
+    /// Whether the text is only the beginning of the field, which continues with an id.
+    pub is_prefix: bool,
+}
+
+impl Kind<'_> {
+    fn has(self, entry: &Entry) -> bool {
+        let value = common_value(&[entry], self.field);
+        value.is_some_and(|value| if self.is_prefix { value.starts_with(self.text) } else { value == self.text })
+    }
+
+    /// The entry of `where_output`.
+    fn to_toml(self) -> String {
+        if !self.is_prefix {
+            return format!("{} = {}", key(self.field), text(self.text));
+        }
+        format!("{} = {{ pattern = {} }}", key(self.field), text(&format!("^{}", regex_lite::escape(self.text))))
+    }
+}
+
 /// The usable links to all destinations. Each begins at the inputs or at an earlier destination.
-pub fn links<'a>(way: &'a Way<'a>, is_usable: &dyn Fn(&Link<'_>) -> bool) -> Vec<Link<'a>> {
+pub fn links<'a>(way: &'a Way<'a>, varying: &Varying, is_usable: &dyn Fn(&Link<'_>) -> bool) -> Vec<Link<'a>> {
     let mut links: Vec<Link<'_>> = Vec::new();
     for to in way.stops[1..].iter().filter(|stop| stop.exclusion.is_none()) {
         let (source, reached) = (&way.stops[0], links.iter().map(|link| link.ends[1].0));
@@ -46,9 +73,34 @@ pub fn links<'a>(way: &'a Way<'a>, is_usable: &dyn Fn(&Link<'_>) -> bool) -> Vec
         let is_from_request = std::ptr::eq(link.ends[0].0, source) && source.place.kind == PlaceKind::Facts;
         let earlier = reached.rev().find(|from| is_from_request && obliges(from, to));
         let secondary = earlier.and_then(new).map(|link| Link { is_secondary: true, ..link });
-        links.extend(kinds(to).into_iter().map(|kind| Link { kind, ..link.clone() }).chain(secondary));
+        let mut own: Vec<Link> =
+            kinds(way, to, varying).into_iter().map(|kind| Link { kind, ..link.clone() }).collect();
+        if let Some(order) = kept_order(way, to) {
+            if std::ptr::eq(link.ends[0].0, source) {
+                own.iter_mut().for_each(|link| link.order = Some(order));
+            } else {
+                own.extend(new(source).map(|link| Link { order: Some(order), is_secondary: true, ..link }));
+            }
+        }
+        links.extend(own.into_iter().chain(secondary));
     }
     links
+}
+
+/// The field of the inputs' shared key, if their records at a stop have that key too. Kafka keeps the order within a key, so the readers
+/// of those records rely on it.
+fn kept_order<'a>(way: &Way<'a>, to: &Stop<'a>) -> Option<&'a str> {
+    let source = &way.stops[0];
+    let keys = |stop: &Stop<'a>, field: &str| -> Option<Vec<&'a String>> {
+        stop.entries.iter().map(|entries| common_value(entries, field)).collect()
+    };
+    let input_keys = keys(source, "key").filter(|keys| 2 * BTreeSet::from_iter(keys).len() <= keys.len())?;
+    if !way.has_partitions || to.place.kind != PlaceKind::Messages || keys(to, "key")? != input_keys {
+        return None;
+    }
+    let fields = ids::fields(source.entries[0].iter().copied());
+    let named = fields.into_iter().find(|field| *field != "key" && keys(source, field).as_ref() == Some(&input_keys));
+    Some(named.map_or("key", String::as_str))
 }
 
 /// Whether an effect that cannot be taken back obliges its service to the later one, as a charge does to storing the order.
@@ -59,28 +111,49 @@ fn obliges(earlier: &Stop<'_>, later: &Stop<'_>) -> bool {
 }
 
 /// The kinds of item that each input leaves at a stop, by a field that tells them apart. One `None` if no field does.
-fn kinds<'a>(stop: &Stop<'a>) -> Vec<Option<(&'a str, &'a str)>> {
+fn kinds<'a>(way: &Way<'a>, stop: &Stop<'a>, varying: &Varying) -> Vec<Option<Kind<'a>>> {
     let is_single = stop.count() == Some(1);
-    let kinds_by = |field: &'a String| {
-        let of_input = |entries: &Vec<&'a Entry>| {
-            let values = entries.iter().map(|entry| common_value(&[entry], field).map(String::as_str));
-            values.collect::<Option<BTreeSet<&str>>>().filter(|values| values.len() == entries.len())
-        };
-        let first = of_input(&stop.entries[0])?;
-        let is_label = |value: &&str| value.len() <= MAX_KIND_BYTES && !ids::is_time(value);
-        (first.iter().all(is_label) && stop.entries.iter().all(|it| of_input(it).as_ref() == Some(&first)))
-            .then(|| first.into_iter().map(|value| Some((field.as_str(), value))).collect())
-    };
     let mut fields = ids::fields(stop.entries[0].iter().copied());
     // A message with one kind so far may get others after a failure.
     let names_kind = |field: &str| has_any(leaf(field), KINDS);
-    fields.retain(|it| {
-        *it != "value"
-            && !it.contains('*')
-            && (!is_single || (stop.place.kind == PlaceKind::Messages && names_kind(it)))
+    fields.retain(|field| {
+        *field != "value"
+            && !field.contains('*')
+            && varying.of_field(&stop.label, field).is_none()
+            && (!is_single || (stop.place.kind == PlaceKind::Messages && names_kind(field)))
     });
     fields.sort_by_key(|field| (!names_kind(field), field.starts_with("header(")));
-    fields.into_iter().find_map(kinds_by).unwrap_or_else(|| vec![None])
+    let by_value = fields.iter().find_map(|field| kinds_by(stop, field, false, |_, value| Some(value)));
+    let before_id = |input: usize, value: &'a str| {
+        let start =
+            way.ids.iter().filter(|id| !id.is_counter()).filter_map(|id| value.find(&id.values[input])).min()?;
+        if start > 0 { Some(&value[..start]) } else { None }
+    };
+    let by_prefix = || fields.iter().filter(|_| !is_single).find_map(|field| kinds_by(stop, field, true, before_id));
+    by_value.or_else(by_prefix).map_or(vec![None], |kinds| kinds.into_iter().map(Some).collect())
+}
+
+/// The kinds, if each input has one item of each. `label` gets the index of an input and the value of the field in one of its items.
+fn kinds_by<'a>(
+    stop: &Stop<'a>,
+    field: &'a str,
+    is_prefix: bool,
+    label: impl Fn(usize, &'a str) -> Option<&'a str>,
+) -> Option<Vec<Kind<'a>>> {
+    let of_input = |input: usize| {
+        let entries = &stop.entries[input];
+        let labels = entries.iter().map(|entry| label(input, common_value(&[entry], field)?));
+        labels.collect::<Option<BTreeSet<&str>>>().filter(|labels| labels.len() == entries.len())
+    };
+    let first = of_input(0)?;
+    let is_label = |text: &&str| text.len() <= MAX_KIND_BYTES && !ids::is_time(text);
+    let overlap =
+        is_prefix && first.iter().zip(first.iter().skip(1)).any(|(shorter, longer)| longer.starts_with(shorter));
+    let are_common = (1..stop.entries.len()).all(|input| of_input(input).as_ref() == Some(&first));
+    if overlap || !are_common || !first.iter().all(is_label) {
+        return None;
+    }
+    Some(first.into_iter().map(|text| Kind { field, text, is_prefix }).collect())
 }
 
 /// Ranks the places at which the flow to a destination may begin; the latest of the best is chosen. A stored row obliges a service to send
@@ -104,14 +177,19 @@ impl<'a> Link<'a> {
             let is_of_response = ends[0].1.field.starts_with("response");
             let origin = way.stops.iter().position(|stop| stop.readers[index].is_some())?;
             let is_of_message = origin > 0 && !way.stops[origin].has_rows();
+            // One of an input's mails may go to its address, and another to a fixed one.
+            let mut outputs = to.entries.iter().zip(&id.values);
+            let is_in_all =
+                outputs.all(|(own, value)| own.iter().all(|entry| ends[1].1.read(entry).contains(&value.as_str())));
             let rank = (
+                !is_in_all,
                 is_of_response,
                 is_of_message,
                 id.is_counter(),
                 ends.iter().any(|it| it.1.pattern.is_some()),
                 !is_id(&id.field),
             );
-            Some((rank, Link { ends, id, filter: None, kind: None, is_secondary: false }))
+            Some((rank, Link { ends, id, filter: None, kind: None, order: None, is_secondary: false }))
         };
         let (_, mut link) = way.ids.iter().enumerate().filter_map(link).min_by_key(|(rank, _)| *rank)?;
         let mut foreign = link.unmatched(0);
@@ -135,9 +213,7 @@ impl<'a> Link<'a> {
 
     /// The outputs of each input at a stop like the link's destination.
     pub fn outputs<'s>(&self, stop: &Stop<'s>) -> Vec<Vec<&'s Entry>> {
-        let is_of_kind = |entry: &&Entry| {
-            self.kind.is_none_or(|(field, value)| common_value(&[entry], field).is_some_and(|it| it == value))
-        };
+        let is_of_kind = |entry: &&Entry| self.kind.is_none_or(|kind| kind.has(entry));
         stop.entries.iter().map(|entries| entries.iter().copied().filter(is_of_kind).collect()).collect()
     }
 
@@ -183,7 +259,7 @@ impl<'a> Link<'a> {
     /// The flow's keys after `from` and `to`.
     pub fn keys(&self, way: &Way<'_>) -> String {
         let [(from, input), (_, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
-        let by = if input == output { input } else { format!("{{ from = {input}, to = {output} }}") };
+        let by = by_to_toml(&input, &output);
         let is_once = self.times() == Times::ExactlyOnce;
         let identifies = self.has_identity();
         let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
@@ -199,8 +275,14 @@ impl<'a> Link<'a> {
             .as_ref()
             .map(|(field, test)| format!("where = {{ {} = {test} }}\n", key(field)))
             .unwrap_or_default();
-        let kind = self.kind.map(|(field, value)| format!("where_output = {{ {} = {} }}\n", key(field), text(value)));
-        let filter = filter + &kind.unwrap_or_default();
+        let kind = self.kind.map(|kind| format!("where_output = {{ {} }}\n", kind.to_toml()));
+        let order = self.order.map(|field| format!("order = {}\n", text(field)));
+        let filter = filter + &kind.unwrap_or_default() + &order.unwrap_or_default();
         format!("by = {by}\ntimes = \"{}\"\n{per}{filter}", if is_once { "exactly-once" } else { "at-least-once" })
     }
+}
+
+/// The value of `by` for the readers of both ends, which are in TOML.
+pub fn by_to_toml(input: &str, output: &str) -> String {
+    if input == output { input.to_owned() } else { format!("{{ from = {input}, to = {output} }}") }
 }

@@ -2,13 +2,14 @@
 
 use flows::inventory::replay::{Entries, holds};
 use flows::inventory::{Entry, Inventory, PlaceKind};
-use indexmap::IndexSet;
 use plan::{FlowEnd, Plan};
 use serde_json::Value;
 
-use crate::checks::Checks;
+use crate::checks::{Checks, Observations};
+use crate::gaps::Gaps;
+use crate::ids::{common_value, is_time};
 use crate::links::Link;
-use crate::values::{initial_row, written_fields};
+use crate::values::{initial_row, is_circumstance, written_fields};
 use crate::way::Stop;
 
 /// The index of the input whose effects are changed. The first may have further ones.
@@ -16,9 +17,9 @@ const INPUT: usize = 1;
 /// The number of fields that a line names.
 const MAX_NAMED: usize = 8;
 
-/// One line for each place with changes that pass. `plan` is that of the scenario with the checks.
-pub fn unnoticed(plan: &Plan, checks: &Checks<'_>, before: &Inventory) -> Vec<String> {
-    let mut lines = IndexSet::new();
+/// Adds the changes that pass both the flows and the comparison with the reference. `plan` is that of the scenario with the checks.
+pub fn add_unnoticed(gaps: &mut Gaps, plan: &Plan, checks: &Checks<'_>, observed: &Observations<'_>) {
+    let Observations { before, varying, ways, .. } = observed;
     for link in checks.links.iter().filter(|link| !link.is_secondary) {
         let to_place = FlowsToPlace::new(plan, checks, link, before);
         let (to, own) = (link.ends[1].0, link.outputs(link.ends[1].0).swap_remove(INPUT));
@@ -28,20 +29,42 @@ pub fn unnoticed(plan: &Plan, checks: &Checks<'_>, before: &Inventory) -> Vec<St
             PlaceKind::Messages => "message",
             PlaceKind::Facts => noun_of_fact(plan, &to.place.name),
         };
+        let is_compared = !link.is_to_responses() && varying.is_compared(&to.label);
         let mut changes = Vec::new();
         if !link.is_to_responses() {
-            changes.extend(own.iter().any(|entry| to_place.passes(entry, &[])).then(|| format!("a missing {noun}")));
-            changes.extend(to_place.passes(own[0], &[own[0], own[0]]).then(|| format!("a repeated {noun}")));
+            // The comparison takes equal items for one.
+            let is_noticed =
+                |entry: &Entry| is_compared && own.iter().filter(|other| other.fields == entry.fields).count() == 1;
+            if own.iter().any(|entry| !is_noticed(entry) && to_place.passes(entry, &[])) {
+                gaps.undecided.insert(format!("{}: a missing {noun}", to.label));
+            }
+            // A reader of messages must expect repeats, and so does the receiver of an idempotency key.
+            let has_key = own[0].fields.keys().any(|field| field.to_lowercase().contains("idempot"));
+            if to.place.kind != PlaceKind::Messages && !has_key && to_place.passes(own[0], &[own[0], own[0]]) {
+                changes.push(format!("a repeated {noun}"));
+            }
         }
-        let may_differ = |field: &&str| altered(own[0], field).is_some_and(|entry| to_place.passes(own[0], &[&entry]));
+        let has_total = |field: &str| {
+            ways.iter()
+                .flat_map(|way| &way.totals)
+                .any(|total| std::ptr::eq(total.place, to.place) && total.field == field)
+        };
+        let may_differ = |field: &&str| {
+            let is_harmless = is_circumstance(field) || common_value(&own, field).is_some_and(|value| is_time(value));
+            let is_checked = has_total(field) || (is_compared && varying.of_field(&to.label, field).is_none());
+            !is_harmless
+                && !is_checked
+                && altered(own[0], field).is_some_and(|entry| to_place.passes(own[0], &[&entry]))
+        };
         let fields = Vec::from_iter(written_fields(link, before).into_iter().filter(may_differ));
         if !fields.is_empty() {
             let more = if fields.len() > MAX_NAMED { " and more" } else { "" };
             changes.push(format!("another value of {}{more}", fields[..fields.len().min(MAX_NAMED)].join(", ")));
         }
-        lines.extend((!changes.is_empty()).then(|| format!("{}: {}", to.label, changes.join(", or "))));
+        if !changes.is_empty() {
+            gaps.unchecked.insert(format!("{}: {}", to.label, changes.join(", or ")));
+        }
     }
-    lines.into_iter().collect()
 }
 
 fn noun_of_fact(plan: &Plan, name: &str) -> &'static str {
@@ -65,7 +88,8 @@ impl<'a> FlowsToPlace<'a> {
         let to = link.ends[1].0;
         let initial = to.entries.iter().flatten().filter_map(|row| initial_row(link, row, before)).collect();
         let stops = |end: &'a FlowEnd| checks.ends.iter().filter(move |(it, _)| it == end).map(|(_, stop)| *stop);
-        let ending_there = plan.flows.iter().filter(|flow| stops(&flow.to).any(|stop| std::ptr::eq(stop, to)));
+        let ending_there =
+            plan.flows.iter().filter(|flow| !flow.is_aggregate() && stops(&flow.to).any(|stop| std::ptr::eq(stop, to)));
         let flows = ending_there.flat_map(|flow| stops(&flow.from).map(move |from| (flow, from)));
         let mut to_place = FlowsToPlace { plan, to, initial, flows: Vec::new() };
         to_place.flows = flows.filter(|(flow, from)| to_place.holds(flow, from, &to.entries.concat())).collect();

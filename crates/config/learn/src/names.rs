@@ -1,27 +1,9 @@
 //! Compares the names of fields, tables and topics by their words.
 
+pub use strings::{has_any_word as has_any, name_words as words};
+
 /// The words in the names of numbers that a fault may change without harm.
 pub const BOOKKEEPING: &str = "id seq sequence next last version v revision offset position attempt retry hit time at";
-
-/// The words of a name in lower case and in the singular, as `order` and `id` for `ordersId`.
-pub fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
-    for character in name.chars() {
-        spaced.extend((previous.is_lowercase() && character.is_uppercase()).then_some(' '));
-        spaced.push(if character.is_alphabetic() { character.to_ascii_lowercase() } else { ' ' });
-        previous = character;
-    }
-    let singular = |word: &str| match word.strip_suffix("ies") {
-        Some(stem) => format!("{stem}y"),
-        None => word.strip_suffix('s').filter(|stem| !stem.ends_with(['s', 'u'])).unwrap_or(word).to_owned(),
-    };
-    spaced.split_whitespace().map(singular).collect()
-}
-
-/// Whether a name has one of the words in a list.
-pub fn has_any(name: &str, list: &str) -> bool {
-    words(name).iter().any(|word| list.split(' ').any(|listed| listed == word))
-}
 
 /// The last name in the path of a field.
 pub fn leaf(path: &str) -> &str {

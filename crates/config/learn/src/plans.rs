@@ -1,16 +1,19 @@
 //! Derives the plans of the runs from the scenario's plan.
 
 use flows::inventory::ProgramStep;
-use plan::{AtStep, Burst, Duration, Fault, FaultKind, Learning, Plan, Rate, Selector, Trigger};
+use plan::{ARRIVAL, AtStep, Burst, Duration, Fault, FaultKind, Learning, Plan, Rate, Selector, Trigger};
 
 /// The time for which the start is watched, which is also the time that a service has to begin listening.
 const START: Duration = Duration::from_secs(60);
 /// The time between two of the inputs that are followed.
 pub const INTERVAL: Duration = Duration::from_secs(1);
-/// The time in which six inputs are sent.
+/// The time in which the inputs after a burst are sent.
 const INPUTS: Duration = Duration::from_millis(5900);
-/// The time that those inputs have to arrive. Kafka Streams commits only every 30 s.
-const ARRIVAL: Duration = Duration::from_secs(40);
+const RATE: Rate = Rate { count: 1, per: INTERVAL };
+const FEW_INPUTS: u32 = 6;
+/// Neither of these is a multiple of the number of keys or amounts, so that sums differ from counts.
+pub const MANY_INPUTS: u32 = 22;
+const INPUTS_BEFORE_LONG_END: u32 = 29;
 /// The time after which the inputs' effects are read once more, which shows those of timers.
 const LONG_ARRIVAL: Duration = Duration::from_secs(300);
 /// The number of inputs that follow the last aborted request.
@@ -34,41 +37,69 @@ pub fn with_burst(scenario: &Plan) -> Plan {
     plan
 }
 
-fn for_inventory(scenario: &Plan, learning: Learning) -> Plan {
-    let mut plan = at_full_length(scenario);
-    (plan.flows, plan.expect.allow, plan.original) = Default::default();
-    plan.servers.iter_mut().for_each(|server| (server.queries, server.checks) = Default::default());
-    (plan.learning, plan.ends_early) = (Some(learning), false);
-    (plan.inputs_start, plan.inputs_stop, plan.phases.chaos) =
-        (Some(Duration::ZERO), Some(INPUTS), INPUTS.plus(INTERVAL));
-    plan
-}
-
 /// The run that only starts the services.
 pub fn without_inputs(scenario: &Plan) -> Plan {
-    let mut plan = for_inventory(scenario, Learning::Start);
+    let mut plan = with_few_inputs(scenario);
+    plan.learning = Some(Learning::Start);
+    plan.callers.clone_from(&scenario.callers);
     (plan.phases.warmup, plan.phases.settle) = (plan.phases.warmup.max(START), INTERVAL);
     plan
 }
 
-/// The run whose inputs are followed.
+/// The run that finds the places of the inputs.
 pub fn with_few_inputs(scenario: &Plan) -> Plan {
-    let mut plan = for_inventory(scenario, Learning::Inputs);
-    plan.phases.settle = ARRIVAL;
-    let producers = plan.producers.iter_mut().filter(|it| scenario.program(&it.name).is_none()).map(|it| &mut it.rate);
-    producers
-        .chain(plan.callers.iter_mut().map(|it| &mut it.rate))
-        .for_each(|rate| *rate = Rate { count: 1, per: INTERVAL });
-    // The warm-up has been chosen to include the delays.
-    plan.callers.iter_mut().filter(|it| it.setup.is_empty()).for_each(|caller| caller.delay = Duration::ZERO);
+    scenario.undisturbed(FEW_INPUTS, RATE)
+}
+
+/// The run from which the checks are derived.
+pub fn with_many_inputs(scenario: &Plan) -> Plan {
+    scenario.undisturbed(MANY_INPUTS, sustainable_rate(scenario))
+}
+
+/// The same run with further inputs, so that a formula must hold for another number of them, and with more time at its end.
+pub fn with_long_end(scenario: &Plan) -> Plan {
+    let mut plan = scenario.undisturbed(INPUTS_BEFORE_LONG_END, sustainable_rate(scenario));
+    plan.phases.settle = LONG_ARRIVAL;
     plan
 }
 
-/// The same run with more time at its end.
-pub fn with_long_end(scenario: &Plan) -> Plan {
+fn sustainable_rate(scenario: &Plan) -> Rate {
+    let slowest = scenario.input_rates().chain([RATE]).max_by_key(|rate| rate.interval());
+    slowest.filter(|rate| rate.interval() <= Duration::from_secs(60)).unwrap_or(RATE)
+}
+
+/// A run in which each input is sent twice, which a service cannot tell from a redelivery.
+pub fn with_repeats(scenario: &Plan) -> Plan {
     let mut plan = with_few_inputs(scenario);
-    plan.phases.settle = LONG_ARRIVAL;
+    // The fault must be active when the first input is sent.
+    plan.inputs_start = Some(INTERVAL);
+    let sources = plan.input_sources().map(|name| Selector::Group(name.clone())).collect();
+    add_fault(&mut plan, FaultKind::RepeatInput { node: Selector::List(sources), lasts: None });
     plan
+}
+
+/// A run whose only input waits for the programs, which are stopped for some minutes. `None` without a producer, since no request waits.
+pub fn with_held_input(scenario: &Plan) -> Option<Plan> {
+    let mut plan = scenario.undisturbed(1, RATE);
+    plan.producers.iter().find(|producer| plan.program(&producer.name).is_none())?;
+    plan.callers.iter_mut().for_each(|caller| caller.delay = LONG_ARRIVAL.plus(START));
+    plan.inputs_start = Some(START);
+    plan.inputs_stop = Some(START.plus(Duration::from_millis(500)));
+    plan.phases.chaos = LONG_ARRIVAL.plus(INTERVAL);
+    plan.phases.settle = plan.phases.warmup.plus(ARRIVAL);
+    let programs = plan.lasting_programs().iter().map(|program| Selector::Group(program.service.clone())).collect();
+    add_fault(&mut plan, FaultKind::Shutdown { node: Selector::List(programs), down: Some(LONG_ARRIVAL) });
+    Some(plan)
+}
+
+fn add_fault(plan: &mut Plan, kind: FaultKind) {
+    plan.faults.push(Fault {
+        id: "probe".into(),
+        trigger: Trigger::At(Duration::ZERO),
+        kind,
+        optional: true,
+        max_down: None,
+    });
 }
 
 /// A run in which each of these writes fails once, so that counters which only happened to agree move apart.

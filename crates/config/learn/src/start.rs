@@ -97,7 +97,7 @@ impl Start {
     }
 
     /// The ways of a later run's inputs, with the totals that have moved since this one.
-    pub fn ways<'a>(&self, plan: &Plan, inventory: &'a Inventory) -> Vec<Way<'a>> {
+    pub fn ways<'a>(&'a self, plan: &Plan, inventory: &'a Inventory) -> Vec<Way<'a>> {
         let mut ways = Way::all(plan, inventory);
         totals::add_totals(&mut ways, &self.inventory, inventory);
         ways
@@ -132,7 +132,9 @@ impl Start {
                 } else if !destinations::programs_declare_queues(&self.plan) {
                     declare(document, &self.plan, &message.destination, "The queue of the sample.");
                 }
-                let keys = with_unused_base(&message.keys(self.plan.system, uniqueness, &delay(0)), &document.text());
+                let is_for_stomp = self.inventory.steps.iter().any(|step| step.name.verb() == "SUBSCRIBE");
+                let keys = message.keys(self.plan.system, uniqueness, &delay(0), is_for_stomp);
+                let keys = with_unused_base(&keys, &document.text());
                 document.add_table("producer", "The sample message.", &(head + &keys));
                 document.set_in_producer(&name, "headers", &self.additions.headers);
                 document.set_in_producer(&name, "properties", &self.additions.properties);

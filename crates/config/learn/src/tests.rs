@@ -110,14 +110,11 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
     );
     assert_eq!(
         learned.uncovered,
-        [
-            "db.outbox: it seems to be an outbox",
-            "db.visits: not every input has an id there",
-            "db.orders: another value of id",
-            "topic orders: a repeated message",
-            "db.invoices: another value of id, number, attempts",
-            "mail: a repeated mail"
-        ]
+        ["db.outbox: it seems to be an outbox", "db.invoices: another value of number", "mail: a repeated mail"]
+    );
+    assert_eq!(
+        learned.undecided,
+        ["db.visits: not every input has an id there, and no sum, count or last value gives it"]
     );
     assert_has(
         &learned,
@@ -136,10 +133,10 @@ fn a_total_is_compared_with_the_rows_of_its_database_or_else_with_the_inputs() {
     let stock = ("db.products", "{'stock': T, 'version': T, 'price': 3}");
     let with_rows = learned(&[REQUEST, stock, ("db.orders", "{'email': 'aN@b.org'}")]);
     assert_eq!(with_rows.ways, ["POST /orders -> db.orders (1 row) -> db.products (stock -2)"]);
-    assert_has(&with_rows, &["select 100 + -2 * count(*) as expected from orders"]);
+    assert_has(&with_rows, &["from = fact(orders), to = fact(products), aggregates = { stock = { count = -2 } }"]);
     assert_has(
         &learned(&[REQUEST, stock]),
-        &["to = fact(products_stock), by = { pattern = ^() }, times = exactly-once"],
+        &["from = fact(buyers), to = fact(products), per = request, aggregates = { stock = { count = -2 } }"],
     );
 }
 
@@ -190,8 +187,7 @@ fn each_value_of_a_row_is_a_copy_a_state_a_constant_or_present() {
         "worker = { present = true }",
     ];
     assert_has(&learned, &values);
-    assert_eq!(learned.uncovered, ["db.orders: another value of at, worker"]);
-    assert_has(&learned, &["unchecked = [", "db.orders: another value of at, worker,"]);
+    assert_eq!(learned.uncovered, [""; 0], "another time or worker is harmless");
 }
 
 #[test]
@@ -201,7 +197,7 @@ fn each_kind_of_message_in_one_topic_gets_a_flow() {
         ("topic.orders", "{'email': 'aN@b.org', 'type': 'new'}\n{'email': 'aN@b.org', 'type': 'billed'}"),
     ]);
     assert_has(&learned, &["where_output = { type = billed }", "where_output = { type = new }"]);
-    assert_eq!(learned.uncovered, ["topic orders: a repeated message"]);
+    assert_eq!(learned.uncovered, [""; 0], "a repeated message is harmless");
 }
 
 #[test]
@@ -219,9 +215,10 @@ fn a_response_must_have_the_id_of_its_own_request() {
 }
 
 #[test]
-fn an_effect_of_a_timer_is_listed_as_not_covered() {
+fn an_effect_of_a_timer_is_undecided() {
     let learned = learned(&[REQUEST, ("db.users", REQUEST.1), ("smtp", "{'to': 'aN@b.org', 'subject': 'Later'}")]);
-    assert_eq!(learned.uncovered, ["mail: the inputs arrive there only after a timer"]);
+    assert_eq!(learned.undecided, ["mail: the inputs arrive there only after a timer"]);
+    assert_has(&learned, &["undecided = ["]);
 }
 
 #[test]
@@ -257,7 +254,7 @@ fn the_lines_of_the_user_stay_in_every_form_of_toml_and_learning_again_changes_n
 fn a_new_table_follows_the_comments_of_the_table_before_it() {
     let mut document = crate::Document::parse("[[server]]\nname = 'db'\n# port = 1\n\n# Times\n[phases]\n").unwrap();
     document.add_table("caller", "New.", "name = 'a'\n");
-    document.add_query("db", "queries", "q", "Learned.", "'x'");
+    document.add_query("db", "q", "Learned.", "'x'");
     let expected = "[[server]]\nname = 'db'\n# Learned.\nqueries.q = 'x'\n# port = 1\n\n# New.\n[[caller]]\nname = 'a'\n\n# Times\n[phases]\n";
     assert_eq!(document.text(), expected);
 }
@@ -290,7 +287,8 @@ fn a_weaker_flow_of_the_user_and_further_rows_of_an_input_are_listed_as_not_cove
         );
     }
     let two_rows = learned(&[REQUEST, ("db.ledger", &[REQUEST.1; 2].join("\n"))]);
-    assert_eq!(two_rows.uncovered, ["db.ledger: a missing row, or a repeated row"]);
+    assert_eq!(two_rows.uncovered, ["db.ledger: a repeated row"]);
+    assert_eq!(two_rows.undecided, ["db.ledger: a missing row"]);
 }
 
 #[test]

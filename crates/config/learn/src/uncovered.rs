@@ -1,50 +1,123 @@
 //! Lists the writes that no check covers, and explains why no input could be followed.
 
-use flows::inventory::{Inventory, Place, PlaceKind, ProgramStep};
+use std::collections::BTreeSet;
+
+use flows::inventory::{Entry, Inventory, Place, PlaceKind, ProgramStep};
 use indexmap::IndexSet;
 use plan::Plan;
 use steps::Role;
 
-use crate::way::{Way, exclusion, label, writes_rows};
+use crate::checks::Observations;
+use crate::gaps::Gaps;
+use crate::ids::{self, is_time};
+use crate::names::{BOOKKEEPING, has_any, is_id};
+use crate::totals::Total;
+use crate::values::is_circumstance;
+use crate::way::{Stop, Way, exclusion, label, writes_rows};
 use crate::{RunResult, indented};
 
-/// The places that were written since the first input and are not covered, and the writes that have left nothing at any place.
-pub fn list(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory, covered: &[&Place]) -> Vec<String> {
+/// Adds the places that were written since the first input and are not covered, and the writes that have left nothing at any place.
+pub fn add_places(
+    gaps: &mut Gaps,
+    plan: &Plan,
+    observed: &Observations<'_>,
+    inventory: &Inventory,
+    covered: &[&Place],
+) {
+    let Observations { ways, varying, before, later, .. } = observed;
     let start = plan.phases.chaos_starts().nanos();
     let writes = Vec::from_iter(inventory.steps.iter().filter(|step| step.role == Role::Write && step.at >= start));
     let is_covered =
         |place: &&Place| ways.iter().map(|way| &way.stops[0].place).chain(covered).any(|it| std::ptr::eq(*it, *place));
-    let describe = |place: &Place| {
+    for place in inventory.places.iter().filter(|place| !is_covered(place)) {
+        let label = label(plan, place);
         let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
-        let is_written =
-            place.entries.iter().any(|it| it.at >= start) || writes.iter().any(|step| writes_rows(step, place));
-        let reason = match stop.map_or(exclusion(place), |stop| stop.exclusion) {
-            _ if stop.is_none() && !is_written => return None,
-            Some(kind) => format!("it seems to be {kind}"),
-            None if stop.is_some() => "the inputs arrive, but no flow to it holds".to_owned(),
-            None if place.entries.is_empty() => "it is empty at the end".to_owned(),
-            None => "not every input has an id there".to_owned(),
+        let Some(reason) = reason_for(place, stop, start, &writes) else { continue };
+        let exclusion = stop.map_or(exclusion(place), |stop| stop.exclusion);
+        // A reference has the places without a result in its `except`. Keys that expire and have an input's id are markers or copies.
+        let expires = stop.is_some() && matches!(&place.kind, PlaceKind::Rows(_, table) if table.expires);
+        if varying.is_compared(&label) || expires || (exclusion.is_some() && !varying.places.is_empty()) {
+            continue;
+        }
+        let is_same = |other: &&Place| (&other.name, &other.kind) == (&place.name, &place.kind);
+        let has_rows = matches!(place.kind, PlaceKind::Rows(..));
+        let is_written_without_inputs =
+            !has_rows && before.places.iter().filter(is_same).any(|it| !it.entries.is_empty());
+        let is_harmless = exclusion.is_some()
+            || place.entries.is_empty()
+            || is_written_without_inputs
+            || has_any(&place.name, BOOKKEEPING);
+        let list = if is_harmless { &mut gaps.unchecked } else { &mut gaps.undecided };
+        list.insert(format!("{label}: {reason}"));
+    }
+    gaps.unchecked.extend(traceless_writes(plan, inventory, &writes));
+    let pairs = later.iter().filter_map(|later| Some((later.among(ways)?, later)));
+    for stop in pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_like(stop).is_none())) {
+        let list = if stop.exclusion.is_some() { &mut gaps.unchecked } else { &mut gaps.undecided };
+        list.insert(format!("{}: the inputs arrive there only after a timer", stop.label));
+    }
+}
+
+/// Adds the numbers that the inputs have changed beside a total, and that no formula gives.
+pub fn add_values_beside_totals(gaps: &mut Gaps, plan: &Plan, Observations { ways, before, .. }: &Observations<'_>) {
+    let totals =
+        || ways.iter().flat_map(|way| &way.totals).filter(|total| matches!(total.place.kind, PlaceKind::Rows(..)));
+    for place in totals().filter(|total| total.hash_field.is_none()).map(|total| total.place) {
+        let initial = before.places.iter().filter(|other| other.kind == place.kind).flat_map(|other| &other.entries);
+        let values = |rows: Vec<&Entry>, field: &str| -> BTreeSet<String> {
+            rows.into_iter().filter_map(|row| row.fields.get(field)).flatten().cloned().collect()
         };
-        Some(format!("{}: {reason}", label(plan, place)))
-    };
-    let places = inventory.places.iter().filter(|place| !is_covered(place)).filter_map(describe);
+        let is_open = |field: &&String| {
+            let is_read = |total: &Total<'_>| {
+                total.field == *field || total.key.iter().any(|(_, reader)| reader.field == **field)
+            };
+            let last = values(place.entries.iter().collect(), field);
+            let is_harmless =
+                *field == "value" || is_id(field) || is_circumstance(field) || last.iter().any(|value| is_time(value));
+            !is_harmless
+                && last != values(initial.clone().collect(), field)
+                && !totals().any(|total| std::ptr::eq(total.place, place) && is_read(total))
+        };
+        let fields: Vec<&str> = ids::fields(&place.entries).into_iter().filter(is_open).map(String::as_str).collect();
+        if !fields.is_empty() {
+            gaps.unchecked.insert(format!("{}: another value of {}", label(plan, place), fields.join(", ")));
+        }
+    }
+}
+
+/// The reason why a place has no flow. `None` if nothing has written to it.
+fn reason_for(place: &Place, stop: Option<&Stop<'_>>, start: u64, writes: &[&ProgramStep]) -> Option<String> {
+    let is_written =
+        place.entries.iter().any(|it| it.at >= start) || writes.iter().any(|step| writes_rows(step, place));
+    Some(match stop.map_or(exclusion(place), |stop| stop.exclusion) {
+        _ if stop.is_none() && !is_written => return None,
+        Some(kind) => format!("it seems to be {kind}"),
+        None if stop.is_some() => "the inputs arrive, but no flow to it holds".to_owned(),
+        None if place.entries.is_empty() => "it is empty at the end".to_owned(),
+        None => "not every input has an id there, and no sum, count or last value gives it".to_owned(),
+    })
+}
+
+fn traceless_writes(plan: &Plan, inventory: &Inventory, writes: &[&ProgramStep]) -> IndexSet<String> {
     // A request to another service is judged by that service's writes.
     let others = writes.iter().filter(|step| {
         plan.program(step.peer.rsplit_once('-').map_or("", |it| it.0)).is_none() && plan.stub(&step.peer).is_none()
     });
     let others = others.filter(|step| !inventory.places.iter().any(|place| has_effect(plan, step, place)));
-    IndexSet::<String>::from_iter(
-        places.chain(others.map(|it| format!("`{}` of {}: it leaves nothing that can be read", it.name, it.service))),
-    )
-    .into_iter()
-    .collect()
+    others.map(|it| format!("`{}` of {}: it leaves nothing that can be read", it.name, it.service)).collect()
 }
 
-/// The places that the inputs reach only in the longer run.
-pub fn late_places(ways: &[Way<'_>], later: &[Way<'_>]) -> Vec<String> {
-    let pairs = later.iter().filter_map(|later| Some((later.among(ways)?, later)));
-    let late = pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_like(stop).is_none()));
-    late.map(|stop| format!("{}: the inputs arrive there only after a timer", stop.label)).collect()
+/// All that the programs have written, for the error of a run whose inputs have reached no destination.
+fn written(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory) -> Vec<String> {
+    let start = plan.phases.chaos_starts().nanos();
+    let writes = Vec::from_iter(inventory.steps.iter().filter(|step| step.role == Role::Write && step.at >= start));
+    let describe = |place: &Place| {
+        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
+        Some(format!("{}: {}", label(plan, place), reason_for(place, stop, start, &writes)?))
+    };
+    let places =
+        inventory.places.iter().filter(|place| ways.iter().all(|way| !std::ptr::eq(way.stops[0].place, *place)));
+    places.filter_map(describe).chain(traceless_writes(plan, inventory, &writes)).collect()
 }
 
 /// Whether a place that no way reaches has got an item for each input, so that other unique values may lead there.
@@ -145,7 +218,7 @@ pub fn explain_failure(plan: &Plan, RunResult { inventory, failures, warnings, e
         "error: no input could be followed to a destination, so no scenario is written{}{}{}{}\nhelp: {help}",
         section("searched", indented(searched)),
         section("not searched", indented(&inventory.unread)),
-        section("written", indented(list(plan, &ways, inventory, &[]))),
+        section("written", indented(written(plan, &ways, inventory))),
         section("the programs report", hints),
     )
 }

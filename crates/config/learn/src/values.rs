@@ -9,6 +9,7 @@ use steps::StepName;
 use crate::ids::{self, common_value, is_time};
 use crate::links::Link;
 use crate::names::{BOOKKEEPING, has_any, leaf};
+use crate::probes::{Dependence, Varying};
 use crate::totals::rounded;
 use crate::way::{Stop, Way, writes_rows};
 
@@ -31,6 +32,8 @@ pub enum Rule<'a> {
     /// A text that has this field of the input.
     Contains(&'a str),
     Present,
+    /// A value that depends on earlier inputs, and that a repeat must keep.
+    Same,
 }
 
 /// A field of the outputs with its rule.
@@ -47,7 +50,7 @@ impl Rule<'_> {
 }
 
 impl Value<'_> {
-    /// The entry of `values`.
+    /// The entry of `values`, or of `same_in_repeats`.
     pub fn to_toml(&self) -> String {
         let literal = |value: &&str| match value.parse::<f64>() {
             Ok(number) if number.is_finite() && number.abs() < 1e15 && number.to_string() == *value => {
@@ -66,6 +69,7 @@ impl Value<'_> {
             Rule::Constant(value) => literal(value),
             Rule::Contains(source) => format!("{{ contains = {} }}", text(source)),
             Rule::Present => "{ present = true }".to_owned(),
+            Rule::Same => return text(self.field),
         };
         format!("{} = {test}", key(self.field))
     }
@@ -80,7 +84,7 @@ pub fn written_fields<'a>(link: &Link<'a>, before: &Inventory) -> Vec<&'a str> {
             .flatten()
             .all(|row| initial_row(link, row, before).is_some_and(|it| it.fields.get(field) == row.fields.get(field)))
     };
-    let is_part = |field: &str| !["value", "key"].contains(&field) && !field.contains(['*', '(']);
+    let is_part = |field: &str| !["value", "key", "line"].contains(&field) && !field.contains(['*', '(']);
     let is_effect = |field: &str| !link.is_to_responses() || field.starts_with("response");
     let fields = ids::fields(outputs[0].iter().copied()).into_iter().map(String::as_str);
     fields.filter(|field| is_part(field) && is_effect(field) && !(to.has_rows() && is_seeded(field))).collect()
@@ -107,12 +111,32 @@ pub fn derive<'a>(way: &Way<'a>, link: &Link<'a>, later: Option<&Way<'a>>, befor
         };
         Some(Value { field, rule })
     };
-    let is_selected_by = |field: &str| field == reader.field || link.kind.is_some_and(|it| it.0 == field);
+    let is_selected_by = |field: &str| field == reader.field || link.kind.is_some_and(|it| it.field == field);
     let fields = written_fields(link, before).into_iter().filter(|field| !link.is_secondary && !is_selected_by(field));
     let mut values = Vec::from_iter(fields.filter_map(value));
     values.sort_by_key(|it| (it.rule == Rule::Present, it.rule.is_guess()));
     values.truncate(MAX_VALUES);
     values
+}
+
+/// The fields of messages and requests that depend on earlier inputs and have no formula, such as the number of an invoice.
+pub fn kept_in_repeats<'a>(way: &Way<'a>, link: &Link<'a>, varying: &Varying, before: &Inventory) -> Vec<Value<'a>> {
+    let to = link.ends[1].0;
+    let is_single = link.outputs(to).iter().all(|outputs| outputs.len() == 1);
+    if to.has_rows() || link.is_secondary || link.is_to_responses() || !is_single {
+        return Vec::new();
+    }
+    let has_total =
+        |field: &str| way.totals.iter().any(|total| std::ptr::eq(total.place, to.place) && total.field == field);
+    let is_kept = |field: &&str| {
+        varying.of_field(&to.label, field) == Some(Dependence::Order) && !has_total(field) && !is_circumstance(field)
+    };
+    written_fields(link, before).into_iter().filter(is_kept).map(|field| Value { field, rule: Rule::Same }).collect()
+}
+
+/// Whether a fault may change a field with this name without harm.
+pub fn is_circumstance(field: &str) -> bool {
+    [BOOKKEEPING, CIRCUMSTANCES].iter().any(|words| has_any(leaf(field), words))
 }
 
 /// One field of a link's outputs in one run.
@@ -167,7 +191,8 @@ impl<'a> Sample<'_, 'a> {
             Some(value) => has_same_name || !(["0", "1", "true", "false"].contains(&value) || self.is_circumstance()),
             // Any two counters agree until a failure.
             None => {
-                values.iter().any(|it| it.len() > 4 || it.parse::<u64>().is_err())
+                BTreeSet::from_iter(values).len() < values.len()
+                    || values.iter().any(|it| it.len() > 4 || it.parse::<u64>().is_err())
                     || (has_same_name && !self.is_circumstance())
             }
         };
@@ -212,6 +237,6 @@ impl<'a> Sample<'_, 'a> {
     }
 
     fn is_circumstance(&self) -> bool {
-        [BOOKKEEPING, CIRCUMSTANCES].iter().any(|words| has_any(leaf(self.field), words))
+        is_circumstance(self.field)
     }
 }

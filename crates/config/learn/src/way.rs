@@ -1,5 +1,7 @@
 //! Follows the inputs of one caller or producer through the places of a run, also by the ids that the application gives them.
 
+use std::collections::BTreeMap;
+
 use flows::inventory::{Entry, Inventory, Place, PlaceKind, ProgramStep};
 use plan::{FlowEnd, Plan, ServerPreset};
 use steps::Role;
@@ -20,6 +22,8 @@ pub struct Way<'a> {
     pub stops: Vec<Stop<'a>>,
     pub ids: Vec<Id>,
     pub totals: Vec<Total<'a>>,
+    /// Whether the broker keeps an order only among the records with one key.
+    pub has_partitions: bool,
     /// The steps since the first input.
     pub steps: &'a [ProgramStep],
 }
@@ -84,6 +88,28 @@ pub fn exclusion(place: &Place) -> Option<&'static str> {
     }
 }
 
+/// The places that hold no result, by their labels, each with its kind.
+pub fn exclusions(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory) -> BTreeMap<String, &'static str> {
+    let mut exclusions = BTreeMap::new();
+    for place in inventory.places.iter().filter(|place| !place.entries.is_empty()) {
+        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
+        let has_total = ways.iter().flat_map(|way| &way.totals).any(|total| std::ptr::eq(total.place, place));
+        if let Some(kind) = stop.map_or(exclusion(place), |stop| stop.exclusion)
+            && !has_total
+        {
+            // The comparison knows a generated queue by the stable part of its name.
+            let label = label(plan, place);
+            let label = if place.kind == PlaceKind::Messages {
+                label.replace(&place.name, &steps::labels::stable_name(&place.name))
+            } else {
+                label
+            };
+            exclusions.insert(label, kind);
+        }
+    }
+    exclusions
+}
+
 impl Stop<'_> {
     pub fn has_rows(&self) -> bool {
         matches!(self.place.kind, PlaceKind::Rows(..))
@@ -121,9 +147,17 @@ impl<'a> Way<'a> {
             inventory.places.iter().filter(|place| !sources.iter().any(|it| std::ptr::eq(it.1, *place))),
         );
         let steps = &inventory.steps[inventory.steps.partition_point(|step| step.at < start)..];
+        let has_partitions = crate::destinations::has_topics(plan);
         let follow = |(name, place): (&String, &'a Place)| {
             let inputs = Vec::from_iter(place.entries.iter().filter(|it| it.at >= start).map(|it| vec![it]));
-            let mut way = Way { source: name.clone(), stops: Vec::new(), ids: Vec::new(), totals: Vec::new(), steps };
+            let mut way = Way {
+                source: name.clone(),
+                stops: Vec::new(),
+                ids: Vec::new(),
+                totals: Vec::new(),
+                has_partitions,
+                steps,
+            };
             way.add_stop(plan, place, Some(inputs).filter(|it| it.len() >= MIN_INPUTS)?);
             way.follow(plan, others.clone());
             way.exclude(plan);
@@ -216,9 +250,10 @@ impl<'a> Way<'a> {
         ways.iter().find(|way| way.source == self.source)
     }
 
-    /// Excludes the places that the inputs have left again at the end of a longer run.
-    pub fn exclude_temporary(&mut self, later: &[Way<'_>]) {
+    /// Excludes the places that the inputs have left again at the end of a longer run, and the totals that do not hold there.
+    pub fn confirm(&mut self, later: &[Way<'_>]) {
         let Some(later) = self.among(later) else { return };
+        self.totals.retain(|total| total.is_in(later));
         let has_left = |stop: &&mut Stop<'_>| stop.has_rows() && later.stop_like(stop).is_none();
         self.stops[1..].iter_mut().filter(has_left).for_each(|stop| _ = stop.exclusion.get_or_insert("temporary"));
     }

@@ -51,6 +51,8 @@ pub use plan::nodes::NodeGroup;
 pub use plan::options::Options;
 pub use plan::system::System;
 pub use plan::terms::Terms;
+#[doc(hidden)]
+pub use plan::undisturbed::ARRIVAL;
 pub use plan::{Origin, Plan, SCHEMA, placeholders, root};
 pub use settings::config::Config;
 pub use settings::kafka::library::ClientLibrary;
@@ -92,6 +94,7 @@ pub use tables::queue::Queueing;
 pub use tables::queue::publisher::Publisher;
 pub use tables::queue::subscriber::{Ack, Failures, OnFailure, Subscriber};
 pub use tables::queue::topology::{Binding, Exchange, ExchangeType, Queue, QueueType};
+pub use tables::reference::Reference;
 pub use tables::render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use tables::reseed::Reseed;
 pub use tables::security::{Security, User};

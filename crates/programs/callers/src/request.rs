@@ -21,6 +21,8 @@ pub struct Request {
     /// The body, or without one the path and the query.
     pub id: String,
     has_body: bool,
+    /// The request line and the headers that do not depend on the body.
+    head: String,
 }
 
 impl Request {
@@ -47,15 +49,25 @@ impl Request {
             let cookies = name.eq_ignore_ascii_case("cookie").then(|| session.cookie(&value)).flatten();
             head += &format!("{name}: {}\r\n", cookies.unwrap_or(value));
         }
-        if has_body || !matches!(caller.method.as_str(), "GET" | "HEAD") {
-            head += &format!("Content-Length: {}\r\n", body.len());
-        }
+        let has_length = has_body || !matches!(caller.method.as_str(), "GET" | "HEAD");
         Request {
             url: format!("http://{authority}{target}"),
-            bytes: format!("{head}Connection: close\r\n\r\n{body}").into(),
+            bytes: to_bytes(&head, if has_length { Some(body.as_bytes()) } else { None }),
+            head,
             id: if has_body { body } else { target },
             has_body,
         }
+    }
+
+    /// The body, unless there is none.
+    pub fn body(&self) -> Option<&str> {
+        if self.has_body { Some(&self.id) } else { None }
+    }
+
+    /// The same request with another body.
+    pub fn with_body(self, body: &[u8]) -> Request {
+        let bytes = to_bytes(&self.head, Some(body));
+        Request { bytes, id: String::from_utf8_lossy(body).into_owned(), ..self }
     }
 
     /// [`Request::id`] with the field `response`, if the response is JSON. An id that is no JSON object then becomes the
@@ -75,6 +87,12 @@ impl Request {
         fields.entry("response").or_insert(response);
         Value::Object(fields).to_string()
     }
+}
+
+/// Without a body, the request has no `Content-Length`.
+fn to_bytes(head: &str, body: Option<&[u8]>) -> Bytes {
+    let length = body.map(|body| format!("Content-Length: {}\r\n", body.len())).unwrap_or_default();
+    [format!("{head}{length}Connection: close\r\n\r\n").as_bytes(), body.unwrap_or_default()].concat().into()
 }
 
 /// The bytes that a request shares with the same request of another caller, which may go to another instance at another time.

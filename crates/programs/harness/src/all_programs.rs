@@ -112,11 +112,22 @@ async fn stop_all(run: &RunContext, cause: EventId) {
     nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
     run.plan.programs.iter().for_each(|program| listeners::check_start(run, &program.service, cause));
     check_connections(run, &nodes, cause);
+    check_growth(run, &nodes, cause);
     if !run.state.abort.initialized() {
         run.state.services_stopped.set(true);
         nodes.iter().for_each(|node| node.terminate(run, cause));
         let names: Vec<Name> = nodes.iter().map(|node| node.name).collect();
         run.wait_until_down(&names, grace.saturating_add(1)).await;
+    }
+}
+
+/// Fails the run if a program holds more connections or threads than `expect.max_growth` permits.
+fn check_growth(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
+    let Some(limit) = run.plan.expect.max_growth else { return };
+    for node in nodes.iter().filter(|node| run.world.is_up(node.name)) {
+        if let Some(failure) = Failure::growth(node.name.as_str(), node.growth.get(), limit) {
+            node.fail(run, cause, failure);
+        }
     }
 }
 

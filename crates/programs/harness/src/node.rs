@@ -73,6 +73,8 @@ pub struct Node {
     pub exits_without_input: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
+    /// The connections and threads of the node's processes.
+    pub growth: Cell<processes::Growth>,
     /// Notified when SIGTERM is sent.
     pub signalled: Notify,
     /// The latest process.
@@ -118,6 +120,7 @@ impl Node {
             needs_sync: Cell::default(),
             exits_without_input: Cell::default(),
             launched_at: Cell::default(),
+            growth: Cell::default(),
             signalled: Notify::new(),
             host: RefCell::default(),
             sigterm: Cell::default(),

@@ -139,6 +139,11 @@ impl Connections {
         self.sockets.is_empty()
     }
 
+    /// The number of connections that the program has not closed.
+    pub fn count(&self) -> usize {
+        self.sockets.len()
+    }
+
     /// Whether an event waits for the program.
     pub fn has_inputs(&self) -> bool {
         !self.shared.inputs.is_empty()

@@ -175,6 +175,12 @@ impl Failure {
         Failure::Run { problem: "never-listened", severity: Severity::Violation, message }
     }
 
+    /// The failure for a program whose connections or threads have grown by more than the limit, if they have.
+    pub fn growth(node: &str, growth: crate::Growth, limit: u32) -> Option<Failure> {
+        let message = growth.describe_excess(node, limit)?;
+        Some(Failure::Run { problem: "grows", severity: Severity::Violation, message })
+    }
+
     /// The failure for a program that repeats one error without a pause.
     pub fn error_loop(node: &str, error: &str) -> Failure {
         let message = format!(

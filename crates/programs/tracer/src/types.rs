@@ -109,6 +109,9 @@ pub struct SocketReport {
     pub aborted: Vec<ConnectionId>,
     /// The open connections whose timeouts may have changed since the last report. The caller enforces them.
     pub timeouts: Vec<(ConnectionId, SocketTimeouts)>,
+    /// The number of threads in all the program's processes.
+    #[serde(default)]
+    pub threads: usize,
 }
 
 /// One of the two output streams.

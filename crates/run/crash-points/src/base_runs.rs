@@ -35,6 +35,16 @@ pub struct BaseRuns {
     pub files: BTreeMap<String, Hashes>,
 }
 
+/// The result of the runs of a row that has no fault at a step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WholeRun {
+    Passed,
+    /// A run has failed only by accepted findings.
+    Known,
+    Incomplete,
+    Failed,
+}
+
 impl Search<'_> {
     /// Runs the plans without faults. Returns `None` if the table has an obstacle instead, or a signal has arrived.
     pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<BaseRuns>, CliError> {
@@ -52,6 +62,7 @@ impl Search<'_> {
         }
         table.checks.merge(&plans::left_out(&self.runs.plan, &single));
         runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
+        table.checks.extend(plans::undecided(&single));
         table.obstacle = find_obstacle(&jobs, &runs, &repeated);
         if table.obstacle.is_some() {
             return Ok(None);
@@ -68,6 +79,7 @@ impl Search<'_> {
         let (with_second_instance, with_restart) = Default::default();
         let mut base_runs =
             BaseRuns { as_written: base_runs_of(jobs, runs), with_second_instance, with_restart, cost, files };
+        self.try_other_inputs(executor, &single)?;
         let filter = &self.runs.options.filter;
         let is_needed =
             |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
@@ -94,6 +106,38 @@ impl Search<'_> {
         Ok(Some(base_runs))
     }
 
+    /// Makes the runs that have no fault, but odd inputs or many. Like the others of their kind, they belong to the failure `late`.
+    fn try_other_inputs(&mut self, executor: &mut Executor<'_>, base: &Plan) -> Result<(), CliError> {
+        let filter = &self.runs.options.filter;
+        if !filter.has_failure(Failure::Late) || !filter.step.is_empty() {
+            return Ok(());
+        }
+        let odd = (
+            plans::with_odd_inputs(base),
+            "odd inputs",
+            "odd-inputs",
+            "Set an input that cannot be read aside, and go on",
+        );
+        let many = (
+            plans::with_many_inputs(base, &self.runs.plan),
+            "many inputs",
+            "many-inputs",
+            "`max_growth` asks for this run",
+        );
+        let service = &base.programs[0].service;
+        for (plan, subject, label, help) in [odd, many] {
+            let Some(plan) = plan else { continue };
+            let jobs = [(plan, Load::Single)];
+            let Some(runs) = self.run_all(executor, &jobs, label)? else { continue };
+            let cell = (whole_run(service, &format!("{subject} without a fault")), Failure::Error);
+            let problem = format!("the scenario does not pass with {subject}");
+            if self.require_pass(&jobs, &runs, cell, subject.to_owned(), &problem, help) == WholeRun::Failed {
+                self.runs.options.limits.on_failure();
+            }
+        }
+        Ok(())
+    }
+
     /// Returns `None` unless the runs pass.
     fn record_two_instances(
         &mut self,
@@ -106,18 +150,14 @@ impl Search<'_> {
         let row = whole_run(service, "two instances without a fault");
         let (problem, help) =
             (format!("two instances of {service} do not pass even without a fault"), row.single_instance_help());
-        let has_passed = self.require_pass(
-            &jobs,
-            &runs,
-            (row, Failure::Rebalance),
-            format!("two instances of {service}"),
-            &problem,
-            &help,
-        );
-        if self.table.checks.conclusion() >= Conclusion::Fail && !has_passed {
-            self.runs.options.limits.on_failure();
+        let subject = format!("two instances of {service}");
+        match self.require_pass(&jobs, &runs, (row, Failure::Rebalance), subject.clone(), &problem, &help) {
+            WholeRun::Passed => return Ok(Some(base_runs_of(jobs, runs))),
+            WholeRun::Failed => self.runs.options.limits.on_failure(),
+            WholeRun::Known => self.leave_out(&subject),
+            WholeRun::Incomplete => {}
         }
-        Ok(has_passed.then(|| base_runs_of(jobs, runs)))
+        Ok(None)
     }
 
     /// Returns `None` for a service that reads from no broker, or whose run does not pass.
@@ -138,15 +178,20 @@ impl Search<'_> {
         let problem = format!("{service} does not pass a restart between two inputs");
         let cell = (whole_run(service, "a restart between two inputs"), Failure::Sigterm);
         let help = "The steps of its start were not tried";
-        let has_passed = self.require_pass(&jobs, &runs, cell, format!("a restart of {service}"), &problem, help);
-        if !has_passed {
-            return Ok(None);
+        let subject = format!("a restart of {service}");
+        match self.require_pass(&jobs, &runs, cell, subject.clone(), &problem, help) {
+            WholeRun::Passed => return Ok(base_runs_of(jobs, runs).pop()),
+            WholeRun::Known => self.leave_out(&subject),
+            WholeRun::Failed | WholeRun::Incomplete => {}
         }
-        Ok(base_runs_of(jobs, runs).pop())
+        Ok(None)
     }
 
-    /// Returns whether all runs have passed. The first that has not gives a check with its result, and if it has failed also a cell, so that
-    /// it is a finding.
+    fn leave_out(&mut self, subject: &str) {
+        self.table.not_tried.push(format!("the crash points that need {subject}, which has a known finding"));
+    }
+
+    /// The first run that has not passed gives a check with its result, and if it has failed also a cell, so that it is a finding.
     fn require_pass(
         &mut self,
         jobs: &[(Plan, Load)],
@@ -155,12 +200,12 @@ impl Search<'_> {
         subject: String,
         problem: &str,
         help: &str,
-    ) -> bool {
+    ) -> WholeRun {
         let saved = jobs
             .iter()
             .zip(runs)
             .find_map(|((_, load), run)| Some((*load, &run.report.record, run.directory.as_ref()?)));
-        let Some((load, record, directory)) = saved else { return true };
+        let Some((load, record, directory)) = saved else { return WholeRun::Passed };
         if record.conclusion() == Conclusion::Fail {
             let (outcome, mut cell) = (Outcome::of(record, &[]), Cell::default());
             let trial = FailedTrial::new(record, outcome, &row.service, load, directory.clone());
@@ -170,8 +215,7 @@ impl Search<'_> {
             row.cells.insert(failure, cell);
             self.table.rows.push(row);
             if is_known {
-                self.table.not_tried.push(format!("the crash points that need {subject}, which has a known finding"));
-                return false;
+                return WholeRun::Known;
             }
         }
         let cause = record.checks.decisive().expect("the run did not pass");
@@ -180,7 +224,7 @@ impl Search<'_> {
         check.reason =
             format!("{problem}: {}. The run is in {}. {help}", cause.reason.trim_end_matches('.'), directory.display());
         self.table.checks.add(check);
-        false
+        if record.conclusion() >= Conclusion::Fail { WholeRun::Failed } else { WholeRun::Incomplete }
     }
 
     /// Returns `None` if a signal has arrived.

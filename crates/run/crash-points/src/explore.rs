@@ -58,7 +58,9 @@ impl<'a> Search<'a> {
 
     /// The result so far.
     pub fn table(&self) -> Table {
-        let (warnings, runs) = (self.warnings.paragraphs(), self.runs.count.load(Ordering::Relaxed));
+        let mut warnings = self.warnings.paragraphs();
+        warnings.extend(crate::accepted::warnings(&self.runs.accepted, &self.runs.plan.expect.allow));
+        let runs = self.runs.count.load(Ordering::Relaxed);
         let mut table = Table { warnings, runs, ..self.table.clone() };
         let limits = &self.runs.options.limits;
         let reason = if limits.may_start() { "a sweep ended before this table" } else { limits.reason() };

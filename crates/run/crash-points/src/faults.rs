@@ -305,7 +305,11 @@ impl<'a> Point<'a> {
         let peer_down = FaultKind::Crash { node: self.peers(), down: Some(SHORT_OUTAGE) };
         // The service is idle between two inputs, so that only its start is tried.
         let kill = FaultKind::KillClient { node: self.service(), down: Some(RESTART) };
-        let again = self.trial.clone().then(SHORT_STALL, kill).then(SHORT_STALL, peer_down.clone());
+        let mut again = self.trial.clone().then(SHORT_STALL, kill).then(SHORT_STALL, peer_down.clone());
+        // A scheduled job has exited by then, and its next start is the one that is tried.
+        if plan.program(&self.kind.service).is_some_and(|program| program.restart > LATENESS) {
+            again = again.requiring_last_fault();
+        }
         // A correct service may miss the inputs from before its first subscription, so the inputs must be able to wait.
         let can_wait =
             plan.input_sources().next().is_some() && plan.producers.iter().all(|it| plan.program(&it.name).is_none());

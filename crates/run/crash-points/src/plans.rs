@@ -1,6 +1,6 @@
 //! Derives the plans without faults, whose runs record the steps.
 
-use scenario::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Rate, Selector, Trigger};
+use scenario::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Query, Rate, Selector, Trigger};
 use sim::{CheckKind, CheckRecord, Checks};
 
 /// One input each 2 s, so that a service usually finishes one before the next arrives.
@@ -17,6 +17,8 @@ const RESTART_GRID: Duration = Duration::from_secs(2);
 const RESTART_BACKOFF: Duration = Duration::from_secs(60);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
+/// The longest time in which a run without faults gets its inputs.
+const MAX_CHAOS: Duration = Duration::from_secs(3600);
 /// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
 const DELAYS: [&str; 6] = ["blocked", "leaderless", "lag", "ready", "unacked", "depth"];
 /// The other functions whose value after healing depends neither on the faults nor on the load.
@@ -75,6 +77,18 @@ pub fn left_out(scenario: &Plan, plan: &Plan) -> Checks {
     checks.iter().cloned().map(|check| if check.kind == CheckKind::Fault { check.optional() } else { check }).collect()
 }
 
+/// The check that makes a table incomplete while the scenario has entries in `undecided`.
+pub fn undecided(plan: &Plan) -> Option<CheckRecord> {
+    if plan.expect.undecided.is_empty() {
+        return None;
+    }
+    let reason = format!(
+        "a loss could go unnoticed in {}. Write a check for each entry of `expect.undecided`, or move it to `unchecked`",
+        plan.expect.undecided.join("; ")
+    );
+    Some(CheckRecord::held(CheckKind::Sweep, "undecided effects").not_checked(reason))
+}
+
 /// Whether a condition of `never` limits an outage or a backlog, which no service can keep during an outage of minutes.
 pub fn limits_delay(condition: &Condition) -> bool {
     functions(condition).any(|name| DELAYS.contains(&name))
@@ -99,12 +113,49 @@ pub fn with_second_instance(plan: &Plan, service: &str) -> Option<Plan> {
     Some(plan)
 }
 
-/// Stops the inputs of a plan with a backlog after its burst. `None` unless a server has checks, which see only the final state.
+/// Stops the inputs of a plan with a backlog after its burst. `None` unless a check sees only a final state, which later inputs may repair.
 pub fn with_last_backlog(backlog: &Plan) -> Option<Plan> {
     let mut plan = Plan { inputs_stop: Some(RESTART), ..backlog.clone() };
     // The trials with the other loads show the recovery.
     plan.expect.allow.extend(["flow/idle", Program::UNAVAILABLE].map(String::from));
-    plan.servers.iter().any(|server| !server.checks.is_empty()).then_some(plan)
+    let has_checks = plan.servers.iter().any(|server| !server.checks.is_empty());
+    if has_checks || plan.has_repairable_aggregate() { Some(plan) } else { None }
+}
+
+/// Sends each odd input between ordinary ones. `None` unless the scenario asks for that.
+pub fn with_odd_inputs(base: &Plan) -> Option<Plan> {
+    if !base.expect.odd_inputs {
+        return None;
+    }
+    let mut plan = with_inputs(base, formats::INPUTS_WITH_ODD_ONES);
+    plan.sends_odd_inputs = true;
+    // A service may reject an odd input, or store it in any form. The flows show whether the others get through.
+    let rejections = plan.oracles().contains(&"unprocessed").then_some("unprocessed/rejected");
+    let queries = plan.servers.iter().any(|server| !server.checks.is_empty()).then_some(Query::SLUG);
+    for entry in rejections.into_iter().chain(queries) {
+        if !plan.expect.allow.iter().any(|known| known == entry) {
+            plan.expect.allow.push(entry.to_owned());
+        }
+    }
+    Some(plan)
+}
+
+/// Sends enough inputs to exceed `max_growth` if each leaves a connection or a thread behind. `None` without that key.
+pub fn with_many_inputs(base: &Plan, scenario: &Plan) -> Option<Plan> {
+    let limit = u64::from(base.expect.max_growth?);
+    let mut plan = base.clone();
+    // The scenario's own rates are known to be sustainable.
+    plan.producers.clone_from(&scenario.producers);
+    plan.callers.clone_from(&scenario.callers);
+    Some(with_inputs(&plan, limit + limit.div_ceil(10)))
+}
+
+/// Lets chaos last until the fastest source has sent so many inputs.
+fn with_inputs(base: &Plan, count: u64) -> Plan {
+    let interval = base.input_rates().map(Rate::interval).min().unwrap_or(RATE.interval());
+    let mut plan = base.clone();
+    plan.phases.chaos = Duration::from_nanos(interval.nanos().saturating_mul(count)).clamp(RESTART, MAX_CHAOS);
+    plan
 }
 
 /// Restarts a service, so that its run has the steps with which it joins or subscribes.

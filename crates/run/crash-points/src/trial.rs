@@ -96,6 +96,15 @@ impl<'a> Trial<'a> {
         self
     }
 
+    /// Requires the last fault to hit, in place of the first.
+    pub fn requiring_last_fault(mut self) -> Self {
+        let first = self.plan.faults.len() - self.added;
+        let faults = &mut self.plan.faults[first..];
+        faults[0].optional = true;
+        faults[faults.len() - 1].optional = false;
+        self
+    }
+
     /// Gives the service this much more time to recover.
     pub fn with_longer_settle(mut self, duration: Duration) -> Self {
         self.plan.phases.settle = self.plan.phases.settle.plus(duration);

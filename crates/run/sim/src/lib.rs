@@ -10,6 +10,7 @@ mod compat;
 mod on_original;
 mod on_sockets;
 mod real;
+mod reference;
 mod retry;
 mod run;
 mod shortcuts;
@@ -64,6 +65,8 @@ pub use program_harness::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 #[doc(hidden)]
 pub use program_harness::{inherited_variables, path_state, remove_folders_and_exit};
 pub use real::{Skipped, for_external_nodes, for_kafka, for_real, without_faults};
+#[doc(hidden)]
+pub use reference::References;
 pub use run::{DetailedOutcome, RunError, RunRequest, hide_secrets};
 pub use scenario::Terms;
 pub use shortcuts::{

@@ -19,6 +19,7 @@ use trace::{EventSink, Mode, Name};
 
 use crate::assemble::components;
 use crate::real::Skipped;
+use crate::reference::{Reference, References};
 use crate::retry::{Attempt, Retry, repeat};
 use crate::warning::RunWarning;
 
@@ -93,6 +94,9 @@ pub struct RunRequest<'a> {
     /// Ends the run early, without a verdict.
     #[doc(hidden)]
     pub inspection: Option<stacks::Inspection>,
+    /// The undisturbed runs that earlier requests have made.
+    #[doc(hidden)]
+    pub references: References,
 }
 
 /// The data of one simulation, before its conclusion.
@@ -107,7 +111,7 @@ impl<'a> RunRequest<'a> {
     /// A request for the outcome alone.
     pub fn new(plan: &'a Plan, options: &'a RunOptions) -> RunRequest<'a> {
         let (user_services, extras, sink, cache, inspection) = Default::default();
-        RunRequest { plan, options, user_services, extras, sink, cache, inspection }
+        RunRequest { plan, options, user_services, extras, sink, cache, inspection, references: References::default() }
     }
 
     /// Runs the plan in a simulated world.
@@ -185,6 +189,7 @@ impl<'a> RunRequest<'a> {
                 other => unreachable!("the caller handles {other:?}"),
             }
         }
+        let reference = self.reference(&plan)?;
         let prepared = Prepared::of(&plan).map_err(RunError::Program)?;
         let world_options = world_options(&plan, self.options);
         // A user's service stamps its records with `SystemTime`, and retention compares that with the broker's clock.
@@ -198,8 +203,12 @@ impl<'a> RunRequest<'a> {
         let run = move |world: host::sim::World| {
             stream_events(&world, &plan, sink);
             let components = components(&plan);
-            let run =
-                RunContext { user_services: user_services.into(), progress, ..RunContext::new(world.into(), plan) };
+            let run = RunContext {
+                user_services: user_services.into(),
+                progress,
+                reference,
+                ..RunContext::new(world.into(), plan)
+            };
             let external = original.map(|new| Box::new(OriginalNodes(new(&run.plan))) as _);
             prepared.install(&run, cache, inspection);
             Box::pin(async move {
@@ -225,6 +234,19 @@ impl<'a> RunRequest<'a> {
             _ = sink.send(std::mem::take(&mut simulated.recording.events));
         }
         Ok(Attempt::Break(simulated))
+    }
+
+    /// Makes the undisturbed run of a plan with `expect.reference`, unless an earlier request has. It uses the built-in broker.
+    fn reference(&self, plan: &Plan) -> Result<Option<Reference>, RunError> {
+        let Some(undisturbed) = plan.reference_plan() else { return Ok(None) };
+        let run = |undisturbed: &Plan| {
+            let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
+            let request =
+                RunRequest { user_services: self.user_services.clone(), ..RunRequest::new(undisturbed, &options) };
+            let inventory = request.run()?.inventory.unwrap_or_default();
+            Ok(inventory.problems.into_values().next().map_or(Ok(inventory.effects), Err))
+        };
+        self.references.get(undisturbed, run).map(Some)
     }
 }
 

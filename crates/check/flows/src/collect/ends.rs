@@ -5,8 +5,8 @@ use plan::{Flow, FlowEnd, Plan};
 use sorted::Set;
 use trace::Name;
 
-use super::facts;
 use super::run::{FinishedRun, Side};
+use super::{batches, facts};
 use crate::ids::IdReader;
 use crate::item::{End, Item, Progress};
 
@@ -31,6 +31,11 @@ pub fn end(run: &FinishedRun<'_>, flow: &Flow, place: &FlowEnd, side: Side) -> E
         FlowEnd::Messages(name) => (run.messages)(Name::new(name), flow, side),
     };
     decode_values(run, place, &mut end.items);
+    let index = match side {
+        Side::Input => 0,
+        Side::Output => 1 + flow.destinations().position(|to| to == place).unwrap_or_default(),
+    };
+    batches::split_for(flow.part(index), &mut end.items);
     if run.services_keep_running {
         set_late_items_aside(run, flow, &mut end.items);
     }
@@ -39,7 +44,7 @@ pub fn end(run: &FinishedRun<'_>, flow: &Flow, place: &FlowEnd, side: Side) -> E
 }
 
 /// Replaces each value that has a schema with its JSON form.
-fn decode_values(run: &FinishedRun<'_>, place: &FlowEnd, items: &mut [Item]) {
+pub(super) fn decode_values(run: &FinishedRun<'_>, place: &FlowEnd, items: &mut [Item]) {
     let plain_decoder = formats::plain_decoder(run.plan, &place.to_string());
     for item in items {
         let Some(value) = value_with_schema_id(item) else { continue };

@@ -17,7 +17,7 @@ pub fn end(run: &FinishedRun<'_>, name: &str, side: Side, input_reader: &IdReade
     let server = run.server_of(name);
     let mut end =
         End { items: requests::items(run, name), requests: requests::properties(run, name), ..End::default() };
-    end.unreported = Some(calls.count_open(&end.items.iter().filter_map(reporter).collect()));
+    end.unreported = Some(calls.count_open(&end.items.iter().filter_map(|item| item.location.node()).collect()));
     if side == Side::Output {
         end.items.retain(|request| request.progress != Progress::Optional);
     }
@@ -72,14 +72,6 @@ fn item_of(run: &FinishedRun<'_>, fact: &Fact, server: Option<Name>) -> Item {
     }
 }
 
-/// The node that has reported an item, unless that is a row.
-fn reporter(item: &Item) -> Option<Name> {
-    match item.location {
-        Location::Fact(node) | Location::Request(node) => Some(node),
-        _ => None,
-    }
-}
-
 /// Explains that a fact has sources of which one could hide a loss at the other, if it has.
 fn mixed_sources(run: &FinishedRun<'_>, name: &str, side: Side, items: &[Item]) -> Option<String> {
     let explain = |source: String, other: Name| {
@@ -87,7 +79,7 @@ fn mixed_sources(run: &FinishedRun<'_>, name: &str, side: Side, items: &[Item]) 
             "`{name}` names both {source} and a fact of {other}, so one could hide a loss of the other. Give each its own name"
         )
     };
-    let mut reporters = items.iter().filter_map(reporter);
+    let mut reporters = items.iter().filter_map(|item| item.location.node());
     if let Some(server) = run.server_of(name) {
         return Some(explain(format!("a query of {server}"), reporters.next()?));
     }

@@ -19,7 +19,9 @@ pub fn inputs(run: &FinishedRun<'_>, flow: &Flow) -> End {
     if run.is_query(&flow.from) {
         rows::add_origins(run, &flow.from, &mut inputs.items, &mut Vec::new());
         // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
-        if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
+        if flow.is_aggregate() {
+            rows::remove_initial(&mut inputs);
+        } else if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
             rows::make_initial_optional(&mut inputs, &reader);
         }
     }

@@ -61,3 +61,12 @@ pub fn make_initial_optional(inputs: &mut End, reader: &IdReader) {
         }
     }
 }
+
+/// Removes the rows that are still as `init` has left them. An aggregate has those in its initial value.
+pub fn remove_initial(inputs: &mut End) {
+    for initial in &inputs.initial {
+        if let Some(index) = inputs.items.iter().position(|row| row.value == initial.value) {
+            inputs.items.remove(index);
+        }
+    }
+}

@@ -55,6 +55,7 @@ fn mismatch_clause(mismatch: &Mismatch<'_>) -> String {
     };
     let required = match (check, &mismatch.expected) {
         (ValueCheck::Contains(..), Some(text)) => format!("without {}", quote(text)),
+        (ValueCheck::Same(_), Some(first)) => format!("in a repeat, and had {} at first", quote(first)),
         (_, Some(value)) => format!("instead of {}", quote(value)),
         (ValueCheck::Passes(filter), _) if !filter.one_of.is_empty() => {
             format!("instead of `{}`", filter.one_of.join("` or `"))

@@ -36,7 +36,7 @@ fn name_input(description: &Description<'_>, case: &Case<'_>, which: &str) -> St
     let group = &description.matching.comparison.groups[&case.id];
     let id = description.id(&case.id);
     let stored = stored(case.item);
-    if group.outputs.is_empty() {
+    if group.outputs.is_empty() || description.flow.is_aggregate() {
         return format!("{which}, with {id}, {stored}");
     }
     let inputs = group.required().count();

@@ -1,7 +1,9 @@
 //! Step 5: words the results of a flow, and selects the events that prove them.
 
+mod aggregate;
 mod description;
 mod detour;
+mod difference;
 mod journey;
 mod missing;
 mod phrases;
@@ -13,6 +15,7 @@ mod vacuity;
 mod violation;
 
 pub use self::description::Description;
+pub use self::difference::{behaviour_of, differences};
 pub use self::journey::journey;
 pub use self::standstill::standstill;
 pub use self::success::success;

@@ -12,6 +12,9 @@ const MAX_QUOTED: usize = 60;
 
 /// For example ``key `customer-3` ``.
 pub fn labelled(part: &Part, id: &[u8]) -> String {
+    if *part == Part::of_all() {
+        return "no id".to_owned();
+    }
     if part.pattern.is_some() {
         return format!("id {}", quote(id));
     }

@@ -1,5 +1,6 @@
 //! States a flow that holds, with its counts.
 
+use super::aggregate;
 use super::description::Description;
 use super::phrases::count;
 use crate::fate::Anomaly;
@@ -11,6 +12,9 @@ pub fn success(description: &Description<'_>, allowed: &[(Anomaly, usize)]) -> S
     let Description { flow, matching, .. } = *description;
     let inputs = description.input_count();
     let mut parts = vec![count(inputs, "input"), count(description.output_count(), "output")];
+    if flow.is_aggregate() {
+        parts = aggregate::success(description);
+    }
     parts.extend(uncompared(matching));
     for (anomaly, cases) in allowed {
         parts.push(format!("{cases} {} as `allow` permits", anomaly.slug()));
@@ -21,7 +25,7 @@ pub fn success(description: &Description<'_>, allowed: &[(Anomaly, usize)]) -> S
         parts.push(format!("in order within each {order}"));
     }
     let ids = matching.comparison.groups.values().filter(|group| group.required().next().is_some()).count();
-    if ids < inputs {
+    if ids < inputs && !flow.is_aggregate() {
         parts.push(format!("compared by the counts of {}", count(ids, "distinct id")));
     }
     format!("{} {} ({})", flow.name(), flow.times.to_string().replace('-', " "), parts.join(", "))

@@ -2,11 +2,9 @@
 
 use std::cmp::Reverse;
 
-use plan::Flow;
-
 use super::description::{Description, Detail};
 use super::phrases::{count, verb};
-use super::{detour, missing, surplus};
+use super::{aggregate, detour, missing, surplus};
 use crate::cause::{FaultGroup, group_by_fault};
 use crate::fate::{Anomaly, Case};
 use crate::item::Stamp;
@@ -33,6 +31,9 @@ pub fn violation<'a>(description: &Description<'a>, cases: &'a [Case<'a>]) -> Vi
     }
     let largest = groups.iter().min_by_key(|group| Reverse(group.cases.len()));
     let example = &largest.map_or(cases, |group| group.cases)[0];
+    if let Some(Detail { text, .. }) = aggregate::deviation(description, example, cases.len()) {
+        return Violation { text, evidence: vec![example.item.stored], example };
+    }
     let Detail { text, mut evidence } = match anomaly {
         Anomaly::Duplicate => surplus::duplicate(description, example),
         Anomaly::Unexpected => surplus::unexpected(description, example),
@@ -103,7 +104,7 @@ fn list_groups(groups: &[FaultGroup<'_>]) -> String {
 fn advice(anomaly: Anomaly) -> String {
     match anomaly {
         Anomaly::DeadLettered | Anomaly::Parked | Anomaly::EndedOtherwise => {
-            format!(". If that is intended, add to [expect]: allow = [\"{}/{}\"]", Flow::SLUG, anomaly.slug())
+            ". If that is intended, list the other ending in the flow's `to`, or accept the finding of a table of crash points".to_owned()
         }
         Anomaly::Waiting => {
             ". If the retry takes longer than the run, give the flow a `within` that covers it".to_owned()

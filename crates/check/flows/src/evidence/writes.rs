@@ -41,4 +41,14 @@ impl<'a> Evidence<'a> {
         }
         writes
     }
+
+    /// Whether a service has synced a file between getting an input and finishing it, as for an inbox in SQLite. Files are not read, so the
+    /// input may still be there.
+    pub fn has_synced_before_finishing(&self, id: &[u8]) -> bool {
+        let trail = trail_with_relay(&self.log.steps, self.id(id), &[], &(0..u64::MAX));
+        let Some(input) = trail.hops().rfind(|hop| hop.role() == Role::Input) else { return false };
+        let Some(acknowledgement) = trail.cover(input, Role::Acknowledge) else { return false };
+        let mut between = self.log.steps[input.index..acknowledgement.index].iter();
+        between.any(|logged| logged.step.role == Role::Sync && logged.process == input.logged.process)
+    }
 }

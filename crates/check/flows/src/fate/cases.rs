@@ -25,7 +25,9 @@ pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u
         // An input that needs no output must not have a part of one either.
         if inputs.is_empty() && !group.mismatches.is_empty() {
             let anomaly = if group.outputs.is_empty() { Anomaly::Missing } else { Anomaly::Wrong };
-            cases.push(case(anomaly, first));
+            // A compensation or a later job may still make an aggregate agree with its rows.
+            cases
+                .push(Case { is_stored: group.deviation.is_some() && first.location.is_row(), ..case(anomaly, first) });
         }
         cases.extend(inputs.into_iter().map(|input| case(explain(input, frontier, end), input)));
     }

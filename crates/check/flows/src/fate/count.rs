@@ -26,6 +26,8 @@ pub fn count(flow: &Flow, comparison: &Comparison<'_>, cases: &[Case<'_>]) -> Fl
     record.duplicates = cases.iter().filter(|case| case.anomaly == Anomaly::Duplicate).count() as u64;
     let mismatches = comparison.groups.values().flat_map(|group| &group.mismatches);
     let failed_checks = mismatches.flat_map(|mismatch| &mismatch.failed);
+    let deviations = comparison.groups.values().filter_map(|group| group.deviation.as_ref());
+    let failed_checks = failed_checks.copied().chain(deviations.map(|deviation| deviation.check));
     record.differing_fields = failed_checks.map(|check| check.field().to_string()).collect();
 
     let done: usize = comparison.groups.values().map(Group::done_count).sum();

@@ -102,7 +102,9 @@ impl<'a> Follower<'a> {
         if detour.is_none() && case.anomaly == Anomaly::Missing {
             detour = find_other_path(case.item, &effects, usual).or_else(|| find_unfinished_row(&effects, usual));
         }
-        case.is_stored = detour.is_some() || effects.iter().any(|effect| effect.table().is_some());
+        case.is_stored = detour.is_some()
+            || effects.iter().any(|effect| effect.table().is_some())
+            || self.evidence.is_some_and(|evidence| evidence.has_synced_before_finishing(&case.id));
         detour
     }
 

@@ -63,8 +63,12 @@ pub struct PartitionContents {
 pub struct Contents {
     /// The [`record_hash`] of each record or request to which `repeat-input` has given the content of the one before it.
     pub copies: RefCell<BTreeSet<u64>>,
+    /// The change of each odd input, by the bytes that were sent.
+    pub odd_inputs: RefCell<BTreeMap<Bytes, String>>,
     /// The attempts to publish, by the message's id in events.
     pub publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
+    /// The queues that programs have declared with a dead-letter exchange, through which a message may return.
+    pub queues_with_dead_letters: RefCell<BTreeSet<Name>>,
     /// The records of the final read.
     pub partitions: RefCell<BTreeMap<Partition, PartitionContents>>,
     /// The headers and paths of the requests to stubs, by the event of their fact.
@@ -94,6 +98,13 @@ impl Contents {
     #[inline]
     pub fn original_of(&self, node: Name, number: u64) -> u64 {
         number - u64::from(!self.copies.borrow().is_empty() && self.is_copy(record_hash(node, number)))
+    }
+
+    /// Returns and notes the odd form of a source's input, unless that input stays as it is.
+    pub fn make_odd(&self, body: &[u8], number: u64) -> Option<Vec<u8>> {
+        let formats::OddInput { bytes, description } = formats::OddInput::of(body, number)?;
+        self.odd_inputs.borrow_mut().insert(bytes.clone().into(), description);
+        Some(bytes)
     }
 
     /// Reports the final read of a partition, in place of any earlier report.

@@ -7,6 +7,7 @@ use regex_lite::Regex;
 use serde_json::Value;
 use strings::percent_decode;
 
+use super::body::{LINE, parse_body, plain_text};
 use super::json::{parse_json, without_trailing_zeros};
 use crate::item::Item;
 
@@ -68,7 +69,7 @@ pub fn texts(item: &Item, field: &Field) -> Result<Vec<Option<Text>>, NoId> {
 
 fn json_texts(item: &Item, path: &[String]) -> Result<Vec<Option<Text>>, NoId> {
     let value = item.value.as_ref().ok_or(NoId::NoValue)?;
-    let json = parse_json(value);
+    let json = parse_body(value);
     if let Some((_, text)) = parameters(item, json.as_ref()).into_iter().find(|(name, _)| *name == path.join(".")) {
         return Ok(vec![Some(Text::new(text))]);
     }
@@ -77,8 +78,16 @@ fn json_texts(item: &Item, path: &[String]) -> Result<Vec<Option<Text>>, NoId> {
     if item.location.is_fact() && !json.as_ref().is_some_and(has_fields) {
         return Ok(vec![Some(Text::new(value.clone()))]);
     }
+    let Some(json) = json else {
+        let is_line = path == [LINE] && plain_text(value).is_some();
+        return if is_line { Ok(vec![Some(Text::new(value.clone()))]) } else { Err(NoId::NotJson) };
+    };
     let mut found = Vec::new();
-    add_texts(&json.ok_or(NoId::NotJson)?, path, &mut found);
+    add_texts(&json, path, &mut found);
+    // A fact in XML that lacks the field is compared as it is, like any other fact that is not JSON.
+    if item.location.is_fact() && found.iter().all(Option::is_none) && parse_json(value).is_none() {
+        return Ok(vec![Some(Text::new(value.clone()))]);
+    }
     Ok(found)
 }
 
@@ -124,11 +133,20 @@ fn add_texts(json: &Value, path: &[String], found: &mut Vec<Option<Text>>) {
                 add_texts(element, rest, found);
             }
         }
-        (Some((name, rest)), _) => {
-            let element = || json.get(name.parse::<usize>().ok()?);
-            add_texts(json.get(name).or_else(element).unwrap_or(&Value::Null), rest, found);
-        }
+        (Some(_), _) => match child(json, path) {
+            Some((value, rest)) => add_texts(value, rest, found),
+            None => found.push(None),
+        },
     }
+}
+
+/// The value that the beginning of a path names, and the rest of the path. A name may have dots, as `app.version` does. The shortest
+/// name that exists is taken.
+fn child<'a, 'p>(json: &'a Value, path: &'p [String]) -> Option<(&'a Value, &'p [String])> {
+    if let Value::Array(elements) = json {
+        return Some((elements.get(path[0].parse::<usize>().ok()?)?, &path[1..]));
+    }
+    (1..=path.len()).find_map(|length| Some((json.get(path[..length].join("."))?, &path[length..])))
 }
 
 /// The last header with the name. A fact without headers of its own may have them in its field `headers`.
@@ -170,7 +188,7 @@ fn path_of(url: &str) -> Option<&str> {
 
 /// Every `by` that selects a field of the item's value. Only the first element of an array is included.
 pub fn fields(item: &Item) -> Vec<FlowKey> {
-    let json = item.value.as_deref().and_then(parse_json);
+    let json = item.value.as_deref().and_then(parse_body);
     let mut fields = Vec::new();
     for (name, _) in parameters(item, json.as_ref()) {
         fields.push(FlowKey::Field(name.split('.').map(str::to_owned).collect()));

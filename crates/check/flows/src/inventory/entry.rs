@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use trace::Name;
 
-use crate::ids::{self, IdReader, parse_json};
+use crate::ids::{self, IdReader, LINE, parse_body, parse_json, plain_text};
 use crate::item::Item;
 
 /// The number of an item's fields that are listed.
@@ -55,9 +55,12 @@ fn candidate_fields(item: &Item) -> Vec<Field> {
     if !item.location.is_fact() {
         keys.push(FlowKey::Key);
     }
-    if let Some(json) = item.value.as_deref().and_then(parse_json) {
+    let body = item.value.as_deref().unwrap_or_default();
+    if let Some(json) = parse_body(body) {
         add_paths(&json, Vec::new(), Elements::All, &mut keys);
         add_paths(&json, Vec::new(), Elements::ByIndex, &mut keys);
+    } else if !item.location.is_row() && plain_text(body).is_some() {
+        keys.push(FlowKey::Field(vec![LINE.to_owned()]));
     }
     keys.extend(ids::fields(item));
     let mut fields: Vec<Field> = keys.into_iter().take(MAX_FIELDS).map(Field::Content).collect();
@@ -74,7 +77,7 @@ fn add_paths(json: &Value, path: Vec<String>, naming: Elements, keys: &mut Vec<F
     let inner = json.as_str().filter(|text| text.starts_with(['{', '['])).and_then(|text| parse_json(text.as_bytes()));
     match (inner.as_ref().unwrap_or(json), naming) {
         (Value::Object(fields), _) => {
-            for (name, value) in fields.iter().filter(|(name, _)| !name.contains('.')) {
+            for (name, value) in fields.iter().filter(|(name, _)| !name.split('.').any(str::is_empty)) {
                 add_paths(value, child(name), naming, keys);
             }
         }

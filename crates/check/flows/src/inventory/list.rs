@@ -10,6 +10,8 @@ use trace::Name;
 use super::entry::Entry;
 use crate::collect::{self, FinishedRun, Side};
 use crate::history::{Activity, Change, ProcessChange};
+use crate::item::Stamp;
+use crate::reference::Effects;
 
 /// The number of items above which a place is not searched.
 pub const MAX_ITEMS: usize = 2000;
@@ -33,6 +35,8 @@ pub struct Inventory {
     pub started: BTreeMap<String, u64>,
     /// Each service with each port on which other nodes can reach it.
     pub ports: BTreeSet<(String, u16)>,
+    /// The inputs and all items, for a comparison with another run. A plan with `expect.reference` has them too.
+    pub effects: Effects,
 }
 
 /// A possible end of a flow.
@@ -86,13 +90,14 @@ impl Inventory {
 
     /// Adds these topics or queues, all facts and the steps.
     pub fn add_run(&mut self, run: &FinishedRun<'_>, topics: impl Iterator<Item = Name>) {
+        let inputs = collect::source_inputs(run).into_iter().map(|(_, item)| item.stored).collect();
         for topic in topics {
-            self.add_end(run, FlowEnd::Messages(topic.to_string()));
+            self.add_end(run, FlowEnd::Messages(topic.to_string()), &inputs);
         }
         let of_stubs = run.plan.stubs.iter().flat_map(|stub| stub.facts().map(|name| name.to_owned()));
         let facts: sorted::Set<String> = run.facts.iter().map(|fact| fact.what.to_string()).chain(of_stubs).collect();
         for fact in facts {
-            self.add_end(run, FlowEnd::Facts(fact));
+            self.add_end(run, FlowEnd::Facts(fact), &inputs);
         }
         let is_listed =
             |logged: &&LoggedStep| matches!(logged.step.role, Role::Input | Role::Write | Role::Control | Role::Error);
@@ -100,14 +105,24 @@ impl Inventory {
         self.exits = describe_exits(run);
     }
 
-    fn add_end(&mut self, run: &FinishedRun<'_>, end: FlowEnd) {
+    /// `inputs` has the stamps of the items of built-in producers and callers.
+    fn add_end(&mut self, run: &FinishedRun<'_>, end: FlowEnd, inputs: &BTreeSet<Stamp>) {
         let flow = Flow::new(end.clone(), end.clone(), FlowKey::Value, Times::AtLeastOnce);
         // An unread message is not an output unless the final read includes its queue.
         let (name, kind, side) = match end {
             FlowEnd::Messages(name) => (name, PlaceKind::Messages, Side::Input),
             FlowEnd::Facts(name) => (name, PlaceKind::Facts, Side::Output),
         };
-        self.add(name, kind, collect::end(run, &flow, &flow.to, side).items.iter().map(Entry::of));
+        // The sample is one input, even if it is a batch.
+        let mut items = Vec::new();
+        for item in collect::end(run, &flow, &flow.to, side).items {
+            if inputs.contains(&item.stored) {
+                items.push(item);
+            } else {
+                items.extend(collect::items_of(&item));
+            }
+        }
+        self.add(name, kind, items.iter().map(Entry::of));
     }
 }
 

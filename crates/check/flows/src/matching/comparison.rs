@@ -28,6 +28,8 @@ pub struct Group<'a> {
     pub outputs: Vec<&'a Item>,
     /// The outputs that lack the flow's `values`, and so are not among the others.
     pub mismatches: Vec<Mismatch<'a>>,
+    /// The first of the flow's `aggregates` that the inputs do not give.
+    pub deviation: Option<Deviation<'a>>,
 }
 
 /// An output that fails a check of the flow's `values`.
@@ -37,6 +39,14 @@ pub struct Mismatch<'a> {
     pub failed: Vec<&'a ValueCheck>,
     /// The value that the first check requires, if that depends on the input.
     pub expected: Option<Bytes>,
+}
+
+/// The value of an aggregate that its inputs do not give.
+pub struct Deviation<'a> {
+    pub check: &'a ValueCheck,
+    /// `None` if no output has the field.
+    pub found: Option<String>,
+    pub expected: String,
 }
 
 impl<'a> Comparison<'a> {
@@ -113,6 +123,9 @@ impl Mismatch<'_> {
     pub fn is_unfinished_row(&self) -> bool {
         let is_state = |check: &ValueCheck| matches!(check, ValueCheck::Passes(filter) if filter.numbers.is_empty());
         let is_absent = |check: &ValueCheck| values(self.output, check.field()).is_empty();
-        self.output.location.is_row() && self.failed.iter().all(|check| is_state(check) || is_absent(check))
+        let is_aggregate = matches!(self.failed[0], ValueCheck::Aggregate(..));
+        self.output.location.is_row()
+            && !is_aggregate
+            && self.failed.iter().all(|check| is_state(check) || is_absent(check))
     }
 }

@@ -7,7 +7,7 @@ use plan::Flow;
 
 use super::comparison::{Comparison, Entry, Group};
 use super::unmatched::{self, Unmatched};
-use super::{initial, repeats, values};
+use super::{aggregates, initial, repeats, values};
 use crate::ids::{IdReader, NoId, Selection, without_trailing_zeros};
 use crate::item::{End, Item, Progress};
 
@@ -73,8 +73,16 @@ impl<'a> Matching<'a> {
         let mut comparison = Comparison::new(&selected, &all_outputs.selected);
         let total = comparison.output_count();
         let repeats = repeats::merge(&mut comparison, inputs, flow.per);
-        let aside = set_outputs_aside(&mut comparison, flow, all_outputs.selected.len(), &initial, other_inputs);
-        assert_eq!(total, comparison.output_count() + aside.total(), "each output of {} has one role", flow.name());
+        let mut initial_rows = 0;
+        if flow.is_aggregate() {
+            comparison.outputs_without_id.retain(|(_, reason)| *reason != NoId::NoMatch);
+            // A service may count an odd input with any amount.
+            aggregates::apply(&mut comparison, flow, &initial, !inputs.lacks_odd_inputs);
+        } else {
+            let aside = set_outputs_aside(&mut comparison, flow, all_outputs.selected.len(), &initial, other_inputs);
+            assert_eq!(total, comparison.output_count() + aside.total(), "each output of {} has one role", flow.name());
+            initial_rows = aside.initial_rows;
+        }
 
         comparison.inputs_without_id.retain(|((input, _), reason)| needs_id(input, *reason));
         comparison.inputs_without_id.extend(unreadable);
@@ -85,7 +93,7 @@ impl<'a> Matching<'a> {
         let unknown_ids = comparison.groups.iter().filter(|(id, group)| is_unknown(id, group)).count();
         let uncounted = Uncounted {
             repeats,
-            initial_rows: aside.initial_rows,
+            initial_rows,
             refused: refused_requests(outputs, &readers[1..]),
             unknown_ids,
             unmatched: unmatched::explain(unknown_ids, flow, inputs, &selected, &comparison),

@@ -69,6 +69,15 @@ fn test(check: &ValueCheck, output: &Item, group: &Group<'_>, initial_rows: &[&I
             let start = initial_rows.first().and_then(|row| first_number(&values(row, field)));
             test_change(group, start.unwrap_or(0.0), *amount, first_number(&found))
         }
+        ValueCheck::Same(field) => {
+            // The group has the earlier outputs that passed. With several inputs, it is unknown which output repeats which.
+            let first = if group.inputs.len() == 1 { group.outputs.first() } else { None };
+            let expected = first.map(|first| values(first, field));
+            Tested {
+                holds: expected.as_ref().is_none_or(|first| *first == found),
+                expected: expected.and_then(|first| first.into_iter().next()),
+            }
+        }
         ValueCheck::Present(_) => Tested { holds: !found.is_empty(), expected: None },
         _ => unreachable!("{check:?} has no test"),
     }

@@ -66,17 +66,20 @@ impl Run {
         self.emit(100, "harness", EventKind::PhaseBegan { phase: Phase::Verify });
         self.emit(101, "db", EventKind::QueryRan { query: what, rows: rows.len() as u64 });
         rows.iter().for_each(|row| _ = self.emit(101, "db", EventKind::Did { what, id: row.as_str().into() }));
-        check(&FinishedRun {
-            plan,
-            history: &self.history,
-            messages: &|name, _, _| panic!("the run has no topic {name}"),
-            contents: &self.contents,
-            steps: &Default::default(),
-            facts: &self.facts,
-            all_messages: Vec::new(),
-            backlog: None,
-            services_keep_running: true,
-        })
+        check(
+            &FinishedRun {
+                plan,
+                history: &self.history,
+                messages: &|name, _, _| panic!("the run has no topic {name}"),
+                contents: &self.contents,
+                steps: &Default::default(),
+                facts: &self.facts,
+                all_messages: Vec::new(),
+                backlog: None,
+                services_keep_running: true,
+            },
+            None,
+        )
     }
 }
 

@@ -108,7 +108,7 @@ impl Run {
             steps,
             services_keep_running: false,
         };
-        check(&run).remove(0)
+        check(&run, None).remove(0)
     }
 
     /// The anomaly, or `incomplete`.
@@ -141,10 +141,14 @@ fn a_waiting_input_names_its_queue_and_asks_for_more_time() {
 }
 
 #[test]
-fn a_parked_input_has_no_mistake_and_the_line_of_its_result_accepts_it() {
+fn a_parked_input_has_no_mistake_and_its_result_offers_no_allowance() {
     let parked = |allow| Run { allow, ..Run::default() }.with_copy("failed", MessageState::Kept).result();
     let result = parked("");
-    assert!(result.findings[0].summary.ends_with("allow = [\"flow/parked\"]"), "{:?}", result.findings);
+    assert!(
+        result.findings[0].summary.ends_with("accept the finding of a table of crash points"),
+        "{:?}",
+        result.findings
+    );
     assert!(result.record.unwrap().mistakes.is_empty());
     assert_eq!(
         ["'flow/parked'", "'flow/missing'", "'flow/stuck'"].map(|it| parked(it).success.is_some()),

@@ -1,5 +1,6 @@
 //! Tests the judging of flows on made-up items.
 
+mod aggregates;
 mod applications;
 mod causes;
 mod fates;
@@ -7,6 +8,7 @@ mod journeys;
 mod matching;
 mod model;
 mod order;
+mod reference;
 mod values;
 
 use plan::{Flow, FlowEnd, FlowKey, Plan, Times};

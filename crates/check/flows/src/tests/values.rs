@@ -3,7 +3,7 @@
 use super::*;
 
 /// A flow by key with these further keys, in which the input `a` has an amount of 10.
-fn flow_with(keys: &str, outputs: &[Item]) -> Example {
+pub(super) fn flow_with(keys: &str, outputs: &[Item]) -> Example {
     let text = format!(
         "schema = 1\nname = 'it'\nintent = 'A flow.'\ncluster = {{ brokers = 1, controllers = 1 }}
         topic = [{{ name = 'orders' }}, {{ name = 'invoices' }}]
@@ -17,11 +17,11 @@ fn flow_with(keys: &str, outputs: &[Item]) -> Example {
     Example { flow: plan.flows[0].clone(), ..example(Times::AtLeastOnce, &inputs, outputs) }
 }
 
-fn message(value: &'static str) -> Item {
+pub(super) fn message(value: &'static str) -> Item {
     with_value(output("a", 11), value)
 }
 
-fn row(value: &'static str) -> Item {
+pub(super) fn row(value: &'static str) -> Item {
     Item { location: Location::Row { server: Name::new("db"), has_origin: false }, ..message(value) }
 }
 
@@ -99,4 +99,20 @@ fn values_do_not_permit_a_flow_that_has_its_own_source_as_an_alternative() {
     assert_eq!(error("to = 'orders', values = { v = 1 }"), None);
     assert!(error("to = ['orders', 'invoices'], values = { v = 1 }").unwrap().contains("would check nothing"));
     assert!(error("to = 'orders', values = {}").is_some());
+}
+
+#[test]
+fn a_repeat_with_another_value_in_a_kept_field_is_wrong() {
+    let with_repeat =
+        |repeat| flow_with("same_in_repeats = ['number']", &[message(r#"{"number":7}"#), message(repeat)]);
+    with_repeat(r#"{"number":7,"at":2}"#).assert_holds();
+    let summary = with_repeat(r#"{"number":8}"#).result().findings.remove(0).summary;
+    assert!(summary.ends_with("has number `8` in a repeat, and had `7` at first"), "{summary}");
+}
+
+#[test]
+fn a_path_reads_xml_and_names_with_dots_and_prefers_a_nested_field() {
+    for body in [r#"<a><v><w>1</w></v></a>"#, r#"{"v.w":1}"#, r#"{"v":{"w":1},"v.w":2}"#] {
+        flow_with("values = { 'v.w' = 1 }", &[message(body)]).assert_holds();
+    }
 }

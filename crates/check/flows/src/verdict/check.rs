@@ -1,26 +1,67 @@
 //! Checks all flows of a run.
 
 use judge::{Finding, OracleReport};
-use plan::Flow;
+use plan::{Flow, Reference};
 
 use super::circumstances::Circumstances;
 use super::judge::judge;
 use super::result::FlowResult;
-use crate::collect::{self, FinishedRun};
+use super::{behaviour, reference};
+use crate::collect::{self, FinishedRun, OddInputs};
 use crate::fate::{Anomaly, Detours};
+use crate::reference::{Effects, compare};
 
-/// Judges the plan's flows after the final read.
-pub fn check(run: &FinishedRun<'_>) -> Vec<FlowResult> {
+/// The effects of a run and of its undisturbed run, for `expect.reference`.
+#[derive(Clone, Copy)]
+pub struct ComparedRuns<'a> {
+    /// The effects of the undisturbed run, or the reason why that has failed.
+    pub reference: &'a Result<Effects, String>,
+    /// The effects of the run that is judged.
+    pub run: &'a Effects,
+}
+
+/// Judges the plan's flows after the final read. The comparison with the reference has a further result at the end.
+pub fn check(run: &FinishedRun<'_>, runs: Option<ComparedRuns<'_>>) -> Vec<FlowResult> {
+    let mut results = check_flows(run);
+    let mut compared = None;
+    if let Some(settings) = run.plan.reference() {
+        let result = match runs {
+            Some(ComparedRuns { reference: Ok(undisturbed), run: effects }) => {
+                let compared = compared.insert(compare(undisturbed, effects, &settings.except));
+                let with_fate = behaviour::inputs_with_fate(&results, compared);
+                reference::judge(compared, effects, &with_fate, &run.plan.expect.allow)
+            }
+            Some(ComparedRuns { reference: Err(reason), .. }) => {
+                FlowResult::vacuous(Reference::CHECK, format!("the undisturbed run has failed: {reason}"))
+            }
+            None => FlowResult::vacuous(Reference::CHECK, "only a simulation has an undisturbed run".to_owned()),
+        };
+        results.push(result);
+    }
+    behaviour::record(&mut results, compared.as_ref());
     let secrets = run.plan.secrets();
+    for result in &mut results {
+        result.hide_secrets(&secrets);
+    }
+    results
+}
+
+fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
+    let odd_inputs = OddInputs::of(run);
     let mut detours = Detours::new();
     let mut results = Vec::new();
     for flow in &run.plan.flows {
         let circumstances = Circumstances::new(run, flow, detours.clone());
-        let inputs = collect::inputs(run, flow);
-        let outputs = collect::outputs(run, flow);
+        let mut inputs = collect::inputs(run, flow);
+        let mut outputs = collect::outputs(run, flow);
+        let unfinished_odd_input = odd_inputs.as_ref().and_then(|odd| odd.remove(flow, &mut inputs, &mut outputs));
         let mut result = judge(flow, &inputs, &outputs, &circumstances);
+        if let Some(change) = unfinished_odd_input {
+            for finding in &mut result.findings {
+                finding.summary.push_str(&format!(". The first odd input that is not finished {change}"));
+            }
+        }
         detours.append(&mut result.detours);
-        result.hide_secrets(&secrets);
         results.push(result);
     }
     results

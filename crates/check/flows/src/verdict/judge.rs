@@ -8,6 +8,7 @@ use trace::EventId;
 use super::circumstances::Circumstances;
 use super::gaps::Gaps;
 use super::result::FlowResult;
+use super::traits::CaseTraits;
 use crate::cause::{self, Example};
 use crate::describe::{self, Description, Violation};
 use crate::evidence::Evidence;
@@ -24,7 +25,11 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
     let readers = IdReader::of_ends(flow, inputs, outputs);
     let matching = Matching::new(flow, inputs, outputs, &readers, &run.other_inputs);
     let comparison = &matching.comparison;
-    let timeline = Timeline { last_sent: run.last_sent, ..Timeline::new(comparison) };
+    let mut timeline = Timeline { last_sent: run.last_sent, ..Timeline::new(comparison) };
+    if flow.is_aggregate() {
+        // A final value does not show when an input was counted.
+        timeline.passages.iter_mut().for_each(|passage| passage.output = None);
+    }
     let inversions = match &flow.order {
         Some(order) => fate::find_inversions(comparison, order),
         None => Ok(Vec::new()),
@@ -68,6 +73,9 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
     };
 
     cases.extend(description.inversions.iter().map(Inversion::case));
+    let traits =
+        |case: &Case<'_>| CaseTraits::new(signature(flow, case.anomaly), case, comparison, flow.is_aggregate());
+    result.cases = cases.iter().map(traits).collect();
     cases.retain(|case| !case.anomaly.is_permitted_by(flow.times) && !gaps.may_explain(case, &matching));
     sorted::sort_by_key(&mut cases, |case| (case.anomaly, case.item.stored));
     report_cases(&mut result, &cases, &description, run);

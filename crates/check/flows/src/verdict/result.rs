@@ -1,10 +1,11 @@
 //! Defines the result of one flow.
 
 use judge::Finding;
-use outcome::FlowRecord;
+use outcome::{Behaviour, FlowRecord};
 use plan::secrets::Secrets;
 use trace::Journey;
 
+use super::traits::CaseTraits;
 use crate::fate::{Detours, Timeline};
 
 /// The result of one flow.
@@ -27,12 +28,17 @@ pub struct FlowResult {
     /// Sentences about the flow's program, if it has stopped working.
     pub standstill: Option<String>,
     pub(super) detours: Detours,
+    pub(super) cases: Vec<CaseTraits>,
     pub(super) checks: u64,
     pub(super) violations: u64,
     pub(super) allowed: u64,
 }
 
 impl FlowResult {
+    pub(super) fn vacuous(name: &str, reason: String) -> FlowResult {
+        FlowResult { name: name.to_owned(), vacuity: Some(reason), ..FlowResult::default() }
+    }
+
     /// Adds a violation that a later check has found.
     pub fn add_violation(&mut self, finding: Finding) {
         self.findings.push(finding);
@@ -54,6 +60,10 @@ impl FlowResult {
         if let Some(record) = &mut self.record {
             secrets.hide_all(record.mistakes.values_mut().map(|mistake| &mut mistake.text));
             secrets.hide_all(record.causes.values_mut().flatten().flat_map(|cause| cause.texts_mut()));
+            for behaviours in record.behaviours.values_mut() {
+                let hide = |behaviour: Behaviour| behaviour.into_iter().map(|text| secrets.hide(text)).collect();
+                *behaviours = std::mem::take(behaviours).into_iter().map(hide).collect();
+            }
         }
         for (_, journey) in &mut self.journeys {
             hide_in_journey(secrets, journey);

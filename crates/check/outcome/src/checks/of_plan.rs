@@ -1,6 +1,6 @@
 //! Derives the checks that a plan asks for, and those that a rewritten plan has lost.
 
-use plan::{Expect, Plan};
+use plan::{Expect, Plan, Reference};
 
 use super::{CheckKind, CheckRecord, Checks};
 
@@ -10,8 +10,21 @@ pub(super) const DEFAULT: &str = "default";
 /// The checks of a plan, each as held.
 pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
     // A new key of `[expect]` does not compile until it is listed here.
-    let Expect { always, never, sometimes, allow: _, eventually, violation, unchecked: _ } = &plan.expect;
+    let Expect {
+        always,
+        never,
+        sometimes,
+        eventually,
+        violation,
+        reference: _,
+        allow: _,
+        unchecked: _,
+        undecided: _,
+        odd_inputs: _,
+        max_growth: _,
+    } = &plan.expect;
     let mut checks: Vec<_> = plan.flows.iter().map(|flow| CheckRecord::held(CheckKind::Flow, flow.name())).collect();
+    checks.extend(plan.reference().map(|_| CheckRecord::held(CheckKind::Flow, Reference::CHECK)));
     let queries = plan.servers.iter().flat_map(|server| server.checks.keys());
     checks.extend(queries.map(|name| CheckRecord::held(CheckKind::Query, name)));
     checks.extend(never.iter().map(|condition| CheckRecord::held(CheckKind::Never, condition)));

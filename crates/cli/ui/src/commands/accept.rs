@@ -1,41 +1,74 @@
 //! `odradek accept`: adds findings of a stored table to the files beside their scenarios.
 
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use clap::Parser;
 use crash_points::{accepted, store};
 use results::crash_points::{Finding, Outcome, Table};
 use runner::Status;
 use runner::error::CliError;
 use state::one_line;
 
-use crate::arguments::Accept;
+use crate::arguments::{Accept, Arguments, Command};
 use crate::output;
 
-/// Checks all names before it writes anything.
+/// The folder below that of several tables in which one of them is completed.
+const WHOLE_TABLE: &str = "accept";
+
+/// Checks all names, and completes the tables, before it writes anything.
 pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
     if arguments.reason.trim().is_empty() {
         return Err(CliError::input("error: --reason is empty; say why the findings may stay"));
     }
     let tables = store::read_all(&arguments.from)?;
+    let out = match (&arguments.from[..], tables.len()) {
+        ([folder], 1) if folder.is_dir() => folder.clone(),
+        _ => Path::new(store::FOLDER).join(WHOLE_TABLE),
+    };
+    let chosen = choose(arguments, &tables)?;
+    chosen.iter().try_for_each(|(table, finding)| check(table, finding))?;
+
+    let mut whole_tables = Vec::new();
+    for table in &tables {
+        let is_chosen = chosen.iter().any(|(other, _)| std::ptr::eq(*other, table));
+        if is_chosen && table.is_partial() {
+            whole_tables.push(complete(table, out.clone())?);
+        }
+    }
+    for (table, finding) in chosen {
+        let file = accepted::add(table, finding, &arguments.reason)?;
+        for whole in whole_tables.iter().filter(|whole| (&whole.scenario, whole.seed) == (&table.scenario, table.seed))
+        {
+            for further in
+                whole.findings.iter().filter(|other| other.name == finding.name && other.outcome != Outcome::Error)
+            {
+                accepted::add(whole, further, &arguments.reason)?;
+            }
+        }
+        writeln!(output::stdout(), "{}", one_line(&format!("accepted {} in {}", finding.name, file.display())))?;
+    }
+    Ok(Status::Good)
+}
+
+/// The findings that the arguments name. A known one can be named too if its entry records no behaviour, which makes that exact.
+fn choose<'a>(arguments: &Accept, tables: &'a [Table]) -> Result<Vec<(&'a Table, &'a Finding)>, CliError> {
+    let is_open = |(table, finding): &(&Table, &Finding)| {
+        let is_inexact = table.accepted.iter().any(|entry| entry.name == finding.name && !entry.is_exact());
+        finding.accepted.is_none() || (is_inexact && !arguments.all)
+    };
     let all = tables.iter().flat_map(|table| table.findings.iter().map(move |finding| (table, finding)));
-    let new: Vec<(&Table, &Finding)> = all.filter(|(_, finding)| finding.accepted.is_none()).collect();
-    let unknown = arguments.names.iter().find(|name| new.iter().all(|(_, finding)| finding.name != **name));
-    if unknown.is_some() || new.is_empty() {
-        let names: Vec<&str> = new.iter().map(|(_, finding)| finding.name.as_str()).collect();
+    let mut open: Vec<(&Table, &Finding)> = all.filter(is_open).collect();
+    let unknown = arguments.names.iter().find(|name| open.iter().all(|(_, finding)| finding.name != **name));
+    if unknown.is_some() || open.is_empty() {
+        let names: Vec<&str> = open.iter().map(|(_, finding)| finding.name.as_str()).collect();
         let name = unknown.map(|name| format!(" `{name}`")).unwrap_or_default();
         let help =
             if names.is_empty() { String::new() } else { format!("\nhelp: the new findings are {}", names.join(", ")) };
         return Err(CliError::input(format!("error: the stored table has no new finding{name}{help}")));
     }
-    let chosen: Vec<_> =
-        new.into_iter().filter(|(_, it)| arguments.all || arguments.names.contains(&it.name)).collect();
-    chosen.iter().try_for_each(|(table, finding)| check(table, finding))?;
-    for (table, finding) in chosen {
-        let file = accepted::add(table, finding, &arguments.reason)?;
-        writeln!(output::stdout(), "{}", one_line(&format!("accepted {} in {}", finding.name, file.display())))?;
-    }
-    Ok(Status::Good)
+    open.retain(|(_, finding)| arguments.all || arguments.names.contains(&finding.name));
+    Ok(open)
 }
 
 fn check(table: &Table, finding: &Finding) -> Result<(), CliError> {
@@ -50,4 +83,30 @@ fn check(table: &Table, finding: &Finding) -> Result<(), CliError> {
         file => return accepted::read(file).map(drop),
     };
     Err(CliError::input(format!("error: `{}` cannot be accepted: {problem}", finding.name)))
+}
+
+/// Runs the cells that a table has left out, since an entry covers only the cells that have shown its behaviours.
+fn complete(table: &Table, out: PathBuf) -> Result<Table, CliError> {
+    let words = std::iter::once("odradek".to_owned()).chain(shlex::split(&table.again).unwrap_or_default());
+    let mut sweep = match Arguments::try_parse_from(words).map(|arguments| arguments.command) {
+        Ok(Command::Sweep(sweep)) if sweep.crash_points => sweep,
+        _ => {
+            let message =
+                format!("error: the table of {} lacks cells, and does not say how to run them", table.scenario);
+            return Err(CliError::input(format!("{message}\nhelp: run the whole table, and accept from that")));
+        }
+    };
+    errln!(
+        "note: the table of {} has left out some cells, which may show the same findings; they are run first",
+        table.scenario
+    );
+    sweep.out = Some(out);
+    let mut tables = super::crash_points::run_tables(&sweep, &mut |_| Ok(()))?.tables;
+    match tables.iter().position(|whole| (&whole.scenario, whole.seed) == (&table.scenario, table.seed)) {
+        Some(index) if !tables[index].is_partial() => Ok(tables.swap_remove(index)),
+        _ => Err(CliError::input(format!(
+            "error: the table of {} was not completed, so nothing is accepted",
+            table.scenario
+        ))),
+    }
 }

@@ -20,6 +20,30 @@ use crate::{input, output};
 
 /// Prints a table for each scenario and seed.
 pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
+    let out = out_of(arguments);
+    let mut is_first = true;
+    let on_table = &mut |table: &Table| print(table, std::mem::take(&mut is_first), arguments.json, &[&out]);
+    let Swept { tables, has_invalid_files } = run_tables(arguments, on_table)?;
+    print_total(&tables, arguments.json)?;
+    let status = report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)?;
+    Ok(if has_invalid_files { status.max(Status::BadInput) } else { status })
+}
+
+/// The result of [`run_tables`].
+pub(super) struct Swept {
+    pub tables: Vec<Table>,
+    has_invalid_files: bool,
+}
+
+fn out_of(arguments: &Sweep) -> PathBuf {
+    arguments.out.clone().unwrap_or_else(|| store::FOLDER.into())
+}
+
+/// Fills and stores the tables, and passes each to `on_table` when it is finished.
+pub(super) fn run_tables(
+    arguments: &Sweep,
+    on_table: &mut dyn FnMut(&Table) -> Result<(), CliError>,
+) -> Result<Swept, CliError> {
     // All input is checked before anything runs.
     let files = input::scenario_files(&arguments.scenarios)?;
     let loaded = super::sweep::load(arguments, &files)?;
@@ -48,7 +72,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             known.join(", ")
         )));
     }
-    let out = arguments.out.clone().unwrap_or_else(|| store::FOLDER.into());
+    let out = out_of(arguments);
     arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
     output::check(&out.join(store::FILE), TABLES)?;
     let invalid: Vec<Table> =
@@ -78,13 +102,9 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         again: &|file, variant| crash_points_command(file, &arguments.changes, variant),
     };
     let pool = &mut Pool::new(Some(originals::jobs(arguments.jobs, &plans)));
-    let mut is_first = true;
-    let on_table = &mut |table: &Table| print(table, std::mem::take(&mut is_first), arguments.json, &[&out]);
     let tables =
         crash_points::sweep(&scenarios, arguments.seeds.clone().unwrap_or(1..2), &invalid, &options, pool, on_table)?;
-    print_total(&tables, arguments.json)?;
-    let status = report(&tables, arguments.junit.as_deref(), arguments.allow_incomplete)?;
-    Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+    Ok(Swept { tables, has_invalid_files: !invalid.is_empty() })
 }
 
 /// The stored tables that have a failed cell.

@@ -107,6 +107,13 @@ fn print(learned: &Learned, path: &Path, offer: &str) -> std::io::Result<()> {
     let (mut out, path) = (output::stdout(), shell_quote(&path.display().to_string()));
     writeln!(out, "The services start within {} s. The journey of one input:", learned.start_seconds.max(1))?;
     learned.ways.iter().try_for_each(|way| writeln!(out, "  {way}"))?;
+    if !learned.undecided.is_empty() {
+        writeln!(
+            out,
+            "A loss could hide here, so a table is incomplete until you decide:\n  {}",
+            learned.undecided.join("\n  ")
+        )?;
+    }
     if !learned.uncovered.is_empty() {
         writeln!(out, "No check covers these effects:\n  {}", learned.uncovered.join("\n  "))?;
     }
@@ -185,6 +192,7 @@ fn result_of(Report { record, inventory, programs, .. }: Report) -> RunResult {
         inventory: inventory.unwrap_or_default(),
         failures: failures.collect(),
         violated: violated.map(|check| check.subject.clone()).collect(),
+        signatures: record.violations.iter().map(|violation| violation.signature.clone()).collect(),
         differing_fields: record.flows.iter().map(|it| (it.flow.clone(), it.differing_fields.clone())).collect(),
         warnings: warnings.collect(),
         errors: errors.collect(),

@@ -2,8 +2,7 @@
 
 use std::ops::Range;
 
-use indexmap::IndexMap;
-use plan::input::{Field, Fields};
+use plan::input::Field;
 use serde_json::Value;
 
 use super::template::is_placeholder;
@@ -46,11 +45,6 @@ fn tokens(text: &str) -> Vec<Range<usize>> {
     tokens
 }
 
-/// Whether JSON has spaces or line breaks outside its strings.
-pub fn has_whitespace(text: &str) -> bool {
-    tokens(text).iter().map(Range::len).sum::<usize>() < text.len()
-}
-
 impl Json {
     /// `None` unless the text is an object or an array.
     pub fn parse(text: &str) -> Option<Json> {
@@ -77,43 +71,21 @@ impl Json {
         })
     }
 
-    /// The spans of the values of all fields that are no objects or arrays.
-    pub fn field_spans(&self) -> Vec<Range<usize>> {
-        let of_field = |value: &Json| {
-            if let Json::Scalar(span) = value { vec![span.clone()] } else { value.field_spans() }
-        };
+    /// The name and the span of each field whose value is no object or array.
+    pub fn field_spans(&self) -> Vec<(&str, Range<usize>)> {
+        let mut spans = Vec::new();
         match self {
-            Json::Object(fields) => fields.iter().flat_map(|(_, value)| of_field(value)).collect(),
-            Json::Array(elements) => elements.iter().flat_map(Json::field_spans).collect(),
-            Json::Scalar(_) => Vec::new(),
-        }
-    }
-
-    /// `None` if the field would be rendered in another notation, or is nested deeper than `depth`.
-    pub fn to_field(&self, text: &str, depth: usize) -> Option<Field> {
-        let inner = |json: &Json| json.to_field(text, depth.checked_sub(1)?);
-        match self {
-            Json::Array(elements) => elements.iter().map(inner).collect::<Option<_>>().map(Field::Array),
-            Json::Object(entries) => {
-                let is_plain =
-                    |name: &str| !name.contains('{') && ![Field::NUMBER_KEY, Field::NULL_KEY].contains(&name);
-                let fields =
-                    entries.iter().map(|(name, it)| Some((name.clone(), inner(it).filter(|_| is_plain(name))?)));
-                let fields = fields.collect::<Option<IndexMap<_, _>>>()?;
-                (fields.len() == entries.len()).then(|| Field::Table(Fields::from(fields)))
+            Json::Object(fields) => {
+                for (name, value) in fields {
+                    match value {
+                        Json::Scalar(span) => spans.push((name.as_str(), span.clone())),
+                        _ => spans.extend(value.field_spans()),
+                    }
+                }
             }
-            Json::Scalar(span) => scalar(&text[span.clone()]),
+            Json::Array(elements) => spans.extend(elements.iter().flat_map(Json::field_spans)),
+            Json::Scalar(_) => {}
         }
-    }
-}
-
-fn scalar(token: &str) -> Option<Field> {
-    match serde_json::from_str::<Value>(token).ok().filter(|it| serde_json::to_string(it).is_ok_and(|it| it == token)) {
-        Some(Value::Null) => Some(Field::Null),
-        Some(Value::Bool(value)) => Some(Field::Boolean(value)),
-        Some(Value::String(text)) => Some(Field::Text(text)),
-        Some(Value::Number(number)) if number.is_f64() => number.as_f64().map(Field::Decimal),
-        Some(Value::Number(number)) if number.is_i64() => number.as_i64().map(Field::Integer),
-        _ => (token != "-0" && Field::is_number_template(token)).then(|| Field::Number(token.to_owned())),
+        spans
     }
 }

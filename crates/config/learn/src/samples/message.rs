@@ -1,9 +1,11 @@
 //! Holds a sample message, and writes the keys of its producer.
 
 use plan::System;
+use plan::input::Placeholders;
 use plan::write::text;
 
 use super::ReadFile;
+use super::template::with_literal_words;
 use super::unique::{self, Uniqueness};
 
 /// A record or a message whose body is a template.
@@ -37,7 +39,8 @@ impl Message {
     }
 
     /// `delay` is the key that only Kafka needs, where a consumer may skip the records from before its start.
-    pub(crate) fn keys(&self, system: System, uniqueness: Uniqueness, delay: &str) -> String {
+    /// With `is_for_stomp` the message has bytes, since only then does ActiveMQ send `content-length`, as STOMP's clients do.
+    pub(crate) fn keys(&self, system: System, uniqueness: Uniqueness, delay: &str, is_for_stomp: bool) -> String {
         let Message { destination, body, format } = self;
         let body = if unique::is_marked(body) { body.clone() } else { uniqueness.in_body(body, destination) };
         let address = match destination.rsplit_once(':') {
@@ -48,13 +51,16 @@ impl Message {
         let of_system = match () {
             _ if has_key("delay") => &format!("{delay}key = \"{{uuid}}\"\n"),
             // ActiveMQ passes a message of an AMQP client to other protocols with its framing.
-            _ if has_key("message_type") && format.is_empty() => "client = \"jms\"\nmessage_type = \"text\"\n",
+            _ if has_key("message_type") && format.is_empty() && !is_for_stomp => {
+                "client = \"jms\"\nmessage_type = \"text\"\n"
+            }
             _ if has_key("message_type") => "client = \"jms\"\n",
             _ if format.is_empty() && body.starts_with(['{', '[']) => {
                 "properties = { content_type = \"application/json\" }\n"
             }
             _ => "",
         };
-        address + of_system + format + &unique::content_key("template", &body)
+        let template = text(&with_literal_words(&body, &Placeholders::NAMES_WITH_KEY));
+        format!("{address}{of_system}{format}template = {template}\n")
     }
 }

@@ -3,6 +3,7 @@
 mod curl;
 mod http_file;
 mod json;
+mod leaves;
 mod message;
 mod openapi;
 mod request;
@@ -11,12 +12,15 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod unique;
+mod variation;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 pub use self::message::Message;
 pub use self::request::Request;
 pub(crate) use self::unique::{Uniqueness, with_unused_base};
+pub(crate) use self::variation::Variation;
 
 /// Returns the text of a file, or the reason why it cannot be read.
 pub type ReadFile<'a> = &'a dyn Fn(&Path) -> Result<String, String>;
@@ -67,11 +71,19 @@ impl Sample {
         Ok(Sample::Requests { input: setup.pop().ok_or("there is no request")?, setup })
     }
 
+    /// The names of the fields whose schema permits no other value.
+    pub(crate) fn constrained(&self) -> BTreeSet<String> {
+        match self {
+            Sample::Requests { input, .. } => input.constrained.clone(),
+            Sample::Message(_) => BTreeSet::new(),
+        }
+    }
+
     /// Whether the sample has a value that this choice makes unique.
     pub(crate) fn has_values_for(&self, uniqueness: Uniqueness) -> bool {
         let keys = |uniqueness| match self {
             Sample::Requests { input, .. } => input.with_unique_values(uniqueness).keys(),
-            Sample::Message(message) => message.keys(Default::default(), uniqueness, ""),
+            Sample::Message(message) => message.keys(Default::default(), uniqueness, "", false),
         };
         uniqueness == Uniqueness::None || keys(uniqueness) != keys(Uniqueness::None)
     }

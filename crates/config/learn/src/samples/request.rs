@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use plan::input::Placeholders;
 use plan::write::{inline_table, key, text};
 
-use super::json::{self, Json};
+use super::json::Json;
 use super::template::{self, encode_where, with_literal_words};
 use super::unique::{self, Uniqueness};
 use crate::ids::regex;
@@ -153,7 +153,7 @@ impl Request {
     }
 
     pub(crate) fn keys(&self) -> String {
-        let (is_object, media_type) = (matches!(Json::parse(&self.body), Some(Json::Object(_))), self.media_type());
+        let is_object = matches!(Json::parse(&self.body), Some(Json::Object(_)));
         let is_implied =
             |name: &str, value: &str| name.eq_ignore_ascii_case("content-type") && value == JSON && is_object;
         let template = |template: &str| text(&with_literal_words(template, &Placeholders::NAMES));
@@ -161,10 +161,7 @@ impl Request {
         let headers = Vec::from_iter(headers.map(|(name, value)| format!("{} = {}", key(name), template(value))));
         let mut keys = format!("method = {}\nurl = {}\n", text(&self.method), template(&self.url));
         keys.extend((!headers.is_empty()).then(|| format!("headers = {}\n", inline_table(&headers))));
-        // `fields` drops the whitespace between values, which matters to a form or to NDJSON.
-        if is_object && (media_type.is_empty() || is_json(&media_type) || !json::has_whitespace(&self.body)) {
-            keys += &unique::content_key("body", &self.body);
-        } else if !self.body.is_empty() {
+        if !self.body.is_empty() {
             keys += &format!("body = {}\n", template(&self.body));
         }
         keys

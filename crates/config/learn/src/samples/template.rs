@@ -14,7 +14,10 @@ const BRACE: &str = "{brace}";
 /// Whether the text is one placeholder of a caller, with its braces.
 pub fn is_placeholder(text: &str) -> bool {
     let name = text.strip_prefix('{').and_then(|it| it.strip_suffix('}')).unwrap_or_default();
-    Placeholders::NAMES.contains(&name) || text == BRACE || SetupResponse::placeholders(text).next() == Some(name)
+    Placeholders::NAMES.contains(&name)
+        || text == BRACE
+        || Placeholders::cycle_of(name).is_some()
+        || SetupResponse::placeholders(text).next() == Some(name)
 }
 
 /// Percent-encodes a text, except for its variables and placeholders.

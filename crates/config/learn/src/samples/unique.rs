@@ -2,18 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plan::input::{Field, Placeholders};
 use serde_json::Value;
 
 use super::json::Json;
-use super::template::with_literal_words;
+use super::leaves::{is_xml, leaves, replace_leaves};
+use super::variation::is_key;
 use crate::ids::{is_time, is_uuid};
 use crate::names::{has_any, is_id, words};
 
 /// The digits before `{n}`, which keep a number from equalling a counter.
 pub const BASE: u32 = 7310;
-/// The nesting above which JSON is written as a text, since the parser of TOML has a limit.
-const MAX_DEPTH: usize = 8;
 /// The words for the things whose ids belong to one input.
 const OWN: &str = "event message request correlation transaction idempotency external order payment track tracking";
 const ENVELOPES: &str = "data payload body event message";
@@ -45,16 +43,6 @@ pub fn with_unused_base(keys: &str, scenario: &str) -> String {
     let template = |base| format!("{base}{{n}}");
     let unused = (BASE..u32::MAX).map(template).find(|it| !scenario.contains(it));
     keys.replace(&template(BASE), &unused.expect("a scenario has fewer inputs"))
-}
-
-/// The key `fields` for a JSON object that it can express, and otherwise the key with this name.
-pub fn content_key(name: &str, template: &str) -> String {
-    let names = if name == "body" { &Placeholders::NAMES[..] } else { &Placeholders::NAMES_WITH_KEY };
-    let template = with_literal_words(template, names);
-    match Json::parse(&template).and_then(|json| json.to_field(&template, MAX_DEPTH)) {
-        Some(Field::Table(fields)) => format!("fields = {}\n", fields.to_toml()),
-        _ => format!("{name} = {}\n", plan::write::text(&template)),
-    }
 }
 
 /// A template of the same kind as a text: a UUID, an address, or an id of about the same length.
@@ -117,15 +105,31 @@ impl Uniqueness {
 
     /// Replaces single values, and keeps the rest of the text and the fields with the names in `kept`.
     pub fn in_body_except(self, body: &str, subject: &str, kept: &BTreeSet<String>) -> String {
+        // In a reading of a meter, `meter_id` is a key that many inputs share.
+        let is_own_id = |name: &str| !is_key(name) && Uniqueness::OwnIds.changes(name, None, subject, true);
+        let names: Vec<String> = leaves(body).into_iter().map(|leaf| leaf.name).collect();
+        let mut kept = kept.clone();
+        let has_kept = !kept.is_empty();
+        if self != Uniqueness::Most && names.iter().any(|name| is_own_id(name)) {
+            kept.extend(names.into_iter().filter(|name| is_key(name) && is_id(name)));
+        }
+        let kept = &kept;
+        if is_xml(body) {
+            return replace_leaves(body, |name, text| {
+                let is_changed =
+                    !kept.contains(name) && !name.starts_with("xmlns") && self.changes(name, Some(text), subject, true);
+                if is_changed { Some(vary(name, text)) } else { None }
+            });
+        }
         let Some(json) = Json::parse(body) else {
             let is_plain = self == Uniqueness::IdsAndTexts && !body.is_empty() && !body.contains(['<', '\n', '"', '{']);
-            return if is_plain && kept.is_empty() { vary("", body) } else { body.to_owned() };
+            return if is_plain && !has_kept { vary("", body) } else { body.to_owned() };
         };
         let mut changes =
             Changes { uniqueness: self, body, subject, kept, tokens: BTreeMap::new(), ids: BTreeMap::new() };
         changes.visit(&json, "", true);
         // Other fields may repeat an id, as a payment repeats that of its order.
-        for span in json.field_spans() {
+        for (_, span) in json.field_spans() {
             if let Some(new) = changes.ids.get(&body[span.clone()]) {
                 changes.tokens.entry(span.start).or_insert((span.end, new.clone()));
             }

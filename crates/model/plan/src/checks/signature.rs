@@ -17,6 +17,8 @@ pub enum Consequence {
     Stuck,
     /// An output was repeated.
     Twice,
+    /// The effects of an input differ from those in the undisturbed run.
+    Differs,
     /// Any other rule is violated.
     Wrong,
 }
@@ -56,6 +58,7 @@ impl<'a> Signature<'a> {
     pub fn consequence(self) -> Consequence {
         match (self.oracle(), self.kind()) {
             ("flow", "missing" | "skipped" | "dropped" | "lost") => Consequence::Lost,
+            ("program", "grows") => Consequence::Wrong,
             ("flow", "dead-lettered" | "parked") => Consequence::Parked,
             ("flow", "ended-otherwise") => Consequence::EndedOtherwise,
             (oracle, _) if oracle.starts_with("lost-") => Consequence::Lost,
@@ -64,6 +67,7 @@ impl<'a> Signature<'a> {
             }
             ("unseen", kind) if kind.starts_with("unfinished") => Consequence::Stuck,
             ("flow", "duplicate") => Consequence::Twice,
+            ("flow", "differs") => Consequence::Differs,
             _ => Consequence::Wrong,
         }
     }

@@ -3,8 +3,8 @@
 use super::root;
 use crate::keys::Table;
 use crate::tables::{
-    caller, chaos, container, disk, expect, fault, flow, network, note, original, phases, program, reseed, security,
-    server, service, step, stub, variant,
+    caller, chaos, container, disk, expect, fault, flow, network, note, original, phases, program, reference, reseed,
+    security, server, service, step, stub, variant,
 };
 use crate::{Key, System, TableForm};
 
@@ -29,6 +29,7 @@ pub(crate) const COMMON: &[Table] = &[
     EXPECT,
     EXPECT_EVENTUALLY,
     EXPECT_FLOWS,
+    EXPECT_REFERENCE,
     VARIANT,
     CONTROL,
     CHAOS,
@@ -221,6 +222,14 @@ const EXPECT_FLOWS: Table = Table {
     header: "flows = [{ ... }]",
     meaning: "A comparison of inputs and outputs at the end of the run, which judges the services between them.",
     groups: &[flow::keys::DECLARATIONS],
+    ..Table::EMPTY
+};
+
+const EXPECT_REFERENCE: Table = Table {
+    path: "expect.reference",
+    header: "reference = { ... }",
+    meaning: "A comparison of each input's rows, messages and requests with those in a run without faults.",
+    groups: &[reference::keys::DECLARATIONS],
     ..Table::EMPTY
 };
 

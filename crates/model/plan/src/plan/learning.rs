@@ -28,7 +28,7 @@ pub struct StoredTable {
 }
 
 impl StoredTable {
-    /// The Lua statement that adds a row in the query for a pattern of Redis keys. Learning derives other queries by replacing it.
+    /// The Lua statement that adds a row in the query for a pattern of Redis keys.
     pub const REDIS_ROW: &str = "r[#r + 1] = cjson.encode({key = k, value = v})";
 }
 
@@ -37,6 +37,12 @@ impl Plan {
     #[doc(hidden)]
     pub fn keeps_contents(&self) -> bool {
         !self.flows.is_empty() || self.learning.is_some()
+    }
+
+    /// Whether a run reads every topic, queue and table at its end.
+    #[doc(hidden)]
+    pub fn reads_all_places(&self) -> bool {
+        self.learning.is_some() || self.reference().is_some()
     }
 
     /// Names the end of a flow for a reader, as in `POST /orders`, `db.orders` or `topic orders`.

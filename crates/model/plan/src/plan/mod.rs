@@ -17,14 +17,16 @@ mod services;
 pub(crate) mod system;
 pub(crate) mod terms;
 mod timing;
+pub(crate) mod undisturbed;
 
 use std::collections::BTreeMap;
 
 use crate::diagnostics::location::Location;
 use crate::keys::declare_keys;
+use crate::tables::flow::matching::Aggregate;
 use crate::{
-    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Phases, Producer, Queueing, Reseed, System,
-    Topic,
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, FlowEnd, Network, Note, Phases, Producer, Queueing,
+    Reseed, System, Topic,
 };
 
 /// The schema version of scenarios and plans that this crate reads.
@@ -113,6 +115,8 @@ declare_keys! {
         pub inputs_start: Option<crate::Duration>,
         /// The times from the start of chaos between which built-in producers and callers send nothing at their rate.
         pub inputs_pause: Option<(crate::Duration, crate::Duration)>,
+        /// The value of `phases.odd_inputs`.
+        pub sends_odd_inputs: bool,
         /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
         pub programs_start: Option<crate::Duration>,
         /// The period at whose multiples the programs that faults start begin, so that similar runs share their boots.
@@ -186,6 +190,22 @@ impl Plan {
     pub fn input_sources(&self) -> impl Iterator<Item = &String> {
         let producers = self.producers.iter().map(|it| &it.name).filter(|name| self.program(name).is_none());
         producers.chain(self.callers.iter().map(|caller| &caller.name))
+    }
+
+    /// The rates of the callers and the built-in producers.
+    #[doc(hidden)]
+    pub fn input_rates(&self) -> impl Iterator<Item = crate::Rate> {
+        let producers = self.producers.iter().filter(|producer| self.program(&producer.name).is_none());
+        producers.map(|producer| producer.rate).chain(self.callers.iter().map(|caller| caller.rate))
+    }
+
+    /// Whether a later input may correct an aggregate of a flow: a last value, or a sum over rows, which may be computed again.
+    #[doc(hidden)]
+    pub fn has_repairable_aggregate(&self) -> bool {
+        let is_query = |end: &FlowEnd| matches!(end, FlowEnd::Facts(name) if self.servers.iter().any(|server| server.queries.contains_key(name)));
+        self.flows.iter().any(|flow| {
+            flow.aggregates().any(|(_, aggregate)| matches!(aggregate, Aggregate::Last(_)) || is_query(&flow.from))
+        })
     }
 
     /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.

@@ -98,6 +98,7 @@ impl Plan {
     fn placeholders_in<'a>(&'a self, text: &'a str) -> impl Iterator<Item = Range<usize>> {
         let is_known = |name: &str| {
             Placeholders::NAMES.contains(&name)
+                || Placeholders::cycle_of(name).is_some()
                 || SetupResponse::placeholders(text).any(|it| it == name)
                 || self.placeholder(name, "-").is_some()
         };

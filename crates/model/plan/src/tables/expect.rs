@@ -1,7 +1,7 @@
 //! The table `[expect]`.
 
 use crate::keys::{Custom, declare_keys};
-use crate::{Condition, Duration, Oracle};
+use crate::{Condition, Duration, Oracle, Reference};
 
 declare_keys! {
     /// The expectations by which a run passes or fails.
@@ -19,6 +19,8 @@ declare_keys! {
         pub eventually: Vec<Eventually>,
         /// Violations that must all occur; any other fails the run.
         pub violation: Vec<String>,
+        /// The comparison with an undisturbed run, if there is one.
+        pub reference: Option<Reference>,
     }
 
     /// The keys of the table.
@@ -48,6 +50,18 @@ declare_keys! {
         /// writes them.
         UNCHECKED("unchecked", example = r#"["a repeated mail"]"#):
             Vec<String> = Vec::new(), without_cluster => unchecked;
+        /// The effects that no check covers, although a loss there could matter. A table of crash points is incomplete
+        /// until each has a check, or is moved to `unchecked`. `odradek new --learn` writes them.
+        UNDECIDED("undecided", example = r#"["db.totals: no formula gives `sum`"]"#):
+            Vec<String> = Vec::new(), without_cluster => undecided;
+        /// With programs and `flows`: compares the rows, messages and requests of each input with those in a run without
+        /// faults, which gets one input at a time.
+        REFERENCE("reference", example = r#"{ except = ["db.orders: attempts"] }"#): Custom, without_cluster;
+        /// Whether a table of crash points has a run with `phases.odd_inputs`; default: false.
+        ODD_INPUTS("odd_inputs", example = "true"): bool = false, without_cluster => odd_inputs;
+        /// The most by which the connections or the threads of a program may have grown at the end of a run. A table of
+        /// crash points then has a run with more inputs than this; default: no limit.
+        MAX_GROWTH("max_growth", example = "250"): Option<u32> = None, range(1, 10_000), without_cluster => max_growth;
     }
 
     /// The keys of an entry of `eventually`.

@@ -23,6 +23,7 @@ pub mod producer;
 pub mod program;
 pub mod queue;
 pub mod rabbitmq;
+pub mod reference;
 pub(crate) mod render;
 pub mod reseed;
 pub mod security;

@@ -17,5 +17,7 @@ declare_keys! {
         BANDWIDTH("bandwidth", example = r#""100Mbit/s""#): Option<Bandwidth> = None => bandwidth;
         /// The share of frames that is lost and retransmitted; default: none.
         LOSS("loss", example = r#""0.1%""#): Ratio = Ratio(0), always => loss;
+        /// Whether programs get some frames in several reads, as TCP permits; default: false.
+        SHORT_READS("short_reads", example = "true"): bool = false => short_reads;
     }
 }

@@ -38,6 +38,9 @@ declare_keys! {
         /// With programs: the time from the start of chaos at which producers and callers stop, so that no later input
         /// repairs the state before the final queries; default: the middle of settle.
         INPUTS_STOP("inputs_stop", example = r#""10s""#): Duration;
+        /// With programs: every second of the first inputs is odd. It lacks a field, has a field of another type or a
+        /// large value, or does not parse. Flows then judge only the other inputs; default: false.
+        ODD_INPUTS("odd_inputs", example = "true"): bool = false;
         /// With programs: one that starts after a fault waits for the next multiple of this time, and for twice as long
         /// gets each response after at least 30ms, so that similar runs share its boot. Crash points set it; default:
         /// none.

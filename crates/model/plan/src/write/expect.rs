@@ -25,6 +25,10 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
         let flows = plan.flows.iter().map(|flow| out.inline("expect.flows", |out| write_flow(out, flow)));
         out.literal(keys::FLOWS, multiline_array(flows));
     }
+    if let Some(reference) = &expect.reference {
+        let table = out.inline("expect.reference", |out| out.fields(reference));
+        out.literal(keys::REFERENCE, table);
+    }
 }
 
 fn write_eventually(out: &mut Writer, entry: &Eventually) {
@@ -48,4 +52,6 @@ fn write_flow(out: &mut Writer, flow: &Flow) {
     out.literal(flow::keys::WHERE, flow.where_to_toml());
     out.literal(flow::keys::WHERE_OUTPUT, flow.where_output_to_toml());
     out.literal(flow::keys::VALUES, flow.values_to_toml());
+    out.literal(flow::keys::SAME_IN_REPEATS, flow.same_in_repeats_to_toml());
+    out.literal(flow::keys::AGGREGATES, flow.aggregates_to_toml());
 }

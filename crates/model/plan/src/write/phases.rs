@@ -21,6 +21,7 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
         out.key(keys::INPUTS_RESUME, resume);
     }
     out.optional(keys::INPUTS_STOP, plan.inputs_stop.as_ref());
+    out.key(keys::ODD_INPUTS, &plan.sends_odd_inputs);
     out.optional(keys::RESTART_GRID, plan.restart_grid.as_ref());
     out.optional(keys::RESTART_BACKOFF, plan.restart_backoff.as_ref());
     out.optional(keys::WARMUPS, plan.warmups.as_ref());

@@ -20,16 +20,23 @@ pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) {
     check_length(reader, table.value_span(keys::WARMUP), keys::WARMUP, reader.plan.phases.warmup);
     check_length(reader, table.value_span(keys::CHAOS), keys::CHAOS, reader.plan.phases.chaos);
     settle(reader, &mut table);
-    reader.plan.ends_early = table.value(keys::ENDS_EARLY, &mut reader.report);
-    if reader.plan.ends_early && reader.plan.programs.is_empty() {
-        let problem = Problem::with_help("`ends_early` needs a service with a `command`", "shorten `settle` instead");
-        reader.report.error(table.key_span(keys::ENDS_EARLY), problem);
-    }
+    reader.plan.ends_early = flag_with_programs(reader, &mut table, keys::ENDS_EARLY, "shorten `settle` instead");
+    reader.plan.sends_odd_inputs = flag_with_programs(reader, &mut table, keys::ODD_INPUTS, "remove this key");
     reader.plan.programs_start = time_with_programs(reader, &mut table, keys::PROGRAMS_START);
     inputs(reader, &mut table);
     shared_starts(reader, &mut table);
     extension(reader, &mut table);
     table.finish(&mut reader.report);
+}
+
+/// Reads a key that may be true only in a scenario with programs.
+fn flag_with_programs(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<bool>, help: &str) -> bool {
+    let is_on = table.value(key, &mut reader.report);
+    if is_on && reader.plan.programs.is_empty() {
+        let problem = Problem::with_help(format!("`{key}` needs a service with a `command`"), help);
+        reader.report.error(table.key_span(key), problem);
+    }
+    is_on
 }
 
 /// Reads `settle`, which is a duration or a table.

@@ -25,6 +25,7 @@ const REFERENCE_PAGES: &[&str] = &[
     "faults",
     "conditions",
     "expectations",
+    "comparison",
     "allowances",
     "glossary",
 ];

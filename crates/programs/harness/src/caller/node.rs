@@ -89,7 +89,13 @@ impl Process {
             original.unwrap_or(call),
             host.wall().max(0) as u64,
         );
-        let request = Request::new(&client.caller, &client.url, &values, &client.session.borrow());
+        let mut request = Request::new(&client.caller, &client.url, &values, &client.session.borrow());
+        if run.plan.sends_odd_inputs
+            && let Some(body) = request.body()
+            && let Some(odd) = run.state.contents.make_odd(body.as_bytes(), original.unwrap_or(call))
+        {
+            request = request.with_body(&odd);
+        }
         calls.begin(host.name(), request.id.clone(), run.world.now_ns());
         let process = self.clone();
         host.spawn("request", async move { process.call(call, request).await });

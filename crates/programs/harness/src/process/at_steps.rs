@@ -42,6 +42,8 @@ pub(super) struct Interruption {
 impl Process<'_> {
     /// Passes the queued inputs to the program. A fault after an arrival fires once the program has run with it.
     pub(super) async fn pass_inputs(&mut self, program: &mut tracer::Program) {
+        // The steps of a boot have fixed times.
+        let may_cut = self.run.plan.network.short_reads && self.node.owner.is_none() && self.boot.is_none();
         let mut inputs = VecDeque::from(self.connections.take_inputs());
         while let Some(mut input) = inputs.pop_front() {
             if let Input::Received(id, bytes) = &mut input
@@ -55,6 +57,16 @@ impl Process<'_> {
                 }
                 _ = self.complete(Effect::Nothing, found);
             }
+            if may_cut {
+                self.short_reads.push_in_pieces(input, self.run.plan.warmup_seed());
+            } else {
+                self.encrypt_into(program, input);
+            }
+        }
+        // A fault after an arrival needs the program to have all of it.
+        let due =
+            if self.interruptions.is_empty() { self.short_reads.take_next() } else { self.short_reads.take_all() };
+        for input in due {
             self.encrypt_into(program, input);
         }
     }

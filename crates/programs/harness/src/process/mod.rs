@@ -11,7 +11,7 @@ use std::rc::Rc;
 use harness::context::{RunContext, SETUP_POLL_INTERVAL};
 use host::{Framing, Host, Time};
 use processes::lines::{self, LineBuffer};
-use processes::{CloseKind, Connections, Failure, Folder, OutputLine};
+use processes::{CloseKind, Connections, Failure, Folder, OutputLine, ShortReads, Usage};
 use sorted::Map;
 use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
@@ -98,6 +98,7 @@ pub async fn execute(
         node,
         folder,
         connections,
+        short_reads: ShortReads::default(),
         sessions: Map::new(),
         has_used_tls: false,
         local,
@@ -160,6 +161,7 @@ struct Process<'a> {
     node: &'a Node,
     folder: &'a Folder,
     connections: Connections,
+    short_reads: ShortReads,
     /// The connections that have TLS.
     sessions: Map<ConnectionId, encryption::Session>,
     /// Whether the program has sent application data over TLS.
@@ -221,6 +223,9 @@ impl Process<'_> {
             }
             let mut report = program.report_sockets();
             self.connections.update(&mut report);
+            let usage = Usage { connections: self.connections.count(), threads: report.threads };
+            let is_warmup = self.run.world.now_ns() < self.run.plan.phases.chaos_starts().nanos();
+            self.node.growth.update(|growth| growth.with(usage, is_warmup));
             self.listen(report.listening);
             if self.node.needs_sync.take() {
                 program.sync_files();
@@ -231,6 +236,7 @@ impl Process<'_> {
                 Next::Input => None,
             };
             let earliest = Time::from_nanos(step.until_ns);
+            let deadline = if self.short_reads.is_empty() { deadline } else { Some(earliest) };
             has_inputs = self.wait_for_step(earliest, deadline).await;
         }
         crate::inspection::take_stacks(self.run, self.node, program);

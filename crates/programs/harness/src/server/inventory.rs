@@ -1,4 +1,4 @@
-//! Reads all tables of a server for `odradek new --learn`.
+//! Reads all tables of a server for `odradek new --learn`, and for `expect.reference`.
 
 use std::rc::Rc;
 
@@ -21,17 +21,30 @@ pub async fn add_tables(run: &RunContext, node: &Rc<ServerNode>) {
         let preset = client.server.preset.as_ref().ok_or_else(|| "it has no `preset`".to_owned());
         Box::pin(async move { Ok(preset?.tables(client).await?) })
     });
-    let tables =
-        listed.await.map_err(|error| skip(format!("{server}: {}", error.without_subject()))).unwrap_or_default();
+    let tables = listed.await.unwrap_or_else(|error| {
+        skip(format!("{server}: {}", error.without_subject()));
+        inventory.borrow_mut().effects.add_unread(format!("{server}."));
+        Vec::new()
+    });
     if tables.len() > MAX_TABLES {
         skip(format!("a part of {server}: it has more than {MAX_TABLES} tables"));
     }
     for table in tables.into_iter().take(MAX_TABLES) {
         let query = Query::InDatabase { database: table.database.clone(), text: table.query.clone() };
         let (name, kind) = (table.identifier.replace(['"', '`'], ""), PlaceKind::Rows(server.clone(), table));
+        let label = format!("{server}.{name}");
         match queries::read(run, node, query).await {
-            Ok(rows) => inventory.borrow_mut().add(name, kind, rows.iter().map(|row| Entry::of_row(row))),
-            Err(error) => skip(format!("{server}.{name}: {}", error.without_subject())),
+            Ok(rows) => {
+                let mut inventory = inventory.borrow_mut();
+                inventory.effects.add_rows(&label, &rows);
+                if run.plan.learning.is_some() {
+                    inventory.add(name, kind, rows.iter().map(|row| Entry::of_row(row)));
+                }
+            }
+            Err(error) => {
+                skip(format!("{label}: {}", error.without_subject()));
+                inventory.borrow_mut().effects.add_unread(label);
+            }
         }
     }
 }

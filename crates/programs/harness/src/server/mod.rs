@@ -154,7 +154,7 @@ impl Component for AllServers {
         Box::pin(async move {
             for node in nodes(run) {
                 queries::run_all(run, &node).await;
-                if run.plan.learning.is_some() {
+                if run.plan.reads_all_places() {
                     inventory::add_tables(run, &node).await;
                 }
             }

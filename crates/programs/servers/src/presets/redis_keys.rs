@@ -9,9 +9,16 @@ pub const LIST: &str = "EVAL \"local r = {} for d = 0, 15 do if not redis.pcall(
     for _, k in ipairs(redis.call('KEYS', '*')) do \
     r[#r + 1] = cjson.encode({d, k, redis.call('TYPE', k).ok, redis.call('TTL', k) >= 0}) end end end return r\" 0";
 
-/// A key with `*` for its parts that have a digit, as `order:*` for `order:o-17`.
+const MIN_TOKEN_BYTES: usize = 16;
+
+/// A key with `*` for its parts that have a digit or are random, as `order:*` for `order:o-17`.
 fn pattern_of(key: &str) -> String {
-    let has_digit = |text: &&str| text.contains(|it: char| it.is_ascii_digit());
+    // A random token may lack a digit, and then has many capital and small letters.
+    let is_token = |text: &str| {
+        let capitals = text.bytes().filter(u8::is_ascii_uppercase).count();
+        text.len() >= MIN_TOKEN_BYTES && 5 * capitals > text.len() && text.bytes().any(|byte| byte.is_ascii_lowercase())
+    };
+    let has_digit = |text: &&str| text.contains(|it: char| it.is_ascii_digit()) || is_token(text);
     // A group of a UUID may have only letters.
     let is_word =
         |word: &&str| !has_digit(word) && !word.trim_end_matches(['-', '_']).chars().all(|it| it.is_ascii_hexdigit());
@@ -78,7 +85,7 @@ mod tests {
 
     #[test]
     fn keys_that_differ_only_in_their_ids_have_one_pattern() {
-        let keys = ["ledger", "order:o-17:lines", "task-meta-abcdefab-12ab", "9f86"];
-        assert_eq!(keys.map(pattern_of), ["ledger", "order:*:lines", "task-meta-*", "*"]);
+        let keys = ["ledger", "order:o-17:lines", "task-meta-abcdefab-12ab", "9f86", "verify:RzqiX-nStVALD-apcRIDXQ"];
+        assert_eq!(keys.map(pattern_of), ["ledger", "order:*:lines", "task-meta-*", "*", "verify:*"]);
     }
 }

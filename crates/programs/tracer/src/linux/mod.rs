@@ -116,7 +116,7 @@ impl LiveProgram {
     }
 
     pub fn report_sockets(&mut self) -> SocketReport {
-        self.network.report()
+        SocketReport { threads: self.threads.len(), ..self.network.report() }
     }
 
     pub fn run(&mut self, clock: Clock, mut watcher: Option<Watcher<'_>>) -> Result<Step, Error> {

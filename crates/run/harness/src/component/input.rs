@@ -15,6 +15,7 @@ pub struct InputRecords {
     first: Option<u64>,
     /// The creation time of each record from `first` on, in milliseconds since 1970.
     times: Vec<u64>,
+    sends_odd_inputs: bool,
 }
 
 impl InputRecords {
@@ -22,7 +23,7 @@ impl InputRecords {
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Option<InputRecords> {
         let generator = Generator::new(plan, producer, instance);
         let generator = generator.unwrap_or_else(|error| panic!("producer {}: {error}", producer.name))?;
-        Some(InputRecords { generator, first: None, times: Vec::new() })
+        Some(InputRecords { generator, first: None, times: Vec::new(), sends_odd_inputs: plan.sends_odd_inputs })
     }
 
     /// Fixes the time of record `n`, unless it has one. Records are created in the order of their numbers.
@@ -38,13 +39,19 @@ impl InputRecords {
     /// error that names `node`, and the record is empty.
     pub fn get(&mut self, n: u64, epoch_millis: i64, node: Name, state: &RunState) -> Record {
         let time = self.create(n, epoch_millis);
-        self.generator.record(n, time).unwrap_or_else(|error| {
+        let mut record = self.generator.record(n, time).unwrap_or_else(|error| {
             let help = "correct the producer's content, or its `format` or `schema`";
             // An earlier reason stays.
             _ = state
                 .abort
                 .set(Abort::BadInput(plan::InputError::new(format!("{node}, record with {{n}} = {n}: {error}"), help)));
             Record::default()
-        })
+        });
+        if self.sends_odd_inputs
+            && let Some(odd) = state.contents.make_odd(&record.value, n)
+        {
+            record.value = odd;
+        }
+        record
     }
 }

@@ -1,7 +1,8 @@
 //! Makes the checks that need the whole run: those of the user, the flows, the queries, the oracles, the recovery and the conditions.
 
 use flows::inventory::Inventory;
-use flows::{Contents, FlowResult};
+use flows::reference::Effects;
+use flows::{ComparedRuns, Contents, FlowResult};
 use judge::{ChangedBody, EndOfRun, Finding};
 use plan::{Condition, Flow, Plan, Signature};
 use trace::Name;
@@ -24,6 +25,8 @@ pub(crate) struct FinalEvidence<'a> {
     pub components: &'a mut ComponentRecords,
     /// Gets all messages and facts, if the plan has `learning`.
     pub inventory: &'a mut Inventory,
+    /// The effects of the undisturbed run, if the plan has `expect.reference`.
+    pub reference: Option<&'a Result<Effects, String>>,
 }
 
 /// Adds the findings to `folds`. Returns the extensions with which a longer run could decide more.
@@ -33,7 +36,7 @@ pub(crate) fn check(
     folds: &mut Folds,
     evidence: FinalEvidence<'_>,
 ) -> Vec<Extension> {
-    let FinalEvidence { end, changed_bodies, contents, failing, steps, components, inventory } = evidence;
+    let FinalEvidence { end, changed_bodies, contents, failing, steps, components, inventory, reference } = evidence;
     let Folds { state, history, oracles, findings, facts, flows, .. } = folds;
     let first_new = findings.len();
     // User checks and flows come first, because they describe a failure in the service's own terms.
@@ -54,7 +57,10 @@ pub(crate) fn check(
                 let topics: sorted::Set<Name> = state.partitions.keys().map(|it| it.topic).collect();
                 inventory.add_run(run, topics.into_iter().chain(state.queueing.queues.keys().copied()));
             }
-            flows::check(run)
+            if plan.reads_all_places() {
+                inventory.effects.add_run(run);
+            }
+            flows::check(run, reference.map(|reference| ComparedRuns { reference, run: &inventory.effects }))
         });
         flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));
     }

@@ -8,6 +8,7 @@ mod state;
 pub mod user_process;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use host::{Address, World};
 use plan::Plan;
@@ -43,6 +44,8 @@ pub struct RunContext {
     pub progress: Progress,
     /// Whether the brokers are not the built-in ones, and so report only the events that an observer can derive.
     pub has_external_brokers: bool,
+    /// The effects of the undisturbed run of `expect.reference`, or the reason why that has failed.
+    pub reference: Option<Arc<Result<flows::reference::Effects, String>>>,
 }
 
 impl RunContext {
@@ -50,7 +53,17 @@ impl RunContext {
     pub fn new(world: World, plan: Plan) -> RunContext {
         let (listeners, shutdowns, user_services, progress, has_external_brokers) = Default::default();
         let (state, plan) = (Rc::new(RunState::new(&world, &plan)), Rc::new(plan));
-        RunContext { world, plan, listeners, state, shutdowns, user_services, progress, has_external_brokers }
+        RunContext {
+            world,
+            plan,
+            listeners,
+            state,
+            shutdowns,
+            user_services,
+            progress,
+            has_external_brokers,
+            reference: None,
+        }
     }
 
     /// Waits until the processes of these nodes have ended, but no longer than the timeout.

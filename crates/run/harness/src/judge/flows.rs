@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+pub use flows::reference::Effects;
 pub use flows::{
     Contents, End, Envelope, FlowResult, Headers, History, IdReader, Item, Location, Message, MessageState,
     PartitionContents, Progress, Publish, Side, Stamp, StoredRecord, ends, inventory, workers,
@@ -71,5 +72,5 @@ impl Sources<'_> {
 
 /// Judges the plan's flows after the final read.
 pub fn check(sources: &Sources<'_>) -> Vec<FlowResult> {
-    sources.with_steps(&steps::Log::default(), flows::check)
+    sources.with_steps(&steps::Log::default(), |run| flows::check(run, None))
 }

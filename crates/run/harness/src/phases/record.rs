@@ -36,6 +36,7 @@ impl Driver {
                 steps: &state.steps.log.borrow(),
                 components: &mut components,
                 inventory: &mut state.inventory.borrow_mut(),
+                reference: run.reference.as_deref(),
             };
             settle.needed = judge.finish(|folds| final_checks::check(plan, topology, folds, evidence));
         }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use outcome::Behaviour;
 use serde::{Deserialize, Serialize};
 
 use super::{FailedTrial, Outcome, Violation};
@@ -18,18 +19,50 @@ pub struct Accepted {
     /// For each cause without a known mistake, the cells in which it may occur. Its name alone could hide another bug.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub cells: BTreeMap<String, BTreeSet<String>>,
+    /// The behaviours that the finding may have. Empty in the entry of an older build, which covers any.
+    #[serde(default, rename = "behaviour", skip_serializing_if = "Vec::is_empty")]
+    pub behaviours: Vec<AcceptedBehaviour>,
+}
+
+/// All that is unusual about an input, with the cells that have shown it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AcceptedBehaviour {
+    pub differences: Behaviour,
+    pub cells: BTreeSet<String>,
 }
 
 impl Accepted {
     /// Widens the entry so that it covers a violation of a trial in this cell.
     pub fn add(&mut self, cell: &str, trial: &FailedTrial, violation: &Violation) {
         self.violations.insert(violation.signature.clone());
-        if !self.covers(cell, trial, violation) {
+        if !self.covers_cause(cell, trial, violation) {
             self.cells.entry(violation.cause.name.clone()).or_default().insert(cell.to_owned());
+        }
+        for differences in &violation.behaviours {
+            match self.behaviours.iter_mut().find(|known| known.differences == *differences) {
+                Some(known) => _ = known.cells.insert(cell.to_owned()),
+                None => {
+                    let cells = BTreeSet::from([cell.to_owned()]);
+                    self.behaviours.push(AcceptedBehaviour { differences: differences.clone(), cells });
+                }
+            }
         }
     }
 
+    /// Whether the entry covers only the behaviours that it lists.
+    pub fn is_exact(&self) -> bool {
+        !self.behaviours.is_empty()
+    }
+
     fn covers(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
+        let is_listed = |differences: &Behaviour| {
+            self.behaviours.iter().any(|known| known.differences == *differences && known.cells.contains(cell))
+        };
+        self.covers_cause(cell, trial, violation) && (!self.is_exact() || violation.behaviours.iter().all(is_listed))
+    }
+
+    fn covers_cause(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
         let leader = &violation.leader(&trial.violations).cause;
         let is_named = leader.mistake.is_some() && leader.name == self.name;
         self.violations.contains(&violation.signature)

@@ -19,6 +19,8 @@ pub enum Outcome {
     Twice,
     /// An input ended another way, as a cancelled order does.
     Other,
+    /// The effects of an input differ from those in the undisturbed run.
+    Differs,
     /// An input is kept among dead letters.
     Parked,
     /// A broker lost or dropped a message that no flow has missed.
@@ -35,9 +37,9 @@ pub enum Outcome {
 
 impl Outcome {
     /// The outcomes that a failed cell can have, in the order of a verdict.
-    pub const FAILURES: [Outcome; 8] = {
+    pub const FAILURES: [Outcome; 9] = {
         use Outcome::*;
-        [Lost, Stuck, Twice, Wrong, Dropped, Parked, Other, Error]
+        [Lost, Stuck, Twice, Wrong, Dropped, Parked, Differs, Other, Error]
     };
 
     pub fn label(self) -> &'static str {
@@ -46,6 +48,7 @@ impl Outcome {
             Outcome::NotTried | Outcome::NotReached => "?",
             Outcome::Twice => "twice",
             Outcome::Other => "other",
+            Outcome::Differs => "differs",
             Outcome::Parked => "parked",
             Outcome::Dropped => "dropped",
             Outcome::Wrong => "wrong",
@@ -67,6 +70,7 @@ impl Outcome {
             Conclusion::Pass if is_new(|flow| flow.lost + flow.waiting) => Outcome::Lost,
             Conclusion::Pass if is_new(|flow| flow.wrong) => Outcome::Wrong,
             Conclusion::Pass if is_new(|flow| flow.parked) => Outcome::Parked,
+            Conclusion::Pass if is_new(|flow| flow.differing) => Outcome::Differs,
             Conclusion::Pass if is_new(|flow| flow.ended_otherwise) => Outcome::Other,
             Conclusion::Pass if is_new(|flow| flow.duplicates) => Outcome::Twice,
             Conclusion::Pass => Outcome::Fine,
@@ -83,6 +87,7 @@ impl Outcome {
             _ if has_all_inputs && Signature(signature).is_dropped_message() => Outcome::Dropped,
             Consequence::Parked => Outcome::Parked,
             Consequence::EndedOtherwise => Outcome::Other,
+            Consequence::Differs => Outcome::Differs,
             Consequence::Lost => Outcome::Lost,
             Consequence::Stuck => Outcome::Stuck,
             Consequence::Twice => Outcome::Twice,

@@ -271,6 +271,12 @@ impl Table {
         self.rows.iter().flat_map(|row| row.cells.iter().map(move |(failure, cell)| (row, *failure, cell)))
     }
 
+    /// Whether a selection, a limit or a missing shard has left out cells of the first round.
+    pub fn is_partial(&self) -> bool {
+        !self.filter.is_empty()
+            || self.cells().any(|(row, _, cell)| row.after.is_none() && cell.outcome == Outcome::NotTried)
+    }
+
     pub fn count(&self, outcome: Outcome) -> usize {
         self.cells().filter(|(.., cell)| cell.outcome == outcome).count()
     }

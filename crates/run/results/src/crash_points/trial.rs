@@ -1,9 +1,10 @@
 //! Defines a trial that has failed, with each of its violations and their causes.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use outcome::RunRecord;
 use outcome::causes::{Cause, Mark};
+use outcome::{Behaviour, RunRecord};
 use plan::{Flow, Signature};
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +51,9 @@ pub struct Violation {
     pub outcome: Outcome,
     /// A violation that no input's steps explain has a cause with only a name and a service.
     pub cause: Cause,
+    /// The distinct behaviours of its inputs, or only its signature if it has no inputs. Older builds did not record them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub behaviours: BTreeSet<Behaviour>,
     /// The name of the accepted finding that covers it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted_as: Option<String>,
@@ -64,7 +68,9 @@ impl Violation {
                 continue;
             }
             let outcome = Outcome::of_violation(record, &it.signature);
-            let plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
+            let mut plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
+            let behaviours = record.flows.iter().filter_map(|flow| flow.behaviours.get(&it.signature));
+            plain.behaviours = behaviours.flatten().cloned().collect();
             let causes = record.flows.iter().filter_map(|flow| flow.causes.get(&it.signature)).flatten();
             let explained: Vec<_> = causes.map(|cause| Violation { cause: cause.clone(), ..plain.clone() }).collect();
             all.extend(if explained.is_empty() { vec![plain] } else { explained });
@@ -72,6 +78,9 @@ impl Violation {
         if all.is_empty() {
             let signature = record.signature().unwrap_or_default();
             all.push(Violation::new(service, &signature, &record.reason, None, Outcome::of(record, &[])));
+        }
+        for violation in all.iter_mut().filter(|violation| violation.behaviours.is_empty()) {
+            violation.behaviours.insert(Behaviour::from([violation.signature.clone()]));
         }
         all
     }
@@ -81,7 +90,15 @@ impl Violation {
         cause.name = Cause::name_of(&Vec::from_iter([service].into_iter().chain(signature.split('/'))));
         cause.service = service.to_owned();
         cause.marks.extend((outcome == Outcome::Stuck && !service.is_empty()).then(|| Mark::of_wait(service)));
-        Violation { signature: signature.into(), summary: summary.into(), number, outcome, cause, accepted_as: None }
+        Violation {
+            signature: signature.into(),
+            summary: summary.into(),
+            number,
+            outcome,
+            cause,
+            behaviours: BTreeSet::new(),
+            accepted_as: None,
+        }
     }
 
     pub fn is_of_flow(&self) -> bool {

@@ -68,7 +68,11 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
         trial.adds_instance.then(|| format!("This trial adds a second instance. {}.", row.single_instance_help())),
     );
     if finding.accepted.is_none() && table.accepted.iter().any(|it| it.name == finding.name) {
-        entry.advice.push("A finding of this name is accepted, but not with this violation or in these cells.".into());
+        let behaviours = violation.behaviours.iter().map(|behaviour| Vec::from_iter(behaviour.clone()).join(", "));
+        let behaviours: String = behaviours.map(|text| format!(" Seen here: {text}.")).collect();
+        entry.advice.push(format!(
+            "A finding of this name is accepted, but not with this behaviour or in these cells.{behaviours}"
+        ));
     }
     if !table.again.is_empty() {
         // The folder of the whole table is kept for `--failed` and `accept`.

@@ -13,7 +13,7 @@ use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 use sim::cache::Cache;
 use sim::retries::Attempt;
-use sim::{DetailedOutcome, Extras, Progress, RunError, RunOptions, RunRequest};
+use sim::{DetailedOutcome, Extras, Progress, References, RunError, RunOptions, RunRequest};
 
 use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
 use crate::checkpoints::CacheFolder;
@@ -51,6 +51,7 @@ pub fn serve() -> Result<Status, CliError> {
     // A cache keeps the tapes that it has read.
     let mut open: Option<(CacheFolder, Cache)> = None;
     let mut start = Start::now();
+    let references = References::default();
     for line in io::stdin().lock().lines() {
         let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
         let job: Request = serde_json::from_str(&line)
@@ -62,7 +63,7 @@ pub fn serve() -> Result<Status, CliError> {
         if job.retries.is_empty() {
             start = Start::now();
         }
-        let reply = match run_job(&job, cache, &start) {
+        let reply = match run_job(&job, cache, &references, &start) {
             Ok(Attempt::Continue(retry)) => {
                 write_reply(&Reply::Again(retry))?;
                 continue;
@@ -113,7 +114,12 @@ fn with_progress<T>(
     })
 }
 
-fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attempt<Report>, WorkerError> {
+fn run_job(
+    job: &Request,
+    cache: Option<&Cache>,
+    references: &References,
+    start: &Start,
+) -> Result<Attempt<Report>, WorkerError> {
     let Start { instant: started, time: start_time, cpu_seconds: cpu_before, children_seconds, ref progress } = *start;
     let mut plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     plan.learning = job.learning;
@@ -134,6 +140,7 @@ fn run_job(job: &Request, cache: Option<&Cache>, start: &Start) -> Result<Attemp
     let mut request = RunRequest::new(&plan, &options);
     request.extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
     (request.sink, request.cache, request.inspection) = (Some(sink), cache.cloned(), job.inspection.clone());
+    request.references = references.clone();
     let result = with_progress(progress, PROGRESS_INTERVAL, on_progress, move || request.attempt(&job.retries));
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));

@@ -122,7 +122,7 @@ pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
         let Some((read, source)) = furthest else { continue };
         // A program may have copied an input to any topic.
         let may_have_copies = plan.keeps_contents() && !plan.programs.is_empty() && !read.records.is_empty();
-        if plan.learning.is_some() || may_have_copies || flows::ends(plan).contains(&partition.topic) {
+        if plan.reads_all_places() || may_have_copies || flows::ends(plan).contains(&partition.topic) {
             state.contents.set_partition(partition, read_contents(&host, source.clone(), &read).await);
         }
         audit.reads.borrow_mut().push(read);

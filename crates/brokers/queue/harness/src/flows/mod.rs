@@ -213,7 +213,7 @@ impl QueueHistory {
             for (index, entry) in message.entries.iter().enumerate() {
                 // A copy that no publish has routed here is the dead letter of the latest one.
                 let Some(publish) = routed.get(index).copied().or(publishes.last()) else { continue };
-                let state = self.state_of(sources.plan, queue, message, entry);
+                let state = self.state_of(sources, queue, message, entry);
                 all.push(Message {
                     item: item_of(publish, queue, entry, Progress::Unknown),
                     writer: publish.node,
@@ -224,11 +224,12 @@ impl QueueHistory {
         all
     }
 
-    fn state_of(&self, plan: &Plan, queue: Name, message: &MessageHistory, entry: &Entry) -> MessageState {
+    fn state_of(&self, sources: &Sources<'_>, queue: Name, message: &MessageHistory, entry: &Entry) -> MessageState {
         let remaining = self.remaining.get(&queue).copied();
         let is_present = if self.drains.contains_key(&queue) { message.is_drained } else { remaining.is_some() };
-        let has_exit =
-            plan.queueing.queue(queue.as_str()).is_some_and(|it| it.text("x-dead-letter-exchange").is_some());
+        let declared = sources.plan.queueing.queue(queue.as_str());
+        let has_exit = declared.is_some_and(|it| it.text("x-dead-letter-exchange").is_some())
+            || sources.contents.queues_with_dead_letters.borrow().contains(&queue);
         let has_reader = self.unsubscribed.contains_key(&queue) || self.subscriptions.iter().any(|it| it.1 == queue);
         match is_present && entry.removal.is_none() {
             true if has_exit || has_reader || remaining == Some(true) => MessageState::Waiting,

@@ -43,6 +43,8 @@ pub enum Observation {
         /// Whether the message has a time to live.
         expires: bool,
     },
+    /// The program declares this queue with a dead-letter exchange.
+    DeclaredDeadLetters(Name),
     /// A subscription of the program has started.
     Subscribed {
         /// The queue that delivers.
@@ -172,6 +174,10 @@ impl QueueObserver {
                 program_harness::on_unreadable(&self.run, &self.host, frame, last);
                 [None, None, None]
             }
+            Observation::DeclaredDeadLetters(queue) => {
+                self.run.state.contents.queues_with_dead_letters.borrow_mut().insert(queue);
+                [None, None, None]
+            }
             Observation::Conflict { kind, name, reply } => {
                 program_harness::on_conflict(&self.run, self.host.name(), (&kind, &name), &reply, last);
                 [None, None, None]
@@ -274,6 +280,7 @@ pub fn describe(observations: &mut Vec<Observation>, ids: &[&str]) -> Vec<String
         Observation::Published { message, content, .. } => {
             format!("published {} to {}/{}", name(message), content.exchange, content.routing_key)
         }
+        Observation::DeclaredDeadLetters(queue) => format!("{queue} has dead letters"),
         Observation::Unreadable(frame) => frame.to_owned(),
         Observation::Subscribed { queue, .. } => format!("subscribed to {queue}"),
         Observation::Unsubscribed(queue, reason) => format!("{queue} {reason}"),

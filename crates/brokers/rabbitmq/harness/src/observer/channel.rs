@@ -71,6 +71,11 @@ impl Channel {
         let source = |queue: &ShortString, no_ack: bool| {
             (self.last_declared.filter(|_| queue.as_str().is_empty()).unwrap_or_else(|| name(queue)), no_ack)
         };
+        if let Method::QueueDeclare { queue, arguments, .. } = &command.method
+            && arguments.contains_key("x-dead-letter-exchange")
+        {
+            out.push(Observation::DeclaredDeadLetters(name(queue)));
+        }
         match &command.method {
             Method::ConfirmSelect { .. } => self.mode = Mode::Confirms,
             Method::TxSelect => self.mode = Mode::Transactions,

@@ -113,6 +113,10 @@ fn add_legend(table: &Table, screen: &mut Screen) {
     let meanings = [
         (is_permitted(Outcome::Twice), "twice: an output was repeated, which the flow permits."),
         (is_permitted(Outcome::Other), "other: an input ended another way, which the scenario allows."),
+        (
+            is_permitted(Outcome::Differs),
+            "differs: an input has other effects than without a fault, which the scenario allows.",
+        ),
         (is_permitted(Outcome::Parked), "parked: an input is among the dead letters, which the scenario allows."),
         (is_permitted(Outcome::Lost), "lost: an input has no output, which the flow permits."),
         (shown().flatten().any(|cell| cell.label() == "known"), "known: the cell fails only by accepted findings."),

@@ -19,8 +19,8 @@ fn a_body_is_built_according_to_its_content_type() {
             "--B\r\nA: b\r\n\r\nHello {{name}}\n\r\n--B--\r\n",
         ),
         ("POST a\nContent-Type: application/x-ndjson\n\n{\"a\": 1}\n", "{\"a\": 1}\n"),
-        ("POST a\nX-REQUEST-TYPE: GraphQL\n\nquery {shop{id}}\n\n{\"a\": 1}", &query.replace(": 1", ":1")),
-        ("GRAPHQL a\n\nquery {shop{id}}\n\n{\"a\": 1}", &query.replace(": 1", ":1")),
+        ("POST a\nX-REQUEST-TYPE: GraphQL\n\nquery {shop{id}}\n\n{\"a\": 1}", query),
+        ("GRAPHQL a\n\nquery {shop{id}}\n\n{\"a\": 1}", query),
         (
             "POST a\n\n[{{$randomInt 0 5}}, {{$random.integer(7, 9)}}, \"{{$datetime iso8601}}\"]",
             "[1, 7, \"1970-01-01T00:00:00.000Z\"]",
@@ -62,7 +62,7 @@ fn private_and_shared_environments_are_merged() {
 fn a_definition_after_a_body_is_a_variable() {
     let file = "# @name login\nPOST a\n\n{\"a\": 1}\n\n@token = {{login.response.body.token}}\n\n###\nGET a/{{token}}";
     let expected =
-        ["method = 'POST'; url = 'http://a'; fields = { a = 1 }", "method = 'GET'; url = 'http://a/{response1:token}'"];
+        ["method = 'POST'; url = 'http://a'; body = '{'a': 1}'", "method = 'GET'; url = 'http://a/{response1:token}'"];
     assert_eq!(keys(&["a.http#2"], file, Uniqueness::None).unwrap(), expected);
 }
 

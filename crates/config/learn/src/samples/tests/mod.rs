@@ -102,9 +102,9 @@ fn values_that_may_refer_to_existing_data_are_changed_last() {
     let body = r#"{"email": "a@b.org", "lines": [{"id": 5}], "orderId": 1, "sku": "tea", "type": "gift", "z": 12345678901234567890123}"#;
     let changed = Uniqueness::ALL.map(|uniqueness| {
         let keys = keys(&["curl a/orders --json @order.json"], body, uniqueness).unwrap().concat();
-        assert!(keys.contains("'12345678901234567890123'"), "{keys}");
-        let fields = keys.split_once("fields = { ").unwrap().1.split(", ").filter(|it| it.contains("{n}"));
-        Vec::from_iter(fields.filter_map(|it| it.split(' ').next())).join(" ")
+        assert!(keys.contains(": 12345678901234567890123}"), "{keys}");
+        let fields = keys.split_once("body = '{").unwrap().1.split(", ").filter(|it| it.contains("{n}"));
+        Vec::from_iter(fields.filter_map(|it| it.split('\'').nth(1))).join(" ")
     });
     assert_eq!(changed, ["email orderId", "orderId", "", "email lines orderId sku", ""]);
 }
@@ -114,7 +114,7 @@ fn a_request_of_an_http_file_follows_those_whose_responses_it_uses() {
     let expected = [
         "method = 'POST'; url = 'http://shop.example/v1/login'; headers = { Authorization = 'Basic YTpi' }",
         "method = 'POST'; url = 'http://shop.example/v1/orders?dry=no'; headers = { Authorization = 'Bearer {response1:token}' }; \
-         fields = { id = '{uuid}', user = { '$number' = '{response1:users.0}' } }",
+         body = '{'id': '{uuid}', 'user': {response1:users.0}}'",
     ];
     assert_eq!(keys(&["a.http#order"], HTTP_FILE, Uniqueness::Most).unwrap(), expected);
     assert_eq!(keys(&["A.HTTP#1", "A.HTTP#2"], &HTTP_FILE.replace('\n', "\r\n"), Uniqueness::Most).unwrap(), expected);
@@ -122,7 +122,7 @@ fn a_request_of_an_http_file_follows_those_whose_responses_it_uses() {
 
 #[test]
 fn an_operation_of_openapi_gets_its_examples_and_otherwise_values_of_its_types() {
-    let expected = "method = 'POST'; url = 'http://localhost:81/shops/a%20b/orders'; fields = { email = 'user7310{n}@example.org', kind = 'gift', lines = [3] }";
+    let expected = "method = 'POST'; url = 'http://localhost:81/shops/a%20b/orders'; body = '{'email':'user7310{n}@example.org','kind':'gift','lines':[3]}'";
     for name in ["api.yaml", "api.YML#placeOrder", "api.yaml#post /shops/{shop}/orders"] {
         assert_eq!(keys(&[name], OPENAPI, Uniqueness::IdsAndTexts).unwrap(), [expected]);
     }
@@ -178,9 +178,13 @@ fn placeholders_files_and_less_common_forms_reach_the_request() {
             &OPENAPI.replace("a b }", "a }, { name: Idempotency-Key, in: header, example: k }"),
             "Key = '{uuid}'",
         ),
-        ("a.yaml", &other_lines("{ type: ['null', number], minimum: 9.5 }"), "lines = [10]"),
-        ("a.yaml", &other_lines("{ anyOf: [{ type: 'null' }, { type: boolean }] }"), "lines = [true]"),
-        ("a.yaml", &OPENAPI.replace("enum: [gift]", "$ref: '#/components/Order/allOf/0/properties/id'"), "org', lines"),
+        ("a.yaml", &other_lines("{ type: ['null', number], minimum: 9.5 }"), "'lines':[10]"),
+        ("a.yaml", &other_lines("{ anyOf: [{ type: 'null' }, { type: boolean }] }"), "'lines':[true]"),
+        (
+            "a.yaml",
+            &OPENAPI.replace("enum: [gift]", "$ref: '#/components/Order/allOf/0/properties/id'"),
+            "org','lines'",
+        ),
     ] {
         let keys = keys(&[value], file, Uniqueness::Path).unwrap().concat();
         assert!(keys.contains(part), "no {part} in {keys}");

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::keys::{Choice, ToToml};
-use crate::values::toml::{inline_table, key, quoted, table_unless_empty, text};
+use crate::values::toml::{inline_table, key, quoted, string_array, table_unless_empty, text};
 use crate::{Flow, FlowEnd, FlowKey};
 
 /// The place of a text in an item.
@@ -45,7 +45,7 @@ pub struct Filter {
     pub max: Option<f64>,
 }
 
-/// An entry of `values`: a condition on one field of each output.
+/// An entry of `values`, `same_in_repeats` or `aggregates`: a condition on one field of each output.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum ValueCheck {
@@ -59,6 +59,22 @@ pub enum ValueCheck {
     Contains(Field, Field),
     /// The field of a row differs by this amount from that of the row with the same id before the run.
     Change(Field, f64),
+    /// All outputs of one input have the value of the first.
+    Same(Field),
+    /// The field's final value follows from all inputs with the output's id.
+    Aggregate(Field, Aggregate),
+}
+
+/// The way in which many inputs give one value.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Aggregate {
+    /// Each input adds its field, multiplied by the factor.
+    Sum(Field, f64),
+    /// Each input adds this amount.
+    Count(f64),
+    /// The field of the latest input.
+    Last(Field),
 }
 
 /// A value in `where`.
@@ -108,6 +124,20 @@ impl Field {
     pub const EACH: &str = "*";
 }
 
+impl Part {
+    /// The part that gives all items one id, so that an aggregate covers them all.
+    pub fn of_all() -> Part {
+        Part { field: Field::Content(FlowKey::Value), pattern: Some("^()".to_owned()) }
+    }
+
+    fn to_toml(&self) -> String {
+        match &self.pattern {
+            Some(pattern) => format!("{{ field = {}, pattern = {} }}", quoted(&self.field), text(pattern)),
+            None => quoted(&self.field),
+        }
+    }
+}
+
 impl From<FlowKey> for Part {
     fn from(key: FlowKey) -> Part {
         Part { field: Field::Content(key), pattern: None }
@@ -115,6 +145,21 @@ impl From<FlowKey> for Part {
 }
 
 impl Flow {
+    /// The entries of `aggregates`.
+    #[doc(hidden)]
+    pub fn aggregates(&self) -> impl Iterator<Item = (&Field, &Aggregate)> {
+        self.values.iter().filter_map(|check| match check {
+            ValueCheck::Aggregate(field, aggregate) => Some((field, aggregate)),
+            _ => None,
+        })
+    }
+
+    /// Whether the outputs hold sums, counts or last values, so that an input has no output of its own.
+    #[doc(hidden)]
+    pub fn is_aggregate(&self) -> bool {
+        self.aggregates().next().is_some()
+    }
+
     /// The places at which an output may appear: `to`, and its alternatives.
     pub fn destinations(&self) -> impl Iterator<Item = &FlowEnd> + Clone {
         std::iter::once(&self.to).chain(&self.alternatives)
@@ -174,7 +219,21 @@ impl Flow {
 
     /// The value of `values` in TOML, if the flow has one.
     pub(crate) fn values_to_toml(&self) -> Option<String> {
-        table_unless_empty(self.values.iter().map(ValueCheck::to_toml))
+        let is_value = |check: &&ValueCheck| !matches!(check, ValueCheck::Same(_) | ValueCheck::Aggregate(..));
+        table_unless_empty(self.values.iter().filter(is_value).map(ValueCheck::to_toml))
+    }
+
+    /// The value of `same_in_repeats` in TOML, if the flow has one.
+    pub(crate) fn same_in_repeats_to_toml(&self) -> Option<String> {
+        let checks = self.values.iter().filter(|check| matches!(check, ValueCheck::Same(_)));
+        let fields: Vec<String> = checks.map(|check| check.field().to_string()).collect();
+        if fields.is_empty() { None } else { Some(string_array(&fields)) }
+    }
+
+    /// The value of `aggregates` in TOML, if the flow has one.
+    pub(crate) fn aggregates_to_toml(&self) -> Option<String> {
+        let checks = self.values.iter().filter(|check| matches!(check, ValueCheck::Aggregate(..)));
+        table_unless_empty(checks.map(ValueCheck::to_toml))
     }
 }
 
@@ -186,7 +245,9 @@ impl ValueCheck {
             | ValueCheck::Present(field)
             | ValueCheck::Copy(field, _)
             | ValueCheck::Contains(field, _)
-            | ValueCheck::Change(field, _) => field,
+            | ValueCheck::Change(field, _)
+            | ValueCheck::Same(field)
+            | ValueCheck::Aggregate(field, _) => field,
         }
     }
 
@@ -198,16 +259,21 @@ impl ValueCheck {
             ValueCheck::Copy(_, source) => format!("copy = {}", text(&source.to_string())),
             ValueCheck::Contains(_, source) => format!("contains = {}", text(&source.to_string())),
             ValueCheck::Change(_, amount) => format!("change = {amount:?}"),
+            ValueCheck::Same(field) => return format!("same_in_repeats = [{}]", quoted(field)),
+            ValueCheck::Aggregate(_, aggregate) => aggregate.to_toml(),
         };
         format!("{} = {{ {test} }}", key(&self.field().to_string()))
     }
 }
 
-impl Part {
-    fn to_toml(&self) -> String {
-        match &self.pattern {
-            Some(pattern) => format!("{{ field = {}, pattern = {} }}", quoted(&self.field), text(pattern)),
-            None => quoted(&self.field),
+impl Aggregate {
+    /// The keys in TOML, as in `sum = "amount"`.
+    pub fn to_toml(&self) -> String {
+        match self {
+            Aggregate::Sum(source, 1.0) => format!("sum = {}", quoted(source)),
+            Aggregate::Sum(source, factor) => format!("sum = {}, factor = {factor:?}", quoted(source)),
+            Aggregate::Count(amount) => format!("count = {amount:?}"),
+            Aggregate::Last(source) => format!("last = {}", quoted(source)),
         }
     }
 }

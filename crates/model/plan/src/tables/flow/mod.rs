@@ -32,7 +32,7 @@ declare_keys! {
         /// The entries of `where_output`.
         #[doc(hidden)]
         pub output_filters: Vec<matching::Filter>,
-        /// The entries of `values`.
+        /// The entries of `values`, `same_in_repeats` and `aggregates`.
         #[doc(hidden)]
         pub values: Vec<matching::ValueCheck>,
         /// The part of an input within whose values the outputs must keep the order of their inputs.
@@ -50,7 +50,8 @@ declare_keys! {
         /// The part that an input and its output share: "key" (in a queue, the `correlation-id` or else the
         /// `message-id`), "value", the path of a JSON field, "header(NAME)" or "segment(N)". `{ field, pattern }` finds
         /// the id inside a text, and `{ from, to }` names a part for each side. Write ".key" for a field named `key`. A
-        /// fact's id is compared as it is, or by that field if it is a JSON object.
+        /// fact's id is compared as it is, or by that field if it is a JSON object. Without `by`, `aggregates` cover
+        /// all inputs.
         BY("by", example = r#""order.id""#): Custom;
         /// The inputs that need an output. Each field has a value, a list of values, or a table with `not`, `pattern`,
         /// `min` or `max`. An output of any other input is unexpected.
@@ -60,6 +61,11 @@ declare_keys! {
         /// The values that each output must have. Each field has a test as in `where`, or a table with one of `copy`,
         /// `contains`, `change` and `present`.
         VALUES("values", example = r#"{ status = "paid", total = { copy = "amount" } }"#): Custom;
+        /// The fields in which all outputs of one input must agree, such as an invoice's number.
+        SAME_IN_REPEATS("same_in_repeats", example = r#"["number"]"#): Custom;
+        /// The fields whose final values follow from all inputs with the output's id. Each has a table with `sum` and
+        /// optionally `factor`, with `count`, or with `last`. The default of `times` is then "exactly-once".
+        AGGREGATES("aggregates", example = r#"{ balance = { sum = "amount" }, payments = { count = 1 } }"#): Custom;
         /// The unit to which `times` applies: "input", the default; "id", so that all inputs with one id count as one;
         /// or "request", so that the same request of two callers counts twice.
         PER("per", example = r#""id""#): matching::Per = matching::Per::Input;
@@ -133,6 +139,7 @@ impl Flow {
         Allowance { slug: "flow/parked", meaning: "An input has no output, because a program copied it to a topic or queue from which nothing takes it." },
         Allowance { slug: "flow/ended-otherwise", meaning: "An input has no output, because the service took another path, such as cancelling the order." },
         Allowance { slug: "flow/waiting", meaning: "An input still waits for its retry in a topic or queue, so the run is incomplete." },
+        Allowance { slug: "flow/differs", meaning: "The rows, messages or requests of an input differ from those in the undisturbed run of `expect.reference`." },
     ];
 }
 

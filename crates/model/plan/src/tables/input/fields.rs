@@ -86,8 +86,12 @@ impl Field {
     }
 
     /// Whether a template gives a number for every record: it has digits, `{n}`, `{k}` and `{millis}`, and optionally a
-    /// sign and a decimal point. A value of a response is assumed to be a number.
+    /// sign and a decimal point. It may also be a cycle of numbers. A value of a response is assumed to be a number.
     pub fn is_number_template(template: &str) -> bool {
+        let name = template.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
+        if let Some(values) = name.and_then(Placeholders::cycle_of) {
+            return values.iter().all(|value| json_number(value).is_some());
+        }
         let digits = ["{n}", "{k}", "{millis}"].iter().fold(template.to_owned(), |text, name| text.replace(name, "0"));
         json_number(&digits).is_some()
             || super::SetupResponse::placeholders(template).any(|name| name.len() + 2 == template.len())

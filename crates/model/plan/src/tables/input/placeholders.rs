@@ -23,6 +23,13 @@ impl Placeholders {
     pub const NAMES_WITH_KEY: [&'static str; 7] = ["n", "k", "key", "client", "uuid", "timestamp", "millis"];
     /// The name that stands for `{`, so that `{brace}n}` gives the text `{n}`.
     pub const BRACE: &'static str = "brace";
+    /// The beginning of `{cycle:a,b,c}`, which gives each item the next of these values.
+    pub const CYCLE: &'static str = "{cycle:";
+
+    /// The values of a placeholder such as `cycle:a,b,c`, which is given without its braces.
+    pub fn cycle_of(name: &str) -> Option<Vec<&str>> {
+        Some(name.strip_prefix(&Placeholders::CYCLE[1..])?.split(',').collect())
+    }
 
     /// The values for item `n` (from 0) of the node `client`, which created it `epoch_millis` after 1970.
     pub fn new(seed: u64, client: &str, n: u64, epoch_millis: u64) -> Placeholders {
@@ -61,6 +68,10 @@ impl Placeholders {
 
     /// Appends the value of a placeholder. Returns false if there is none of this name.
     fn write(&self, name: &str, out: &mut String) -> bool {
+        if let Some(values) = Placeholders::cycle_of(name) {
+            out.push_str(values[(self.n % values.len() as u64) as usize]);
+            return true;
+        }
         match (name, &self.key) {
             ("n", _) => write!(out, "{}", self.n),
             ("k", Some((k, _))) => write!(out, "{k}"),
@@ -116,6 +127,12 @@ mod tests {
         let uuids: BTreeSet<String> = items.map(|values| values.fill("{uuid}")).collect();
         assert_eq!(uuids.len(), 400);
         assert!(uuids.iter().all(|uuid| uuid.len() == 36 && &uuid[13..15] == "-4" && "89ab".contains(&uuid[19..20])));
+    }
+
+    #[test]
+    fn a_cycle_gives_each_item_the_next_value_and_then_begins_again() {
+        let texts = [0, 1, 2, 3].map(|n| Placeholders::new(1, "a-0", n, 0).fill("a-{cycle:x,y,z}/{cycle:7}"));
+        assert_eq!(texts, ["a-x/7", "a-y/7", "a-z/7", "a-x/7"]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
-use plan::matching::{Field, Filter, Part};
+use plan::matching::{Field, Filter, Part, ValueCheck};
 use plan::tables::expect;
 use plan::tables::flow::keys;
 
@@ -13,7 +13,7 @@ use crate::syntax::document::Node;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::Spanned;
-use crate::{Flow, FlowEnd, FlowKey, Problem, limits};
+use crate::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
 
 pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
     let tables = expect.limited_tables(expect::keys::FLOWS, "flows", limits::FLOWS, &mut reader.report);
@@ -36,6 +36,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let to = destinations(reader, &mut table);
     let parts = match table.entry(keys::BY) {
         Some(by) => to.as_ref().and_then(|to| matching::parts(&by.item, to.len(), &mut reader.report)),
+        None if table.has(keys::AGGREGATES) => to.as_ref().map(|to| vec![Part::of_all(); 1 + to.len()]),
         None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
     };
     let filters = read_filters(&mut table, keys::WHERE, &mut reader.report);
@@ -44,6 +45,10 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     let mut flow: Flow = table.section(&mut reader.report);
     flow.order = table.optional(keys::ORDER, &mut reader.report);
     flow.per = table.choice(keys::PER, &mut reader.report);
+    let formulas = formulas(&mut table, &mut reader.report);
+    if table.has(keys::AGGREGATES) && !table.has(keys::TIMES) {
+        flow.times = Times::ExactlyOnce;
+    }
     // A flow from a caller's requests to themselves checks the values of the responses.
     let checks_responses =
         values.as_ref().is_some_and(|it| !it.is_empty()) && to.as_ref().is_some_and(|it| it.len() == 1);
@@ -63,8 +68,23 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     }
     flow.filters = filters;
     flow.output_filters = output_filters;
-    flow.values = values.unwrap_or_default();
+    flow.values = [values.unwrap_or_default(), formulas].concat();
     Some(flow)
+}
+
+/// Reads `same_in_repeats` and `aggregates`.
+fn formulas(table: &mut Table<'_>, report: &mut Report) -> Vec<ValueCheck> {
+    let fields: Vec<Field> = table.optional(keys::SAME_IN_REPEATS.name(), report).unwrap_or_default();
+    let Some(aggregates) = table.entry(keys::AGGREGATES) else {
+        return fields.into_iter().map(ValueCheck::Same).collect();
+    };
+    for key in [keys::VALUES.name(), keys::SAME_IN_REPEATS.name(), keys::ORDER.name(), keys::WITHIN.name()] {
+        if table.has(key) {
+            let message = format!("`{key}` needs an output for each input, and a flow with `aggregates` has none");
+            report.error(table.key_span(key), Problem::with_help(message, "move it to a flow of its own"));
+        }
+    }
+    matching::aggregates(&aggregates.item, report)
 }
 
 fn read_filters(table: &mut Table<'_>, key: &TypedKey<Custom>, report: &mut Report) -> Vec<Filter> {

@@ -1,6 +1,6 @@
 //! Reads a flow's `by`, `where`, `where_output` and `values`.
 
-use plan::matching::{Field, Filter, Literal, Part, ValueCheck};
+use plan::matching::{Aggregate, Field, Filter, Literal, Part, ValueCheck};
 
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
@@ -14,6 +14,8 @@ pub(super) const BY_HELP: &str =
 const TESTS: [&str; 4] = ["not", "pattern", "min", "max"];
 /// The further keys that test a field in `values`.
 const VALUE_TESTS: [&str; 4] = ["copy", "contains", "change", "present"];
+/// The keys of which each field of `aggregates` has one.
+const AGGREGATES: [&str; 3] = ["sum", "count", "last"];
 
 /// Reads `by` as the part of the input, followed by one for each destination.
 pub(super) fn parts(by: &Item, destinations: usize, report: &mut Report) -> Option<Vec<Part>> {
@@ -110,6 +112,53 @@ pub(super) fn value_checks(item: &Item, report: &mut Report) -> Vec<ValueCheck> 
     let mut fields = Vec::new();
     add_fields(item, "values", &[TESTS, VALUE_TESTS].concat(), "", &mut fields, report);
     fields.into_iter().filter_map(|(field, test)| value_check(field, test, report)).collect()
+}
+
+/// Reads `aggregates`.
+pub(super) fn aggregates(item: &Item, report: &mut Report) -> Vec<ValueCheck> {
+    let Some(entries) = item.entries().filter(|entries| !entries.is_empty()) else {
+        let help = "write for example aggregates = { balance = { sum = \"amount\" } }";
+        report.error(item.span, Problem::with_help("`aggregates` needs a table of fields", help));
+        return Vec::new();
+    };
+    let mut checks = Vec::new();
+    for Entry { key, span, item } in entries {
+        let field = report.check(*span, field(key));
+        if let (Some(field), Some(aggregate)) = (field, aggregate(key, item, report)) {
+            checks.push(ValueCheck::Aggregate(field, aggregate));
+        }
+    }
+    checks
+}
+
+fn aggregate(name: &str, item: &Item, report: &mut Report) -> Option<Aggregate> {
+    let given: Vec<&str> = AGGREGATES.into_iter().filter(|key| item.get(key).is_some()).collect();
+    let [kind] = given[..] else {
+        let help =
+            "write { sum = \"amount\" }, { count = 1 } or { last = \"price\" }, and put a path with dots in quotes";
+        let problem = Problem::with_help(format!("`{name}` needs one of `sum`, `count` and `last`"), help);
+        return report.check(item.span, Err(problem));
+    };
+    let mut table = Table::open(item, "an entry of `aggregates`", report)?;
+    let operand = &table.entry(kind)?.item;
+    let aggregate = match kind {
+        "sum" => {
+            let factor = table.entry("factor").map_or(Some(1.0), |entry| nonzero_number(&entry.item, report));
+            Field::read(operand, report).zip(factor).map(|(source, factor)| Aggregate::Sum(source, factor))
+        }
+        "count" => nonzero_number(operand, report).map(Aggregate::Count),
+        _ => Field::read(operand, report).map(Aggregate::Last),
+    };
+    table.finish(report);
+    aggregate
+}
+
+fn nonzero_number(item: &Item, report: &mut Report) -> Option<f64> {
+    let number = number(item, report)?;
+    if number == 0.0 {
+        return report.check(item.span, Err(Problem::new("with 0, no input would change the field")));
+    }
+    Some(number)
 }
 
 /// Adds each field with its test. A table without one of the keys `tests` continues the field's path.

@@ -4,10 +4,10 @@ mod flows;
 mod matching;
 pub(crate) mod programs;
 
-use plan::check_suffix;
 use plan::diagnostic::unknown;
 use plan::keys::{Section as _, TypedKey};
 use plan::tables::expect::{eventually, keys};
+use plan::{Reference, check_suffix};
 
 use self::programs::{check_allowance, check_program_allowance, not_an_oracle};
 use super::reader::Reader;
@@ -31,6 +31,13 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
             "add them, or remove this key",
         );
         reader.report.error(table.key_span(keys::CRASH_POINTS), problem);
+    }
+    expect.reference = reference(reader, &mut table);
+    if expect.odd_inputs {
+        check_has_inputs(reader, &table, keys::ODD_INPUTS.name());
+    }
+    if expect.max_growth.is_some() {
+        check_has_inputs(reader, &table, keys::MAX_GROWTH.name());
     }
     let check_has_flows = || match has_flows {
         true => Ok(()),
@@ -109,6 +116,23 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
     }
     table.finish(&mut reader.report);
     (expect, flows)
+}
+
+fn reference(reader: &mut Reader, expect: &mut Table<'_>) -> Option<Reference> {
+    let mut table = expect.table(keys::REFERENCE, &mut reader.report)?;
+    let reference = table.section(&mut reader.report);
+    table.finish(&mut reader.report);
+    check_has_inputs(reader, expect, keys::REFERENCE.name());
+    Some(reference)
+}
+
+/// Checks a key that follows the inputs of built-in producers and callers through programs.
+fn check_has_inputs(reader: &mut Reader, expect: &Table<'_>, key: &'static str) {
+    let plan = &reader.plan;
+    if plan.programs.is_empty() || !expect.has(keys::FLOWS) || plan.input_sources().next().is_none() {
+        let message = format!("`{key}` needs a service with a `command`, a built-in producer or a caller, and `flows`");
+        reader.report.error(expect.key_span(key), Problem::with_help(message, "add them, or remove this key"));
+    }
 }
 
 /// An entry of `always`: `default`, a slug, or `-slug`.

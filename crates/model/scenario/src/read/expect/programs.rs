@@ -49,6 +49,10 @@ pub(crate) fn check_allowance(slug: &str, flows: &[Flow]) -> Result<(), Problem>
     if !known.clone().any(|it| it == stem) {
         return Err(unknown("anomaly", &stem, known));
     }
+    // Only a run shows the places in which a difference can be.
+    if stem == plan::Reference::SIGNATURE {
+        return Ok(());
+    }
     let signatures: Vec<String> = flows.iter().map(|flow| format!("{stem}/{}", flow.signature_suffix())).collect();
     match signatures.iter().any(|signature| format!("{signature}/").starts_with(&format!("{slug}/"))) {
         true => Ok(()),

@@ -218,6 +218,12 @@ impl Network {
         let unread = self.sockets.iter().map(|(id, socket)| (*id, socket.undelivered())).chain(waiting);
         let full = unread.filter(|(_, bytes)| *bytes >= RECEIVE_LIMIT).map(|(id, _)| id).collect();
         let timeouts = self.sockets.iter_mut().filter_map(|(id, it)| Some((*id, it.take_new_timeouts()?))).collect();
-        SocketReport { listening: self.listening_ports(), full, aborted: std::mem::take(&mut self.aborted), timeouts }
+        SocketReport {
+            listening: self.listening_ports(),
+            full,
+            aborted: std::mem::take(&mut self.aborted),
+            timeouts,
+            threads: 0,
+        }
     }
 }

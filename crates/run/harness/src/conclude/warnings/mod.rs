@@ -34,7 +34,9 @@ pub fn find(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<War
 }
 
 fn unchecked_effects(plan: &Plan) -> Vec<Warning> {
-    let effects = Some(&plan.expect.unchecked).filter(|effects| !effects.is_empty());
-    let message = |effects: &Vec<String>| format!("no check covers these effects: {}.", effects.join("; "));
-    Vec::from_iter(effects.map(|effects| Warning::new("unchecked", "expect", message(effects))))
+    let effects = [&plan.expect.undecided[..], &plan.expect.unchecked].concat();
+    if effects.is_empty() {
+        return Vec::new();
+    }
+    vec![Warning::new("unchecked", "expect", format!("no check covers these effects: {}.", effects.join("; ")))]
 }

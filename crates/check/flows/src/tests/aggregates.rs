@@ -1,0 +1,76 @@
+//! Tests `aggregates`.
+
+use super::values::{flow_with, message, row};
+use super::*;
+
+const SUM: &str = "aggregates = { v = { sum = 'amount' } }";
+
+/// The inputs have the key `a` and the amounts 10, 7 and 4. The last has this progress.
+fn with_outputs(keys: &str, last: Progress, outputs: &[Item]) -> Example {
+    let mut example = flow_with(keys, outputs);
+    example.inputs.items = vec![
+        with_value(done("a", 1), r#"{"amount":10}"#),
+        with_value(done("a", 3), r#"{"amount":7}"#),
+        with_value(input("a", 5, last), r#"{"amount":4}"#),
+    ];
+    example
+}
+
+fn anomalies(keys: &str, output: Item) -> Vec<String> {
+    with_outputs(keys, Progress::Done(stamp(6)), &[output]).anomalies()
+}
+
+#[test]
+fn a_sum_in_a_row_holds_or_lacks_an_input_or_has_one_twice_or_is_wrong() {
+    assert!(anomalies(SUM, row(r#"{"v":21}"#)).is_empty());
+    assert_eq!(anomalies(SUM, row(r#"{"v":14}"#)), ["missing"]);
+    assert_eq!(anomalies(SUM, row(r#"{"v":28}"#)), ["duplicate"]);
+    assert_eq!(anomalies(SUM, row(r#"{"v":20}"#)), ["wrong"]);
+}
+
+#[test]
+fn a_deviation_names_both_values() {
+    let result = with_outputs(SUM, Progress::Done(stamp(6)), &[row(r#"{"v":28}"#)]).result();
+    let expected = "orders to invoices: 1 of 3 inputs is counted twice. For key `a`, `v` is `28`, but the sum of `amount` over 3 inputs gives `21`";
+    assert_eq!(result.findings[0].summary, expected);
+}
+
+#[test]
+fn a_count_and_a_factor_start_at_the_initial_row_and_add_up_several_rows() {
+    for (keys, last) in [("{ count = -2 }", r#"{"v":44}"#), ("{ sum = 'amount', factor = -0.1 }", r#"{"v":47.9}"#)] {
+        let rows = [row(r#"{"v":50}"#), row(last)];
+        let mut example = with_outputs(&format!("aggregates = {{ v = {keys} }}"), Progress::Done(stamp(6)), &rows);
+        example.outputs.initial = vec![row(r#"{"v":100}"#)];
+        example.assert_holds();
+    }
+}
+
+#[test]
+fn an_optional_input_may_count_and_an_unfinished_one_is_not_lost() {
+    for value in [r#"{"v":17}"#, r#"{"v":21}"#] {
+        with_outputs(SUM, Progress::Optional, &[row(value)]).assert_holds();
+    }
+    assert_eq!(with_outputs(SUM, Progress::Pending, &[row(r#"{"v":17}"#)]).anomalies(), ["unfinished"]);
+    with_outputs(SUM, Progress::Pending, &[row(r#"{"v":21}"#)]).assert_holds();
+}
+
+#[test]
+fn of_running_totals_only_the_last_counts_and_a_lower_one_is_wrong_and_not_lost() {
+    let totals = |last| [message(r#"{"v":10}"#), with_value(output("a", 12), last)];
+    with_outputs(SUM, Progress::Done(stamp(6)), &totals(r#"{"v":21}"#)).assert_holds();
+    assert_eq!(with_outputs(SUM, Progress::Done(stamp(6)), &totals(r#"{"v":11}"#)).anomalies(), ["wrong"]);
+}
+
+#[test]
+fn a_last_value_must_be_that_of_the_latest_finished_input_or_of_a_later_one() {
+    let last = "aggregates = { v = { last = 'amount' } }";
+    assert!(anomalies(last, row(r#"{"v":4}"#)).is_empty());
+    assert_eq!(anomalies(last, row(r#"{"v":7}"#)), ["wrong"]);
+    assert_eq!(with_outputs(last, Progress::Pending, &[row(r#"{"v":7}"#)]).anomalies(), ["unfinished"]);
+}
+
+#[test]
+fn a_key_without_any_row_has_lost_all_its_inputs() {
+    let result = with_outputs(SUM, Progress::Done(stamp(6)), &[]).result();
+    assert_eq!(result.record.unwrap().lost, 3);
+}

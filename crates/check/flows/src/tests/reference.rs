@@ -1,0 +1,100 @@
+//! Tests the comparison with the undisturbed run.
+
+use crate::collect::SourceInput;
+use crate::describe::behaviour_of;
+use crate::ids::flatten_body;
+use crate::reference::{Effects, Kind, Place, compare};
+
+/// A run of four inputs with two amounts. Each place has its label and its items for one input, in which `ID` is the input's id, `CENTS` its
+/// amount, and `TOKEN` a value that is generated for it. The second input has `changed` instead. Tables begin with `db.`.
+fn run(seed: u32, usual: &[(&str, &str)], changed: &[(&str, &str)]) -> Effects {
+    let mut effects = Effects::default();
+    for number in 0..4 {
+        let fill = |text: &str| {
+            let token = format!("k{seed}f{number}e77a90b3");
+            let text = text.replace("ID", &format!("o-{number}")).replace("CENTS", ["120", "75"][number % 2]);
+            flatten_body(text.replace("TOKEN", &token).replace('\'', "\"").as_bytes())
+        };
+        effects.inputs.push(SourceInput {
+            source: "shop".into(),
+            fields: fill("{'id':'ID','cents':CENTS}"),
+            is_accepted: true,
+        });
+        for (label, item) in if number == 1 { changed } else { usual } {
+            let kind = if label.starts_with("db.") { Kind::Rows } else { Kind::Requests };
+            let empty = Place { kind, items: Vec::new(), is_consumed: label.contains("wait") };
+            effects.places.entry((*label).to_owned()).or_insert(empty).items.push(fill(item));
+        }
+    }
+    effects
+}
+
+fn differences(usual: &[(&str, &str)], changed: &[(&str, &str)], except: &[&str]) -> Vec<String> {
+    let except: Vec<String> = except.iter().map(|entry| (*entry).to_owned()).collect();
+    let compared = compare(&run(1, usual, usual), &run(2, usual, changed), &except);
+    assert!(compared.differences.iter().all(|difference| difference.input == 1));
+    compared.differences.iter().map(behaviour_of).collect()
+}
+
+const ROW: (&str, &str) = ("db.orders", "{'id':'ID','cents':CENTS,'token':'TOKEN','at':'2027-01-04T10:00:00Z'}");
+const MAIL: (&str, &str) = ("mail", "{'text':'Order ID: https://a.org/?t=TOKEN'}");
+
+#[test]
+fn ids_times_generated_tokens_and_repeats_are_no_differences() {
+    let later = ("db.orders", "{'id':'ID','cents':CENTS,'token':'TOKEN','at':'2027-01-05 11:30:00+00','attempts':2}");
+    assert_eq!(differences(&[ROW, MAIL], &[later, MAIL, MAIL], &[]), [""; 0]);
+}
+
+#[test]
+fn another_amount_a_missing_item_and_a_further_item_differ() {
+    let free = ("db.orders", "{'id':'ID','cents':0,'token':'TOKEN','at':'2027-01-04T10:00:00Z'}");
+    let changed = [free, ("alerts", "{'text':'ID failed'}")];
+    let expected = ["alerts: a further output with text", "db.orders: cents is lower", "mail: no output with text"];
+    assert_eq!(differences(&[ROW, MAIL], &changed, &[]), expected);
+    assert_eq!(differences(&[ROW, MAIL], &changed, &["alerts", "db.orders: cents", "mail"]), [""; 0]);
+}
+
+#[test]
+fn a_token_that_no_table_has_differs_from_one_that_is_stored() {
+    let dangling = ("mail", "{'text':'Order ID: https://a.org/?t=other9token77'}");
+    assert_eq!(differences(&[ROW, MAIL], &[ROW, MAIL, dangling], &[]).len(), 1);
+}
+
+#[test]
+fn an_item_without_the_id_belongs_to_the_input_that_has_its_token() {
+    let line = ("db.lines", "{'order':'TOKEN','cents':CENTS}");
+    assert_eq!(
+        differences(&[ROW, line], &[ROW], &[]),
+        ["db.lines: no row with cents, order", "db.orders: token is `<generated, in db.orders>`"]
+    );
+}
+
+#[test]
+fn a_repeat_must_keep_its_idempotency_key_but_may_have_another_generated_id() {
+    let charge = |body| [("payments", body)];
+    let first = charge("{'order':'ID','idempotency_key':'TOKEN','event':'TOKEN'}");
+    let with_repeat = |body| differences(&first, &[first, charge(body)].concat(), &[]);
+    assert_eq!(with_repeat("{'order':'ID','idempotency_key':'TOKEN','event':'other9token77'}"), [""; 0]);
+    assert_eq!(
+        with_repeat("{'order':'ID','idempotency_key':'other9token77','event':'TOKEN'}"),
+        ["payments: a repeat has another idempotency_key"]
+    );
+}
+
+#[test]
+fn a_finished_retry_and_an_input_without_any_effect_are_left_to_the_flows() {
+    assert_eq!(differences(&[ROW], &[ROW, ("orders.wait", "{'id':'ID'}")], &[]), [""; 0]);
+    assert_eq!(differences(&[ROW], &[], &[]), [""; 0]);
+}
+
+#[test]
+fn a_failed_request_may_have_asked_a_stub_but_must_not_leave_a_part_of_its_rows() {
+    let shipment = ("db.shipments", "{'id':'ID'}");
+    let usual = [MAIL, ROW, shipment];
+    let count = |changed: &[_]| {
+        let mut failed = run(2, &usual, changed);
+        failed.inputs[1].is_accepted = false;
+        compare(&run(1, &usual, &usual), &failed, &[]).differences.len()
+    };
+    assert_eq!([count(&[MAIL]), count(&[MAIL, ROW]), count(&usual)], [0, 1, 0]);
+}

@@ -1,0 +1,91 @@
+//! Tests the keys that look beyond arrival: `reference`, `odd_inputs`, `max_growth`, `short_reads` and `undecided`.
+
+use super::script::{Script, run};
+
+/// Reads with STOMP, and posts each order with its fee to a stub. `HOOK` stands before the request.
+const SERVICE: &str = r#"
+exec 3<>/dev/tcp/localhost/61613
+printf 'CONNECT\naccept-version:1.2\n\n\0SUBSCRIBE\nid:1\ndestination:/queue/orders\nack:client-individual\n\n\0' >&3
+while read -r -d '' frame <&3; do
+  [[ $frame =~ ack:([^[:space:]]+) ]] || continue
+  ack=${BASH_REMATCH[1]} fee=5 id=
+  [[ $frame =~ \"id\":\"(o-[0-9]+)\" ]] && id=${BASH_REMATCH[1]}
+  HOOK
+  body="{\"id\":\"$id\",\"fee\":$fee}"
+  [[ -z $id ]] || printf 'POST /charges HTTP/1.1\r\nContent-Length: %s\r\nConnection: close\r\n\r\n%s' ${#body} $body | ./client send payments 80 || exit
+  printf 'ACK\nid:%s\n\n\0' $ack >&3
+done
+"#;
+const SCENARIO: &str = r#"
+cluster = { system = "activemq", brokers = 1 }
+queue = [{ name = "orders" }]
+producer = [{ name = "shop", queue = "orders", rate = "1/s", client = "jms", message_type = "text", fields = { id = "o-{n}" } }]
+stub = [{ name = "payments", routes = [{}] }]
+service = [{ name = "app", command = ["bash", "app.sh"] }]
+[phases]
+warmup = "2s"
+chaos = "3s"
+settle = "12s"
+extension = "0s"
+[expect]
+flows = [{ from = "orders", to = "fact(payments)", by = "id" }]
+"#;
+const KILL: &str = "[[fault]]\nkind = 'kill-client'\nnode = 'app'\ndown = '1s'\nstep = { service = 'app', before = 'POST /charges to payments' }\n";
+const NO_FEE_AT_REDELIVERY: &str = "[[ $frame == *redelivered:true* ]] && fee=0";
+
+fn service(hook: &str) -> String {
+    SERVICE.replace("HOOK", hook)
+}
+
+#[test]
+fn a_value_that_only_a_redelivery_changes_differs_from_the_reference_unless_it_is_excepted() {
+    let scenario = |reference: &str| format!("{SCENARIO}reference = {{ inputs = 3, {reference} }}\n{KILL}");
+    let broken = service(NO_FEE_AT_REDELIVERY);
+    run("reference-differs", &broken, &scenario("except = []"))
+        .assert_ends(1, &["from the undisturbed run in request to payments", "has `0` in `fee` instead of `5`"]);
+    run("reference-except", &broken, &scenario("except = ['request to payments: fee']")).assert_ends(0, &["PASS"]);
+    run("reference-same", &service(""), &scenario("except = []"))
+        .assert_ends(0, &["with the effects of the undisturbed run"]);
+}
+
+#[test]
+fn a_service_that_stops_at_an_odd_input_fails_and_one_that_skips_it_passes() {
+    let scenario = SCENARIO.replace("[expect]", "odd_inputs = true\n[expect]");
+    run("odd-skipped", &service(""), &scenario).assert_ends(0, &["PASS"]);
+    run("odd-blocks", &service("[[ -n $id ]] || sleep 999"), &scenario)
+        .assert_ends(1, &["The first odd input that is not finished has a number in `id`"]);
+}
+
+#[test]
+fn a_service_that_keeps_a_connection_or_a_process_for_each_input_exceeds_its_growth() {
+    let scenario = format!("{SCENARIO}max_growth = 5\n");
+    run("growth-none", &service(""), &scenario).assert_ends(0, &["PASS"]);
+    run("growth-connections", &service("exec {kept}<>/dev/tcp/payments/80"), &scenario)
+        .assert_ends(1, &["open connections at the end"]);
+    run("growth-threads", &service("sleep 999 3>&- &"), &scenario).assert_ends(1, &["threads at the end"]);
+}
+
+#[test]
+fn with_short_reads_a_large_frame_arrives_in_segments() {
+    let script = "exec 3<>/dev/tcp/localhost/61613
+        printf 'CONNECT\\naccept-version:1.2\\n\\n\\0SUBSCRIBE\\nid:1\\ndestination:/queue/orders\\n\\n\\0' >&3
+        dd bs=65536 of=/dev/null count=12 <&3 2>&1 | grep -o '^[0-9]* bytes'; sleep 999";
+    let scenario = SCENARIO
+        .replace(r#"fields = { id = "o-{n}" }"#, r#"value = "9kB""#)
+        .replace("chaos = \"3s\"", "chaos = \"12s\"");
+    let bytes_in_twelve_reads = |key: &str| {
+        let lines = run("short-reads", script, &format!("{key}\n{scenario}")).lines();
+        lines[0].trim_end_matches(" bytes").parse::<u32>().unwrap()
+    };
+    assert!(bytes_in_twelve_reads("") > 90_000);
+    assert!(bytes_in_twelve_reads("network.short_reads = true") < 45_000);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_undecided_effect_makes_a_table_incomplete() {
+    let script = Script::new("undecided", &service(""), &format!("{SCENARIO}undecided = ['mail: a missing mail']\n"));
+    script
+        .run_with(&["sweep", "s.toml", "--crash-points", "--failure", "kill-after", "--step", "POST"])
+        .assert_ends(1, &["INCOMPLETE: a loss could go unnoticed in mail: a missing mail"]);
+}
