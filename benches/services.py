@@ -17,7 +17,7 @@ from typing import Any, NoReturn
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).resolve().parents[1] / "target"))
 LANGUAGES = {"python": "Python", "go": "Go", "node": "Node", "java": "Java"}
 BROKERS = {"kafka": "Kafka", "rabbitmq": "RabbitMQ", "activemq": "ActiveMQ"}
-FINDINGS = ("lost", "twice", "stuck", "wrong", "dropped", "parked", "other")
+FINDINGS = ("lost", "twice", "stuck", "wrong", "dropped", "parked", "differs", "other")
 PR_SET_CHILD_SUBREAPER = 36
 
 Json = dict[str, Any]

@@ -18,6 +18,8 @@ type Design struct {
 	Batches   bool   `json:"batches"`
 	Balance   bool   `json:"balance"`
 	CrashOnly bool   `json:"crash_only"`
+	// View is a further result of the messages, which views.go keeps. It may be empty.
+	View string `json:"view"`
 	// Mistake is empty in a correct application.
 	Mistake string `json:"mistake"`
 	// TrueNames has the named mistakes of docs/guides/service-mistakes.md that are true of the planted one.
@@ -53,6 +55,10 @@ var mistakes = []struct {
 	{"endless-lease", func(d Design) bool { return d.Charge == "lease" }, nil},
 	{"timer-in-memory", func(d Design) bool { return d.Charge == "timer" }, []string{ackFirst}},
 	{"no-release", func(d Design) bool { return d.Charge == "saga" && d.Balance }, nil},
+	{"repeat-without-fee", func(d Design) bool { return !d.Outbox && d.Charge != "saga" }, nil},
+	{"counted-twice", func(d Design) bool { return d.View == "sums" || d.View == "periods" }, []string{notIdempotent}},
+	{"late-update", func(d Design) bool { return d.View == "latest" }, []string{ackFirst, ignoredError, skippedRecord}},
+	{"first-of-batch", func(d Design) bool { return d.View == "export" }, []string{ignoredError, skippedRecord}},
 }
 
 // Compose draws an application. The mistake is drawn last, so a seed gives the same patterns with and without one.
@@ -73,6 +79,10 @@ func Compose(seed uint64, hasMistake bool) Design {
 		TrueNames: []string{},
 	}
 	d.Outbox = d.Outbox || d.Input == "request" || d.hasWorker()
+	if d.Input == "message" {
+		d.View = oneOf("", "sums", "latest", "periods", "export")
+	}
+	d.Batches = d.Batches || d.View == "export"
 	for hasMistake && d.Mistake == "" {
 		if mistake := mistakes[random.IntN(len(mistakes))]; mistake.applies(d) {
 			d.Mistake, d.TrueNames = mistake.name, append(d.TrueNames, mistake.trueNames...)

@@ -4,7 +4,9 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
+	"io"
 	"log"
 	"net/http"
 	"os"
@@ -16,9 +18,12 @@ import (
 
 // Order is the body of every message and request.
 type Order struct {
-	ID      string `json:"id"`
-	Amount  int    `json:"amount"`
-	Attempt int    `json:"attempt,omitempty"`
+	ID       string `json:"id"`
+	Customer string `json:"customer,omitempty"`
+	Amount   int    `json:"amount"`
+	// Fee is set only in an invoice.
+	Fee     int `json:"fee,omitempty"`
+	Attempt int `json:"attempt,omitempty"`
 	// Due is the time of the next attempt, in seconds since 1970.
 	Due int64 `json:"due,omitempty"`
 }
@@ -30,6 +35,7 @@ const (
 	leaseTime      = 200 * time.Second
 	timerDelay     = 8 * time.Second
 	sagaAttempts   = 3
+	maxTextBytes   = 100
 )
 
 var (
@@ -39,6 +45,14 @@ var (
 )
 
 func (order Order) json() []byte { return app.Must(json.Marshal(order)) }
+
+// parseOrder refuses an order that could never be stored.
+func parseOrder(body []byte) (order Order, err error) {
+	if err = json.Unmarshal(body, &order); err == nil && (order.ID == "" || len(order.ID+order.Customer) > maxTextBytes) {
+		err = errors.New("the order has no id, or a text that is too long")
+	}
+	return order, err
+}
 
 // insist returns once the attempt has succeeded. A crash-only application exits at its first error.
 func insist(attempt func() error) {
@@ -66,9 +80,20 @@ func consume(ctx context.Context, queue string, handle func(Order)) {
 				return err
 			}
 		}
+		var orders, newOrders []Order
 		for _, body := range bodies {
-			var order Order
-			app.Check(json.Unmarshal(body, &order))
+			order, err := parseOrder(body)
+			if err != nil {
+				log.Print("skipping an invalid order: ", err)
+				continue
+			}
+			orders = append(orders, order)
+			if queue == "orders" && order.Attempt == 0 {
+				newOrders = append(newOrders, order)
+			}
+		}
+		updateView(newOrders)
+		for _, order := range orders {
 			handle(order)
 		}
 		if isFirst {
@@ -170,6 +195,8 @@ func finish(order Order) (status string) {
 		if hasChanged {
 			invoice(order)
 		}
+	case design.Mistake == "repeat-without-fee" && !hasChanged:
+		send("invoices", order)
 	case design.Charge != "saga":
 		invoice(order)
 	}
@@ -177,6 +204,7 @@ func finish(order Order) (status string) {
 }
 
 func invoice(order Order) {
+	order = Order{ID: order.ID, Amount: order.Amount, Fee: order.Amount/3 + 1}
 	if design.Mistake == "ignored-send" {
 		log.Print(broker.Send("invoices", order.json()))
 	} else {
@@ -246,8 +274,8 @@ func serveOrders() {
 		next = ""
 	}
 	http.HandleFunc("POST /orders", func(response http.ResponseWriter, request *http.Request) {
-		var order Order
-		if err := json.NewDecoder(request.Body).Decode(&order); err != nil {
+		body, _ := io.ReadAll(request.Body)
+		if order, err := parseOrder(body); err != nil {
 			http.Error(response, err.Error(), http.StatusBadRequest)
 		} else if _, err := place(order, next); err != nil {
 			http.Error(response, err.Error(), http.StatusServiceUnavailable)

@@ -136,3 +136,17 @@ func (p *postgres) MarkSent(entry Entry) error {
 		t.changes("delete from outbox where queue = $1 and body = $2", entry.Queue, entry.Body)
 	})
 }
+
+func (p *postgres) Add(id, name string, amount int, isOnce bool) error {
+	return p.run(func(t *transaction) {
+		if t.changes("insert into counted (id) values ($1) on conflict do nothing", id) || !isOnce {
+			t.changes("insert into totals values ($1, $2) on conflict (name) do update set total = totals.total + $2", name, amount)
+		}
+	})
+}
+
+func (p *postgres) SetLatest(customer string, amount int, version int64) error {
+	const statement = `insert into latest values ($1, $2, $3)
+		on conflict (customer) do update set amount = $2, version = $3 where latest.version <= $3`
+	return p.run(func(t *transaction) { t.changes(statement, customer, amount, version) })
+}

@@ -89,3 +89,19 @@ func (redisStore) MarkSent(entry Entry) error {
 	_, err := db.Do("SREM", "outbox", app.Must(json.Marshal(entry)))
 	return err
 }
+
+func (redisStore) Add(id, name string, amount int, isOnce bool) error {
+	script := `local isNew = redis.call('SADD', 'counted', ARGV[1]) == 1 `
+	if isOnce {
+		script += `if not isNew then return 0 end `
+	}
+	_, err := db.Do("EVAL", script+`return redis.call('INCRBY', KEYS[1], ARGV[2])`, 1, "total:"+name, id, amount)
+	return err
+}
+
+func (redisStore) SetLatest(customer string, amount int, version int64) error {
+	const script = `if tonumber(redis.call('HGET', KEYS[1], 'version') or 0) <= tonumber(ARGV[2]) then
+		redis.call('HSET', KEYS[1], 'amount', ARGV[1], 'version', ARGV[2]) end return 1`
+	_, err := db.Do("EVAL", script, 1, "latest:"+customer, amount, version)
+	return err
+}

@@ -18,6 +18,10 @@ type Store interface {
 	Claim(now time.Time, lease time.Duration) ([]Order, error)
 	Outbox() ([]Entry, error)
 	MarkSent(Entry) error
+	// Add raises the total with this name. With `isOnce`, an id that has been counted changes nothing.
+	Add(id, name string, amount int, isOnce bool) error
+	// SetLatest replaces a customer's latest amount, unless that has a higher version.
+	SetLatest(customer string, amount int, version int64) error
 }
 
 // NewStore returns a store that recognises a known order by its own row, or with `hasInbox` by a table of ids.
