@@ -54,6 +54,8 @@ fn a_service_that_stops_at_an_odd_input_fails_and_one_that_skips_it_passes() {
     run("odd-skipped", &service(""), &scenario).assert_ends(0, &["PASS"]);
     run("odd-blocks", &service("[[ -n $id ]] || sleep 999"), &scenario)
         .assert_ends(1, &["The first odd input that is not finished has a number in `id`"]);
+    run("odd-crashes", &service("[[ -n $id ]] || exit 1"), &scenario)
+        .assert_ends(1, &["The first exit followed an input that has a number in `id`"]);
 }
 
 #[test]

@@ -73,6 +73,8 @@ pub struct Node {
     pub exits_without_input: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
+    /// The change of the last odd input before the first of the crashes in `exits`.
+    pub odd_input_at_crash: RefCell<Option<String>>,
     /// The connections and threads of the node's processes.
     pub growth: Cell<processes::Growth>,
     /// Notified when SIGTERM is sent.
@@ -120,6 +122,7 @@ impl Node {
             needs_sync: Cell::default(),
             exits_without_input: Cell::default(),
             launched_at: Cell::default(),
+            odd_input_at_crash: RefCell::default(),
             growth: Cell::default(),
             signalled: Notify::new(),
             host: RefCell::default(),
@@ -262,6 +265,9 @@ impl Node {
         if !is_clean || !has_used_network {
             self.last_crash.set(Some(Crash { exit, event, launched_at: self.launched_at.get() }));
             self.exits.borrow_mut().add(self.launched_at.get(), run.world.now_ns());
+            if self.exits.borrow().count() == 1 {
+                self.odd_input_at_crash.replace(run.state.contents.last_odd_input.borrow().clone());
+            }
         }
         if self.exits.borrow().is_loop(has_used_network, run.state.has_had_faults.get()) {
             let circumstance = match run.plan.has_cluster() {
@@ -308,7 +314,10 @@ impl Node {
 
     fn report_crash_loop(&self, run: &RunContext, circumstance: &str) {
         let Crash { exit, event, launched_at } = self.last_crash.get().expect("a crash loop has a crash");
-        let exits = format!("{} times {circumstance}, last with {exit}", self.exits.borrow().count());
+        let mut exits = format!("{} times {circumstance}, last with {exit}", self.exits.borrow().count());
+        if let Some(change) = &*self.odd_input_at_crash.borrow() {
+            exits += &format!(". The first exit followed an input that {change}");
+        }
         let failure = Failure::crash_loop(self.name.as_str(), &exits, launched_at, &run.programs().log.borrow());
         self.fail(run, event, failure);
     }

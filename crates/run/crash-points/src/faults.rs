@@ -307,7 +307,7 @@ impl<'a> Point<'a> {
         let kill = FaultKind::KillClient { node: self.service(), down: Some(RESTART) };
         let mut again = self.trial.clone().then(SHORT_STALL, kill).then(SHORT_STALL, peer_down.clone());
         // A scheduled job has exited by then, and its next start is the one that is tried.
-        if plan.program(&self.kind.service).is_some_and(|program| program.restart > LATENESS) {
+        if crate::plans::is_scheduled_job(plan, &self.kind.service) {
             again = again.requiring_last_fault();
         }
         // A correct service may miss the inputs from before its first subscription, so the inputs must be able to wait.

@@ -17,6 +17,8 @@ const RESTART_GRID: Duration = Duration::from_secs(2);
 const RESTART_BACKOFF: Duration = Duration::from_secs(60);
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
+/// The longest `restart` of a service that is not taken for a scheduled job.
+const MAX_RESTART_AFTER_CRASH: Duration = Duration::from_secs(3);
 /// The longest time in which a run without faults gets its inputs.
 const MAX_CHAOS: Duration = Duration::from_secs(3600);
 /// The functions of conditions that measure an outage or a backlog, and so return to zero after a fault.
@@ -158,11 +160,18 @@ fn with_inputs(base: &Plan, count: u64) -> Plan {
     plan
 }
 
+/// Whether a service waits so long before it starts again that it is probably meant to exit after each run.
+pub fn is_scheduled_job(plan: &Plan, service: &str) -> bool {
+    plan.program(service).is_some_and(|program| program.restart > MAX_RESTART_AFTER_CRASH)
+}
+
 /// Restarts a service, so that its run has the steps with which it joins or subscribes.
 pub fn with_restart(plan: &Plan, service: &str, at: Duration) -> Plan {
     let (mut plan, kind) =
         (plan.clone(), FaultKind::Shutdown { node: Selector::Group(service.into()), down: Some(RESTART) });
-    plan.faults.push(Fault { id: "restart".into(), trigger: Trigger::At(at), kind, optional: false, max_down: None });
+    // A scheduled job is usually not running then, and starts again by itself.
+    let optional = is_scheduled_job(&plan, service);
+    plan.faults.push(Fault { id: "restart".into(), trigger: Trigger::At(at), kind, optional, max_down: None });
     plan.phases.chaos = at.plus(RESTART);
     plan
 }

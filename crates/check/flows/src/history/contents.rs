@@ -65,6 +65,8 @@ pub struct Contents {
     pub copies: RefCell<BTreeSet<u64>>,
     /// The change of each odd input, by the bytes that were sent.
     pub odd_inputs: RefCell<BTreeMap<Bytes, String>>,
+    /// The change of the latest odd input.
+    pub last_odd_input: RefCell<Option<String>>,
     /// The attempts to publish, by the message's id in events.
     pub publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
     /// The queues that programs have declared with a dead-letter exchange, through which a message may return.
@@ -103,7 +105,10 @@ impl Contents {
     /// Returns and notes the odd form of a source's input, unless that input stays as it is.
     pub fn make_odd(&self, body: &[u8], number: u64) -> Option<Vec<u8>> {
         let formats::OddInput { bytes, description } = formats::OddInput::of(body, number)?;
-        self.odd_inputs.borrow_mut().insert(bytes.clone().into(), description);
+        let is_new = self.odd_inputs.borrow_mut().insert(bytes.clone().into(), description.clone()).is_none();
+        if is_new {
+            self.last_odd_input.replace(Some(description));
+        }
         Some(bytes)
     }
 

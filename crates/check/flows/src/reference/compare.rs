@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::effects::{Effects, Kind};
-use super::masking::{InputEffects, Masked, Rules};
+use super::masking::{InputEffects, Masked, OWN_ID, Rules};
 use crate::ids::{FlatFields, Owners};
 
 /// The result of [`compare`].
@@ -97,6 +97,9 @@ pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compare
             }
             let kind = run.places.get(place).or(reference.places.get(place)).expect("one run has the place").kind;
             for change in changes(items_at(wanted, place), items_at(effects, place), kind) {
+                if rules.has_returned_ids(&run.inputs[input].source) && is_unknown_id(&change) {
+                    continue;
+                }
                 let place = place.to_owned();
                 compared.differences.push(Difference {
                     input,
@@ -115,6 +118,14 @@ pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compare
 fn has_effects(run: &Effects, input: usize, effects: &InputEffects<'_>) -> bool {
     let is_lasting = |place: &&str| run.inputs[input].is_accepted || run.places[*place].kind != Kind::Requests;
     effects.items.keys().any(is_lasting)
+}
+
+/// Whether a field only has a number or a generated token in place of the input's id.
+fn is_unknown_id(change: &Change) -> bool {
+    let Change::Value { expected: Some(expected), found: Some(found), .. } = change else { return false };
+    let texts: Vec<String> = expected.split(OWN_ID).map(regex_lite::escape).collect();
+    let pattern = format!("^{}$", texts.join(r"(?:[\w-]*(?:<id>|<generated[^>]*>|\d)[\w-]*)"));
+    regex_lite::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match(found))
 }
 
 /// Whether a topic or queue has only carried retries: programs write to it only after a failure, and have read everything.

@@ -11,6 +11,8 @@ use super::effects::{Effects, Kind};
 use crate::collect::without_response;
 use crate::ids::{FlatFields, Owners, Piece, unique_fields};
 
+/// The text that replaces a value which only the item's input has.
+pub const OWN_ID: &str = "<id>";
 /// The length from which a word with a digit may be generated.
 const MIN_TOKEN_BYTES: usize = 8;
 /// The number of times that the generated ids in an input's items lead to further items.
@@ -85,6 +87,12 @@ impl<'a> Rules<'a> {
         let input = &effects.inputs[input];
         let own = input.fields.iter().filter(|(name, _)| self.is_unique(&input.source, name));
         own.min_by_key(|(name, _)| !has_any_word(name, "id"))
+    }
+
+    /// Whether the responses to a source have ids that its requests lack. A caller does not learn the id of a lost response.
+    pub fn has_returned_ids(&self, source: &str) -> bool {
+        let mut unique = self.unique.get(source).into_iter().flatten();
+        unique.any(|name| name.split('.').next() == Some("response"))
     }
 
     fn is_unique(&self, source: &str, field: &str) -> bool {
@@ -163,7 +171,7 @@ impl<'a> Rules<'a> {
                     continue;
                 }
                 Piece::Own(_) => {
-                    masked.push_str("<id>");
+                    masked.push_str(OWN_ID);
                     continue;
                 }
             };

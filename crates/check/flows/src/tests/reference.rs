@@ -98,3 +98,21 @@ fn a_failed_request_may_have_asked_a_stub_but_must_not_leave_a_part_of_its_rows(
     };
     assert_eq!([count(&[MAIL]), count(&[MAIL, ROW]), count(&usual)], [0, 1, 0]);
 }
+
+#[test]
+fn the_id_of_a_lost_response_is_no_difference_but_a_null_in_its_place_is() {
+    let ticket = [("db.tickets", "{'id':'ID','ticket':'TOKEN'}")];
+    let with_responses = |seed: u32, changed: &[_]| {
+        let mut effects = run(seed, &ticket, changed);
+        for (number, input) in effects.inputs.iter_mut().enumerate() {
+            input.fields.insert("response.ticket".into(), format!("k{seed}f{number}e77a90b3"));
+        }
+        effects
+    };
+    let count = |row| {
+        let mut lost = with_responses(2, &[("db.tickets", row)]);
+        lost.inputs[1].fields.remove("response.ticket");
+        compare(&with_responses(1, &ticket), &lost, &[]).differences.len()
+    };
+    assert_eq!([ticket[0].1, "{'id':'ID','ticket':17}", "{'id':'ID','ticket':null}"].map(count), [0, 0, 1]);
+}

@@ -1,7 +1,7 @@
 //! `odradek accept`: adds findings of a stored table to the files beside their scenarios.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::Parser;
 use crash_points::{accepted, store};
@@ -13,8 +13,8 @@ use state::one_line;
 use crate::arguments::{Accept, Arguments, Command};
 use crate::output;
 
-/// The folder below that of several tables in which one of them is completed.
-const WHOLE_TABLE: &str = "accept";
+/// The folder in which a partial table is completed. The stored file stays, since it may have the tables of other scenarios.
+const WHOLE_TABLE: &str = "runs/accept";
 
 /// Checks all names, and completes the tables, before it writes anything.
 pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
@@ -22,10 +22,6 @@ pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
         return Err(CliError::input("error: --reason is empty; say why the findings may stay"));
     }
     let tables = store::read_all(&arguments.from)?;
-    let out = match (&arguments.from[..], tables.len()) {
-        ([folder], 1) if folder.is_dir() => folder.clone(),
-        _ => Path::new(store::FOLDER).join(WHOLE_TABLE),
-    };
     let chosen = choose(arguments, &tables)?;
     chosen.iter().try_for_each(|(table, finding)| check(table, finding))?;
 
@@ -33,7 +29,7 @@ pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
     for table in &tables {
         let is_chosen = chosen.iter().any(|(other, _)| std::ptr::eq(*other, table));
         if is_chosen && table.is_partial() {
-            whole_tables.push(complete(table, out.clone())?);
+            whole_tables.push(complete(table)?);
         }
     }
     for (table, finding) in chosen {
@@ -85,8 +81,8 @@ fn check(table: &Table, finding: &Finding) -> Result<(), CliError> {
     Err(CliError::input(format!("error: `{}` cannot be accepted: {problem}", finding.name)))
 }
 
-/// Runs the cells that a table has left out, since an entry covers only the cells that have shown its behaviours.
-fn complete(table: &Table, out: PathBuf) -> Result<Table, CliError> {
+/// Runs the whole form of a partial table, since an entry covers only the cells that have shown its behaviours.
+fn complete(table: &Table) -> Result<Table, CliError> {
     let words = std::iter::once("odradek".to_owned()).chain(shlex::split(&table.again).unwrap_or_default());
     let mut sweep = match Arguments::try_parse_from(words).map(|arguments| arguments.command) {
         Ok(Command::Sweep(sweep)) if sweep.crash_points => sweep,
@@ -97,10 +93,10 @@ fn complete(table: &Table, out: PathBuf) -> Result<Table, CliError> {
         }
     };
     errln!(
-        "note: the table of {} has left out some cells, which may show the same findings; they are run first",
+        "note: the table of {} has left out some cells, which may show the same findings; the whole table is run first, in {WHOLE_TABLE}",
         table.scenario
     );
-    sweep.out = Some(out);
+    sweep.out = Some(WHOLE_TABLE.into());
     let mut tables = super::crash_points::run_tables(&sweep, &mut |_| Ok(()))?.tables;
     match tables.iter().position(|whole| (&whole.scenario, whole.seed) == (&table.scenario, table.seed)) {
         Some(index) if !tables[index].is_partial() => Ok(tables.swap_remove(index)),
