@@ -10,9 +10,10 @@ while read -r -d '' frame <&3; do
   [[ $frame =~ ack:([^[:space:]]+) ]] || continue
   ack=${BASH_REMATCH[1]} fee=5 id=
   [[ $frame =~ \"id\":\"(o-[0-9]+)\" ]] && id=${BASH_REMATCH[1]}
+  key=$id
   HOOK
   body="{\"id\":\"$id\",\"fee\":$fee}"
-  [[ -z $id ]] || printf 'POST /charges HTTP/1.1\r\nContent-Length: %s\r\nConnection: close\r\n\r\n%s' ${#body} $body | ./client send payments 80 || exit
+  [[ -z $id ]] || printf 'POST /charges HTTP/1.1\r\nContent-Length: %s\r\nKey: %s\r\nConnection: close\r\n\r\n%s' ${#body} $key $body | ./client send payments 80 || exit
   printf 'ACK\nid:%s\n\n\0' $ack >&3
 done
 "#;
@@ -46,6 +47,17 @@ fn a_value_that_only_a_redelivery_changes_differs_from_the_reference_unless_it_i
     run("reference-except", &broken, &scenario("except = ['request to payments: fee']")).assert_ends(0, &["PASS"]);
     run("reference-same", &service(""), &scenario("except = []"))
         .assert_ends(0, &["with the effects of the undisturbed run"]);
+}
+
+#[test]
+fn a_repeat_is_no_duplicate_only_if_it_keeps_the_idempotency_key_of_its_route() {
+    let once = SCENARIO.replace(r#"by = "id""#, r#"by = "id", times = "exactly-once""#)
+        + &KILL.replace("before = '", "after = '");
+    let with_header = once.replace("routes = [{}]", "routes = [{ idempotency_header = 'key' }]");
+    run("key-ignored", &service(""), &once).assert_ends(1, &["flow/duplicate"]);
+    run("key-kept", &service(""), &with_header).assert_ends(0, &["PASS"]);
+    run("key-changed", &service("[[ $frame == *redelivered:true* ]] && key=again"), &with_header)
+        .assert_ends(1, &["flow/duplicate"]);
 }
 
 #[test]

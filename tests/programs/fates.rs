@@ -65,8 +65,8 @@ fn an_allowed_waiting_input_does_not_excuse_a_reader_of_another_queue_that_has_s
 
 #[test]
 #[ignore = "slow"]
-fn a_copy_that_nothing_reads_is_parked_and_passes_with_the_printed_line() {
-    run_service("parked", "send later", "").assert_ends(1, &["1 of 10 inputs is parked", "allow = [\"flow/parked\"]"]);
+fn a_copy_that_nothing_reads_is_parked_and_passes_only_if_that_is_allowed() {
+    run_service("parked", "send later", "").assert_ends(1, &["1 of 10 inputs is parked", "accept the finding"]);
     run_service("accepted", "send later", "expect.allow = ['flow/parked']")
         .assert_ends(0, &["1 parked as `allow` permits"]);
     run_service("gone", "true", "expect.allow = ['flow/parked']").assert_ends(1, &["flow/missing"]);

@@ -157,6 +157,8 @@ pub struct Message {
     pub writer: Name,
     /// The message's state at the end of the run.
     pub state: MessageState,
+    /// Whether a reader has finished the message, even if its topic keeps it.
+    pub is_finished: bool,
 }
 
 /// The state of a [`Message`] at the end of the run.

@@ -13,7 +13,8 @@ use crate::links::{Link, by_to_toml, links};
 use crate::names::{self, leaf};
 use crate::probes::Varying;
 use crate::queries::{self, Table};
-use crate::totals::{HASH_FIELD, Total};
+use crate::replicas::Replica;
+use crate::totals::{Formula, HASH_FIELD, Total};
 use crate::values::{self, Rule, Value};
 use crate::way::{self, Stop, Way};
 use crate::{RunResult, counters};
@@ -31,6 +32,7 @@ pub struct Observations<'a> {
     /// The run with aborted requests, if a link rests on a counter.
     pub aborted: Option<&'a Inventory>,
     pub varying: &'a Varying,
+    pub replicas: &'a [Replica<'a>],
     /// The places that hold no result, each with its kind, such as `a cache`.
     pub exclusions: &'a BTreeMap<String, &'static str>,
 }
@@ -137,7 +139,34 @@ impl<'a> Checks<'a> {
                 checks.ways.push(Vec::from_iter(line.iter().map(Stage::to_string)).join(" -> "));
             }
         }
+        for replica in observed.replicas {
+            checks.add_replica(plan, &observed.ways[0], replica, rejected);
+        }
         checks
+    }
+
+    /// Adds the flow from a table to the one that follows it.
+    fn add_replica(&mut self, plan: &Plan, way: &Way<'_>, replica: &Replica<'a>, rejected: &Rejected) {
+        let [from, label] = [replica.source, replica.copy].map(|place| way::label(plan, place));
+        let (Some(source), Some(copy)) = (Table::of(plan, replica.source), Table::of(plan, replica.copy)) else {
+            return;
+        };
+        if rejected.contains_key(&label) {
+            return;
+        }
+        let fields = replica.columns.iter().copied().chain([replica.key]).collect();
+        let ends = [(source, replica.source), (copy, replica.copy)].map(|(table, place)| {
+            let remark = "Learned: many inputs change these rows.";
+            FlowEnd::Facts(self.add_query(table, &query_name(plan, way, place), remark, table.select(&fields)))
+        });
+        let entry = |column: &&str| format!("{} = {}", key(column), Formula::Last(column).to_toml());
+        let entries = Vec::from_iter(replica.columns.iter().map(entry)).join(", ");
+        let keys = format!("by = {}\naggregates = {{ {entries} }}\n", text(replica.key));
+        let remark = format!("Learned: {label} ended with the values of {from}.");
+        self.ways.push(format!("{from} -> {label} (the same {})", replica.columns.join(", ")));
+        let name = format!("{} to {}", ends[0], ends[1]);
+        self.add_flow(&ends, Subject { name, label, from, guesses: Vec::new(), reordered: None }, &remark, &keys);
+        self.covered.push(replica.copy);
     }
 
     /// Rejects the guesses that a run contradicts, and the checks that it could not judge, except those that begin at a place which is

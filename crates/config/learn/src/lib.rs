@@ -20,6 +20,7 @@ mod names;
 mod plans;
 mod probes;
 mod queries;
+mod replicas;
 pub mod samples;
 mod start;
 mod stubs;
@@ -158,7 +159,9 @@ pub fn learn(
     let exclusions = way::exclusions(&plan, &ways, &run.inventory);
     let except: Vec<String> = exclusions.keys().cloned().collect();
     let varying = probe(&plan, [&run.inventory, &later_run], &except, runner)?;
+    let replicas = replicas::find(&ways[0], &run.inventory, &later_run);
     let observed = Observations {
+        replicas: &replicas,
         before: &start.inventory,
         ways: &ways,
         later: &later,

@@ -24,7 +24,7 @@ preset = "postgres"
 const REQUEST: (&str, &str) = ("buyers", "{'email': 'aN@b.org'}");
 
 /// The places in the order of their writes. A row with `N` exists for each input, and any other from the start, with `T` as 100 less two
-/// for each input. A row with `L` exists only after a timer.
+/// for each input. A row with `L` exists only after a timer. `V` differs between the runs.
 struct Application<'a> {
     places: &'a [(&'a str, &'a str)],
     /// The flow that does not hold on further seeds. It is violated if it has the end `orders`, and otherwise cannot be judged.
@@ -47,6 +47,7 @@ impl Runner for Application<'_> {
             });
             let rows =
                 Vec::from_iter(rows.map(|row| row.replace('\'', "\"").replace('T', &(100 - 2 * inputs).to_string())));
+            let rows = Vec::from_iter(rows.iter().map(|row| row.replace('V', &plan.seed.to_string())));
             let (peer, name) = name.split_once('.').unwrap_or(("", name));
             let table = StoredTable {
                 database: "postgres".into(),
@@ -138,6 +139,30 @@ fn a_total_is_compared_with_the_rows_of_its_database_or_else_with_the_inputs() {
         &learned(&[REQUEST, stock]),
         &["from = fact(buyers), to = fact(products), per = request, aggregates = { stock = { count = -2 } }"],
     );
+}
+
+#[test]
+fn a_table_that_ends_with_the_values_of_another_gets_a_flow_from_it() {
+    let row = "{'id': 'd-1', 'uri': 'page-V', 'kind': 'feed'}";
+    let learned = learned(&[REQUEST, ("db.sources", row), ("topic.orders", REQUEST.1), ("db.schedules", row)]);
+    assert_has(&learned, &["from = fact(sources), to = fact(schedules), by = id, aggregates = { uri = { last = uri }"]);
+    assert!(learned.undecided.iter().all(|gap| gap.starts_with("db.sources")), "{:?}", learned.undecided);
+}
+
+#[test]
+fn a_service_whose_commits_all_fail_is_a_finding() {
+    let commit = steps::StepName::new("OffsetCommit");
+    let step = |name, role| ProgramStep {
+        at: 0,
+        service: "api".into(),
+        peer: "broker-1".into(),
+        name,
+        role,
+        content: "UNKNOWN_TOPIC".into(),
+    };
+    let (request, refusal) = (step(commit.clone(), Role::Acknowledge), step(commit, Role::Error));
+    assert_eq!(crate::uncovered::failed_acknowledgements(&[request.clone(), refusal.clone()]).len(), 1);
+    assert_eq!(crate::uncovered::failed_acknowledgements(&[request.clone(), refusal, request]).len(), 0);
 }
 
 #[test]

@@ -145,9 +145,11 @@ fn totals_at<'a>(way: &Way<'a>, place: &'a Place, initial: &'a [Entry]) -> Vec<T
     for field in ids::fields(&place.entries).into_iter().filter(is_value) {
         let found = sources(way, place).into_iter().find_map(|from| {
             let unshared = Total { place, field, from, key: None, hash_field: None, formula: Formula::Count(1.0) };
-            let mut by_key = shared_keys(&way.stops[from], place)
-                .into_iter()
-                .map(|key| Total { key: Some(key), ..unshared.clone() });
+            let keys = shared_keys(&way.stops[from], place);
+            if keys.iter().any(|(_, reader)| reader.field == *field) {
+                return Some(Vec::new());
+            }
+            let mut by_key = keys.into_iter().map(|key| Total { key: Some(key), ..unshared.clone() });
             if let Some(total) = by_key.find_map(|total| with_formula(way, total, initial)) {
                 return Some(vec![total]);
             }

@@ -45,6 +45,7 @@ pub fn try_checks(
             ));
         }
         let mut findings = observed.varying.findings.clone();
+        findings.extend(uncovered::failed_acknowledgements(observed.ways[0].steps));
         let mut warnings = warnings(plan, observed, followed, &checks, &rejected);
         for (name, reason) in failures {
             if checks.has_added(&name) || name == Reference::CHECK {

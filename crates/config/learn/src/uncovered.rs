@@ -146,6 +146,28 @@ pub fn failed_steps(plan: &Plan, way: &Way<'_>) -> Vec<String> {
     IndexSet::<String>::from_iter(errors().filter(is_constant).map(describe)).into_iter().collect()
 }
 
+/// Reports each service whose acknowledgements or commits of offsets have all failed. Its flows hold, since it only repeats its work.
+pub fn failed_acknowledgements(steps: &[ProgramStep]) -> Vec<String> {
+    let acknowledgements = || steps.iter().filter(|step| step.role == Role::Acknowledge);
+    let mut findings = Vec::new();
+    for service in BTreeSet::from_iter(acknowledgements().map(|step| &step.service)) {
+        let own: Vec<&ProgramStep> = acknowledgements().filter(|step| step.service == *service).collect();
+        let is_refusal = |step: &&ProgramStep| {
+            step.role == Role::Error
+                && step.service == *service
+                && step.name.request_text() == own[0].name.request_text()
+        };
+        let refusals: Vec<&ProgramStep> = steps.iter().filter(is_refusal).collect();
+        if refusals.len() >= own.len() {
+            findings.push(format!(
+                "every `{}` of {service} failed with {}. So its progress is not stored, and a restart repeats or skips inputs",
+                own[0].name, refusals[0].content
+            ));
+        }
+    }
+    findings
+}
+
 /// Warns of each service that reads the inputs from a broker and writes to no covered place, since it could lose them unnoticed.
 pub fn unchecked_readers(ways: &[Way<'_>], covered: &[&Place], errors: &[String]) -> Vec<String> {
     let stops = || ways.iter().flat_map(|way| way.stops.iter().map(move |stop| (way, stop)));

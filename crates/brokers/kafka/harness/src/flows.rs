@@ -104,7 +104,7 @@ impl TopicHistory {
                     _ => MessageState::Kept,
                 };
                 let item = item_of(*partition, record, self.append_of(*partition, record));
-                all.push(Message { item, writer: record.origin.0, state });
+                all.push(Message { item, writer: record.origin.0, state, is_finished: record.offset < committed });
             }
         }
         all
@@ -179,12 +179,15 @@ impl PartitionHistory {
         }
         let consumers = plan.consumers.iter().map(|it| it.name.as_str()).filter(|it| plan.program(it).is_none());
         let programs = plan.programs.iter().map(|it| it.service.as_str());
-        let is_served = programs.chain(consumers).any(|service| self.was_served(service, offset));
+        let readers = programs.chain(consumers);
+        let is_served = |offset: i64| readers.clone().any(|service| self.was_served(service, offset));
+        // A reader that never commits and has stopped reading may still hold its last records.
+        let has_stopped = || self.appends.keys().next_back().is_some_and(|(_, last)| !is_served(*last));
         let later = |commits: &Vec<(i64, Stamp)>| commits.iter().find(|it| it.0 > offset).map(|it| it.1);
-        match (is_served, self.commits.values().find_map(later)) {
+        match (is_served(offset), self.commits.values().find_map(later)) {
             (false, Some(commit)) => Progress::Skipped(commit),
             (false, None) => Progress::Unread,
-            (true, None) if topic_has_commits() => Progress::Pending,
+            (true, None) if topic_has_commits() || has_stopped() => Progress::Pending,
             _ => Progress::Unknown,
         }
     }

@@ -53,6 +53,8 @@ pub(crate) struct ProgramReads {
     is_original: bool,
     /// By group and partition.
     committed: Table<(Name, Partition), i64>,
+    /// By group and partition: the highest commit since the last one from outside the group, such as an operator's reset.
+    highest_commits: Table<(Name, Partition), i64>,
     /// By group and topic: the largest advance of a partition's offset by one commit.
     largest_steps: Table<(Name, Name), i64>,
 }
@@ -109,7 +111,9 @@ impl ProgramReads {
             EventKind::NodeStarted { .. } => drop(self.stopped.remove(&event.node)),
             EventKind::NodeStopped { .. } => drop(self.stopped.insert(event.node)),
             EventKind::MemberJoined { group, client, .. } => drop(self.members.insert((client, group))),
-            EventKind::OffsetCommitted { group, partition, offset, .. } => {
+            EventKind::OffsetCommitted { group, partition, offset, member, .. } => {
+                let highest = self.highest_commits.entry((group, partition)).or_default();
+                *highest = if member.as_str().is_empty() { offset } else { offset.max(*highest) };
                 let before = self.committed.insert((group, partition), offset).unwrap_or(0);
                 let largest = self.largest_steps.entry((group, partition.topic)).or_default();
                 *largest = offset.saturating_sub(before).max(*largest);
@@ -118,6 +122,8 @@ impl ProgramReads {
             EventKind::PartitionCreated { partition, .. } => {
                 let stale = self.sent.iter_mut().filter(|((_, of), _)| *of == partition);
                 stale.for_each(|(_, sent)| *sent = Sent { furthest: sent.furthest, ..Sent::default() });
+                let commits = self.highest_commits.iter_mut().filter(|((_, of), _)| *of == partition);
+                commits.for_each(|(_, highest)| *highest = 0);
             }
             _ => {}
         }
@@ -204,6 +210,11 @@ impl Reading<'_> {
     pub fn start(&self, partition: Partition) -> i64 {
         let first = self.sent(partition).filter_map(|sent| sent.ranges.keys().next().copied()).min();
         first.or_else(|| self.sent(partition).map(|sent| sent.listed).max()).unwrap_or(0)
+    }
+
+    /// The highest offset that the reader's group has committed. A member that has been frozen may commit an older one afterwards.
+    pub fn highest_commit(&self, partition: Partition) -> i64 {
+        self.group.and_then(|group| self.reads.highest_commits.get(&(group, partition))).copied().unwrap_or(0)
     }
 
     /// The largest advance of an offset by one commit.

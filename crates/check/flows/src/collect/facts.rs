@@ -45,6 +45,9 @@ pub fn end(run: &FinishedRun<'_>, name: &str, side: Side, input_reader: &IdReade
         }
         end.items.push(item);
     }
+    if side == Side::Output {
+        remove_recognised_repeats(run, name, &mut end.items);
+    }
     end.gap = mixed_sources(run, name, side, &end.items);
     if let Some(server) = server
         && let Some(rows) = run.contents.initial_rows.borrow().get(name)
@@ -52,6 +55,18 @@ pub fn end(run: &FinishedRun<'_>, name: &str, side: Side, input_reader: &IdReade
         end.initial = rows.iter().map(|row| Item::row(server, row)).collect();
     }
     end
+}
+
+/// Keeps only the first request with each value of a route's `idempotency_header`.
+fn remove_recognised_repeats(run: &FinishedRun<'_>, fact: &str, requests: &mut Vec<Item>) {
+    let routes = run.plan.stubs.iter().flat_map(|stub| &stub.routes).filter(|route| route.fact == fact);
+    for name in BTreeSet::from_iter(routes.filter_map(|route| route.idempotency_header.as_ref())) {
+        let mut seen = BTreeSet::new();
+        requests.retain(|request| {
+            let header = request.envelope.headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name));
+            header.is_none_or(|(_, key)| seen.insert(key.clone()))
+        });
+    }
 }
 
 /// `server` has a query with the fact's name, whose rows are the facts of the final read.

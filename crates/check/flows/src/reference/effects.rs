@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::collect::{self, FinishedRun, Side, SourceInput};
 use crate::ids::{FlatFields, flatten, flatten_body, parse_body};
-use crate::item::{Item, MessageState, Stamp};
+use crate::item::{Item, Stamp};
 
 /// The inputs and the results of one run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -90,7 +90,7 @@ impl Effects {
             }
             let place = self.place(&label, Kind::Messages);
             place.add(&collect::decoded(run, &message.item));
-            place.is_consumed &= message.state == MessageState::Removed;
+            place.is_consumed &= message.is_finished;
         }
     }
 

@@ -30,7 +30,12 @@ fn order(id: &str, queue: &str, second: u64, rest: &str) -> Item {
 
 impl Run {
     fn with_message(mut self, item: Item, state: MessageState) -> Run {
-        self.messages.push(Message { item, writer: Name::new("billing-0"), state });
+        self.messages.push(Message {
+            item,
+            writer: Name::new("billing-0"),
+            state,
+            is_finished: state == MessageState::Removed,
+        });
         self
     }
 

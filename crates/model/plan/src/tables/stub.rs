@@ -87,6 +87,9 @@ declare_keys! {
         STATUS("status", example = "503"): u16 = 200, range(200, 599), always => status;
         /// Whether a request counts as an output of a flow; default: only with a status below 400.
         ACCEPTED("accepted", example = "true"): Option<bool> = None => accepted;
+        /// The header by which the real server recognises a repeat. A request with a value that an accepted one has had is no
+        /// further output of a flow; default: each request counts.
+        IDEMPOTENCY_HEADER("idempotency_header", example = r#""Idempotency-Key""#): Option<String> = None => idempotency_header;
         /// The response's body; default: empty.
         BODY("body", example = r#"'{"ok":true}'"#): String = String::new(), always => body;
         /// The time between the request and the response; default: 0s.

@@ -47,6 +47,18 @@ fn a_program_whose_commits_stop_lags_although_it_has_fetched_everything() {
 }
 
 #[test]
+fn a_stale_commit_after_the_last_one_is_no_lag_unless_the_end_was_never_committed() {
+    let with_stale_commit = |highest: i64| {
+        let mut run = run("liveness", 0..10);
+        (1..=highest).for_each(|offset| _ = run.commit_offset("a", 1, offset));
+        run.commit_offset("a", 1, 2);
+        run
+    };
+    finish(&mut with_stale_commit(10)).assert_passes();
+    finish(&mut with_stale_commit(5)).assert_violations(&["lag"]);
+}
+
+#[test]
 fn a_program_that_commits_every_few_records_may_leave_the_last_ones() {
     let mut run = run("liveness", 0..10);
     finish(run.commit_offset("a", 1, 4).commit_offset("a", 1, 8)).assert_passes();

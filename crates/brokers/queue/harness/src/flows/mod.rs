@@ -217,6 +217,7 @@ impl QueueHistory {
                 all.push(Message {
                     item: item_of(publish, queue, entry, Progress::Unknown),
                     writer: publish.node,
+                    is_finished: state == MessageState::Removed,
                     state,
                 });
             }

@@ -2,6 +2,7 @@
 //!
 //! Legal: a program that commits nothing of a topic; a few uncommitted records at the end, since a program may commit after every
 //! so many records. These must have been fetched, and be at most twice as many as the largest commit of the group covered.
+//! A member may also move an offset back. The records above it are finished, and only come again after the next rebalance.
 
 use judge::{Context, Findings, ViolationDraft};
 use trace::Event;
@@ -26,7 +27,8 @@ impl Liveness {
             let (partition, Some(leader)) = (fold.partition, fold.leader()) else { continue };
             findings.count_check();
             let committed = records.committed(group, partition).filter(|it| fold.recreated < Some(it.event));
-            let position = committed.map_or_else(|| reading.start(partition), |it| it.offset);
+            let position = committed
+                .map_or_else(|| reading.start(partition), |it| it.offset.max(reading.highest_commit(partition)));
             let behind = readable(world, fold, leader.log.range(position.max(leader.log.start), leader.hw));
             let count: i64 = behind.iter().map(|batch| batch.end() - batch.base.max(position)).sum();
             let is_fetched = behind.iter().all(|batch| reading.was_sent(partition, batch.end() - 1));
