@@ -165,7 +165,10 @@ impl<'a> Checks<'a> {
         let remark = format!("Learned: {label} ended with the values of {from}.");
         self.ways.push(format!("{from} -> {label} (the same {})", replica.columns.join(", ")));
         let name = format!("{} to {}", ends[0], ends[1]);
-        self.add_flow(&ends, Subject { name, label, from, guesses: Vec::new(), reordered: None }, &remark, &keys);
+        if self.add_flow(&ends, Subject { name, label, from, guesses: Vec::new(), reordered: None }, &remark, &keys) {
+            // Rows have no times, so only the flows of the inputs can show a recovery.
+            self.document.allow(&format!("flow/idle/{}/{}", ends[0], ends[1]));
+        }
         self.covered.push(replica.copy);
     }
 

@@ -160,9 +160,13 @@ fn a_service_whose_commits_all_fail_is_a_finding() {
         role,
         content: "UNKNOWN_TOPIC".into(),
     };
-    let (request, refusal) = (step(commit.clone(), Role::Acknowledge), step(commit, Role::Error));
+    let (request, refusal) = (step(commit.clone(), Role::Acknowledge), step(commit.clone(), Role::Error));
     assert_eq!(crate::uncovered::failed_acknowledgements(&[request.clone(), refusal.clone()]).len(), 1);
-    assert_eq!(crate::uncovered::failed_acknowledgements(&[request.clone(), refusal, request]).len(), 0);
+    assert_eq!(
+        crate::uncovered::failed_acknowledgements(&[request.clone(), refusal, request, step(commit, Role::Response)])
+            .len(),
+        0
+    );
 }
 
 #[test]

@@ -148,20 +148,20 @@ pub fn failed_steps(plan: &Plan, way: &Way<'_>) -> Vec<String> {
 
 /// Reports each service whose acknowledgements or commits of offsets have all failed. Its flows hold, since it only repeats its work.
 pub fn failed_acknowledgements(steps: &[ProgramStep]) -> Vec<String> {
-    let acknowledgements = || steps.iter().filter(|step| step.role == Role::Acknowledge);
+    let acknowledgements = steps.iter().filter(|step| step.role == Role::Acknowledge);
     let mut findings = Vec::new();
-    for service in BTreeSet::from_iter(acknowledgements().map(|step| &step.service)) {
-        let own: Vec<&ProgramStep> = acknowledgements().filter(|step| step.service == *service).collect();
-        let is_refusal = |step: &&ProgramStep| {
-            step.role == Role::Error
-                && step.service == *service
-                && step.name.request_text() == own[0].name.request_text()
+    for (service, request) in
+        BTreeSet::from_iter(acknowledgements.map(|step| (&step.service, step.name.request_text())))
+    {
+        let find_response = |role: Role| {
+            steps
+                .iter()
+                .find(|step| step.role == role && step.service == *service && step.name.request_text() == request)
         };
-        let refusals: Vec<&ProgramStep> = steps.iter().filter(is_refusal).collect();
-        if refusals.len() >= own.len() {
+        if let (Some(refusal), None) = (find_response(Role::Error), find_response(Role::Response)) {
             findings.push(format!(
-                "every `{}` of {service} failed with {}. So its progress is not stored, and a restart repeats or skips inputs",
-                own[0].name, refusals[0].content
+                "every `{request}` of {service} failed with {}. So its progress is not stored, and a restart repeats or skips inputs",
+                refusal.content
             ));
         }
     }

@@ -99,8 +99,13 @@ impl Inventory {
         for fact in facts {
             self.add_end(run, FlowEnd::Facts(fact), &inputs);
         }
-        let is_listed =
-            |logged: &&LoggedStep| matches!(logged.step.role, Role::Input | Role::Write | Role::Control | Role::Error);
+        let acknowledgements = run.steps.steps.iter().filter(|logged| logged.step.role == Role::Acknowledge);
+        let acknowledgements: BTreeSet<&str> = acknowledgements.map(|logged| logged.step.name.request_text()).collect();
+        let is_listed = |logged: &&LoggedStep| match logged.step.role {
+            Role::Input | Role::Write | Role::Control | Role::Error | Role::Acknowledge => true,
+            Role::Response => acknowledgements.contains(logged.step.name.request_text()),
+            _ => false,
+        };
         self.steps = run.steps.steps.iter().filter(is_listed).map(ProgramStep::of).collect();
         self.exits = describe_exits(run);
     }

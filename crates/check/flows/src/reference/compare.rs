@@ -100,6 +100,9 @@ pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compare
                 if rules.has_returned_ids(&run.inputs[input].source) && is_unknown_id(&change) {
                     continue;
                 }
+                if is_consumed(run, place) && is_retry(&change, items_at(wanted, place)) {
+                    continue;
+                }
                 let place = place.to_owned();
                 compared.differences.push(Difference {
                     input,
@@ -130,7 +133,17 @@ fn is_unknown_id(change: &Change) -> bool {
 
 /// Whether a topic or queue has only carried retries: programs write to it only after a failure, and have read everything.
 fn is_detour(reference: &Effects, run: &Effects, place: &str) -> bool {
-    !reference.places.contains_key(place) && run.places.get(place).is_some_and(|place| place.is_consumed)
+    !reference.places.contains_key(place) && is_consumed(run, place)
+}
+
+fn is_consumed(run: &Effects, place: &str) -> bool {
+    run.places.get(place).is_some_and(|place| place.is_consumed)
+}
+
+/// Whether a further message is an expected one with more fields, as when a service puts it back with the time of its retry.
+fn is_retry(change: &Change, expected: &[Masked<'_>]) -> bool {
+    let Change::Extra(extra) = change else { return false };
+    expected.iter().any(|item| item.fields.iter().all(|(name, value)| extra.get(name) == Some(value)))
 }
 
 fn items_at<'a, 'e>(effects: &'a InputEffects<'e>, place: &str) -> &'a [Masked<'e>] {

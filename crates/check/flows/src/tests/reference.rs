@@ -85,6 +85,10 @@ fn a_repeat_must_keep_its_idempotency_key_but_may_have_another_generated_id() {
 fn a_finished_retry_and_an_input_without_any_effect_are_left_to_the_flows() {
     assert_eq!(differences(&[ROW], &[ROW, ("orders.wait", "{'id':'ID'}")], &[]), [""; 0]);
     assert_eq!(differences(&[ROW], &[], &[]), [""; 0]);
+    for (queue, count) in [("wait", 0), ("invoices", 1)] {
+        let (first, again) = ((queue, "{'id':'ID'}"), (queue, "{'id':'ID','due':5}"));
+        assert_eq!(differences(&[first], &[first, again], &[]).len(), count, "{queue}");
+    }
 }
 
 #[test]

@@ -148,7 +148,10 @@ fn report_violation(
         result.add_vacuity(violation.text);
         return;
     }
-    if let Some(evidence) = evidence {
+    // The id of an aggregate belongs to many inputs, whose steps would look like repeats of one.
+    if let Some(evidence) = evidence
+        && !description.flow.is_aggregate()
+    {
         add_causes(result, cases, &violation, description, evidence);
     }
     result.findings.push(finding(description.flow, &violation));
