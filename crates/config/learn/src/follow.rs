@@ -35,7 +35,9 @@ pub fn follow_inputs(
     let mut unique = make_unique(document, sample, start, runner)?;
     let ways = start.ways(&unique.plan, &unique.run.inventory);
     let way = main_way(&ways, unique.source.as_ref()).expect("the inputs have been followed");
-    if let Some(reason) = way.confusion_with(&ways).filter(|_| sample.is_some()) {
+    if sample.is_some()
+        && let Some(reason) = way.confusion_with(&ways)
+    {
         return Err(format!(
             "error: {reason}\nhelp: give the sample other ids, such as with another prefix before {{n}}"
         ));

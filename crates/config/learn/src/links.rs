@@ -123,14 +123,16 @@ fn kinds<'a>(way: &Way<'a>, stop: &Stop<'a>, varying: &Varying) -> Vec<Option<Ki
             && (!is_single || (stop.place.kind == PlaceKind::Messages && names_kind(field)))
     });
     fields.sort_by_key(|field| (!names_kind(field), field.starts_with("header(")));
-    let by_value = fields.iter().find_map(|field| kinds_by(stop, field, false, |_, value| Some(value)));
+    let mut kinds = fields.iter().find_map(|field| kinds_by(stop, field, false, |_, value| Some(value)));
     let before_id = |input: usize, value: &'a str| {
         let start =
             way.ids.iter().filter(|id| !id.is_counter()).filter_map(|id| value.find(&id.values[input])).min()?;
         if start > 0 { Some(&value[..start]) } else { None }
     };
-    let by_prefix = || fields.iter().filter(|_| !is_single).find_map(|field| kinds_by(stop, field, true, before_id));
-    by_value.or_else(by_prefix).map_or(vec![None], |kinds| kinds.into_iter().map(Some).collect())
+    if kinds.is_none() && !is_single {
+        kinds = fields.iter().find_map(|field| kinds_by(stop, field, true, before_id));
+    }
+    kinds.map_or(vec![None], |kinds| kinds.into_iter().map(Some).collect())
 }
 
 /// The kinds, if each input has one item of each. `label` gets the index of an input and the value of the field in one of its items.

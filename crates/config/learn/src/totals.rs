@@ -232,7 +232,7 @@ fn with_formula<'a>(way: &Way<'a>, total: Total<'a>, initial: &'a [Entry]) -> Op
         .iter()
         .find(|source| has_rows && is_ordered && groups.are_last(source))
         .map(|source| Formula::Last(source));
-    let count = groups.amount().filter(|_| !generates_ids(total.place, way)).map(Formula::Count);
+    let count = if generates_ids(total.place, way) { None } else { groups.amount().map(Formula::Count) };
     Some(Total { formula: sum.or(last).or(count)?, ..total })
 }
 
