@@ -159,7 +159,7 @@ impl<'a> Checks<'a> {
             let remark = "Learned: many inputs change these rows.";
             FlowEnd::Facts(self.add_query(table, &query_name(plan, way, place), remark, table.select(&fields)))
         });
-        let entry = |column: &&str| format!("{} = {}", key(column), Formula::Last(column).to_toml());
+        let entry = |column: &&str| format!("{} = {}", key(column), Formula::Last(column).to_toml(None));
         let entries = Vec::from_iter(replica.columns.iter().map(entry)).join(", ");
         let keys = format!("by = {}\naggregates = {{ {entries} }}\n", text(replica.key));
         let remark = format!("Learned: {label} ended with the values of {from}.");
@@ -387,8 +387,10 @@ impl<'a> Checks<'a> {
         if let Some(name) = hash_field {
             keys += &format!("where_output = {{ {} = {} }}\n", key(HASH_FIELD), text(name));
         }
-        let entries: Vec<String> =
-            totals.iter().map(|total| format!("{} = {}", key(total.field), total.formula.to_toml())).collect();
+        let entries: Vec<String> = totals
+            .iter()
+            .map(|total| format!("{} = {}", key(total.field), total.formula.to_toml(total.initial)))
+            .collect();
         keys += &format!("aggregates = {{ {} }}\n", entries.join(", "));
 
         let for_each = shared_key.as_ref().map(|(field, _)| format!(" for each {}", leaf(field))).unwrap_or_default();

@@ -134,10 +134,15 @@ fn a_total_is_compared_with_the_rows_of_its_database_or_else_with_the_inputs() {
     let stock = ("db.products", "{'stock': T, 'version': T, 'price': 3}");
     let with_rows = learned(&[REQUEST, stock, ("db.orders", "{'email': 'aN@b.org'}")]);
     assert_eq!(with_rows.ways, ["POST /orders -> db.orders (1 row) -> db.products (stock -2)"]);
-    assert_has(&with_rows, &["from = fact(orders), to = fact(products), aggregates = { stock = { count = -2 } }"]);
+    assert_has(
+        &with_rows,
+        &["from = fact(orders), to = fact(products), aggregates = { stock = { count = -2, initial = 100 } }"],
+    );
     assert_has(
         &learned(&[REQUEST, stock]),
-        &["from = fact(buyers), to = fact(products), per = request, aggregates = { stock = { count = -2 } }"],
+        &[
+            "from = fact(buyers), to = fact(products), per = request, aggregates = { stock = { count = -2, initial = 100 } }",
+        ],
     );
 }
 

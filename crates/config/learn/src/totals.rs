@@ -26,6 +26,8 @@ pub struct Total<'a> {
     /// The value of [`HASH_FIELD`], if the rows are different totals.
     pub hash_field: Option<&'a str>,
     pub formula: Formula<'a>,
+    /// The value before the first input, if it is the same for each key. The application itself may have written it.
+    pub initial: Option<f64>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -56,11 +58,12 @@ impl<'a> Formula<'a> {
         }
     }
 
-    pub fn to_toml(self) -> String {
+    pub fn to_toml(self, initial: Option<f64>) -> String {
+        let initial = initial.map(|value| format!(", initial = {value}")).unwrap_or_default();
         match self {
-            Formula::Sum(source, 1.0) => format!("{{ sum = {} }}", text(source)),
-            Formula::Sum(source, factor) => format!("{{ sum = {}, factor = {factor} }}", text(source)),
-            Formula::Count(amount) => format!("{{ count = {amount} }}"),
+            Formula::Sum(source, 1.0) => format!("{{ sum = {}{initial} }}", text(source)),
+            Formula::Sum(source, factor) => format!("{{ sum = {}, factor = {factor}{initial} }}", text(source)),
+            Formula::Count(amount) => format!("{{ count = {amount}{initial} }}"),
             Formula::Last(source) => format!("{{ last = {} }}", text(source)),
         }
     }
@@ -144,7 +147,8 @@ fn totals_at<'a>(way: &Way<'a>, place: &'a Place, initial: &'a [Entry]) -> Vec<T
         |field: &&String| is_column(field) && !is_id(field) && !field.contains('(') && !has_any(field, BOOKKEEPING);
     for field in ids::fields(&place.entries).into_iter().filter(is_value) {
         let found = sources(way, place).into_iter().find_map(|from| {
-            let unshared = Total { place, field, from, key: None, hash_field: None, formula: Formula::Count(1.0) };
+            let unshared =
+                Total { place, field, from, key: None, hash_field: None, formula: Formula::Count(1.0), initial: None };
             let keys = shared_keys(&way.stops[from], place);
             if keys.iter().any(|(_, reader)| reader.field == *field) {
                 return Some(Vec::new());
@@ -233,7 +237,9 @@ fn with_formula<'a>(way: &Way<'a>, total: Total<'a>, initial: &'a [Entry]) -> Op
         .find(|source| has_rows && is_ordered && groups.are_last(source))
         .map(|source| Formula::Last(source));
     let count = if generates_ids(total.place, way) { None } else { groups.amount().map(Formula::Count) };
-    Some(Total { formula: sum.or(last).or(count)?, ..total })
+    let formula = sum.or(last).or(count)?;
+    let initial = if matches!(formula, Formula::Last(_)) { None } else { groups.common_start() };
+    Some(Total { formula, initial, ..total })
 }
 
 impl<'a> Groups<'a> {
@@ -268,6 +274,13 @@ impl<'a> Groups<'a> {
             groups.push(group);
         }
         Some(Groups(groups))
+    }
+
+    /// `None` if the groups begin at 0, or at different values.
+    fn common_start(&self) -> Option<f64> {
+        let starts: Vec<f64> = self.0.iter().map(|group| sum(group.before.iter().copied())).collect::<Option<_>>()?;
+        let first = *starts.first()?;
+        if first != 0.0 && starts.iter().all(|start| *start == first) { Some(first) } else { None }
     }
 
     /// The one ratio of each group's change to the quantity that `of_inputs` gives.

@@ -67,7 +67,10 @@ fn check_all<'a>(flow: &'a Flow, group: &Group<'_>, initial_rows: &[&Item]) -> (
         let ValueCheck::Aggregate(field, aggregate) = check else { continue };
         let (account, found, expected) = match aggregate {
             Aggregate::Last(source) => check_last(group, field, source),
-            _ => check_sum(group, field, aggregate, initial_rows),
+            _ => {
+                let start = sum_of(initial_rows, field, 1.0).or(flow.initial_value(field).map(to_units));
+                check_sum(group, field, aggregate, start.unwrap_or(0))
+            }
         };
         match account {
             Account::Complete { unfinished } => fewest = fewest.min(unfinished),
@@ -121,11 +124,10 @@ fn check_sum(
     group: &Group<'_>,
     field: &Field,
     aggregate: &Aggregate,
-    initial_rows: &[&Item],
+    start: i128,
 ) -> (Account, Option<String>, String) {
     let has_messages = group.outputs.iter().any(|output| !output.location.is_row());
     let outputs = if has_messages { &group.outputs[group.outputs.len() - 1..] } else { &group.outputs[..] };
-    let start = sum_of(initial_rows, field, 1.0).unwrap_or(0);
     let found = sum_of(outputs, field, 1.0);
     let amount = |input: &Item| match aggregate {
         Aggregate::Sum(source, factor) => sum_of(&[input], source, *factor).unwrap_or(0),

@@ -232,8 +232,16 @@ impl Flow {
 
     /// The value of `aggregates` in TOML, if the flow has one.
     pub(crate) fn aggregates_to_toml(&self) -> Option<String> {
-        let checks = self.values.iter().filter(|check| matches!(check, ValueCheck::Aggregate(..)));
-        table_unless_empty(checks.map(ValueCheck::to_toml))
+        table_unless_empty(self.aggregates().map(|(field, aggregate)| {
+            let initial = self.initial_value(field).map(|value| format!(", initial = {value:?}")).unwrap_or_default();
+            format!("{} = {{ {}{initial} }}", key(&field.to_string()), aggregate.to_toml())
+        }))
+    }
+
+    /// The value at which a sum or a count begins if the server's `init` leaves no row for it.
+    #[doc(hidden)]
+    pub fn initial_value(&self, field: &Field) -> Option<f64> {
+        self.initial_values.iter().find(|(own, _)| own == field).map(|(_, value)| *value)
     }
 }
 

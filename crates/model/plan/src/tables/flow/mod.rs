@@ -35,6 +35,9 @@ declare_keys! {
         /// The entries of `values`, `same_in_repeats` and `aggregates`.
         #[doc(hidden)]
         pub values: Vec<matching::ValueCheck>,
+        /// The fields of `aggregates` that have `initial`, with its value.
+        #[doc(hidden)]
+        pub initial_values: Vec<(matching::Field, f64)>,
         /// The part of an input within whose values the outputs must keep the order of their inputs.
         #[doc(hidden)]
         pub order: Option<matching::Field>,

@@ -46,6 +46,9 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     flow.order = table.optional(keys::ORDER, &mut reader.report);
     flow.per = table.choice(keys::PER, &mut reader.report);
     let formulas = formulas(&mut table, &mut reader.report);
+    if let Some(aggregates) = table.entry(keys::AGGREGATES) {
+        flow.initial_values = matching::initial_values(&aggregates.item, &mut reader.report);
+    }
     if table.has(keys::AGGREGATES) && !table.has(keys::TIMES) {
         flow.times = Times::ExactlyOnce;
     }

@@ -114,6 +114,16 @@ pub(super) fn value_checks(item: &Item, report: &mut Report) -> Vec<ValueCheck> 
     fields.into_iter().filter_map(|(field, test)| value_check(field, test, report)).collect()
 }
 
+/// Reads the values of `initial` in `aggregates`.
+pub(super) fn initial_values(item: &Item, report: &mut Report) -> Vec<(Field, f64)> {
+    let mut values = Vec::new();
+    for entry in item.entries().into_iter().flatten() {
+        let initial = entry.item.get("initial").and_then(|initial| number(initial, report));
+        values.extend(field(&entry.key).ok().zip(initial));
+    }
+    values
+}
+
 /// Reads `aggregates`.
 pub(super) fn aggregates(item: &Item, report: &mut Report) -> Vec<ValueCheck> {
     let Some(entries) = item.entries().filter(|entries| !entries.is_empty()) else {
@@ -149,6 +159,10 @@ fn aggregate(name: &str, item: &Item, report: &mut Report) -> Option<Aggregate> 
         "count" => nonzero_number(operand, report).map(Aggregate::Count),
         _ => Field::read(operand, report).map(Aggregate::Last),
     };
+    // `initial_values` reads this key.
+    if kind != "last" {
+        table.entry("initial");
+    }
     table.finish(report);
     aggregate
 }
