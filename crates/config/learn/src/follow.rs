@@ -116,7 +116,9 @@ fn make_unique(
     start: &Start,
     runner: &mut dyn Runner,
 ) -> Result<Followed, String> {
-    let (mut tried, mut first_error, mut best) = (Vec::new(), None, None::<(usize, Followed)>);
+    let mut tried = Vec::new();
+    let mut first_error = None;
+    let mut best: Option<(usize, Followed)> = None;
     for uniqueness in Uniqueness::ALL.into_iter().filter(|it| sample.is_none_or(|sample| sample.has_values_for(*it))) {
         let mut document = document.clone();
         let source = start.add_input(&mut document, sample, uniqueness)?;
@@ -144,7 +146,8 @@ fn make_unique(
 
 /// Repeats the run while it finds topics or queues to declare.
 fn send_inputs(document: &mut Document, start: &Start, runner: &mut dyn Runner) -> Result<(Plan, RunResult), String> {
-    let (mut rounds, mut declarations) = (1..MAX_ROUNDS, 0..MAX_DECLARATIONS);
+    let mut rounds = 1..MAX_ROUNDS;
+    let mut declarations = 0..MAX_DECLARATIONS;
     loop {
         let plan = runner.resolve(&document.text(), 1)?;
         let run = runner.run("following the inputs", &plans::with_few_inputs(&plan))?;

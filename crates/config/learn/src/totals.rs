@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use flows::inventory::{Entry, Inventory, Place, PlaceKind};
+use plan::matching::Initial;
 use plan::write::text;
 
 use crate::ids::{self, Id, Reader, common_value, is_time};
@@ -26,8 +27,8 @@ pub struct Total<'a> {
     /// The value of [`HASH_FIELD`], if the rows are different totals.
     pub hash_field: Option<&'a str>,
     pub formula: Formula<'a>,
-    /// The value before the first input, if it is the same for each key. The application itself may have written it.
-    pub initial: Option<f64>,
+    /// The values before the first input, unless all are 0. The application itself may have written them.
+    pub initial: Option<Initial>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -44,6 +45,7 @@ struct Groups<'a>(Vec<Group<'a>>);
 
 /// The inputs with one key, and the values that they have left.
 struct Group<'a> {
+    key: Option<&'a String>,
     inputs: Vec<&'a Entry>,
     before: Vec<&'a String>,
     after: Vec<&'a String>,
@@ -58,8 +60,8 @@ impl<'a> Formula<'a> {
         }
     }
 
-    pub fn to_toml(self, initial: Option<f64>) -> String {
-        let initial = initial.map(|value| format!(", initial = {value}")).unwrap_or_default();
+    pub fn to_toml(self, initial: Option<&Initial>) -> String {
+        let initial = initial.map(|initial| format!(", initial = {}", initial.to_toml())).unwrap_or_default();
         match self {
             Formula::Sum(source, 1.0) => format!("{{ sum = {}{initial} }}", text(source)),
             Formula::Sum(source, factor) => format!("{{ sum = {}, factor = {factor}{initial} }}", text(source)),
@@ -238,7 +240,7 @@ fn with_formula<'a>(way: &Way<'a>, total: Total<'a>, initial: &'a [Entry]) -> Op
         .map(|source| Formula::Last(source));
     let count = if generates_ids(total.place, way) { None } else { groups.amount().map(Formula::Count) };
     let formula = sum.or(last).or(count)?;
-    let initial = if matches!(formula, Formula::Last(_)) { None } else { groups.common_start() };
+    let initial = if matches!(formula, Formula::Last(_)) { None } else { groups.initial() };
     Some(Total { formula, initial, ..total })
 }
 
@@ -263,7 +265,7 @@ impl<'a> Groups<'a> {
             let values = |entries: &'a [Entry]| -> Vec<&'a String> {
                 entries.iter().filter(is_own).filter_map(|entry| entry.fields.get(total.field)).flatten().collect()
             };
-            let mut group = Group { inputs, before: values(initial), after: values(&total.place.entries) };
+            let mut group = Group { key, inputs, before: values(initial), after: values(&total.place.entries) };
             if total.place.kind == PlaceKind::Messages {
                 group.before.clear();
                 group.after = vec![group.after.pop()?];
@@ -276,11 +278,15 @@ impl<'a> Groups<'a> {
         Some(Groups(groups))
     }
 
-    /// `None` if the groups begin at 0, or at different values.
-    fn common_start(&self) -> Option<f64> {
+    /// `None` if all groups begin at 0.
+    fn initial(&self) -> Option<Initial> {
         let starts: Vec<f64> = self.0.iter().map(|group| sum(group.before.iter().copied())).collect::<Option<_>>()?;
         let first = *starts.first()?;
-        if first != 0.0 && starts.iter().all(|start| *start == first) { Some(first) } else { None }
+        if starts.iter().any(|start| *start != first) {
+            let ids = self.0.iter().map(|group| group.key.cloned().unwrap_or_default());
+            return Some(Initial::ById(ids.zip(starts).collect()));
+        }
+        if first == 0.0 { None } else { Some(Initial::Same(first)) }
     }
 
     /// The one ratio of each group's change to the quantity that `of_inputs` gives.

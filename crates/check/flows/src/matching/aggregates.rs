@@ -54,21 +54,27 @@ pub fn apply<'a>(comparison: &mut Comparison<'a>, flow: &'a Flow, initial: &Comp
         let initial_rows = initial.groups.get(id).map_or(&[][..], |rows| &rows.outputs);
         let mut account = Account::Complete { unfinished: 0 };
         if compares_values {
-            (account, group.deviation) = check_all(flow, group, initial_rows);
+            (account, group.deviation) = check_all(flow, id, group, initial_rows);
         }
         replace_outputs(group, account);
     }
 }
 
 /// The account of the first aggregate that deviates, or else the one with the fewest unfinished inputs.
-fn check_all<'a>(flow: &'a Flow, group: &Group<'_>, initial_rows: &[&Item]) -> (Account, Option<Deviation<'a>>) {
+fn check_all<'a>(
+    flow: &'a Flow,
+    id: &[u8],
+    group: &Group<'_>,
+    initial_rows: &[&Item],
+) -> (Account, Option<Deviation<'a>>) {
     let mut fewest = usize::MAX;
     for check in &flow.values {
         let ValueCheck::Aggregate(field, aggregate) = check else { continue };
         let (account, found, expected) = match aggregate {
             Aggregate::Last(source) => check_last(group, field, source),
             _ => {
-                let start = sum_of(initial_rows, field, 1.0).or(flow.initial_value(field).map(to_units));
+                let declared = flow.initial_value(field).map(|initial| to_units(initial.of(id)));
+                let start = sum_of(initial_rows, field, 1.0).or(declared);
                 check_sum(group, field, aggregate, start.unwrap_or(0))
             }
         };

@@ -1,10 +1,11 @@
 //! Finds the differences between the effects of an input and those of its equal in the reference.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use super::changes::{Change, Matcher};
 use super::effects::{Effects, Kind};
-use super::masking::{InputEffects, Masked, OWN_ID, Rules};
-use crate::ids::{FlatFields, Owners};
+use super::masking::{InputEffects, Masked, Rules};
+use crate::ids::Owners;
 
 /// The result of [`compare`].
 pub struct Compared {
@@ -36,31 +37,9 @@ pub struct Difference {
     pub change: Change,
 }
 
-/// The kind of a [`Difference`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
-    /// The input lacks an item with these fields.
-    Missing(FlatFields),
-    /// The input has a further item with these fields.
-    Extra(FlatFields),
-    /// A field has another value. Ids, times and generated tokens are hidden, and `None` is an absent field.
-    Value {
-        /// The field's name.
-        field: String,
-        /// The value in the reference.
-        expected: Option<String>,
-        /// The value in the run.
-        found: Option<String>,
-        /// Whether the input has the expected item too.
-        is_repeat: bool,
-    },
-    /// Two items that are otherwise equal differ in this field, by which their receiver recognises a repeat.
-    NewIdempotencyKey(String),
-}
-
 /// Compares each input of a run with the one at its position in the reference if that is equal, and otherwise with the first equal one.
 ///
-/// Items are compared as sets, since flows count repeats. An input without any effect is left to the flows too.
+/// An input without any effect is left to the flows.
 pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compared {
     let rules = Rules::new(reference, except);
     let expected = rules.assign(reference);
@@ -92,17 +71,15 @@ pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compare
         let id = rules.id_of(run, input).map(|(name, value)| (name.clone(), value.clone())).unwrap_or_default();
         for place in BTreeSet::from_iter(wanted.items.keys().chain(effects.items.keys()).copied()) {
             let is_shared = wanted.shared_places.contains(place) || effects.shared_places.contains(place);
-            if is_shared || is_unread(place) || !rules.compares_place(place) || is_detour(reference, run, place) {
+            let is_consumed = run.places.get(place).is_some_and(|place| place.is_consumed);
+            // Programs write to such a topic or queue only after a failure, and have read everything.
+            let has_only_retries = is_consumed && !reference.places.contains_key(place);
+            if is_shared || has_only_retries || is_unread(place) || !rules.compares_place(place) {
                 continue;
             }
             let kind = run.places.get(place).or(reference.places.get(place)).expect("one run has the place").kind;
-            for change in changes(items_at(wanted, place), items_at(effects, place), kind) {
-                if rules.has_returned_ids(&run.inputs[input].source) && is_unknown_id(&change) {
-                    continue;
-                }
-                if is_consumed(run, place) && is_retry(&change, items_at(wanted, place)) {
-                    continue;
-                }
+            let matcher = Matcher { kind, may_lack_id: rules.has_returned_ids(&run.inputs[input].source), is_consumed };
+            for change in matcher.changes(items_at(wanted, place), items_at(effects, place)) {
                 let place = place.to_owned();
                 compared.differences.push(Difference {
                     input,
@@ -123,82 +100,6 @@ fn has_effects(run: &Effects, input: usize, effects: &InputEffects<'_>) -> bool 
     effects.items.keys().any(is_lasting)
 }
 
-/// Whether a field only has a number or a generated token in place of the input's id.
-fn is_unknown_id(change: &Change) -> bool {
-    let Change::Value { expected: Some(expected), found: Some(found), .. } = change else { return false };
-    let texts: Vec<String> = expected.split(OWN_ID).map(regex_lite::escape).collect();
-    let pattern = format!("^{}$", texts.join(r"(?:[\w-]*(?:<id>|<generated[^>]*>|\d)[\w-]*)"));
-    regex_lite::Regex::new(&pattern).is_ok_and(|pattern| pattern.is_match(found))
-}
-
-/// Whether a topic or queue has only carried retries: programs write to it only after a failure, and have read everything.
-fn is_detour(reference: &Effects, run: &Effects, place: &str) -> bool {
-    !reference.places.contains_key(place) && is_consumed(run, place)
-}
-
-fn is_consumed(run: &Effects, place: &str) -> bool {
-    run.places.get(place).is_some_and(|place| place.is_consumed)
-}
-
-/// Whether a further message is an expected one with more fields, as when a service puts it back with the time of its retry.
-fn is_retry(change: &Change, expected: &[Masked<'_>]) -> bool {
-    let Change::Extra(extra) = change else { return false };
-    expected.iter().any(|item| item.fields.iter().all(|(name, value)| extra.get(name) == Some(value)))
-}
-
 fn items_at<'a, 'e>(effects: &'a InputEffects<'e>, place: &str) -> &'a [Masked<'e>] {
     effects.items.get(place).map_or(&[], Vec::as_slice)
-}
-
-fn changes(expected: &[Masked<'_>], found: &[Masked<'_>], kind: Kind) -> Vec<Change> {
-    let wanted: BTreeSet<&FlatFields> = expected.iter().map(|item| &item.fields).collect();
-    let present: BTreeSet<&FlatFields> = found.iter().map(|item| &item.fields).collect();
-    let mut missing: Vec<&FlatFields> = wanted.difference(&present).copied().collect();
-    let mut changes = Vec::new();
-    for extra in present.difference(&wanted) {
-        let likeness =
-            |other: &FlatFields| other.iter().filter(|(name, value)| extra.get(*name) == Some(value)).count();
-        if let Some(index) = (0..missing.len()).max_by_key(|index| likeness(missing[*index])) {
-            changes.extend(value_changes(missing.remove(index), extra, false));
-        } else if let Some(first) = wanted.iter().max_by_key(|other| likeness(other))
-            && kind != Kind::Rows
-            && first.keys().eq(extra.keys())
-        {
-            changes.extend(value_changes(first, extra, true));
-        } else {
-            changes.push(Change::Extra((*extra).clone()));
-        }
-    }
-    changes.extend(missing.into_iter().cloned().map(Change::Missing));
-    if kind != Kind::Rows && found.len() > expected.len() {
-        changes.extend(changed_keys(found).into_iter().map(Change::NewIdempotencyKey));
-    }
-    changes
-}
-
-fn value_changes(expected: &FlatFields, found: &FlatFields, is_repeat: bool) -> Vec<Change> {
-    let names: BTreeSet<&String> = expected.keys().chain(found.keys()).collect();
-    let differing = names.into_iter().filter(|name| expected.get(*name) != found.get(*name));
-    let change = |name: &String| Change::Value {
-        field: name.clone(),
-        expected: expected.get(name).cloned(),
-        found: found.get(name).cloned(),
-        is_repeat,
-    };
-    differing.map(change).collect()
-}
-
-/// A repeat must keep its idempotency key, even if that is generated.
-fn changed_keys(items: &[Masked<'_>]) -> BTreeSet<String> {
-    let mut first_values = BTreeMap::new();
-    let mut changed = BTreeSet::new();
-    for item in items {
-        let is_key = |name: &str| name.to_lowercase().contains("idempot") && item.fields.contains_key(name);
-        for (name, value) in item.original.iter().filter(|(name, _)| is_key(name)) {
-            if *first_values.entry((&item.fields, name)).or_insert(value) != value {
-                changed.insert(name.clone());
-            }
-        }
-    }
-    changed
 }

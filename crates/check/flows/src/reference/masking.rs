@@ -8,17 +8,18 @@ use plan::Reference;
 use strings::has_any_word;
 
 use super::effects::{Effects, Kind};
+use super::masked::{Hidden, MaskedFields, MaskedText};
 use crate::collect::without_response;
 use crate::ids::{FlatFields, Owners, Piece, unique_fields};
 
-/// The text that replaces a value which only the item's input has.
-pub const OWN_ID: &str = "<id>";
 /// The length from which a word with a digit may be generated.
 const MIN_TOKEN_BYTES: usize = 8;
 /// The number of times that the generated ids in an input's items lead to further items.
 const MAX_LINKS: usize = 3;
-/// The words in the names of fields and places that record how the work went, and not its result.
-const CIRCUMSTANCES: &str = "attempt try retry redelivered redelivery error exception worker instance host hostname pid elapsed duration latency took";
+/// The words in the names of fields and places that count the attempts at an input.
+const RETRIES: &str = "attempt try retry redelivered redelivery";
+/// The words that usually say how the work went. In an application whose inputs have a field with such a word, it names data.
+const CIRCUMSTANCES: &str = "error exception worker instance host hostname pid elapsed duration latency took";
 
 /// The rules that both runs of a comparison are read with. They follow from the reference.
 pub struct Rules<'a> {
@@ -27,6 +28,8 @@ pub struct Rules<'a> {
     /// The tokens that several inputs or their items have, and that are therefore not generated.
     known_tokens: BTreeSet<String>,
     except: &'a [String],
+    /// The words for which a field or a place is not compared, with spaces between them.
+    ignored_words: String,
 }
 
 /// A run whose items are assigned to its inputs.
@@ -47,7 +50,7 @@ pub struct InputEffects<'a> {
 /// An item with the form in which it is compared.
 pub struct Masked<'a> {
     pub original: &'a FlatFields,
-    pub fields: FlatFields,
+    pub fields: MaskedFields,
 }
 
 /// An item with its place and its inputs.
@@ -64,9 +67,10 @@ impl<'a> Rules<'a> {
             let inputs = reference.inputs.iter().filter(|input| input.source == source);
             unique.entry(source).or_insert_with(|| unique_fields(inputs.map(|input| &input.fields)));
         }
-        let mut rules = Rules { unique, known_tokens: BTreeSet::new(), except };
+        let mut rules =
+            Rules { unique, known_tokens: BTreeSet::new(), except, ignored_words: ignored_words(reference) };
         let owners = rules.owners(reference);
-        let items = owned_items(reference, &owners);
+        let items = rules.owned_items(reference, &owners);
         let of_inputs = reference.inputs.iter().enumerate().map(|(index, input)| (index, &input.fields));
         let shared = inputs_by_token(of_inputs.chain(items.iter().filter_map(Owned::of_one_input)), &owners);
         rules.known_tokens =
@@ -110,7 +114,7 @@ impl<'a> Rules<'a> {
     }
 
     pub fn compares_place(&self, place: &str) -> bool {
-        !self.except.iter().any(|entry| entry == place) && !has_any_word(place, CIRCUMSTANCES)
+        !self.except.iter().any(|entry| entry == place) && !has_any_word(place, &self.ignored_words)
     }
 
     /// An entry of `except` also covers the parts of its field.
@@ -119,12 +123,12 @@ impl<'a> Rules<'a> {
         let is_excepted = |other: &String| {
             entry.strip_prefix(other.as_str()).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
-        !self.except.iter().any(is_excepted) && !has_any_word(field, CIRCUMSTANCES)
+        !self.except.iter().any(is_excepted) && !has_any_word(field, &self.ignored_words)
     }
 
     pub fn assign<'e>(&self, effects: &'e Effects) -> Assigned<'e> {
         let owners = self.owners(effects);
-        let mut items = owned_items(effects, &owners);
+        let mut items = self.owned_items(effects, &owners);
         for _ in 0..MAX_LINKS {
             self.follow_tokens(&mut items, &owners);
         }
@@ -143,8 +147,9 @@ impl<'a> Rules<'a> {
                 continue;
             };
             let mask = |text: &str| self.mask(text, &owners, &stores);
-            let compared = original.iter().filter(|(name, _)| self.compares_field(item.place, &mask(name)));
-            let fields = compared.map(|(name, value)| (mask(name), mask(value))).collect();
+            let named = original.iter().map(|(name, value)| (mask(name).to_string(), value));
+            let compared = named.filter(|(name, _)| self.compares_field(item.place, name));
+            let fields = compared.map(|(name, value)| (name, mask(value))).collect();
             inputs[input].items.entry(item.place).or_default().push(Masked { original, fields });
         }
         Assigned { owners, inputs }
@@ -160,39 +165,43 @@ impl<'a> Rules<'a> {
         }
     }
 
-    /// A generated token is named by the tables that have it, so that a reference to nothing shows.
-    fn mask(&self, text: &str, owners: &Owners, stores: &BTreeMap<&str, BTreeSet<&str>>) -> String {
-        let mut masked = String::new();
+    /// `stores` has the tables that have each token.
+    fn mask(&self, text: &str, owners: &Owners, stores: &BTreeMap<&str, BTreeSet<&str>>) -> MaskedText {
+        let mut masked = MaskedText::default();
         for piece in owners.split(text) {
-            let plain = match piece {
-                Piece::Text(plain) => plain,
-                Piece::Time => {
-                    masked.push_str("<time>");
-                    continue;
-                }
-                Piece::Own(_) => {
-                    masked.push_str(OWN_ID);
-                    continue;
-                }
-            };
-            // Base64 has these characters at random positions.
-            let is_in_word = |character: char| is_in_token(character) || "+/=".contains(character);
-            for chunk in plain.split_inclusive(|character| !is_in_word(character)) {
-                let word = chunk.trim_end_matches(|character| !is_in_word(character));
-                let generated: Vec<&str> = tokens(word).filter(|token| !self.known_tokens.contains(*token)).collect();
-                if generated.is_empty() {
-                    masked.push_str(chunk);
-                    continue;
-                }
-                let tables: BTreeSet<&str> =
-                    generated.iter().filter_map(|token| stores.get(token)).flatten().copied().collect();
-                masked.push_str("<generated");
-                masked.extend(tables.into_iter().flat_map(|table| [", in ", table]));
-                masked.push('>');
-                masked.push_str(&chunk[word.len()..]);
+            match piece {
+                Piece::Text(plain) => self.mask_tokens(&mut masked, plain, stores),
+                Piece::Time => masked.push_hidden(Hidden::Time),
+                Piece::Own(_) => masked.push_hidden(Hidden::OwnId),
             }
         }
         masked
+    }
+
+    fn mask_tokens(&self, masked: &mut MaskedText, text: &str, stores: &BTreeMap<&str, BTreeSet<&str>>) {
+        // Base64 has these characters at random positions.
+        let is_in_word = |character: char| is_in_token(character) || "+/=".contains(character);
+        for chunk in text.split_inclusive(|character| !is_in_word(character)) {
+            let word = chunk.trim_end_matches(|character| !is_in_word(character));
+            let generated: Vec<&str> = tokens(word).filter(|token| !self.known_tokens.contains(*token)).collect();
+            if generated.is_empty() {
+                masked.push_text(chunk);
+                continue;
+            }
+            let tables: BTreeSet<&str> =
+                generated.iter().filter_map(|token| stores.get(token)).flatten().copied().collect();
+            masked.push_hidden(Hidden::Generated(tables.into_iter().map(str::to_owned).collect()));
+            masked.push_text(&chunk[word.len()..]);
+        }
+    }
+
+    /// Leaves out the places in `except`, which a run need not read.
+    fn owned_items<'e>(&self, effects: &'e Effects, owners: &Owners) -> Vec<Owned<'e>> {
+        let mut items = Vec::new();
+        for (label, place) in effects.places.iter().filter(|(label, _)| !self.except.contains(label)) {
+            items.extend(place.items.iter().map(|fields| Owned { place: label, fields, inputs: owners.of(fields) }));
+        }
+        items
     }
 }
 
@@ -202,12 +211,13 @@ impl<'a> Owned<'a> {
     }
 }
 
-fn owned_items<'a>(effects: &'a Effects, owners: &Owners) -> Vec<Owned<'a>> {
-    let mut items = Vec::new();
-    for (label, place) in &effects.places {
-        items.extend(place.items.iter().map(|fields| Owned { place: label, fields, inputs: owners.of(fields) }));
-    }
-    items
+fn ignored_words(reference: &Effects) -> String {
+    let names: BTreeSet<String> =
+        reference.inputs.iter().flat_map(|input| without_response(&input.fields).into_keys()).collect();
+    // The header `Host` belongs to every request.
+    let is_data = |word: &str| names.iter().any(|name| !name.starts_with("header(") && has_any_word(name, word));
+    let circumstances: Vec<&str> = CIRCUMSTANCES.split(' ').filter(|word| !is_data(word)).collect();
+    format!("{RETRIES} {}", circumstances.join(" "))
 }
 
 fn inputs_by_token<'a>(

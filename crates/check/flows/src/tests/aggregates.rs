@@ -46,6 +46,16 @@ fn a_count_and_a_factor_start_at_the_initial_row_and_add_up_several_rows() {
 }
 
 #[test]
+fn a_sum_begins_at_the_initial_value_of_all_ids_or_of_its_own() {
+    let with_initial = |initial: &str| {
+        anomalies(&format!("aggregates = {{ v = {{ sum = 'amount', initial = {initial} }} }}"), row(r#"{"v":121}"#))
+    };
+    assert!(with_initial("100").is_empty());
+    assert!(with_initial("{ b = 5, a = 100 }").is_empty());
+    assert_eq!(with_initial("{ b = 100 }"), ["wrong"]);
+}
+
+#[test]
 fn an_optional_input_may_count_and_an_unfinished_one_is_not_lost() {
     for value in [r#"{"v":17}"#, r#"{"v":21}"#] {
         with_outputs(SUM, Progress::Optional, &[row(value)]).assert_holds();

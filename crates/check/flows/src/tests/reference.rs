@@ -120,3 +120,19 @@ fn the_id_of_a_lost_response_is_no_difference_but_a_null_in_its_place_is() {
     };
     assert_eq!([ticket[0].1, "{'id':'ID','ticket':17}", "{'id':'ID','ticket':null}"].map(count), [0, 0, 1]);
 }
+
+#[test]
+fn a_duration_is_compared_only_if_the_inputs_have_one() {
+    let video = |seconds: &str| format!("{{'id':'ID','duration':{seconds},'attempts':{seconds}}}");
+    let count = |input_field: &str| {
+        let with_field = |mut effects: Effects| {
+            effects.inputs.iter_mut().for_each(|input| _ = input.fields.insert(input_field.into(), "30".into()));
+            effects
+        };
+        let complete = video("30");
+        let usual = [("db.videos", complete.as_str())];
+        let changed = with_field(run(2, &usual, &[("db.videos", &video("0"))]));
+        compare(&with_field(run(1, &usual, &usual)), &changed, &[]).differences.len()
+    };
+    assert_eq!([count("size"), count("duration_seconds"), count("attempts")], [0, 1, 0]);
+}

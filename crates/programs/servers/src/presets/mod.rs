@@ -49,6 +49,22 @@ pub trait Preset {
     /// Returns the rows of a query, each as the id of a fact.
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>>;
 
+    /// Returns the rows of each query. A preset that starts a client for a query starts only one for all.
+    fn query_all<'a>(
+        &'a self,
+        client: &'a dyn Client,
+        database: &'a str,
+        texts: &'a [String],
+    ) -> Step<'a, Vec<Vec<String>>> {
+        Box::pin(async move {
+            let mut results = Vec::new();
+            for text in texts {
+                results.push(self.query(client, database, text).await?);
+            }
+            Ok(results)
+        })
+    }
+
     /// Lists the tables of all databases, except those of the product itself.
     fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>>;
 

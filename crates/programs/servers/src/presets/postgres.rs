@@ -24,7 +24,10 @@ const DEFAULTS: [(&str, &str); 5] = [
 ];
 /// The settings that would send the log elsewhere, with the values that keep it on standard error. The log shows that the server is ready.
 const LOG_SETTINGS: [(&str, &str); 2] = [("logging_collector", "off"), ("log_destination", "stderr")];
-const DATABASES: &str = "select datname from pg_database where datallowconn and not datistemplate order by 1";
+const OTHER_DATABASES: &str = "select datname from pg_database \
+                               where datallowconn and not datistemplate and datname <> current_database() order by 1";
+/// The line that `psql` prints between the rows of two queries. A row is a JSON object.
+const SEPARATOR: &str = "next";
 /// The objects of `initdb` have ids below 16384.
 const TABLES: &str = "select current_database() as database, oid::regclass::text as identifier from pg_class \
                       where oid >= 16384 and relkind in ('r', 'p') and relpersistence <> 't' and not relispartition order by 2";
@@ -35,7 +38,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    async fn psql(&self, client: &dyn Client, database: &str, input: [&str; 2]) -> Result<String, String> {
+    async fn psql(&self, client: &dyn Client, database: &str, input: &[&str]) -> Result<String, String> {
         let Server { name, port, user, password, .. } = &self.server;
         let (psql, port) = (self.installation.tool(&["psql"])?, port.to_string());
         let options =
@@ -49,8 +52,15 @@ impl Postgres {
             ("PGCLIENTENCODING", "UTF8"),
             ("PGGSSENCMODE", "disable"),
         ];
-        client.run([vec![psql], words(&options), words(&input)].concat(), &env).await
+        client.run([vec![psql], words(&options), words(input)].concat(), &env).await
     }
+}
+
+/// A statement that returns each row of a query as one line of JSON.
+fn select_as_json(query: &str) -> String {
+    // A column of the type `json` keeps the line breaks between its tokens.
+    let row = "translate(row_to_json(odradek_query)::text, chr(10) || chr(13), '  ')";
+    format!("select {row} from\n{}", subquery(query))
 }
 
 /// The options that undo those of [`LOG_SETTINGS`] which these arguments set. The last value of a setting applies.
@@ -98,20 +108,24 @@ impl Preset for Postgres {
         Box::pin(async move {
             if self.server.database != FIRST_DATABASE && self.server.program.container.is_none() {
                 let statement = format!("create database \"{}\"", self.server.database.replace('"', "\"\""));
-                self.psql(client, FIRST_DATABASE, ["--command", &statement]).await?;
+                self.psql(client, FIRST_DATABASE, &["--command", &statement]).await?;
             }
             Ok(())
         })
     }
 
     fn run_file<'a>(&'a self, client: &'a dyn Client, path: &'a str, _: &'a str) -> Step<'a, ()> {
-        Box::pin(async move { self.psql(client, &self.server.database, ["--file", path]).await.map(drop) })
+        Box::pin(async move { self.psql(client, &self.server.database, &["--file", path]).await.map(drop) })
     }
 
     fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
         Box::pin(async move {
-            let (mut tables, own) = (Vec::new(), &self.server.database);
-            for database in self.psql(client, own, ["--command", DATABASES]).await?.lines() {
+            let first = [OTHER_DATABASES, TABLES].map(str::to_owned);
+            let results = self.query_all(client, &self.server.database, &first).await?;
+            let mut tables = super::sql_tables(&results[1]);
+            for row in &results[0] {
+                let row: serde_json::Value = serde_json::from_str(row).map_err(|error| error.to_string())?;
+                let database = row["datname"].as_str().unwrap_or_default();
                 tables.extend(super::sql_tables(&self.query(client, database, TABLES).await?));
             }
             Ok(tables)
@@ -120,11 +134,23 @@ impl Preset for Postgres {
 
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
         Box::pin(async move {
-            // A column of the type `json` keeps the line breaks between its tokens.
-            let row = "translate(row_to_json(odradek_query)::text, chr(10) || chr(13), '  ')";
-            let statement = format!("select {row} from\n{}", subquery(text));
-            let output = self.psql(client, database, ["--command", &statement]).await?;
+            let output = self.psql(client, database, &["--command", &select_as_json(text)]).await?;
             Ok(output.lines().map(str::to_owned).collect())
+        })
+    }
+
+    fn query_all<'a>(
+        &'a self,
+        client: &'a dyn Client,
+        database: &'a str,
+        texts: &'a [String],
+    ) -> Step<'a, Vec<Vec<String>>> {
+        Box::pin(async move {
+            let statements: Vec<String> = texts.iter().map(|text| select_as_json(text) + ";\n").collect();
+            let path = client.write_temporary("queries.sql", &statements.join(&format!("\\echo {SEPARATOR}\n")))?;
+            let output = self.psql(client, database, &["--file", &path]).await?;
+            let lines: Vec<String> = output.lines().map(str::to_owned).collect();
+            Ok(lines.split(|line| line == SEPARATOR).map(<[String]>::to_vec).collect())
         })
     }
 

@@ -105,6 +105,17 @@ impl Preset for Redis {
             }
         })
     }
+
+    fn query_all<'a>(
+        &'a self,
+        client: &'a dyn Client,
+        database: &'a str,
+        texts: &'a [String],
+    ) -> Step<'a, Vec<Vec<String>>> {
+        Box::pin(
+            async move { Ok(self.send(client, database, &texts.join("\n")).await?.into_iter().map(rows).collect()) },
+        )
+    }
 }
 
 /// Splits a reply into rows. A string stays as it is, so that the fields of a JSON document can be compared.

@@ -77,6 +77,42 @@ pub enum Aggregate {
     Last(Field),
 }
 
+/// The value at which a sum or a count begins if the server's `init` leaves no row for it.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Initial {
+    /// One value for all ids.
+    Same(f64),
+    /// The value of each id. Any other begins at 0.
+    ById(Vec<(String, f64)>),
+}
+
+impl Initial {
+    /// The value of `initial` in TOML.
+    pub fn to_toml(&self) -> String {
+        // `Display` writes a large number without an exponent or a fraction, which is no integer of TOML.
+        let number = |value: f64| if value.abs() < 1e15 { value.to_string() } else { format!("{value:?}") };
+        match self {
+            Initial::Same(value) => number(*value),
+            Initial::ById(values) => {
+                let entries: Vec<String> =
+                    values.iter().map(|(id, value)| format!("{} = {}", key(id), number(*value))).collect();
+                inline_table(&entries)
+            }
+        }
+    }
+
+    /// The value of this id.
+    pub fn of(&self, id: &[u8]) -> f64 {
+        match self {
+            Initial::Same(value) => *value,
+            Initial::ById(values) => {
+                values.iter().find(|(own, _)| own.as_bytes() == id).map_or(0.0, |(_, value)| *value)
+            }
+        }
+    }
+}
+
 /// A value in `where`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Literal {
@@ -233,15 +269,18 @@ impl Flow {
     /// The value of `aggregates` in TOML, if the flow has one.
     pub(crate) fn aggregates_to_toml(&self) -> Option<String> {
         table_unless_empty(self.aggregates().map(|(field, aggregate)| {
-            let initial = self.initial_value(field).map(|value| format!(", initial = {value:?}")).unwrap_or_default();
+            let initial = self
+                .initial_value(field)
+                .map(|initial| format!(", initial = {}", initial.to_toml()))
+                .unwrap_or_default();
             format!("{} = {{ {}{initial} }}", key(&field.to_string()), aggregate.to_toml())
         }))
     }
 
-    /// The value at which a sum or a count begins if the server's `init` leaves no row for it.
+    /// The value of `initial` for a field of `aggregates`.
     #[doc(hidden)]
-    pub fn initial_value(&self, field: &Field) -> Option<f64> {
-        self.initial_values.iter().find(|(own, _)| own == field).map(|(_, value)| *value)
+    pub fn initial_value(&self, field: &Field) -> Option<&Initial> {
+        self.initial_values.iter().find(|(own, _)| own == field).map(|(_, initial)| initial)
     }
 }
 

@@ -37,7 +37,7 @@ declare_keys! {
         pub values: Vec<matching::ValueCheck>,
         /// The fields of `aggregates` that have `initial`, with its value.
         #[doc(hidden)]
-        pub initial_values: Vec<(matching::Field, f64)>,
+        pub initial_values: Vec<(matching::Field, matching::Initial)>,
         /// The part of an input within whose values the outputs must keep the order of their inputs.
         #[doc(hidden)]
         pub order: Option<matching::Field>,
@@ -67,7 +67,8 @@ declare_keys! {
         /// The fields in which all outputs of one input must agree, such as an invoice's number.
         SAME_IN_REPEATS("same_in_repeats", example = r#"["number"]"#): Custom;
         /// The fields whose final values follow from all inputs with the output's id. Each has a table with `sum` and
-        /// optionally `factor`, with `count`, or with `last`. The default of `times` is then "exactly-once".
+        /// optionally `factor`, with `count`, or with `last`. `initial` gives the first value of a sum or a count, or a table
+        /// with that of each id. The default of `times` is then "exactly-once".
         AGGREGATES("aggregates", example = r#"{ balance = { sum = "amount" }, payments = { count = 1 } }"#): Custom;
         /// The unit to which `times` applies: "input", the default; "id", so that all inputs with one id count as one;
         /// or "request", so that the same request of two callers counts twice.

@@ -46,9 +46,6 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     flow.order = table.optional(keys::ORDER, &mut reader.report);
     flow.per = table.choice(keys::PER, &mut reader.report);
     let formulas = formulas(&mut table, &mut reader.report);
-    if let Some(aggregates) = table.entry(keys::AGGREGATES) {
-        flow.initial_values = matching::initial_values(&aggregates.item, &mut reader.report);
-    }
     if table.has(keys::AGGREGATES) && !table.has(keys::TIMES) {
         flow.times = Times::ExactlyOnce;
     }
@@ -71,15 +68,19 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     }
     flow.filters = filters;
     flow.output_filters = output_filters;
-    flow.values = [values.unwrap_or_default(), formulas].concat();
+    flow.values = [values.unwrap_or_default(), formulas.checks].concat();
+    flow.initial_values = formulas.initial_values;
     Some(flow)
 }
 
 /// Reads `same_in_repeats` and `aggregates`.
-fn formulas(table: &mut Table<'_>, report: &mut Report) -> Vec<ValueCheck> {
+fn formulas(table: &mut Table<'_>, report: &mut Report) -> matching::Formulas {
     let fields: Vec<Field> = table.optional(keys::SAME_IN_REPEATS.name(), report).unwrap_or_default();
     let Some(aggregates) = table.entry(keys::AGGREGATES) else {
-        return fields.into_iter().map(ValueCheck::Same).collect();
+        return matching::Formulas {
+            checks: fields.into_iter().map(ValueCheck::Same).collect(),
+            initial_values: Vec::new(),
+        };
     };
     for key in [keys::VALUES.name(), keys::SAME_IN_REPEATS.name(), keys::ORDER.name(), keys::WITHIN.name()] {
         if table.has(key) {

@@ -1,6 +1,6 @@
 //! Reads a flow's `by`, `where`, `where_output` and `values`.
 
-use plan::matching::{Aggregate, Field, Filter, Literal, Part, ValueCheck};
+use plan::matching::{Aggregate, Field, Filter, Initial, Literal, Part, ValueCheck};
 
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
@@ -114,34 +114,32 @@ pub(super) fn value_checks(item: &Item, report: &mut Report) -> Vec<ValueCheck> 
     fields.into_iter().filter_map(|(field, test)| value_check(field, test, report)).collect()
 }
 
-/// Reads the values of `initial` in `aggregates`.
-pub(super) fn initial_values(item: &Item, report: &mut Report) -> Vec<(Field, f64)> {
-    let mut values = Vec::new();
-    for entry in item.entries().into_iter().flatten() {
-        let initial = entry.item.get("initial").and_then(|initial| number(initial, report));
-        values.extend(field(&entry.key).ok().zip(initial));
-    }
-    values
+/// The entries of `same_in_repeats` or `aggregates`.
+#[derive(Default)]
+pub(super) struct Formulas {
+    pub checks: Vec<ValueCheck>,
+    pub initial_values: Vec<(Field, Initial)>,
 }
 
 /// Reads `aggregates`.
-pub(super) fn aggregates(item: &Item, report: &mut Report) -> Vec<ValueCheck> {
+pub(super) fn aggregates(item: &Item, report: &mut Report) -> Formulas {
+    let mut formulas = Formulas::default();
     let Some(entries) = item.entries().filter(|entries| !entries.is_empty()) else {
         let help = "write for example aggregates = { balance = { sum = \"amount\" } }";
         report.error(item.span, Problem::with_help("`aggregates` needs a table of fields", help));
-        return Vec::new();
+        return formulas;
     };
-    let mut checks = Vec::new();
     for Entry { key, span, item } in entries {
         let field = report.check(*span, field(key));
-        if let (Some(field), Some(aggregate)) = (field, aggregate(key, item, report)) {
-            checks.push(ValueCheck::Aggregate(field, aggregate));
+        if let (Some(field), Some((aggregate, initial))) = (field, aggregate(key, item, report)) {
+            formulas.initial_values.extend(initial.map(|initial| (field.clone(), initial)));
+            formulas.checks.push(ValueCheck::Aggregate(field, aggregate));
         }
     }
-    checks
+    formulas
 }
 
-fn aggregate(name: &str, item: &Item, report: &mut Report) -> Option<Aggregate> {
+fn aggregate(name: &str, item: &Item, report: &mut Report) -> Option<(Aggregate, Option<Initial>)> {
     let given: Vec<&str> = AGGREGATES.into_iter().filter(|key| item.get(key).is_some()).collect();
     let [kind] = given[..] else {
         let help =
@@ -159,12 +157,16 @@ fn aggregate(name: &str, item: &Item, report: &mut Report) -> Option<Aggregate> 
         "count" => nonzero_number(operand, report).map(Aggregate::Count),
         _ => Field::read(operand, report).map(Aggregate::Last),
     };
-    // `initial_values` reads this key.
-    if kind != "last" {
-        table.entry("initial");
-    }
+    let entry = if kind == "last" { None } else { table.entry("initial") };
+    let initial = entry.and_then(|entry| initial(&entry.item, report));
     table.finish(report);
-    aggregate
+    Some((aggregate?, initial))
+}
+
+fn initial(item: &Item, report: &mut Report) -> Option<Initial> {
+    let Some(entries) = item.entries() else { return number(item, report).map(Initial::Same) };
+    let values = entries.iter().filter_map(|entry| Some((entry.key.clone(), number(&entry.item, report)?)));
+    Some(Initial::ById(values.collect()))
 }
 
 fn nonzero_number(item: &Item, report: &mut Report) -> Option<f64> {

@@ -1,23 +1,25 @@
 //! Writes the flows, queries and checks of the ways into the scenario, each with its evidence.
 
+mod links;
+mod replicas;
+mod totals;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use flows::inventory::{Inventory, Place, PlaceKind};
-use plan::write::{key, text};
-use plan::{FlowEnd, Plan, Query, Terms};
+use plan::write::text;
+use plan::{FlowEnd, Plan, Query};
 use strings::counted;
 
 use crate::document::Document;
-use crate::links::{Link, by_to_toml, links};
-use crate::names::{self, leaf};
+use crate::links::{Link, links};
 use crate::probes::Varying;
 use crate::queries::{self, Table};
 use crate::replicas::Replica;
-use crate::totals::{Formula, HASH_FIELD, Total};
 use crate::values::{self, Rule, Value};
-use crate::way::{self, Stop, Way};
-use crate::{RunResult, counters};
+use crate::way::{Stop, Way};
+use crate::{RunResult, counters, names};
 
 /// The reasons why checks are left out, by the label of their place or field.
 pub type Rejected = BTreeMap<String, String>;
@@ -114,9 +116,17 @@ impl<'a> Observations<'a> {
 
 impl<'a> Checks<'a> {
     pub fn write(document: Document, plan: &Plan, observed: &Observations<'a>, rejected: &Rejected) -> Checks<'a> {
-        let (ways, links, ends, covered, partly_covered, flows, subjects) = Default::default();
-        let mut checks =
-            Checks { document, ways, links, ends, covered, partly_covered, plan: plan.clone(), flows, subjects };
+        let mut checks = Checks {
+            document,
+            ways: Vec::new(),
+            links: Vec::new(),
+            ends: Vec::new(),
+            covered: Vec::new(),
+            partly_covered: Vec::new(),
+            plan: plan.clone(),
+            flows: BTreeSet::new(),
+            subjects: Vec::new(),
+        };
         let all = Vec::from_iter(observed.ways.iter().map(|way| observed.checks(way, rejected)));
         for (way, own) in observed.ways.iter().zip(&all) {
             let mut line = vec![Stage { place: way.stops[0].label.clone(), details: Vec::new() }];
@@ -126,9 +136,11 @@ impl<'a> Checks<'a> {
                     let ends = link.ends.map(|(stop, _)| checks.end(plan, stop, &all, way));
                     checks.add_link(way, check, ends, observed.ways);
                 }
-                line.extend((!link.is_secondary && !link.is_to_responses()).then(|| checks.describe(check)));
+                if !link.is_secondary && !link.is_to_responses() {
+                    line.push(checks.describe(check));
+                }
             }
-            for totals in way.totals.chunk_by(share_flow) {
+            for totals in way.totals.chunk_by(totals::share_flow) {
                 let Some(stage) = checks.add_totals(plan, way, &all, totals, rejected) else { continue };
                 match line[1..].iter_mut().find(|earlier| earlier.place == stage.place) {
                     Some(earlier) => earlier.details.extend(stage.details),
@@ -143,33 +155,6 @@ impl<'a> Checks<'a> {
             checks.add_replica(plan, &observed.ways[0], replica, rejected);
         }
         checks
-    }
-
-    /// Adds the flow from a table to the one that follows it.
-    fn add_replica(&mut self, plan: &Plan, way: &Way<'_>, replica: &Replica<'a>, rejected: &Rejected) {
-        let [from, label] = [replica.source, replica.copy].map(|place| way::label(plan, place));
-        let (Some(source), Some(copy)) = (Table::of(plan, replica.source), Table::of(plan, replica.copy)) else {
-            return;
-        };
-        if rejected.contains_key(&label) {
-            return;
-        }
-        let fields = replica.columns.iter().copied().chain([replica.key]).collect();
-        let ends = [(source, replica.source), (copy, replica.copy)].map(|(table, place)| {
-            let remark = "Learned: many inputs change these rows.";
-            FlowEnd::Facts(self.add_query(table, &query_name(plan, way, place), remark, table.select(&fields)))
-        });
-        let entry = |column: &&str| format!("{} = {}", key(column), Formula::Last(column).to_toml(None));
-        let entries = Vec::from_iter(replica.columns.iter().map(entry)).join(", ");
-        let keys = format!("by = {}\naggregates = {{ {entries} }}\n", text(replica.key));
-        let remark = format!("Learned: {label} ended with the values of {from}.");
-        self.ways.push(format!("{from} -> {label} (the same {})", replica.columns.join(", ")));
-        let name = format!("{} to {}", ends[0], ends[1]);
-        if self.add_flow(&ends, Subject { name, label, from, guesses: Vec::new(), reordered: None }, &remark, &keys) {
-            // Rows have no times, so only the flows of the inputs can show a recovery.
-            self.document.allow(&format!("flow/idle/{}/{}", ends[0], ends[1]));
-        }
-        self.covered.push(replica.copy);
     }
 
     /// Rejects the guesses that a run contradicts, and the checks that it could not judge, except those that begin at a place which is
@@ -234,7 +219,8 @@ impl<'a> Checks<'a> {
                 let of_totals =
                     totals.flat_map(|total| total.key.iter().map(|(key, _)| *key).chain(total.formula.source()));
                 let query = table.select(&fields.map(|(_, field)| field).chain(of_totals).collect());
-                let (inputs, rows) = (counted(entries.len(), "input"), counted(entries.concat().len(), "row"));
+                let inputs = counted(entries.len(), "input");
+                let rows = counted(entries.concat().len(), "row");
                 let name = query_name(plan, way, place);
                 FlowEnd::Facts(self.add_query(table, &name, &format!("Learned: {inputs} left {rows} here."), query))
             }
@@ -254,160 +240,6 @@ impl<'a> Checks<'a> {
         }
         is_new
     }
-
-    fn add_link(&mut self, way: &Way<'_>, (link, values): &Check<'a>, ends: [FlowEnd; 2], ways: &[Way<'_>]) {
-        let [(from, reader), (to, _)] = link.ends;
-        let owned = Vec::from_iter(ways.iter().flat_map(|way| &way.stops).flat_map(|stop| stop.entries.concat()));
-        let has_other_outputs = link.unmatched(1).iter().any(|entry| !owned.iter().any(|it| std::ptr::eq(*it, *entry)));
-        let inputs = counted(way.input_count(), "input");
-        let mut remark = match link.is_secondary {
-            _ if link.is_to_responses() => format!("Learned: each of {inputs} got a response with its own values."),
-            true if from.place.kind == PlaceKind::Messages && std::ptr::eq(from, &way.stops[0]) => {
-                format!("Learned: the records in {} have the keys of their inputs.", to.label)
-            }
-            true => format!(
-                "Learned: each {} was followed by its row in {}. Remove this if the first may stay alone.",
-                from.label, to.label
-            ),
-            false => format!(
-                "Learned: each of {inputs} got from {} to {} ({}), found by its `{}`.",
-                from.label,
-                to.label,
-                link.kind.map_or_else(|| self.amount(to), |kind| kind.text.trim().to_owned()),
-                reader.field,
-            ),
-        };
-        remark.extend(has_other_outputs.then_some(" Others write there too, so see `allow`."));
-        remark.extend(link.order.map(|_| " Remove `order` if the readers do not rely on it."));
-        let entries = |is_same: bool| {
-            let values = values.iter().filter(|value| (value.rule == Rule::Same) == is_same);
-            Vec::from_iter(values.map(Value::to_toml)).join(", ")
-        };
-        let mut keys = link.keys(way);
-        if !entries(false).is_empty() {
-            keys += &format!("values = {{ {} }}\n", entries(false));
-        }
-        if !entries(true).is_empty() {
-            keys += &format!("same_in_repeats = [{}]\n", entries(true));
-        }
-        let kind = link.kind.filter(|kind| !kind.is_prefix).map(|kind| format!(" ({})", kind.text)).unwrap_or_default();
-        let subject = Subject {
-            name: format!("{} to {}{kind}", ends[0], ends[1]),
-            label: to.label.clone(),
-            from: from.label.clone(),
-            guesses: values.iter().filter(|it| it.rule.is_guess()).map(|it| it.field.to_owned()).collect(),
-            reordered: link.order.map(|_| format!("flow/reordered/{}/{}", ends[0], ends[1])),
-        };
-        if self.add_flow(&ends, subject, &remark, &keys) && has_other_outputs {
-            self.document.allow(&format!("flow/unexpected/{}/{}", ends[0], ends[1]));
-        }
-        let own = Vec::from_iter(self.plan.flows.iter().filter(|flow| [&flow.from, &flow.to] == ends.each_ref()));
-        if !own.is_empty() && own.iter().all(|flow| link.is_stricter_than(flow)) {
-            let reason = "checks less than a learned one would; remove it and learn again";
-            self.partly_covered.push(format!("{}: your flow {} {reason}", to.label, own[0].name()));
-        }
-        self.covered.extend((!link.is_to_responses()).then_some(to.place));
-    }
-
-    /// The items of one input, as in `1 row`.
-    fn amount(&self, stop: &Stop<'_>) -> String {
-        let noun = match stop.place.kind {
-            PlaceKind::Rows(..) => "row",
-            PlaceKind::Messages => Terms::of(self.plan.system).record,
-            PlaceKind::Facts => "time",
-        };
-        stop.count().map_or_else(|| format!("1 or more {noun}s"), |count| counted(count, noun))
-    }
-
-    /// The destination's part of the way.
-    fn describe(&self, (link, values): &Check<'_>) -> Stage {
-        let stop = link.ends[1].0;
-        let state = |it: &Value<'_>| match &it.rule {
-            Rule::State(states) => Some(format!("{} \"{}\"", leaf(it.field), states.join("\" and later \""))),
-            _ => None,
-        };
-        let amount =
-            link.kind.map(|kind| kind.text.trim().to_owned()).or_else(|| stop.has_rows().then(|| self.amount(stop)));
-        let details = Vec::from_iter(amount.into_iter().chain(values.iter().filter_map(state)));
-        Stage { place: stop.label.clone(), details }
-    }
-
-    /// Adds the flow of totals that share their place, their inputs and their key. Returns its part of the way.
-    fn add_totals(
-        &mut self,
-        plan: &Plan,
-        way: &'a Way<'a>,
-        all: &[Vec<Check<'_>>],
-        totals: &[Total<'a>],
-        rejected: &Rejected,
-    ) -> Option<Stage> {
-        let Total { place, from, key: shared_key, hash_field, .. } = &totals[0];
-        let from = &way.stops[*from];
-        let place_label = way::label(plan, place);
-        let label = format!("{place_label}.{}", totals[0].name());
-        let link_to_inputs =
-            all.iter().flatten().find(|(link, _)| std::ptr::eq(link.ends[1].0, from) && !link.is_secondary);
-        if rejected.contains_key(&label) || (from.has_rows() && link_to_inputs.is_none()) {
-            return None;
-        }
-        let to = match Table::of(plan, place) {
-            Some(table) => {
-                let fields = totals
-                    .iter()
-                    .map(|total| total.field)
-                    .chain(shared_key.iter().map(|(_, reader)| reader.field.as_str()));
-                let name = query_name(plan, way, place);
-                FlowEnd::Facts(self.add_query(
-                    table,
-                    &name,
-                    "Learned: many inputs change these rows.",
-                    table.select(&fields.collect()),
-                ))
-            }
-            None => FlowEnd::Messages(place.name.clone()),
-        };
-        let ends = [self.end(plan, from, all, way), to];
-
-        let mut keys = String::new();
-        if let Some((field, reader)) = shared_key {
-            keys += &format!("by = {}\n", by_to_toml(&text(field), &reader.to_toml()));
-        }
-        // A service that can recognise a repeated request must not count it again.
-        let has_identity =
-            all.iter().flatten().any(|(link, _)| link.has_identity() && !link.id.field.starts_with("response"));
-        if from.place.kind == PlaceKind::Facts && !has_identity {
-            keys += "per = \"request\"\n";
-        }
-        // An order that is cancelled moves no total.
-        if from.has_rows()
-            && let Some((field, state)) = link_to_inputs.and_then(|(_, values)| values.iter().find_map(final_state))
-        {
-            keys += &format!("where = {{ {} = {} }}\n", key(field), text(state));
-        }
-        if let Some(name) = hash_field {
-            keys += &format!("where_output = {{ {} = {} }}\n", key(HASH_FIELD), text(name));
-        }
-        let entries: Vec<String> = totals
-            .iter()
-            .map(|total| format!("{} = {}", key(total.field), total.formula.to_toml(total.initial)))
-            .collect();
-        keys += &format!("aggregates = {{ {} }}\n", entries.join(", "));
-
-        let for_each = shared_key.as_ref().map(|(field, _)| format!(" for each {}", leaf(field))).unwrap_or_default();
-        let remark = format!("Learned: these formulas gave the final values in {place_label}{for_each}.");
-        let kind = hash_field.map(|name| format!(" ({name})")).unwrap_or_default();
-        let name = format!("{} to {}{kind}", ends[0], ends[1]);
-        self.add_flow(
-            &ends,
-            Subject { name, label, from: String::new(), guesses: Vec::new(), reordered: None },
-            &remark,
-            &keys,
-        );
-        self.covered.push(place);
-        let formulas: Vec<String> =
-            totals.iter().map(|total| format!("{} {}", total.name(), total.formula.describe())).collect();
-        Some(Stage { place: place_label, details: vec![formulas.join(", ") + &for_each] })
-    }
 }
 
 /// A scenario cannot leave a topic or queue to its programs if a fact has the same name.
@@ -415,12 +247,6 @@ fn query_name(plan: &Plan, way: &Way<'_>, place: &Place) -> String {
     let name = names::for_query(&place.name);
     let is_taken = way.stops.iter().any(|stop| stop.place.kind == PlaceKind::Messages && stop.place.name == name);
     if is_taken || plan.undeclared.contains(&name) { format!("{name}_rows") } else { name }
-}
-
-fn share_flow(one: &Total<'_>, other: &Total<'_>) -> bool {
-    let key = |total: &Total<'_>| total.key.as_ref().map(|(field, reader)| (field.to_string(), reader.to_toml()));
-    std::ptr::eq(one.place, other.place)
-        && (one.from, one.hash_field, key(one)) == (other.from, other.hash_field, key(other))
 }
 
 /// The label under which the `order` of the flows to a place is rejected.
@@ -441,12 +267,4 @@ fn read_fields<'c>((link, values): &'c Check<'_>) -> Vec<(&'c Stop<'c>, &'c str)
         .chain(link.kind.map(|it| it.field))
         .chain(values.iter().map(|it| it.field));
     of_inputs.map(|field| (from, field)).chain(of_outputs.map(|field| (to, field))).collect()
-}
-
-/// A field with its only state.
-fn final_state<'a>(value: &Value<'a>) -> Option<(&'a str, &'a str)> {
-    match &value.rule {
-        Rule::State(states) if states.len() == 1 => Some((value.field, states[0])),
-        _ => None,
-    }
 }
