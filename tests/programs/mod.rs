@@ -2,7 +2,6 @@
 
 mod bridge;
 mod callers;
-mod chains;
 mod checkpoints;
 mod cli;
 mod closed;

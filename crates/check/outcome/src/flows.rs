@@ -52,10 +52,32 @@ pub struct FlowRecord {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[doc(hidden)]
     pub behaviours: BTreeMap<String, BTreeSet<Behaviour>>,
-    /// The faults after which an output was repeated, or between which an input waited. Only a run with programs and several faults has any.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    /// The parts that the first outputs have in common. Only a run with programs has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
-    pub lasting_faults: BTreeSet<String>,
+    pub output: Option<OutputShape>,
+}
+
+/// The names of the parts of an output, without their values.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OutputShape {
+    /// Whether the output is a record of Kafka with a key.
+    pub has_key: bool,
+    /// The field or header that has the value of the key.
+    pub key_field: Option<String>,
+    /// The headers, without those of the transport and of tracing.
+    pub headers: BTreeSet<String>,
+    /// The paths of the fields of the body.
+    pub fields: BTreeSet<String>,
+}
+
+impl OutputShape {
+    /// The field that is the key, `set` for any other key, or `none`.
+    pub fn describe_key(&self) -> String {
+        let without_field = if self.has_key { "set" } else { "none" };
+        self.key_field.clone().unwrap_or_else(|| without_field.to_owned())
+    }
 }
 
 /// All that is unusual about one input: the signatures of its violations, and its differences from the undisturbed run.

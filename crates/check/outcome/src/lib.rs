@@ -15,7 +15,7 @@ mod warning;
 
 pub use self::callers::CallerRecord;
 pub use self::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, declared_checks};
-pub use self::flows::{Behaviour, FlowRecord};
+pub use self::flows::{Behaviour, FlowRecord, OutputShape};
 pub use self::measures::Measures;
 pub use self::run::{
     EXPECTED_VIOLATION, ErrorRecord, FateRecord, GroupRecord, OracleRecord, OriginalRecord, Outcome, Percentiles,

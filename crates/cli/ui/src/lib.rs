@@ -95,6 +95,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         }
         Command::Sweep(sweep) => commands::sweep::sweep(&sweep),
         Command::Accept(accept) => commands::accept::accept(&accept),
+        Command::Redact(redact) => commands::redact::redact(&redact),
         Command::Shrink(shrink) => commands::shrink::shrink(&shrink),
         Command::Likelihood(likelihood) => commands::likelihood::likelihood(&likelihood),
         Command::Merge(merge) => commands::sweep::merge(&merge),

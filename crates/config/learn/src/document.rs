@@ -11,7 +11,7 @@ pub struct Document {
 }
 
 /// The beginning of the comment with which `odradek new` offers the key.
-const CRASH_POINTS_HINT: &str = "# crash_points = true";
+const CRASH_POINTS_HINT: &str = "# crash_points = ";
 /// The tables that may describe a program of the user.
 const PROGRAMS: [&str; 4] = ["service", "consumer", "processor", "producer"];
 const VALID: &str = "the scenario is valid";
@@ -229,7 +229,7 @@ impl Document {
         if !expect.contains_key("flows") || expect.contains_key("crash_points") {
             return;
         }
-        self.add_key("expect", "crash_points", "true", "`odradek test` keeps their table as a snapshot.");
+        self.add_key("expect", "crash_points", "\"quick\"", "`odradek test` tries the likeliest; true tries all.");
         let text = self.toml.to_string();
         let lines = text.split_inclusive('\n').filter(|line| !line.starts_with(CRASH_POINTS_HINT));
         self.toml = String::from_iter(lines).parse().unwrap_or_else(|_| self.toml.clone());

@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use plan::Program;
 use tracer::{AttributeTable, Overlay};
 
+use crate::base_checkout::BaseCheckout;
 use crate::inputs::Project;
 use crate::outputs::{ROOT_PREFIX, is_output};
 
@@ -109,6 +110,9 @@ impl Root {
         let (storage, source) = (self.path.join(node), Path::new(&program.dir).canonicalize()?);
         let dir = source.clone();
         let overlay = Overlay::new(&source, &storage, move |path, is_folder| is_left_out(&dir, path, is_folder))?;
+        if let Some(base) = BaseCheckout::of_folder(&source)? {
+            overlay.redirect(&base.working_tree, &base.root, &base.shared);
+        }
         for folder in SHARED_TEMPORARY.map(Path::new) {
             overlay.make_private(folder)?;
             // Python finds the modules beside a script by listing its folder.

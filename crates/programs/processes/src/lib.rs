@@ -2,6 +2,7 @@
 //!
 //! This crate is internal.
 
+mod base_checkout;
 mod bit_rot;
 mod connections;
 pub mod environment;
@@ -17,11 +18,14 @@ mod outputs;
 mod repeats;
 mod short_reads;
 
+pub use self::base_checkout::BaseCheckout;
 pub use self::bit_rot::BitRot;
 pub use self::connections::{CloseKind, Connections, Peer, is_arrival_on};
 pub use self::exits::{Exits, restart_delay};
 pub use self::failure::{Failure, ORACLE, Severity, describe_obstacles};
-pub use self::folder::{Folder, Root, TEMPORARY, cache_folder, remove_folders_and_exit, volume_error};
+pub use self::folder::{
+    Folder, Root, TEMPORARY, cache_folder, has_dependencies, remove_folders_and_exit, volume_error,
+};
 pub use self::growth::{Growth, Usage};
 pub use self::inputs::{Input, hash, path_state, settled_version};
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};

@@ -93,6 +93,10 @@ impl Overlay {
         match self.0 {}
     }
 
+    pub fn redirect(&self, _: &Path, _: &Path, _: &[PathBuf]) {
+        match self.0 {}
+    }
+
     pub fn omit_from_listings(&self, _: &Path) {
         match self.0 {}
     }

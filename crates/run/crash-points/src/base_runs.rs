@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::time::Instant;
 
 use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
@@ -9,7 +10,7 @@ use runner::programs::CAUSES_OF_DIFFERENCE;
 use runner::programs::files::{self, Hashes};
 use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
-use runner::{Reached, Worker, resume};
+use runner::{Reached, Report, Worker, resume};
 use scenario::{Duration, Plan};
 use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
 
@@ -33,6 +34,16 @@ pub struct BaseRuns {
     pub cost: Cost,
     /// The project's files that each service has read.
     pub files: BTreeMap<String, Hashes>,
+    /// The files of runtimes and libraries that the programs have read.
+    pub installed: Hashes,
+}
+
+impl BaseRuns {
+    /// The roles of a service's steps without faults.
+    fn roles_of(&self, service: &str) -> Vec<StepRole> {
+        let kinds = self.as_written.iter().flat_map(|base_run| &base_run.steps);
+        kinds.filter(|kind| kind.service == service).map(|kind| kind.role).collect()
+    }
 }
 
 /// The result of the runs of a row that has no fault at a step.
@@ -50,10 +61,20 @@ impl Search<'_> {
     pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<BaseRuns>, CliError> {
         let single = plans::without_faults(&self.runs.plan);
         let mut jobs = with_loads(single.clone());
-        // A second worker begins with the repeated run, since the others can then use the first one's checkpoints.
-        jobs.insert(1, (single.clone(), Load::Single));
+        // The cache repeats a sample of its runs from the start, which is enough for a quick table.
+        let is_repeated = !self.runs.options.filter.is_quick || executor.checkpoints.is_none();
+        if is_repeated {
+            // A second worker begins with the repeated run, since the others can then use the first one's checkpoints.
+            jobs.insert(1, (single.clone(), Load::Single));
+        }
         let Some(mut runs) = self.run_all(executor, &jobs, "no-fault")? else { return Ok(None) };
-        let (repeated, _, table) = (runs.remove(1), jobs.remove(1), &mut self.table);
+        let repeated = if is_repeated {
+            jobs.remove(1);
+            runs.remove(1).report
+        } else {
+            runs[0].report.clone()
+        };
+        let table = &mut self.table;
         table.fingerprint = runs[0].report.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
         if self.runs.options.shard.1 > 1 {
@@ -74,66 +95,83 @@ impl Search<'_> {
         table
             .not_tried
             .extend(limits.map(|it| format!("never {it} under the failures that last long, such as `peer-down`")));
-        let cost = Cost::of(&single, &repeated.report);
-        let files = repeated.report.programs.map(|it| it.files_by_service).unwrap_or_default();
-        let (with_second_instance, with_restart) = Default::default();
-        let mut base_runs =
-            BaseRuns { as_written: base_runs_of(jobs, runs), with_second_instance, with_restart, cost, files };
-        self.try_other_inputs(executor, &single)?;
-        let filter = &self.runs.options.filter;
-        let is_needed =
-            |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
-        for service in single.programs.iter().map(|program| &program.service).filter(|it| filter.has_service(it)) {
-            if is_needed(Failure::applies_to_start) {
-                let restart = self.record_restart(executor, &base_runs.as_written[0], service)?;
-                base_runs.with_restart.extend(restart.map(|it| (service.clone(), it)));
-            }
-            let kinds = base_runs.as_written.iter().flat_map(|it| &it.steps).filter(|kind| kind.service == *service);
-            let roles: Vec<StepRole> = kinds.map(|kind| kind.role).collect();
-            let with_two =
-                plans::with_second_instance(&single, service).filter(|_| is_needed(Failure::uses_second_instance));
-            if roles.is_empty() {
-                self.table.not_tried.push(format!("{service}: it made no step after warm-up"));
-            } else if let Some(plan) = with_two.filter(|_| !self.scenario.single_instances().contains(service)) {
-                if roles.contains(&StepRole::Sync) {
-                    let reason = "it keeps its state in files, which another instance would not have";
-                    self.table.not_tried.push(format!("a second instance of {service}: {reason}"));
-                } else if let Some(passed) = self.record_two_instances(executor, plan, service)? {
-                    base_runs.with_second_instance.insert(service.clone(), passed);
-                }
-            }
+        let cost = Cost::of(&single, &repeated);
+        let (files, installed) = repeated.programs.map(|it| (it.files_by_service, it.installed)).unwrap_or_default();
+        let (as_written, (with_second_instance, with_restart)) = (base_runs_of(jobs, runs), Default::default());
+        let base_runs = BaseRuns { as_written, with_second_instance, with_restart, cost, files, installed };
+        for service in self.selected_services().iter().filter(|service| base_runs.roles_of(service).is_empty()) {
+            self.table.not_tried.push(format!("{service}: it made no step after warm-up"));
         }
         Ok(Some(base_runs))
     }
 
-    /// Makes the runs that have no fault, but odd inputs or many. Like the others of their kind, they belong to the failure `late`.
-    fn try_other_inputs(&mut self, executor: &mut Executor<'_>, base: &Plan) -> Result<(), CliError> {
+    fn selected_services(&self) -> Vec<String> {
+        let services = self.runs.plan.programs.iter().map(|program| program.service.clone());
+        services.filter(|service| self.runs.options.filter.has_service(service)).collect()
+    }
+
+    /// Makes the recordings that only some failures need, if these are selected.
+    pub(super) fn record_restarts_and_second_instances(
+        &mut self,
+        executor: &mut Executor<'_>,
+        base_runs: &mut BaseRuns,
+    ) -> Result<(), CliError> {
         let filter = &self.runs.options.filter;
-        if !filter.has_failure(Failure::Late) || !filter.step.is_empty() {
-            return Ok(());
-        }
-        let odd = (
-            plans::with_odd_inputs(base),
-            "odd inputs",
-            "odd-inputs",
-            "Set an input that cannot be read aside, and go on",
-        );
-        let many = (
-            plans::with_many_inputs(base, &self.runs.plan),
-            "many inputs",
-            "many-inputs",
-            "`max_growth` asks for this run",
-        );
-        let service = &base.programs[0].service;
-        for (plan, subject, label, help) in [odd, many] {
-            let Some(plan) = plan else { continue };
-            let jobs = [(plan, Load::Single)];
-            let Some(runs) = self.run_all(executor, &jobs, label)? else { continue };
-            let cell = (whole_run(service, &format!("{subject} without a fault")), Failure::Error);
-            let problem = format!("the scenario does not pass with {subject}");
-            if self.require_pass(&jobs, &runs, cell, subject.to_owned(), &problem, help) == WholeRun::Failed {
-                self.runs.options.limits.on_failure();
+        let is_needed =
+            |uses: fn(Failure) -> bool| Failure::ALL.into_iter().any(|it| filter.has_failure(it) && uses(it));
+        for service in self.selected_services() {
+            let (single, roles) = (&base_runs.as_written[0], base_runs.roles_of(&service));
+            if is_needed(Failure::applies_to_start) {
+                let restart = self.record_restart(executor, single, &service)?;
+                base_runs.with_restart.extend(restart.map(|it| (service.clone(), it)));
             }
+            let is_single_instance = self.scenario.single_instances().contains(&service);
+            if roles.is_empty() || is_single_instance || !is_needed(Failure::uses_second_instance) {
+                continue;
+            }
+            let Some(plan) = plans::with_second_instance(&single.plan, &service) else { continue };
+            if roles.contains(&StepRole::Sync) {
+                let reason = "it keeps its state in files, which another instance would not have";
+                self.table.not_tried.push(format!("a second instance of {service}: {reason}"));
+            } else if let Some(passed) = self.record_two_instances(executor, plan, &service)? {
+                base_runs.with_second_instance.insert(service, passed);
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn try_odd_inputs(&mut self, executor: &mut Executor<'_>, base_runs: &BaseRuns) -> Result<(), CliError> {
+        let plan = plans::with_odd_inputs(&base_runs.as_written[0].plan);
+        self.try_other_inputs(executor, plan, "odd", "Set an input that cannot be read aside, and go on")
+    }
+
+    pub(super) fn try_many_inputs(
+        &mut self,
+        executor: &mut Executor<'_>,
+        base_runs: &BaseRuns,
+    ) -> Result<(), CliError> {
+        let plan = plans::with_many_inputs(&base_runs.as_written[0].plan, &self.runs.plan);
+        self.try_other_inputs(executor, plan, "many", "`max_growth` asks for this run")
+    }
+
+    /// Makes a run that has no fault, but inputs of another `kind`. Like the other whole runs, it is selected by the failure `late`.
+    fn try_other_inputs(
+        &mut self,
+        executor: &mut Executor<'_>,
+        plan: Option<Plan>,
+        kind: &str,
+        help: &str,
+    ) -> Result<(), CliError> {
+        let filter = &self.runs.options.filter;
+        let Some(plan) = plan.filter(|_| filter.has_failure(Failure::Late) && filter.step.is_empty()) else {
+            return Ok(());
+        };
+        let subject = format!("{kind} inputs");
+        let cell = (whole_run(&plan.programs[0].service, &format!("{subject} without a fault")), Failure::Error);
+        let (jobs, problem) = ([(plan, Load::Single)], format!("the scenario does not pass with {subject}"));
+        let Some(runs) = self.run_all(executor, &jobs, &format!("{kind}-inputs"))? else { return Ok(()) };
+        if self.require_pass(&jobs, &runs, cell, subject, &problem, help) == WholeRun::Failed {
+            self.runs.options.limits.on_failure();
         }
         Ok(())
     }
@@ -234,7 +272,7 @@ impl Search<'_> {
         jobs: &[(Plan, Load)],
         name: &str,
     ) -> Result<Option<Vec<Run>>, CliError> {
-        let mut progress = BatchProgress::new("runs");
+        let (mut progress, started) = (BatchProgress::new("runs"), Instant::now());
         progress.start(&format!("{}: recording the steps", self.table.scenario), jobs.len() as u64);
         let (Executor { pool, checkpoints }, progress) = (executor, Mutex::new(progress));
         let progress = || progress.lock().expect("the lock is not poisoned");
@@ -252,6 +290,7 @@ impl Search<'_> {
         };
         let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress().step());
         progress().finish();
+        self.table.wall_seconds += started.elapsed().as_secs_f64();
         runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
         Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
     }
@@ -288,7 +327,7 @@ fn base_runs_of(jobs: Vec<(Plan, Load)>, runs: Vec<Run>) -> Vec<BaseRun> {
 }
 
 /// Finds the reason why trials would prove nothing. `repeated` is a second run of the first plan.
-fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Run) -> Option<Obstacle> {
+fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Report) -> Option<Obstacle> {
     if let Some(((_, load), Run { report, directory })) = jobs.iter().zip(runs).find(|(_, run)| run.directory.is_some())
     {
         let backlog = if *load != Load::Single { ", when inputs arrive in a burst" } else { "" };
@@ -301,7 +340,7 @@ fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Run) -> Option<
             ..Obstacle::new(report.record.conclusion(), &summary, details)
         });
     }
-    if runs[0].report.record.fingerprint != repeated.report.record.fingerprint {
+    if runs[0].report.record.fingerprint != repeated.record.fingerprint {
         let summary = "two runs without faults differ, so a trial would not reach its step again";
         return Some(Obstacle::new(
             Conclusion::Fail,

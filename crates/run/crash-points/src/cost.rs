@@ -48,7 +48,11 @@ impl Cost {
 
     pub fn of_cell(self, trials: &Trials<'_>, has_checkpoints: bool) -> f64 {
         let starts = self.warmup * if has_checkpoints { STARTS_WITH_CHECKPOINTS } else { STARTS };
-        trials.plans.iter().map(|(plan, _)| starts + self.rate * (seconds(plan.phases.chaos) + RECOVERY_SECONDS)).sum()
+        trials
+            .plans
+            .iter()
+            .map(|trial| starts + self.rate * (seconds(trial.plan.phases.chaos) + RECOVERY_SECONDS))
+            .sum()
     }
 
     /// The wall time after which a run has cost many times its estimate.
@@ -88,10 +92,10 @@ impl Estimate {
         Estimate { total, finished: 0.0, used: 0.0, printed_ratio: 1.0 }
     }
 
-    pub fn describe(&self, cells: usize, runs: usize) -> String {
+    pub fn describe(&self, cells: usize, runs: usize, remark: &str) -> String {
         let (points, need) = (counted(cells as u64, "crash point"), if cells == 1 { "needs" } else { "need" });
         let (runs, time) = (counted(runs as u64, "run"), time(self.total));
-        format!("{points} {need} {runs} and about {time} of CPU time; the likeliest come first")
+        format!("{points} {need} {runs} and about {time} of CPU time; {remark}")
     }
 
     /// Counts a finished cell. Returns a new estimate if it differs much from the latest one, and a notable time is left.

@@ -38,8 +38,8 @@ const MANY_ERRORS: u32 = 12;
 const INPUTS_AT_REBALANCE: usize = 3;
 const BROKERS: &str = "brokers";
 
-/// The plans with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
-pub fn trials(base: &BaseRun, kind: &StepKind, position: Position<'_>, failure: Failure) -> Vec<Plan> {
+/// The trials with a failure at a step. Empty if the failure does not apply to the step, or is not tried with this load.
+pub fn trials<'a>(base: &'a BaseRun, kind: &'a StepKind, position: Position<'a>, failure: Failure) -> Vec<Trial<'a>> {
     // In a backlog, the steps of different inputs are mixed.
     if position.follows.is_some() && base.load != Load::Single {
         return Vec::new();
@@ -67,7 +67,7 @@ pub fn trials(base: &BaseRun, kind: &StepKind, position: Position<'_>, failure: 
         let group = trial.peer.map(|peer| group_of(&base.plan, peer)).unwrap_or_default();
         Point { base, kind, position, has_response: response.is_some(), group, trial }
     });
-    points.flat_map(|point| point.trials(failure)).map(|trial| trial.plan).collect()
+    points.flat_map(|point| point.trials(failure)).collect()
 }
 
 /// One occurrence of a step.
@@ -84,12 +84,14 @@ struct Point<'a> {
 
 impl<'a> Point<'a> {
     fn trials(&self, failure: Failure) -> Vec<Trial<'a>> {
-        let (plan, node, down) = (&self.base.plan, Selector::emitter(), Some(RESTART));
-        let (kill, is_single) = (FaultKind::KillClient { node: node.clone(), down }, self.base.load == Load::Single);
+        let (plan, node, is_single) = (&self.base.plan, Selector::emitter(), self.base.load == Load::Single);
+        let kill = |down| FaultKind::KillClient { node: Selector::emitter(), down };
+        let down = self.trial.downtime(Duration::ZERO);
         match failure {
-            Failure::KillBefore => vec![self.with(kill)],
+            Failure::KillBefore => vec![self.with(kill(down))],
             Failure::KillAfter => {
-                let mut trial = self.trial.clone().after().with(kill);
+                // A prompt restart meets a lease or a lock that the step has just taken.
+                let mut trial = self.trial.clone().after().with(kill(if is_single { Some(RESTART) } else { down }));
                 // A timer that a restart sets may repeat an output much later.
                 trial.plan.ends_early = !(is_single && self.is_likeliest(failure, |_| true));
                 vec![trial]
@@ -97,7 +99,9 @@ impl<'a> Point<'a> {
             Failure::Sigterm => vec![self.with(FaultKind::Shutdown { node, down })],
             Failure::StallKill if matches!(self.kind.role, StepRole::Read | StepRole::Write | StepRole::Commit) => {
                 let stalls = if is_single { &[LONG_STALL][..] } else { &[SHORT_STALL, LONG_STALL] };
-                stalls.iter().map(|stall| self.trial.clone().with_stall(Some(*stall), kill.clone())).collect()
+                let trial =
+                    |stall: &Duration| self.trial.clone().with_stall(Some(*stall), kill(self.trial.downtime(*stall)));
+                stalls.iter().map(trial).collect()
             }
             Failure::Pause => {
                 let session = plan.has_cluster().then(|| plan.system.catalogue().long_outages.session);
@@ -195,7 +199,25 @@ impl<'a> Point<'a> {
         };
         let (from, to) = (Selector::emitter(), self.peers());
         let fault = FaultKind::ErrorResponse { from, to, api: None, code, times: Some(times), lasts: Some(lasts) };
-        Vec::from_iter((stub.is_some() || self.kind.is_refusable).then(|| self.with(fault)))
+        if stub.is_none() && !self.kind.is_refusable {
+            return Vec::new();
+        }
+        std::iter::once(self.with(fault)).chain(self.lasting_error()).collect()
+    }
+
+    /// Refuses a write to Kafka until the client's delivery timeout has passed. A producer retries any number of errors before that.
+    fn lasting_error(&self) -> Option<Trial<'a>> {
+        let plan = &self.base.plan;
+        let is_kafka_write = self.group == BROKERS && self.kind.role == StepRole::Write && !plan.topics.is_empty();
+        if !is_kafka_write || self.base.load != Load::Single || self.position.index > 0 {
+            return None;
+        }
+        let (from, to, lasts) = (Selector::emitter(), self.peers(), Some(plan.system.catalogue().long_outages.request));
+        let mut trial = self
+            .with(FaultKind::ErrorResponse { from, to, api: None, code: None, times: None, lasts })
+            .with_pause_of_inputs();
+        trial.is_escalation = true;
+        Some(trial)
     }
 
     /// A silence in which the timeouts of the service's connections expire, and its first attempts to reconnect fail.
@@ -304,7 +326,7 @@ impl<'a> Point<'a> {
         let plan = &self.base.plan;
         let peer_down = FaultKind::Crash { node: self.peers(), down: Some(SHORT_OUTAGE) };
         // The service is idle between two inputs, so that only its start is tried.
-        let kill = FaultKind::KillClient { node: self.service(), down: Some(RESTART) };
+        let kill = FaultKind::KillClient { node: self.service(), down: self.trial.downtime(SHORT_STALL) };
         let mut again = self.trial.clone().then(SHORT_STALL, kill).then(SHORT_STALL, peer_down.clone());
         // A scheduled job has exited by then, and its next start is the one that is tried.
         if crate::plans::is_scheduled_job(plan, &self.kind.service) {

@@ -1,6 +1,5 @@
 //! Gets the results of a round's cells: from the journal, or else from the workers.
 
-use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use results::Key;
@@ -8,12 +7,38 @@ use runner::error::CliError;
 use runner::progress::BatchProgress;
 use runner::{Worker, resume};
 
-use crate::chains::Chains;
 use crate::cost::Estimate;
 use crate::explore::{Executor, Search};
 use crate::journal::{CellResult, Journal};
 use crate::runs::{Shortcuts, Trials};
 use crate::schedule::{OpenCell, Schedule};
+
+/// The cells that run together.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// The cells of a quick table, which a whole one tries before it makes its other recordings.
+    Likeliest,
+    /// See [`selection::take_guided`](crate::selection::take_guided).
+    Guided,
+    Others,
+    Recoveries,
+}
+
+impl Stage {
+    fn title(self) -> &'static str {
+        match self {
+            Stage::Likeliest => "the likeliest failures",
+            Stage::Guided => "failures that lead to new steps",
+            Stage::Others => "failures at each step",
+            Stage::Recoveries => "failures during a recovery",
+        }
+    }
+
+    /// The end of the sentence about the expected cost.
+    fn remark(self) -> &'static str {
+        if self == Stage::Likeliest { "they are the likeliest" } else { "the likeliest come first" }
+    }
+}
 
 impl Search<'_> {
     /// Returns the result of each cell that is stored, or that the limits let start.
@@ -21,7 +46,7 @@ impl Search<'_> {
         &mut self,
         executor: &mut Executor<'_>,
         journal: &mut Journal,
-        title: &str,
+        stage: Stage,
         trials: &[Trials<'_>],
     ) -> Result<Vec<Option<CellResult>>, CliError> {
         let keys: Vec<_> = trials.iter().map(|it| it.key(self.runs.variant, &self.table.fingerprint)).collect();
@@ -31,24 +56,25 @@ impl Search<'_> {
             open.map(|(index, it)| OpenCell { index, service: &it.service, failure: it.failure }).collect();
         self.table.reused += (trials.len() - open.len()) as u64;
 
-        let (Search { runs, table, cost, changed, .. }, Executor { pool, checkpoints }) = (&*self, executor);
+        let Search { runs, table, cost, changed, printed_signatures, .. } = self;
+        let (runs, table, cost, changed, Executor { pool, checkpoints }) =
+            (&*runs, &*table, &*cost, &*changed, executor);
         let cost_of = |cell: &OpenCell| cost.of_cell(&trials[cell.index], checkpoints.is_some());
         let mut estimate = Estimate::new(open.iter().map(cost_of).sum());
-        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() {
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() && stage != Stage::Guided {
             let count = open.iter().map(|cell| trials[cell.index].plans.len()).sum();
-            errln!("{}: {}", table.scenario, estimate.describe(open.len(), count));
+            errln!("{}: {}", table.scenario, estimate.describe(open.len(), count, stage.remark()));
         }
-        let (mut progress, mut signatures) = (BatchProgress::new("crash points"), BTreeSet::new());
-        progress.start(&format!("{}: {title}", table.scenario), open.len() as u64);
-        let chains = &Chains::new(open.iter().map(|cell| (cell.index, &trials[cell.index])), &table.rows);
+        let mut progress = BatchProgress::new("crash points");
+        progress.start(&format!("{}: {}", table.scenario, stage.title()), open.len() as u64);
         // The second pass has the cells that the first one has put off, and no limit but `--timeout`.
         for cost in [Some(*cost), None] {
-            let shortcuts = Shortcuts { checkpoints: *checkpoints, chains, cost };
+            let shortcuts = Shortcuts { checkpoints: *checkpoints, cost };
             let schedule = Mutex::new(Schedule::new(std::mem::take(&mut open), changed));
             let schedule = || schedule.lock().expect("the lock is not poisoned");
             let run = |worker: &mut Worker, _| {
                 let cell = schedule().pop().expect("the pool makes one call for each cell");
-                let result = runs.run_cell(worker, (cell.index, &trials[cell.index]), keys[cell.index], shortcuts)?;
+                let result = runs.run_cell(worker, &trials[cell.index], keys[cell.index], shortcuts)?;
                 result.iter().filter(|it| it.cell.has_new_failure()).for_each(|_| schedule().on_failure(&cell));
                 Ok((cell, result))
             };
@@ -62,7 +88,7 @@ impl Search<'_> {
                     return Ok(());
                 };
                 let new = result.cell.trials().find(|trial| !trial.is_known());
-                if let Some(trial) = new.filter(|it| signatures.insert(it.signature.clone())) {
+                if let Some(trial) = new.filter(|it| printed_signatures.insert(it.signature.clone())) {
                     print(format!(
                         "found: {} {title}; the run is in {}",
                         result.cell.label(),

@@ -1,4 +1,4 @@
-//! Selects the cells that `--service`, `--step` and `--failure` name, or that have failed before.
+//! Selects the cells that `--quick`, `--service`, `--step` and `--failure` name, or that have failed before.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,8 @@ pub struct Filter {
     pub service: Vec<String>,
     pub step: Vec<String>,
     pub failure: Vec<Failure>,
+    /// Whether only the likeliest of the selected cells are tried.
+    pub is_quick: bool,
     /// With `--failed`: the tables of the earlier sweep.
     pub earlier: Vec<Table>,
 }
@@ -22,7 +24,7 @@ impl Filter {
         // The runs with a restart and with a second instance are made for `late`.
         let failure: BTreeSet<Failure> =
             failed().map(|(row, it, _)| if row.is_whole_run { Failure::Late } else { it }).collect();
-        Filter { service: Vec::from_iter(service), step: Vec::new(), failure: Vec::from_iter(failure), earlier }
+        Filter { service: Vec::from_iter(service), failure: Vec::from_iter(failure), earlier, ..Filter::default() }
     }
 
     pub fn has_cell(&self, row: &Row, failure: Failure) -> bool {
@@ -74,7 +76,7 @@ impl Filter {
         let words = options
             .iter()
             .flat_map(|(name, values)| values.iter().map(move |it| format!("--{name} {}", runner::shell_quote(it))));
-        words.collect::<Vec<_>>().join(" ")
+        self.is_quick.then(|| "--quick".to_owned()).into_iter().chain(words).collect::<Vec<_>>().join(" ")
     }
 }
 

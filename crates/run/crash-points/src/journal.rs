@@ -12,7 +12,7 @@ use runner::programs::files::Hashes;
 use runner::resume::Freshness;
 use runner::warnings::AllWarnings;
 use serde::{Deserialize, Serialize};
-use sim::{Checks, FlowRecord, StepKind};
+use sim::{Checks, FlowRecord, StepKind, StepRole};
 
 /// The name of the file in a sweep's folder.
 const FILE: &str = "cells.jsonl";
@@ -70,6 +70,13 @@ pub struct Recovery {
 impl CellResult {
     pub fn new(key: Key) -> CellResult {
         CellResult { key, ..CellResult::default() }
+    }
+
+    /// Whether a trial has led the application to a step that it does not make without faults, such as a write to a retry topic.
+    /// Requests that only set up a connection or a membership are the library's.
+    pub fn has_new_work(&self) -> bool {
+        let mut steps = self.recoveries.iter().flat_map(|recovery| &recovery.steps);
+        steps.any(|kind| kind.role != StepRole::Control && !kind.role.is_response())
     }
 }
 

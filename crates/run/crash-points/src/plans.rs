@@ -9,8 +9,11 @@ pub const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
 const BACKLOG: u32 = 20;
 /// The time for which steps are recorded. Kafka Streams commits only every 30 s.
 const RECORDING: Duration = Duration::from_secs(35);
-/// The time after which a killed or stopped service starts again.
+/// The least time after which a killed or stopped service starts again.
 pub const RESTART: Duration = Duration::from_secs(1);
+/// The time from the start of chaos at which such a service is due to start again, so that all trials share one boot. The longest stall
+/// at a step of the first input has ended by then.
+const SHARED_RESTART: Duration = Duration::from_millis(9_500);
 /// The period of the times at which services start again, so that trials share their boots.
 const RESTART_GRID: Duration = Duration::from_secs(2);
 /// The longest delay of a restart in a crash loop. Kubernetes waits for up to five minutes.
@@ -165,13 +168,22 @@ pub fn is_scheduled_job(plan: &Plan, service: &str) -> bool {
     plan.program(service).is_some_and(|program| program.restart > MAX_RESTART_AFTER_CRASH)
 }
 
+/// The time for which a service stays down if it is stopped `at` this time of chaos.
+pub fn downtime(plan: &Plan, at: Duration) -> Duration {
+    // A limit on a delay was written for a prompt restart.
+    if plan.expect.never.iter().any(limits_delay) || plan.flows.iter().any(|flow| flow.within.is_some()) {
+        return RESTART;
+    }
+    Duration::from_millis(SHARED_RESTART.millis().saturating_sub(at.millis())).max(RESTART)
+}
+
 /// Restarts a service, so that its run has the steps with which it joins or subscribes.
 pub fn with_restart(plan: &Plan, service: &str, at: Duration) -> Plan {
-    let (mut plan, kind) =
-        (plan.clone(), FaultKind::Shutdown { node: Selector::Group(service.into()), down: Some(RESTART) });
+    let (mut plan, down) = (plan.clone(), downtime(plan, at));
+    let kind = FaultKind::Shutdown { node: Selector::Group(service.into()), down: Some(down) };
     // A scheduled job is usually not running then, and starts again by itself.
     let optional = is_scheduled_job(&plan, service);
     plan.faults.push(Fault { id: "restart".into(), trigger: Trigger::At(at), kind, optional, max_down: None });
-    plan.phases.chaos = at.plus(RESTART);
+    plan.phases.chaos = at.plus(down);
     plan
 }

@@ -18,7 +18,6 @@ use sim::retries::Retry;
 use strings::fnv;
 
 use crate::base_run::{BaseRun, Position};
-use crate::chains::Chains;
 use crate::cost::Cost;
 use crate::filter::Filter;
 use crate::journal::{CellResult, Recovery};
@@ -51,13 +50,22 @@ pub struct Run {
     pub directory: Option<PathBuf>,
 }
 
-/// The plans of one cell, each with the run that it continues.
+/// One run of a cell.
+pub struct TrialPlan<'a> {
+    pub plan: Plan,
+    /// The run that the plan continues.
+    pub base: &'a BaseRun,
+    /// See [`Trial::is_escalation`](crate::trial::Trial::is_escalation).
+    pub is_escalation: bool,
+}
+
+/// The plans of one cell.
 pub struct Trials<'a> {
     pub row: usize,
     pub failure: Failure,
     /// The end of the name of a saved run's folder.
     pub label: String,
-    pub plans: Vec<(Plan, &'a BaseRun)>,
+    pub plans: Vec<TrialPlan<'a>>,
     /// The service of the row.
     pub service: String,
     /// See [`Row::cell_name`].
@@ -76,7 +84,7 @@ impl<'a> Trials<'a> {
         let of_base = |base: &'a BaseRun| {
             let kind = base.kind(&row.service, &row.step).into_iter();
             kind.flat_map(move |kind| crate::faults::trials(base, kind, position, failure))
-                .map(move |plan| (plan, base))
+                .map(move |trial| TrialPlan { plan: trial.plan, base, is_escalation: trial.is_escalation })
         };
         let (label, plans) = (folder_label(row, failure), bases.into_iter().flat_map(of_base).collect());
         Some(Trials { row: index, failure, label, plans, service: row.service.clone(), name: row.cell_name(failure) })
@@ -85,7 +93,8 @@ impl<'a> Trials<'a> {
 
     /// Identifies the cell by its plans, and by the fingerprint of the run without faults.
     pub fn key(&self, variant: Option<&str>, fingerprint: &str) -> Key {
-        let keys: String = self.plans.iter().map(|(plan, _)| key_of_plan(plan.clone(), variant).to_string()).collect();
+        let keys: String =
+            self.plans.iter().map(|trial| key_of_plan(trial.plan.clone(), variant).to_string()).collect();
         key_of(&keys, Some(fingerprint))
     }
 }
@@ -94,7 +103,6 @@ impl<'a> Trials<'a> {
 #[derive(Clone, Copy)]
 pub struct Shortcuts<'a> {
     pub checkpoints: Option<&'a Checkpoints>,
-    pub chains: &'a Chains<'a>,
     /// With this, a run that takes many times its estimate is put off.
     pub cost: Option<Cost>,
 }
@@ -157,38 +165,22 @@ impl Runs<'_> {
         Ok(Run { report, directory: Some(location.directory) })
     }
 
-    /// Runs a chain. Its failure is neither confirmed nor saved, and an error is left to its trials, which then run alone.
-    fn run_chain(
-        &self,
-        worker: &mut Worker,
-        plan: &Plan,
-        Shortcuts { checkpoints, cost, .. }: Shortcuts<'_>,
-    ) -> Option<Report> {
-        let timeout = cost.map_or(self.options.timeout, |cost| cost.time_limit(plan).min(self.options.timeout));
-        let job = Job {
-            variant: self.variant,
-            checkpoints,
-            repeats_failure: true,
-            is_tentative: true,
-            ..Job::new(plan, timeout)
-        };
-        self.count.fetch_add(1, Ordering::Relaxed);
-        worker.run(&job).ok()
-    }
-
     /// Runs the plans of a cell. Another load may show another cause, so only `--fail-fast` ends the cell at a failure.
     ///
     /// Returns `None` if the cell is put off.
     pub fn run_cell(
         &self,
         worker: &mut Worker,
-        (cell, trials): (usize, &Trials<'_>),
+        trials: &Trials<'_>,
         key: Key,
-        shortcuts @ Shortcuts { checkpoints, chains, cost }: Shortcuts<'_>,
+        Shortcuts { checkpoints, cost }: Shortcuts<'_>,
     ) -> Result<Option<CellResult>, CliError> {
         let mut result = CellResult::new(key);
         result.name.clone_from(&trials.name);
-        for (trial, (plan, base)) in trials.plans.iter().enumerate() {
+        for (trial, TrialPlan { plan, base, is_escalation }) in trials.plans.iter().enumerate() {
+            if *is_escalation && (result.cell.has_new_failure() || result.has_new_work()) {
+                continue;
+            }
             if result.cell.has_new_failure()
                 && (result.cell.outcome == Outcome::Error || self.options.limits.is_reached())
             {
@@ -203,11 +195,7 @@ impl Runs<'_> {
             // A cell that has failed is never put off, since the sweep may end before its second turn.
             let time_limit = cost.filter(|_| result.cell.failed.is_none()).map(|cost| cost.time_limit(plan));
             let time_limit = time_limit.filter(|it| *it < self.options.timeout);
-            let Run { report, directory } =
-                match chains.report_of((cell, trial), |plan| self.run_chain(worker, plan, shortcuts)) {
-                    Some(report) => Run { report, directory: None },
-                    None => self.run(worker, plan, &label, checkpoints, time_limit, &mut drop)?,
-                };
+            let Run { report, directory } = self.run(worker, plan, &label, checkpoints, time_limit, &mut drop)?;
             if time_limit.is_some() && report.has_timed_out() {
                 return Ok(None);
             }

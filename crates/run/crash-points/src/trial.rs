@@ -5,7 +5,7 @@ use scenario::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
 use sim::StepKind;
 
 use crate::base_run::BaseRun;
-use crate::plans::{RESTART, limits_delay};
+use crate::plans::{self, RESTART, limits_delay};
 
 /// The time by which chaos outlasts the faults.
 const MARGIN: Duration = Duration::from_millis(500);
@@ -21,6 +21,8 @@ pub struct Trial<'a> {
     pub plan: Plan,
     /// The node at the other end of the step's connection.
     pub peer: Option<&'a str>,
+    /// Whether the trial is a harsher form of the one before it. It runs only if the application has not noticed that one.
+    pub is_escalation: bool,
     step: AtStep,
     /// The time of the step from the start of chaos, rounded up.
     at: Duration,
@@ -41,13 +43,18 @@ impl<'a> Trial<'a> {
         }
         let step = AtStep::new(kind.service.clone(), kind.name.clone(), true, index as u32 + 1);
         let at = Duration::from_millis(occurrence.at_ns / 1_000_000 + 1);
-        Some(Trial { plan, peer: occurrence.peer.as_deref(), step, at, id, added: 0 })
+        Some(Trial { plan, peer: occurrence.peer.as_deref(), is_escalation: false, step, at, id, added: 0 })
     }
 
     /// Lets the faults that are added from now on fire after the step.
     pub fn after(mut self) -> Self {
         self.step.is_before = false;
         self
+    }
+
+    /// The downtime of a service that is stopped `delay` after the step.
+    pub fn downtime(&self, delay: Duration) -> Option<Duration> {
+        Some(plans::downtime(&self.plan, self.at.plus(delay)))
     }
 
     /// Adds a fault at the step.

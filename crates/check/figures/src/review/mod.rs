@@ -3,12 +3,14 @@
 //! `odradek test --against`, `odradek diff` and the app show the same rows.
 
 mod figures;
+mod outputs;
 mod settings;
 #[cfg(test)]
 mod tests;
+mod weaker_tests;
 
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ::outcome::RunRecord;
 use ::outcome::guarantees::{Guarantees, Requests};
@@ -17,6 +19,8 @@ use serde::Serialize;
 use trace::Event;
 
 pub use self::figures::Figures;
+pub use self::outputs::changed_outputs;
+pub use self::weaker_tests::weaker_tests;
 
 /// The number of changed settings and files that get a row each.
 const MAX_SETTINGS: usize = 12;
@@ -85,6 +89,11 @@ impl Row {
         Row { kind, judgement: Judgement::Different, name, values, note: None, seed: None }
     }
 
+    fn weaker(name: String, values: [&str; 2], risk: &str) -> Row {
+        let row = Row::new(Kind::Guarantee, name, values.map(str::to_owned));
+        Row { judgement: Judgement::Worse, note: Some(risk.to_owned()), ..row }
+    }
+
     /// The word that begins the row.
     pub fn label(&self) -> &'static str {
         match (self.kind, self.judgement) {
@@ -107,6 +116,8 @@ impl Row {
 pub struct Side {
     /// The plan of the first run, with the hashes of its programs' files.
     pub plan: Plan,
+    /// The hashes of the project's further files that the programs have read, by name.
+    pub other_files: BTreeMap<String, String>,
     /// The guarantees of the first run.
     pub guarantees: Guarantees,
     /// The warnings of the plan.
@@ -119,7 +130,7 @@ impl Side {
     /// A side without runs.
     pub fn new(plan: Plan, guarantees: Guarantees) -> Side {
         let warnings = plan.warnings().into_iter().map(|warning| warning.message).collect();
-        Side { plan, guarantees, warnings, runs: Vec::new() }
+        Side { plan, other_files: BTreeMap::new(), guarantees, warnings, runs: Vec::new() }
     }
 
     /// The side of one stored run. Without a record it has no figures.
@@ -141,7 +152,7 @@ pub struct Review {
 impl Review {
     /// Compares two sides.
     pub fn of(base: &Side, new: &Side) -> Review {
-        let settings = settings::changes(&base.plan, &new.plan);
+        let settings = settings::changes(base, new);
         let has_other_trial = settings.iter().any(settings::is_part_of_trial);
         let mut rows = settings::shorten(settings, MAX_SETTINGS);
         rows.extend(guarantee_rows(&base.guarantees, &new.guarantees));
@@ -153,6 +164,19 @@ impl Review {
             review.withdraw_improvements();
         }
         review
+    }
+
+    /// Adds rows, each after the others of its kind.
+    #[must_use]
+    pub fn with(mut self, rows: Vec<Row>) -> Review {
+        for row in rows {
+            let place = self.rows.iter().position(|it| it.kind > row.kind.max(Kind::File));
+            self.rows.insert(place.unwrap_or(self.rows.len()), row);
+        }
+        if self.judgement() == Judgement::Worse {
+            self.withdraw_improvements();
+        }
+        self
     }
 
     /// Calls no figure better. A weaker service often waits less, and so does one that meets fewer faults.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use scenario::Plan;
 use toml::Value;
 
-use super::{Kind, Row};
+use super::{Kind, Row, Side};
 
 /// The keys that describe a plan, or say where it is.
 const IGNORED: [&str; 6] = ["name", "intent", "note", "schedule_seed", "dir", "hashes"];
@@ -16,8 +16,8 @@ const LOAD: [&str; 4] = ["rate", "bursts", "process", "fails"];
 /// Stands for a key that a plan does not give.
 const UNSET: &str = "(not set)";
 
-pub(super) fn changes(base: &Plan, new: &Plan) -> Vec<Row> {
-    let settings = differing([base, new].map(settings));
+pub(super) fn changes(base: &Side, new: &Side) -> Vec<Row> {
+    let settings = differing([&base.plan, &new.plan].map(settings));
     let settings = settings.map(|(path, values)| Row::new(Kind::Setting, path, values));
     // Only one side may have read a file because of another change, or because of its timing.
     let files = differing([base, new].map(files)).filter(|(_, hashes)| hashes.iter().all(|hash| hash != UNSET));
@@ -54,8 +54,8 @@ fn differing(sides: [BTreeMap<String, String>; 2]) -> impl Iterator<Item = (Stri
     keys.into_iter().map(values).filter(|(_, [base, new])| base != new)
 }
 
-fn files(plan: &Plan) -> BTreeMap<String, String> {
-    let hashes = plan.all_programs().flat_map(|program| &program.hashes);
+fn files(side: &Side) -> BTreeMap<String, String> {
+    let hashes = side.plan.all_programs().flat_map(|program| &program.hashes).chain(&side.other_files);
     hashes.filter(|(name, _)| !name.ends_with('/')).map(|(name, hash)| (name.clone(), hash.clone())).collect()
 }
 

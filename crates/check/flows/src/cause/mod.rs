@@ -2,9 +2,8 @@
 //!
 //! `example` follows the failed input and one that succeeded. `mistakes` compares the order of their steps with the `catalogue`,
 //! `decisive` finds the step that is missing or repeated, `marks` the steps around it, and `difference` aligns both inputs' steps.
-//! `faults`, `aftermath` and `buffering` need no steps.
+//! `faults` and `buffering` need no steps.
 
-mod aftermath;
 mod buffering;
 mod catalogue;
 mod decisive;
@@ -16,7 +15,6 @@ mod faults;
 mod marks;
 mod mistakes;
 
-pub use self::aftermath::lasting_faults;
 pub use self::buffering::has_buffered_facts;
 pub use self::example::{Example, FollowedInput, shorten};
 pub use self::explain::{distinct_causes, explain};

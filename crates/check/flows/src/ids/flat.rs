@@ -46,7 +46,7 @@ pub fn flatten_body(body: &[u8]) -> FlatFields {
     fields
 }
 
-fn is_transport_header(name: &str) -> bool {
+pub(super) fn is_transport_header(name: &str) -> bool {
     let name = name.to_lowercase();
     TRANSPORT_HEADERS.split_whitespace().any(|beginning| name.starts_with(beginning))
 }

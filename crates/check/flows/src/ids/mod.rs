@@ -7,6 +7,7 @@ mod json;
 mod owners;
 mod reader;
 mod selection;
+mod shape;
 mod words;
 
 pub use self::body::{LINE, parse_body, plain_text, split_batch};
@@ -16,4 +17,5 @@ pub use self::json::{parse_json, without_trailing_zeros};
 pub use self::owners::{Owners, Piece, unique_fields};
 pub use self::reader::IdReader;
 pub use self::selection::Selection;
+pub use self::shape::shape_of;
 pub use self::words::{Id, has_word, is_copy, words, words_of};

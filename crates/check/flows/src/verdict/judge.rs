@@ -13,7 +13,7 @@ use crate::cause::{self, Example};
 use crate::describe::{self, Description, Violation};
 use crate::evidence::Evidence;
 use crate::fate::{self, Anomaly, Case, Detours, Follower, Inversion, Timeline};
-use crate::ids::IdReader;
+use crate::ids::{IdReader, shape_of};
 use crate::item::End;
 use crate::matching::Matching;
 
@@ -57,8 +57,8 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
     let may_have_unknown_ids = gaps.has_unreported_inputs && readers[0].reads_response();
     let (mut cases, detours) = decide_fates(flow, &matching, run, may_have_unknown_ids);
     let mut record = fate::count(flow, comparison, &cases);
-    if run.evidence.is_some() && run.faults.len() > 1 {
-        record.lasting_faults = cause::lasting_faults(run.faults, &timeline.passages, &cases);
+    if run.evidence.is_some() {
+        record.output = outputs.first().and_then(|end| shape_of(&end.items));
     }
     let order_obstacle = inversions.as_ref().err().cloned();
     let mut result = FlowResult {

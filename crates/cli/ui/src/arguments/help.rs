@@ -22,7 +22,7 @@ const MAIN_COMMANDS: [&str; 9] = ["view", "run", "new", "sweep", "test", "show",
 
 const OTHER_COMMANDS: [(&str, &[&str]); 4] = [
     ("For a failure", &["shrink", "replay", "diff", "confirm", "likelihood"]),
-    ("For results", &["accept", "report", "export", "merge"]),
+    ("For results", &["accept", "report", "export", "merge", "redact"]),
     ("For real sockets", &["serve", "fault", "state", "verdict"]),
     ("For other tasks", &["plan", "check", "install", "images", "flaws", "completions"]),
 ];

@@ -62,6 +62,8 @@ pub enum Command {
     Merge(Merge),
     /// Accept findings of crash points, so that only new ones fail.
     Accept(Accept),
+    /// Hide the secrets in the plans of stored runs, so that the runs can be shared.
+    Redact(Redact),
     /// Reduce a failing run to the smallest one that fails the same way.
     Shrink(Shrink),
     /// Find the time at which a failure became likely.
@@ -265,6 +267,9 @@ pub struct Replay {
     /// A run directory, or a plan file.
     #[arg(value_name = "DIR|PLAN")]
     pub what: PathBuf,
+    /// Give a secret that `odradek redact` has hidden, and that the scenario lacks (repeatable).
+    #[arg(long, value_name = "PATH=VALUE")]
+    pub set: Vec<String>,
 }
 
 /// `odradek check`
@@ -351,6 +356,17 @@ pub struct Report {
     /// Also write the new findings of a sweep as SARIF, which code scanning shows at their lines.
     #[arg(long, value_name = "FILE")]
     pub sarif: Option<PathBuf>,
+    /// Also print the new findings of a sweep as annotations of GitHub Actions.
+    #[arg(long)]
+    pub annotations: bool,
+}
+
+/// `odradek redact`
+#[derive(Args)]
+pub struct Redact {
+    /// Run directories, or folders that have some, such as runs.
+    #[arg(required = true, value_name = "DIR")]
+    pub folders: Vec<PathBuf>,
 }
 
 /// `odradek export`

@@ -24,6 +24,9 @@ pub struct Sweep {
     /// Try each failure at each step of your programs, in place of the scenario's faults; with --budget also during recoveries.
     #[arg(long, conflicts_with_all = ["guided", "ledger"], group = "work")]
     pub crash_points: bool,
+    /// With --crash-points: try only the likeliest, about twelve for each service.
+    #[arg(long, requires = "crash_points", conflicts_with_all = ["shard", "failed"])]
+    pub quick: bool,
     /// With --crash-points: try only the steps of this service (repeatable).
     #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "crash_points")]
     pub service: Vec<String>,

@@ -17,18 +17,24 @@ pub struct Test {
     /// Run only the tests whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     pub filter: Option<String>,
+    /// Try only the likeliest crash points, also in a scenario with `crash_points = true`.
+    #[arg(long)]
+    pub quick: bool,
     /// Store every new or changed snapshot of a run that passes.
     #[arg(long)]
     pub accept: bool,
     /// Show each new or changed snapshot, and ask whether to store it.
     #[arg(long, conflicts_with_all = ["accept", "json"])]
     pub review: bool,
-    /// Also run the scenarios of this commit, or of another checkout's folder, and say what became worse or better.
+    /// Also run the scenarios of the merge base with this commit, or of another checkout's folder, and say what became worse or better.
     #[arg(long, value_name = "REF|DIR")]
     pub against: Option<String>,
     /// With --against: the seeds for each test that has changed; default: 20, and 3 with programs.
     #[arg(long, value_name = "N", requires = "against", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub seeds: Option<u64>,
+    /// With --against: exit with status 1 if a test is worse than in the base.
+    #[arg(long, requires = "against")]
+    pub fail_if_worse: bool,
     /// The folder of snapshots, instead of snapshots/ beside scenarios/.
     #[arg(long, value_name = "DIR")]
     pub snapshots: Option<PathBuf>,

@@ -39,7 +39,7 @@ pub fn render(report: &Report) -> String {
             "level": level,
             "message": { "text": plain_text(text) },
             "locations": Vec::from_iter(at.or(first_file.clone()).map(location)),
-            "partialFingerprints": { "findingId/v1": id },
+            "partialFingerprints": sarif::fingerprints(id),
             "suppressions": [],
         }));
     };

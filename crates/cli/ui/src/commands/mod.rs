@@ -21,6 +21,7 @@ mod new_images;
 mod new_layout;
 mod new_learn;
 pub mod plan;
+pub mod redact;
 pub mod replay;
 pub mod report;
 mod report_sweep;

@@ -10,7 +10,7 @@ use sim::RunRecord;
 
 use super::diff;
 use super::run::run_timeout;
-use crate::arguments::Replay;
+use crate::arguments::{Changes, Replay};
 use crate::input::originals;
 use crate::{input, output};
 
@@ -19,7 +19,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = input::plan_file(what);
-    let mut plan = input::plan(&path)?;
+    let mut plan = input::plan_with(&path, &Changes { set: arguments.set.clone(), ..Changes::default() })?;
     if let Some(command) = directory::test_command(output::folder_of(&path), plan.seed) {
         return Err(CliError::input(format!(
             "error: {} is from a Rust test, and cannot be replayed without the services that are compiled into it\n\

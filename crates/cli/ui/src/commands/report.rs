@@ -13,7 +13,7 @@ use trace::{Event, EventKind, Journey};
 use super::show::print_causes;
 use crate::arguments::Report as Arguments;
 use crate::brokers::{View, cluster_system};
-use crate::report::{HTML, Report, application, html, lanes};
+use crate::report::{HTML, Report, annotations, application, html, lanes};
 use crate::{input, output};
 
 /// Writes the report of a run directory or of a sweep.
@@ -21,10 +21,16 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let directory = arguments.directory.as_path();
     let report_path = arguments.out.clone().unwrap_or_else(|| directory.join(REPORT));
     match super::report_sweep::pages(directory)? {
-        Some(pages) => super::report_sweep::write(directory, &pages, &report_path, arguments.sarif.as_deref())?,
-        None if arguments.sarif.is_some() => {
+        Some(pages) => {
+            super::report_sweep::write(directory, &pages, &report_path, arguments.sarif.as_deref())?;
+            if arguments.annotations {
+                output::stdout().write_all(annotations::of_pages(&pages).as_bytes())?;
+            }
+        }
+        None if arguments.sarif.is_some() || arguments.annotations => {
+            let option = if arguments.annotations { "--annotations" } else { "--sarif" };
             return Err(CliError::input(format!(
-                "error: --sarif needs the folder of a sweep, and {} has none",
+                "error: {option} needs the folder of a sweep, and {} has none",
                 directory.display()
             )));
         }

@@ -4,6 +4,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use results::crash_points::name_of;
 use results::sweep::RESULTS;
 use runner::error::CliError;
 use runner::{Checkpoints, Limits, Status, directory};
@@ -52,6 +53,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         json: arguments.json,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
+        warnings: if arguments.guided { Vec::new() } else { describe_undrawn_faults(&scenarios) },
     };
     // The JSON lines of an attempt whose checkpoints were rejected are not printed again.
     let mut printed = Set::new();
@@ -85,6 +87,31 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         swept.map_or(Ok(Status::Broken), |swept| report.publish(&mut stdout, &swept))
     })?;
     Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
+}
+
+/// Names the files of which no swept variant has `[chaos]`, since their seeds change only the timing.
+fn describe_undrawn_faults(scenarios: &[(&Path, Scenario)]) -> Vec<String> {
+    let (mut warnings, mut without_chaos) = (Vec::new(), Vec::new());
+    for variants in scenarios.chunk_by(|(one, _), (next, _)| one == next) {
+        if variants.iter().any(|(_, variant)| variant.chaos.is_some()) {
+            continue;
+        }
+        let scenario = &variants[0].1;
+        let draws = |name: &&String| scenario.with_variant(name).is_ok_and(|variant| variant.chaos.is_some());
+        match scenario.variants.iter().map(|variant| &variant.name).find(draws) {
+            Some(other) => warnings.push(format!(
+                "no faults were drawn for {}; its variant `{other}` draws them: add --variant {other} or --all-variants",
+                name_of(scenario.name(), scenario.variant())
+            )),
+            None => without_chaos.push(scenario.name().to_owned()),
+        }
+    }
+    if !without_chaos.is_empty() {
+        let names = runner::programs::files::list(&without_chaos);
+        warnings
+            .push(format!("no faults were drawn for {names}, so the seeds differ only in timing; [chaos] draws them"));
+    }
+    warnings
 }
 
 /// The scenarios of a sweep, and the files of its folders that have an error.
@@ -148,8 +175,14 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     arguments.corpus.as_deref().map(corpus::create).transpose()?;
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
     let Merge { allow_incomplete: allows_incomplete, json, junit, ledger, .. } = arguments;
-    let report =
-        Report { shard: false, allows_incomplete: *allows_incomplete, json: *json, junit: junit.as_deref(), ledger };
+    let report = Report {
+        shard: false,
+        allows_incomplete: *allows_incomplete,
+        json: *json,
+        junit: junit.as_deref(),
+        ledger,
+        warnings: Vec::new(),
+    };
     let status = report.publish(&mut output::stdout(), &sweep::merge(&present, &absent)?)?;
     arguments.corpus.iter().try_for_each(|target| corpus::collect(&present, target))?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
@@ -162,11 +195,14 @@ struct Report<'a> {
     json: bool,
     junit: Option<&'a Path>,
     ledger: &'a Path,
+    /// The warnings about the sweep as a whole.
+    warnings: Vec<String>,
 }
 
 impl Report<'_> {
     fn publish(&self, stdout: &mut impl Write, swept: &Swept) -> Result<Status, CliError> {
-        let (aggregate, summary) = (&swept.aggregate, swept.summary(self.shard));
+        let (aggregate, mut summary) = (&swept.aggregate, swept.summary(self.shard));
+        summary.warnings.extend(self.warnings.iter().cloned());
         // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
             errln!("{error}\nwarning: the ledger was not updated");

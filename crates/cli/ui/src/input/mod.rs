@@ -7,6 +7,7 @@ pub mod examples;
 mod folders;
 mod moved;
 pub mod originals;
+pub mod redacted;
 pub mod source;
 
 use std::path::{Path, PathBuf};
@@ -38,8 +39,14 @@ pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result
 
 fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
     let Changes { set, properties: files, without_flaws, original } = changes;
+    let secrets = redacted::restore(source, set)?;
     let parse_after = |first: Vec<String>| {
-        let set = first.into_iter().chain(files.iter().flat_map(SettingsFile::changes)).chain(set.iter().cloned());
+        let set = secrets
+            .iter()
+            .cloned()
+            .chain(first)
+            .chain(files.iter().flat_map(SettingsFile::changes))
+            .chain(set.iter().cloned());
         let set = set.chain(original.as_ref().map(Release::change)).collect();
         let options = Options { set, without_flaws: *without_flaws, variant: variant.map(str::to_owned) };
         source.parse(&options).map_err(|mut error| {
@@ -95,7 +102,12 @@ pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64
 
 /// Loads a plan, or resolves a scenario without any option, and prints the plan's warnings.
 pub fn plan(path: &Path) -> Result<Plan, CliError> {
-    let plan = resolve(&scenario(path, &Changes::default(), None)?, None, None)?;
+    plan_with(path, &Changes::default())
+}
+
+/// Like [`plan`], with changes.
+pub fn plan_with(path: &Path, changes: &Changes) -> Result<Plan, CliError> {
+    let plan = resolve(&scenario(path, changes, None)?, None, None)?;
     warn([&plan]);
     Ok(plan)
 }

@@ -57,6 +57,11 @@ impl Source {
         Ok(Source { name, text, folder: folder_of(path) })
     }
 
+    /// The folder of the run and the text, if the source is the plan of a run.
+    pub fn as_stored_plan(&self) -> Option<(&Path, &str)> {
+        Path::new(&self.name).ends_with(runner::directory::PLAN).then_some((&self.folder, &self.text))
+    }
+
     /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
         Scenario::parse_in_folder(&self.name, &self.text, options, &self.folder, read_named_file)

@@ -1,5 +1,6 @@
 //! Renders a run as one self-contained HTML file. It has no scripts, and all text is escaped.
 
+pub mod annotations;
 pub mod application;
 pub mod chart;
 pub mod findings;

@@ -2,6 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use outcome::causes::SourceLine;
 use results::page::{CodeRow, Entry, Page};
 use serde_json::{Value, json};
 
@@ -11,6 +12,9 @@ pub const SARIF: output::Kind = output::Kind("a SARIF report", |file| {
     serde_json::from_str::<Value>(&output::text_of(file))
         .is_ok_and(|it| it["runs"][0]["tool"]["driver"]["name"] == "Odradek")
 });
+
+/// The rule of a finding that is no known mistake.
+const OTHER_RULE: &str = "finding";
 
 /// Renders a document with one run, which gets its tool.
 pub fn document(rules: Vec<Value>, mut run: Value) -> String {
@@ -22,44 +26,81 @@ pub fn document(rules: Vec<Value>, mut run: Value) -> String {
 }
 
 /// Renders the new findings. Accepted ones are left out, because GitHub ignores a result's `suppressions`.
+///
+/// Code scanning closes each alert that an upload lacks, so the run counts as successful only if all tables are complete.
 pub fn of_pages(pages: &[Page]) -> String {
-    const RULE: &str = "finding";
-    let rule = json!({
-        "id": RULE,
-        "shortDescription": { "text": "A failure makes the service lose, repeat or hold up its work" },
-        "fullDescription": { "text": "A finding of `odradek sweep`, which simulates failures." },
-        "help": { "text": "Follow the remedy in the message, or accept the finding with `odradek accept`." },
-        "properties": { "tags": ["reliability"] },
-    });
-    let result = |(page, entry): (&Page, &Entry)| {
+    let (mut rule_ids, mut results) = (Vec::new(), Vec::new());
+    for (page, entry) in new_findings(pages) {
+        let rule_id = entry.mistake.as_deref().unwrap_or(OTHER_RULE);
+        if !rule_ids.contains(&rule_id) {
+            rule_ids.push(rule_id);
+        }
         let lines: Vec<Value> = entry.code.iter().filter_map(line_location).collect();
         // Code scanning rejects a result without a location.
         let first = lines.first().cloned().unwrap_or_else(|| location(&page.file, 1, 0));
-        json!({
-            "ruleId": RULE,
-            "ruleIndex": 0,
+        results.push(json!({
+            "ruleId": rule_id,
+            "ruleIndex": rule_ids.iter().position(|it| *it == rule_id),
             "level": "error",
             "message": { "text": plain_text(&message(entry)) },
             "locations": [first],
             "relatedLocations": Vec::from_iter(lines.into_iter().skip(1)),
-            "partialFingerprints": { "findingId/v1": entry.name },
-        })
+            "partialFingerprints": fingerprints(&entry.name),
+        }));
+    }
+    let partial = pages.iter().filter(|page| !page.is_complete);
+    let notifications = Vec::from_iter(partial.map(|page| {
+        let text =
+            format!("{} is no whole table, so a finding that it lacks may still exist. {}", page.title, page.verdict);
+        json!({ "level": "warning", "message": { "text": plain_text(&text) } })
+    }));
+    let invocation =
+        json!({ "executionSuccessful": notifications.is_empty(), "toolExecutionNotifications": notifications });
+    document(rule_ids.into_iter().map(rule).collect(), json!({ "invocations": [invocation], "results": results }))
+}
+
+/// Identifies a result by its name. GitHub reads only `primaryLocationLineHash`, and would otherwise hash the result's line.
+pub fn fingerprints(name: &str) -> Value {
+    json!({ "primaryLocationLineHash": name, "findingId/v1": name })
+}
+
+fn rule(id: &str) -> Value {
+    let (title, help) = match id {
+        OTHER_RULE => {
+            ("A failure makes the service lose, repeat or hold up its work".to_owned(), "Follow the message".to_owned())
+        }
+        mistake => (
+            format!("A mistake of the service: {}", mistake.replace('-', " ")),
+            format!("See `odradek explain {mistake}`"),
+        ),
     };
+    json!({
+        "id": id,
+        "shortDescription": { "text": title },
+        "fullDescription": { "text": "A finding of `odradek sweep`, which simulates failures." },
+        "help": { "text": format!("{help}, or accept the finding with `odradek accept`.") },
+        "properties": { "tags": ["reliability"] },
+    })
+}
+
+pub(super) fn new_findings(pages: &[Page]) -> impl Iterator<Item = (&Page, &Entry)> {
     let entries = pages.iter().flat_map(|page| page.entries.iter().map(move |entry| (page, entry)));
-    document(
-        vec![rule],
-        json!({ "results": Vec::from_iter(entries.filter(|(_, it)| it.accepted.is_none()).map(result)) }),
-    )
+    entries.filter(|(_, entry)| entry.accepted.is_none())
+}
+
+/// The line of the user's code that a row shows, unless it only leads to another.
+pub(super) fn line_of(row: &CodeRow) -> Option<&SourceLine> {
+    row.line.as_ref().filter(|line| !row.is_caller && !line.text.is_empty())
 }
 
 fn line_location(row: &CodeRow) -> Option<Value> {
-    let line = row.line.as_ref().filter(|it| !row.is_caller && !it.text.is_empty())?;
+    let line = line_of(row)?;
     let mut location = location(&line.file, line.line as usize, line.text.encode_utf16().count());
     location["message"] = json!({ "text": plain_text(&row.remark) });
     Some(location)
 }
 
-fn message(entry: &Entry) -> String {
+pub(super) fn message(entry: &Entry) -> String {
     let code = entry
         .code
         .iter()

@@ -11,12 +11,30 @@ use sweep::ledger::KnownFailures;
 
 use crate::output;
 
+/// GitHub drops the summary of a step that has more bytes.
+const MAX_SUMMARY: usize = 1 << 20;
+/// The bytes of those that are kept for the headings of results that do not fit.
+const RESERVE: usize = 10_000;
+
 /// Appends a text to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
 pub fn append(text: impl FnOnce() -> String) {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
-    if let Err(error) = output::append(Path::new(&path), &text()) {
+    let path = Path::new(&path);
+    let length = path.metadata().map_or(0, |file| file.len() as usize);
+    if let Err(error) = output::append(path, &shorten(text(), MAX_SUMMARY.saturating_sub(length))) {
         errln!("{error}\nwarning: the job summary was not written");
     }
+}
+
+/// Returns a text of at most `room` bytes. A cut could end inside a block of code, so a longer text is reduced to its heading.
+fn shorten(text: String, room: usize) -> String {
+    const NOTE: &str = "A result is too long for the summary. The job's log has it.\n\n";
+    if text.len() + RESERVE <= room {
+        return text;
+    }
+    let heading = text.lines().next().filter(|line| line.starts_with('#')).unwrap_or_default();
+    let short = format!("{heading}\n\n{NOTE}");
+    if short.len() <= room { short } else { String::new() }
 }
 
 /// Renders the summary of a sweep.
@@ -117,6 +135,14 @@ fn backticks(text: &str, min: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_result_that_would_exceed_the_limit_is_reduced_to_its_heading() {
+        let text = format!("## FAIL\n\n{}", block(&"a".repeat(20_000)));
+        assert_eq!(shorten(text.clone(), MAX_SUMMARY), text);
+        assert!(shorten(text.clone(), 20_000).starts_with("## FAIL\n\nA result is too long"));
+        assert_eq!(shorten(text, 10), "");
+    }
 
     #[test]
     fn markdown_syntax_in_a_cell_is_escaped() {

@@ -66,13 +66,36 @@ impl Comparison {
 
     /// Whether the texts are equal, apart from what depends on timing, and what the release of the stored one did not write.
     pub fn matches(&self) -> bool {
-        let current = if self.lacks_guarantees() { &guarantees::remove(&self.current) } else { &self.current };
-        let is_equivalent = |it: &String| flows::matches_earlier_format(it, current) || table::matches(it, current);
-        self.stored.as_ref().is_some_and(|it| it == current || is_equivalent(it))
+        let Some(stored) = &self.stored else { return false };
+        let mut current = self.current.clone();
+        if self.lacks_guarantees() {
+            current = guarantees::remove(&current);
+        }
+        if self.lacks_outputs() {
+            current = flows::remove_outputs(&current);
+        }
+        *stored == current || flows::matches_earlier_format(stored, &current) || table::matches(stored, &current)
+    }
+
+    /// Says which changes the stored text cannot show, if it holds less than the current one.
+    pub fn describe_gap(&self) -> Option<&'static str> {
+        if self.lacks_guarantees() {
+            Some("the snapshot lists no guarantees, so a weaker one would pass")
+        } else if self.lacks_outputs() {
+            Some("the snapshot lists no keys, headers and fields of outputs, so a change to them would pass")
+        } else if self.stored.as_ref().is_some_and(|stored| table::lacks_cells(stored, &self.current)) {
+            Some("the snapshot is that of a quick table and lists no cells, so a change to them would pass")
+        } else {
+            None
+        }
+    }
+
+    fn lacks_outputs(&self) -> bool {
+        flows::has_outputs(&self.current) && self.stored.as_ref().is_some_and(|stored| !flows::has_outputs(stored))
     }
 
     /// Whether the stored text is of a release that wrote no guarantees.
-    pub fn lacks_guarantees(&self) -> bool {
+    fn lacks_guarantees(&self) -> bool {
         let has_guarantees = |text| Guarantees::parse(text).is_some();
         has_guarantees(&self.current) && self.stored.as_ref().is_some_and(|stored| !has_guarantees(stored))
     }

@@ -1,9 +1,39 @@
 //! Writes the lines of a snapshot about flows, and compares with snapshots of releases that wrote none.
 
+use std::collections::BTreeSet;
+
 use sim::FlowRecord;
 
 /// The end of the line of a flow in which each input has one output.
 const EXACTLY_ONCE: &str = ": without output none, repeated none";
+
+/// The beginning of the line about a flow's outputs.
+const OUTPUT: &str = "output of flow ";
+
+/// Names the key, the headers and the fields of a flow's outputs.
+pub fn output_line(flow: &FlowRecord) -> Option<String> {
+    let shape = flow.output.as_ref()?;
+    let list = |names: &BTreeSet<String>| {
+        if names.is_empty() { "none".to_owned() } else { Vec::from_iter(names.clone()).join(", ") }
+    };
+    let line = format!(
+        "{OUTPUT}{}: key {}; headers {}; fields {}",
+        flow.flow,
+        shape.describe_key(),
+        list(&shape.headers),
+        list(&shape.fields)
+    );
+    Some(state::one_line(&line).into_owned())
+}
+
+pub fn has_outputs(text: &str) -> bool {
+    text.lines().any(|line| line.starts_with(OUTPUT))
+}
+
+/// Returns a snapshot's text without the results of [`output_line`].
+pub fn remove_outputs(text: &str) -> String {
+    Vec::from_iter(text.lines().filter(|line| !line.starts_with(OUTPUT))).join("\n")
+}
 
 /// Describes a flow without counts, which depend on the machine.
 pub fn line(flow: &FlowRecord) -> String {

@@ -42,6 +42,7 @@ pub(super) fn render_after(mut lines: Vec<String>, plan: &Plan, report: &Report)
         format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
     }));
     lines.extend(report.record.flows.iter().map(super::flows::line));
+    lines.extend(report.record.flows.iter().filter_map(super::flows::output_line));
     lines.extend(missing_checks(&report.record.checks));
     lines.extend(super::guarantees::lines(plan, report));
     lines.push(report.record.conclusion().label().to_owned());

@@ -142,7 +142,15 @@ impl Plan {
 }
 
 fn visit_table<'a>(table: impl IntoIterator<Item = (&'a String, &'a mut String)>, visit: Visitor<'_>) {
-    table.into_iter().for_each(|(name, value)| visit(value, all_if(is_secret_name(name))));
+    for (name, value) in table {
+        if is_secret_name(name) {
+            visit(value, all_if(true));
+        } else if value.contains("://") && find::words(name).iter().any(|word| word.ends_with("hook")) {
+            visit(value, |url| Vec::from_iter(find::last_segment(url)));
+        } else {
+            visit(value, all_if(false));
+        }
+    }
 }
 
 fn visit_command(words: &mut [String], visit: Visitor<'_>) {

@@ -41,9 +41,9 @@ declare_keys! {
             Custom, without_cluster;
         /// Violations that must all be found, each named by its oracle or as "flow"; any other fails the run.
         VIOLATION("violation", example = r#"["lost-write"]"#): Vec<String> = Vec::new(), always, without_cluster;
-        /// Whether `odradek test` also runs `sweep --crash-points`, and keeps its table as a snapshot. Other commands
-        /// do not read this key; default: false.
-        CRASH_POINTS("crash_points", example = "true"): bool = false, without_cluster;
+        /// Whether `odradek test` also runs `sweep --crash-points`, and keeps its table as a snapshot. With "quick" it
+        /// tries only the likeliest cells, and keeps the steps. Other commands do not read this key; default: false.
+        CRASH_POINTS("crash_points", example = r#""quick""#): Custom, without_cluster;
         /// The outputs that each input must have.
         FLOWS("flows", example = r#"[{ from = "orders", to = "invoices", by = "key" }]"#): Custom, without_cluster;
         /// The effects of an input that no check covers. Each result lists them in a warning; `odradek new --learn`

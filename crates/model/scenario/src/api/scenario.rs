@@ -9,6 +9,7 @@ use super::effective::Effective;
 use super::parse;
 use super::source::Source;
 use crate::draw::extend::Continuation;
+use crate::read::CrashPoints;
 use crate::read::Sections;
 use crate::read::variants::Variant;
 use crate::syntax::variants::Layout;
@@ -28,7 +29,7 @@ pub struct Scenario {
     pub variants: Vec<Variant>,
     /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
-    pub(crate) tests_crash_points: bool,
+    pub(crate) crash_points: CrashPoints,
     pub(crate) single_instances: Vec<String>,
     pub(crate) layout: Layout,
     /// The input, which is parsed again with the settings that a seed draws.
@@ -37,9 +38,9 @@ pub struct Scenario {
 
 impl Scenario {
     pub(super) fn new(sections: Sections, layout: Layout) -> Scenario {
-        let Sections { seed, schedule_seed, chaos, variants, draft, tests_crash_points, single_instances } = sections;
+        let Sections { seed, schedule_seed, chaos, variants, draft, crash_points, single_instances } = sections;
         let source = Source::default();
-        Scenario { seed, schedule_seed, chaos, variants, draft, tests_crash_points, single_instances, layout, source }
+        Scenario { seed, schedule_seed, chaos, variants, draft, crash_points, single_instances, layout, source }
     }
 
     /// Whether any consumer has a group. Does not depend on the seed.
@@ -72,7 +73,13 @@ impl Scenario {
 
     /// Whether `odradek test` also tries the crash points of the programs: `expect.crash_points`.
     pub fn tests_crash_points(&self) -> bool {
-        self.tests_crash_points
+        self.crash_points != CrashPoints::None
+    }
+
+    /// Whether `odradek test` tries only the likeliest crash points: `expect.crash_points = "quick"`.
+    #[doc(hidden)]
+    pub fn has_quick_table(&self) -> bool {
+        self.crash_points == CrashPoints::Quick
     }
 
     /// Whether any client uses transactions. Does not depend on the seed.

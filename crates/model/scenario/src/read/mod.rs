@@ -32,6 +32,7 @@ use plan::keys::{Section, TypedKey};
 use plan::root;
 
 use self::dialect::{Deployment, Dialects};
+pub(crate) use self::expect::CrashPoints;
 use self::reader::Reader;
 use self::variants::Variant;
 use crate::names::rules::check_name;
@@ -49,7 +50,7 @@ pub(crate) struct Sections {
     pub(crate) variants: Vec<Variant>,
     /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
-    pub(crate) tests_crash_points: bool,
+    pub(crate) crash_points: CrashPoints,
     pub(crate) single_instances: Vec<String>,
 }
 
@@ -109,7 +110,7 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
         chaos,
         variants,
         draft: finish_draft(reader, document)?,
-        tests_crash_points: reader.tests_crash_points,
+        crash_points: reader.crash_points,
         single_instances: std::mem::take(&mut reader.single_instances),
     })
 }

@@ -23,7 +23,7 @@ pub(crate) struct Reader {
     pub(crate) mentions: Mentions,
     /// The source of each setting that has been passed to the original: 0 for the file, or the number of a flag.
     pub(crate) original_sources: BTreeMap<String, usize>,
-    pub(crate) tests_crash_points: bool,
+    pub(crate) crash_points: super::CrashPoints,
     /// The spans of `depends_on` and `health`, by program or server.
     pub(crate) start_keys: BTreeMap<String, [Span; 2]>,
     pub(crate) single_instances: Vec<String>,
@@ -64,7 +64,7 @@ impl Reader {
             plan: Plan::blank(),
             mentions: Mentions::default(),
             original_sources: BTreeMap::new(),
-            tests_crash_points: false,
+            crash_points: super::CrashPoints::None,
             start_keys: BTreeMap::new(),
             single_instances: Vec::new(),
         }

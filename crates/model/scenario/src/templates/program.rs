@@ -189,6 +189,6 @@ impl ProgramTemplate {
                 out.add(format!("# {}", flow(from, output.map_or("fact(done)", String::as_str), "id")));
             }
         }
-        out.commented("# crash_points = true", "`odradek test` then keeps their table as a snapshot");
+        out.commented("# crash_points = \"quick\"", "`odradek test` then tries the likeliest; true tries all");
     }
 }

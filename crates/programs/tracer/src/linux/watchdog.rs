@@ -16,6 +16,8 @@ use super::sys::wait::kill_group;
 use crate::Error;
 
 const INTERVAL: Duration = Duration::from_millis(200);
+/// The CPU time without a stop after which a thread is examined. A thread that has a core to itself reaches it in one interval.
+const LONG_RUN: Duration = Duration::from_millis(150);
 /// The unit of the times in `/proc/PID/stat`, which is fixed on both processors.
 const TICK: Duration = Duration::from_millis(10);
 
@@ -24,15 +26,17 @@ struct Shared {
     /// The number of the turn in the upper half, and the real id of the running thread in the lower. 0 between turns.
     turn: AtomicU64,
     verdict: Mutex<Option<Error>>,
-    /// The thread that has been resumed, until it stops or has been sent SIGSTOP, and whether the watchdog has seen it.
-    interruptible: Mutex<Option<(Tracee, bool)>>,
+    /// The thread that has been resumed, until it stops or has been sent SIGSTOP, and its process's CPU time when the watchdog first saw it.
+    interruptible: Mutex<Option<(Tracee, Option<Duration>)>>,
 }
 
 impl Shared {
-    /// Interrupts a thread that has run for a whole interval without a stop.
-    fn interrupt(&self) {
+    /// Interrupts a thread that has used [`LONG_RUN`] without a stop. `cpu_time` is that of its process.
+    fn interrupt(&self, cpu_time: Duration) {
         let mut interruptible = self.interruptible.lock().expect("the lock is not poisoned");
-        if let Some((thread, _)) = interruptible.take_if(|(_, was_seen)| std::mem::replace(was_seen, true)) {
+        let has_run_long =
+            |(_, first): &mut (Tracee, Option<Duration>)| cpu_time >= *first.get_or_insert(cpu_time) + LONG_RUN;
+        if let Some((thread, _)) = interruptible.take_if(has_run_long) {
             // The thread may have been killed.
             let _ = thread.signal_thread(libc::SIGSTOP);
         }
@@ -59,8 +63,8 @@ impl Watchdog {
                     *state.verdict.lock().expect("the lock is not poisoned") = Some(error);
                     return kill_group(leader);
                 }
-                if observed.asleep.is_zero() {
-                    state.interrupt();
+                if let Some(cpu_time) = observed.cpu_time.filter(|_| observed.asleep.is_zero()) {
+                    state.interrupt(cpu_time);
                 }
             }
         })?;
@@ -74,7 +78,7 @@ impl Watchdog {
 
     /// Lets the watchdog send SIGSTOP to a thread that is about to be resumed.
     pub fn allow_interruption(&self, thread: Tracee) {
-        *self.shared.interruptible.lock().expect("the lock is not poisoned") = Some((thread, false));
+        *self.shared.interruptible.lock().expect("the lock is not poisoned") = Some((thread, None));
     }
 
     /// Ends [`Watchdog::allow_interruption`], and returns whether the signal has been sent.
@@ -106,18 +110,22 @@ impl Drop for Watchdog {
 struct Observation {
     turn: u64,
     first_cpu_time: Option<Duration>,
+    /// The latest CPU time of the thread's process.
+    cpu_time: Option<Duration>,
     asleep: Duration,
 }
 
 impl Observation {
     fn update(&mut self, turn: u64, limit: Duration) -> Option<Error> {
-        if turn == 0 || turn != self.turn {
+        let is_new = turn != self.turn;
+        if is_new {
             *self = Observation { turn, ..Observation::default() };
-            return None;
         }
         let read = |file| std::fs::read_to_string(format!("/proc/{}/{file}", turn as u32)).ok();
+        // Between turns there is no thread 0, and so no file.
         let (is_asleep, cpu_time) = parse_stat(&read("stat")?)?;
-        self.asleep = if is_asleep { self.asleep + INTERVAL } else { Duration::ZERO };
+        self.cpu_time = Some(cpu_time);
+        self.asleep = if is_asleep && !is_new { self.asleep + INTERVAL } else { Duration::ZERO };
         if self.asleep >= limit {
             let call = read("syscall").and_then(|text| call_name(text.split(' ').next()?.parse().ok()?));
             return Some(Error::Blocked(call.map_or("unknown", |call| call.name()).to_owned()));

@@ -42,6 +42,12 @@ pub struct Table {
     /// The options that have selected the cells. Empty for a whole table.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub filter: String,
+    /// Whether only the likeliest cells were selected.
+    #[serde(default, rename = "quick", skip_serializing_if = "std::ops::Not::not")]
+    pub is_quick: bool,
+    /// The number of cells that a quick table lacks. Those that need a restart or a second instance are unknown, and not counted.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub left_out: usize,
     /// The things that were not tried and have no cell, one sentence each.
     pub not_tried: Vec<String>,
     /// The steps that only a recovery has shown, each as `SERVICE: STEP`.
@@ -56,6 +62,9 @@ pub struct Table {
     /// The number of cells that this shard need not try. A merge needs all.
     #[serde(skip)]
     pub left_to_other_shards: usize,
+    /// Whether each cell of the first round that this table or shard had to try has a result.
+    #[serde(default, rename = "finished")]
+    pub is_finished: bool,
     /// Whether no check failed, and a required one was not made.
     #[serde(default)]
     pub incomplete: bool,
@@ -130,6 +139,10 @@ pub struct Cell {
     /// The check that an incomplete trial did not make.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// The value of [`Table::scenario`].
@@ -284,7 +297,7 @@ impl Table {
     /// Counts the cells that have a result, as in `6 of 12 crash points`.
     pub fn describe_tried(&self) -> String {
         let (tried, all) = (self.cells().filter(|(.., cell)| cell.was_tried()).count(), self.cells().count());
-        let noun = if self.filter.is_empty() { "crash point" } else { "selected crash point" };
+        let noun = if self.filter.is_empty() || self.is_quick { "crash point" } else { "selected crash point" };
         let total = figures::text::counted(all as u64, noun);
         if tried < all { format!("{tried} of {total}") } else { total }
     }
@@ -296,12 +309,17 @@ impl Table {
         let others = [(known, "known"), (self.fixed.len() as u64, "fixed")].into_iter().filter(|(count, _)| *count > 0);
         let others: String = others.map(|(count, label)| format!(", {count} {label}")).collect();
         let shard = if self.left_to_other_shards > 0 { "this shard's " } else { "" };
+        let limit = match (self.is_quick, self.left_out) {
+            (false, _) => String::new(),
+            (true, 0) => "; this quick table leaves out those that need a restart or a second instance".to_owned(),
+            (true, left_out) => format!("; this quick table leaves out at least {left_out} more"),
+        };
         let reason = match self.checks.decisive() {
             Some(check) if count(false) > 0 => format!("{}; {new}{others}", check.reason),
             Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
             Some(check) => format!("{}: {}", check.name(), check.describe_result()),
-            None if known > 0 => format!("no new finding at {shard}{}{others}", self.describe_tried()),
-            None => format!("the flows hold at {shard}{}{others}", self.describe_tried()),
+            None if known > 0 => format!("no new finding at {shard}{}{others}{limit}", self.describe_tried()),
+            None => format!("the flows hold at {shard}{}{others}{limit}", self.describe_tried()),
         };
         format!("{}: {reason}", self.checks.conclusion().label())
     }
@@ -310,6 +328,10 @@ impl Table {
     pub fn conclude(&mut self, reason: &str) {
         self.group();
         self.fixed = self.fixed();
+        let is_open = |(row, _, cell): &(&Row, Failure, &Cell)| {
+            row.after.is_none() && (!cell.was_tried() || cell.outcome == Outcome::Error)
+        };
+        self.is_finished = self.obstacle.is_none() && self.cells().filter(is_open).count() <= self.left_to_other_shards;
         let of_runs = self.checks.iter().filter(|check| (check.kind, check.subject.as_str()) != CELLS).cloned();
         self.checks = std::iter::once(self.check_cells(reason)).chain(of_runs).collect();
         self.incomplete = self.checks.conclusion() == Conclusion::Incomplete;

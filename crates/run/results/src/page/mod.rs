@@ -17,6 +17,8 @@ pub struct Page {
     pub file: String,
     pub verdict: String,
     pub has_passed: bool,
+    /// Whether a finding that the page lacks is gone. That holds only for a whole table, or a shard of it, that has been finished.
+    pub is_complete: bool,
     pub entries: Vec<Entry>,
     /// The names of the findings that are gone.
     pub fixed: Vec<String>,
@@ -30,6 +32,8 @@ pub struct Page {
 #[derive(Clone, Debug, Default)]
 pub struct Entry {
     pub name: String,
+    /// The name of the known mistake, if the steps prove one.
+    pub mistake: Option<String>,
     pub outcome: Outcome,
     pub title: String,
     /// For example `3 cells`.
@@ -100,6 +104,7 @@ impl Entry {
         };
         Entry {
             name: cause.name.clone(),
+            mistake: cause.mistake.as_ref().map(|mistake| mistake.slug.to_string()),
             outcome: violation.outcome,
             title: violation.title(),
             code: code_rows(&cause.marks),

@@ -16,6 +16,9 @@ impl Page {
             file: table.file.clone(),
             verdict: table.verdict_line(),
             has_passed: table.checks.conclusion() == Conclusion::Pass,
+            // Older builds did not store `is_finished`.
+            is_complete: table.filter.is_empty()
+                && (table.is_finished || table.obstacle.is_none() && table.cells().all(|(.., it)| it.was_tried())),
             entries: table.findings.iter().map(|finding| entry(table, finding)).collect(),
             fixed: table.fixed.clone(),
             columns: COLUMNS.iter().map(|column| column.header.join(" ").trim().to_owned()).collect(),
@@ -41,7 +44,10 @@ impl Table {
             self.cells().filter(|(.., cell)| cell.outcome == Outcome::NotReached).map(|(row, failure, cell)| {
                 format!("{}: {}", row.describe(failure), cell.reason.as_deref().unwrap_or("the fault hit nothing"))
             });
-        let filtered = (!self.filter.is_empty()).then(|| format!("the crash points outside {}", self.filter));
+        let filtered = (!self.filter.is_empty()).then(|| {
+            let outside = format!("the crash points outside {}", self.filter);
+            if self.is_quick { format!("{outside}. For all of them, run: odradek {}", self.again) } else { outside }
+        });
         left.into_iter().chain(filtered).chain(incomplete).chain(self.not_tried.iter().cloned()).collect()
     }
 }

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use scenario::Plan;
 use tempfile::TempDir;
 
-use super::{DIGEST, EarlierRun, FILES, HTML_PREFIX, Location, OUTPUT, PLAN, REPORT, TRACE, VERDICT};
+use super::{
+    DIGEST, EarlierRun, FILES, HTML_PREFIX, Location, OUTPUT, PLAN, REDACTED, REDACTED_PREFIX, REPORT, TRACE, VERDICT,
+};
 use crate::error::CliError;
 use crate::files::encoding;
 use crate::files::input::{self, TEXT_LIMIT};
@@ -15,8 +17,12 @@ use crate::files::output::{self, TEMP_PREFIX};
 use crate::{Report, programs};
 
 /// Files that only some runs have, with the text that they begin with. They would describe the wrong run.
-const DERIVED: [(&str, &str); 3] =
-    [(REPORT, HTML_PREFIX), ("likelihood.json", "{\"type\":\"likelihood\""), (OUTPUT, programs::output::HEADER)];
+const DERIVED: [(&str, &str); 4] = [
+    (REPORT, HTML_PREFIX),
+    (REDACTED, REDACTED_PREFIX),
+    ("likelihood.json", "{\"type\":\"likelihood\""),
+    (OUTPUT, programs::output::HEADER),
+];
 
 /// The files of a run in a temporary folder, which is removed unless the draft is committed.
 pub struct Draft {

@@ -28,6 +28,10 @@ pub const VERDICT: &str = "verdict.json";
 pub const DIGEST: &str = "digest.txt";
 /// The file name of the programs' output. Only a run with programs has one.
 pub const OUTPUT: &str = "program-output.txt";
+/// The file that lists the values which `odradek redact` has hidden in the plan.
+pub const REDACTED: &str = "redacted.json";
+/// The first bytes of that file.
+pub const REDACTED_PREFIX: &str = "{\"type\":\"redacted\"";
 /// The default file name for `odradek report`.
 pub const REPORT: &str = "report.html";
 /// The first bytes of every report, which distinguish it from other HTML files.
@@ -76,6 +80,11 @@ impl EarlierRun {
         let bytes = input::peek(&directory.join(VERDICT), input::TEXT_LIMIT)?;
         serde_json::from_slice(&bytes).ok().filter(|run: &EarlierRun| run.kind == "run")
     }
+}
+
+/// Whether Odradek has written a run into `directory`.
+pub fn is_run(directory: &Path) -> bool {
+    EarlierRun::read(directory).is_some()
 }
 
 /// Whether `directory` has the run with this fingerprint.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::SystemTime;
 
@@ -21,7 +21,7 @@ const UNKNOWN: &str = "0000000000000000";
 const MAX_NAMED: usize = 10;
 
 /// Hashes a regular file. `None` if it cannot be read.
-fn hash(path: &Path) -> Option<String> {
+pub fn hash(path: &Path) -> Option<String> {
     let mut hasher = SipHasher13::new();
     input::scan(path, &mut |bytes| hasher.write(bytes))?;
     Some(format!("{:016x}", hasher.finish()))
@@ -63,7 +63,7 @@ pub fn installed(log: &ProgramLog, started: SystemTime) -> Hashes {
 
 /// The size and the time of a file, or a text that matches neither if it has changed `since`. A folder's entries count only if it was listed.
 pub(crate) fn stamp(name: &str, since: SystemTime) -> String {
-    match Path::new(name).metadata() {
+    let state = match Path::new(name).metadata() {
         Err(_) => "absent".to_owned(),
         Ok(metadata) if metadata.is_dir() => {
             sim::path_state(Path::new(""), name).unwrap_or_else(|| "folder".to_owned())
@@ -73,7 +73,15 @@ pub(crate) fn stamp(name: &str, since: SystemTime) -> String {
         }
         // Package managers set the time of modification, but cannot set that of the last change.
         Ok(metadata) => format!("{} {}.{}", metadata.len(), metadata.ctime(), metadata.ctime_nsec()),
-    }
+    };
+    if state == UNKNOWN { state } else { state + &describe_link(name) }
+}
+
+/// The target of a symbolic link, or nothing for another path. A run records the files behind a link by their own paths, which do not
+/// change when the link is moved.
+fn describe_link(name: &str) -> String {
+    let target = Path::new(name.trim_end_matches('/')).read_link();
+    target.map(|target| format!(" -> {}", shorten(&target))).unwrap_or_default()
 }
 
 /// The state of an installed path that is the same on another machine. `stamp` is the result of [`stamp`].
@@ -82,17 +90,19 @@ pub(crate) fn content(name: &str, stamp: &str) -> String {
     if Path::new(name).components().any(|part| part.as_os_str() == "__pycache__") {
         return String::new();
     }
-    hash_once(Path::new(name)).unwrap_or_else(|| stamp.to_owned())
+    hash_once(Path::new(name)).map_or_else(|| stamp.to_owned(), |hash| hash + &describe_link(name))
 }
 
-/// Identifies installed files by their contents alone, so that two machines can agree. Bytecode has the time of its source, and `/etc` has
-/// the machine's own settings, so both are left out.
+/// Hashes the regular files among these, without those that differ between machines with the same software. Bytecode has the time of its
+/// source, and `/etc` has the machine's own settings.
+pub fn hash_libraries(paths: impl Iterator<Item = PathBuf>) -> Hashes {
+    let paths = paths.filter(|path| !path.starts_with("/etc") && path.extension().is_none_or(|it| it != "pyc"));
+    paths.filter_map(|path| Some((shorten(&path), hash_once(&path)?))).collect()
+}
+
+/// Identifies installed files by their contents alone, so that two machines can agree.
 pub fn key_of_contents(installed: &Hashes) -> Key {
-    let paths = installed
-        .keys()
-        .map(Path::new)
-        .filter(|path| !path.starts_with("/etc") && path.extension().is_none_or(|it| it != "pyc"));
-    let hashes: BTreeSet<String> = paths.filter_map(hash_once).collect();
+    let hashes: BTreeSet<String> = hash_libraries(installed.keys().map(PathBuf::from)).into_values().collect();
     Key::hash([&hashes.into_iter().collect::<String>(), "", ""])
 }
 

@@ -6,6 +6,7 @@ pub mod output;
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
+pub use processes::{BaseCheckout, has_dependencies};
 use results::programs::{ProgramSummary, Warnings};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};

@@ -12,10 +12,12 @@ use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::OnceLock;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use processes::BaseCheckout;
 use rustix::process::{Pid, Signal, kill_process};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
@@ -158,6 +160,16 @@ impl Worker {
     }
 }
 
+/// The file that describes the command's [`BaseCheckout`].
+static BASE_CHECKOUT: OnceLock<PathBuf> = OnceLock::new();
+
+/// Describes a checkout in `file` for the workers that start from now on. A command has at most one.
+pub fn announce_base(base: &BaseCheckout, file: &std::path::Path) -> Result<(), CliError> {
+    base.write(file).map_err(|error| CliError::file(file, "write", &error))?;
+    BASE_CHECKOUT.set(file.to_owned()).expect("a command has one base");
+    Ok(())
+}
+
 /// A worker process and the thread that reads its replies.
 struct Process {
     child: Child,
@@ -174,6 +186,7 @@ impl Process {
             // The next run needs about as much memory as the last one. Returning it to the operating system in between
             // costs up to 10 % of a run.
             .env("MIMALLOC_PURGE_DELAY", "-1")
+            .envs(BASE_CHECKOUT.get().map(|file| (BaseCheckout::VARIABLE, file)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use figures::review::{Figures, Judgement, Review, Side};
+use figures::review::{self, Figures, Judgement, Review, Side};
 use results::crash_points::{Outcome, Table};
 use runner::directory::{self, Location};
 use runner::error::CliError;
@@ -16,6 +16,7 @@ use sim::Conclusion;
 use super::base::Base;
 use super::case::job;
 use super::crash_points::{self, Tables};
+use super::shared_code::{ReadFiles, Sides};
 use super::suite::{Case, Suite, paths};
 use crate::arguments::Test;
 use crate::arguments::command_line::program;
@@ -39,6 +40,8 @@ pub struct TestReview {
     pub judgement: Judgement,
     #[serde(flatten)]
     pub review: Review,
+    /// Whether the base has this test, and could not be run as it was.
+    pub not_compared: bool,
     /// The reasons why the comparison is missing or limited.
     pub notes: Vec<String>,
     /// The lanes of the two kept runs on one time axis.
@@ -52,7 +55,40 @@ pub struct TestReview {
 impl TestReview {
     fn new(case: &Case, judgement: Judgement, note: Option<String>) -> TestReview {
         let (name, file, (review, lanes, view)) = (case.name.clone(), case.file.clone(), Default::default());
-        TestReview { schema: 1, name, judgement, review, notes: Vec::from_iter(note), lanes, view, file }
+        TestReview {
+            schema: 1,
+            name,
+            judgement,
+            review,
+            not_compared: false,
+            notes: Vec::from_iter(note),
+            lanes,
+            view,
+            file,
+        }
+    }
+
+    fn not_compared(case: &Case, reason: &str) -> TestReview {
+        TestReview {
+            not_compared: true,
+            ..TestReview::new(case, Judgement::Different, Some(format!("not compared: {reason}")))
+        }
+    }
+
+    /// The word in the review's heading.
+    pub fn label(&self) -> &'static str {
+        if self.not_compared { "NOT COMPARED" } else { self.judgement.label() }
+    }
+
+    /// The review's part in the exit status. A new failure counts apart, since the test itself may have failed.
+    pub fn conclusion(&self, arguments: &Test) -> Conclusion {
+        if self.not_compared {
+            Conclusion::Incomplete
+        } else if self.judgement == Judgement::Worse && arguments.fail_if_worse {
+            Conclusion::Fail
+        } else {
+            Conclusion::Pass
+        }
     }
 
     /// Whether runs fail clearly more often than in the base.
@@ -64,17 +100,18 @@ impl TestReview {
 /// The tests that are not the same as in the base, from the worst.
 pub fn differing(reviews: &[TestReview]) -> Vec<&TestReview> {
     let mut differing: Vec<&TestReview> = reviews.iter().filter(|it| it.judgement != Judgement::Same).collect();
-    sorted::sort_by_key(&mut differing, |it| std::cmp::Reverse(it.judgement));
+    sorted::sort_by_key(&mut differing, |it| std::cmp::Reverse((it.not_compared, it.judgement)));
     differing
 }
 
 /// For example `Against main (1a2b3c4): 1 worse, 2 same`.
 pub fn describe_reviews(reviews: &[TestReview], base: &str) -> String {
-    let counts = [Judgement::Worse, Judgement::Better, Judgement::Different, Judgement::Same].map(|judgement| {
-        let count = reviews.iter().filter(|it| it.judgement == judgement).count();
-        (count > 0).then(|| format!("{count} {}", judgement.label().to_lowercase()))
-    });
-    format!("Against {base}: {}", Vec::from_iter(counts.into_iter().flatten()).join(", "))
+    let mut sorted: Vec<&TestReview> = differing(reviews);
+    sorted.extend(reviews.iter().filter(|it| it.judgement == Judgement::Same));
+    let groups = sorted.chunk_by(|one, next| one.label() == next.label());
+    let counts: Vec<String> =
+        groups.map(|group| format!("{} {}", group.len(), group[0].label().to_lowercase())).collect();
+    format!("Against {base}: {}", counts.join(", "))
 }
 
 /// Compares each test with its counterpart. `tables` are the current ones.
@@ -90,14 +127,17 @@ pub fn review(base: &Base, cases: &[&Case], tables: &Tables, arguments: &Test) -
                 == (file.as_ref(), case.scenario.variant(), case.is_crash_points)
         };
         let invalid = of_base.invalid.iter().find(|it| Some(Path::new(&it.file)) == file.as_deref());
-        let not_compared =
-            |reason| TestReview::new(case, Judgement::Different, Some(format!("not compared: {reason}")));
         reviews.push(match (of_base.cases.iter().position(is_same_test), invalid) {
             (Some(index), _) => {
-                reviewer.compare([&of_base.cases.remove(index), case]).unwrap_or_else(|it| not_compared(it.to_string()))
+                let compared = reviewer.compare([&of_base.cases.remove(index), case]);
+                compared.unwrap_or_else(|error| TestReview::not_compared(case, &error.to_string()))
             }
-            (None, Some(invalid)) => not_compared(format!("the base has an error: {}", invalid.reason)),
-            (None, None) => not_compared("the base does not have this test".into()),
+            (None, Some(invalid)) => {
+                TestReview::not_compared(case, &format!("the base has an error: {}", invalid.reason))
+            }
+            (None, None) => {
+                TestReview::new(case, Judgement::Different, Some("the base does not have this test".into()))
+            }
         });
         progress.step(0);
     }
@@ -143,9 +183,28 @@ impl Reviewer<'_> {
         let [old, new] = cases;
         let first = self.run(&cases.map(|case| (case, case.plan.seed)))?;
         let mut sides = [side(old, &first[0])?, side(new, &first[1])?];
-        let note = self.describe_shared_files(&sides[1].plan);
-        let mut test = TestReview::new(new, if note.is_some() { Judgement::Different } else { Judgement::Same }, note);
-        if Review::of(&sides[0], &sides[1]).judgement() == Judgement::Same {
+        if first[0].fails_at_start() && !first[1].fails_at_start() {
+            let output = first[0].programs.iter().flat_map(|programs| &programs.summary.last_lines);
+            let last_line = output.last().map(|line| format!(" Its last output: {}", line.trim())).unwrap_or_default();
+            let reason =
+                format!("the base does not start: {}.{last_line}", first[0].record.reason.trim_end_matches('.'));
+            return Ok(TestReview::not_compared(new, &reason));
+        }
+        let read = [0, 1].map(|index| ReadFiles::of(&sides[index].plan, &first[index]));
+        let both = Sides { base: self.base, plans: [&sides[0].plan, &sides[1].plan], read: read.each_ref() };
+        if let Some(reason) = both.find_shared_change() {
+            return Ok(TestReview::not_compared(new, &reason));
+        }
+        let notes = both.notes();
+        let judgement = if notes.is_empty() { Judgement::Same } else { Judgement::Different };
+        let mut test = TestReview { notes, ..TestReview::new(new, judgement, None) };
+        for ((side, read), root) in sides.iter_mut().zip(&read).zip([&self.base.root, &self.base.own_root]) {
+            side.other_files = read.sources_below(root, &side.plan);
+        }
+        let mut rows =
+            review::weaker_tests(&old.scenario, &new.scenario, [&sides[0].plan, &sides[1].plan], new.is_crash_points);
+        rows.extend(review::changed_outputs(&first[0].record.flows, &first[1].record.flows));
+        if rows.is_empty() && Review::of(&sides[0], &sides[1]).judgement() == Judgement::Same {
             return Ok(test);
         }
         if new.is_crash_points {
@@ -158,7 +217,7 @@ impl Reviewer<'_> {
                 sides[index % 2].runs.push(Figures::of(&report.record));
             }
         }
-        test.review = Review::of(&sides[0], &sides[1]);
+        test.review = Review::of(&sides[0], &sides[1]).with(rows);
         test.judgement = test.judgement.max(test.review.judgement());
         if !new.is_crash_points && test.judgement > Judgement::Different {
             let kept = self.keep(cases, test.review.seed().unwrap_or(new.plan.seed), &mut test);
@@ -180,12 +239,14 @@ impl Reviewer<'_> {
             Figures::of_table(table.checks.conclusion() >= Conclusion::Fail, failed, table.count(Outcome::Twice))
         };
         let stored = old.snapshot.as_deref().and_then(snapshot::file::read);
+        // The snapshot of a quick table has no cells.
         if table.checks.conclusion() == Conclusion::Pass
-            && stored.is_some_and(|it| snapshot::table::matches(&it, &text::snapshot(table)))
+            && !table.is_quick
+            && stored.is_some_and(|it| snapshot::table::has_same_cells(&it, &text::snapshot(table)))
         {
             return Ok([figures(table), figures(table)]);
         }
-        let of_base = crash_points::fill(&mut self.pool, old, self.arguments, Path::new(BASE_RUNS))?;
+        let of_base = crash_points::fill(&mut self.pool, old, table.is_quick, self.arguments, Path::new(BASE_RUNS))?;
         Ok([figures(&of_base), figures(table)])
     }
 
@@ -207,21 +268,6 @@ impl Reviewer<'_> {
         let [old, new] = [0, 1].map(|side| shell_quote(&folders[side].display().to_string()).to_string());
         test.view = Some(format!("{} view {old} --beside {new}", program()));
         Ok(())
-    }
-
-    /// Warns of build results that the base lacks, since a change to their sources is then in both sides.
-    fn describe_shared_files(&self, plan: &Plan) -> Option<String> {
-        let files = plan.all_programs().flat_map(|it| it.hashes.keys().map(|name| Path::new(&it.dir).join(name)));
-        let entries = files.filter(|it| it.is_file()).filter_map(|file| self.base.shared_entry(&file));
-        let entries =
-            BTreeSet::from_iter(entries.filter(|it| !it.ends_with("__pycache__")).map(|it| it.display().to_string()));
-        (!entries.is_empty()).then(|| {
-            format!(
-                "both sides use {} of the working tree, which git ignores, so a change to it is not compared. Build the base \
-                 in another folder, and give that folder to --against",
-                runner::programs::files::list(&Vec::from_iter(entries))
-            )
-        })
     }
 }
 

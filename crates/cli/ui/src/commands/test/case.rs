@@ -57,7 +57,7 @@ fn judge(
         None | Some(WorkerError::TooLarge(_)) => report.finished()?,
         Some(error) => return Err(CliError::broken(format!("error: {error}"))),
     };
-    result.flows = crate::report::story::outcome(&report.record).describe_flows();
+    result.remark = crate::report::story::outcome(&report.record).describe_flows();
     result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
     compare(case, || text::render(&case.plan, &report), arguments.accept, result)?;
     // The result stands even if the run cannot be kept, as in a read-only checkout.
@@ -82,13 +82,14 @@ pub fn compare(
         result.diff = if comparison.is_new() { Vec::new() } else { comparison.diff() };
         return remove_pending(path);
     }
-    // `--accept` also replaces a matching snapshot that lacks the guarantees.
-    let is_current = comparison.matches() && !(accepts && comparison.lacks_guarantees());
+    // `--accept` also replaces a matching snapshot that holds less than the current text.
+    let gap = comparison.describe_gap();
+    let is_current = comparison.matches() && !(accepts && gap.is_some());
     if is_current || !accepts {
         comparison.update_pending()?;
     }
-    if is_current && comparison.lacks_guarantees() {
-        result.warnings.push("the snapshot lists no guarantees, so a weaker one would pass; --accept adds them".into());
+    if let Some(gap) = gap.filter(|_| is_current) {
+        result.warnings.push(format!("{gap}; --accept adds them"));
     }
     if !is_current {
         result.state = if comparison.is_new() { State::New } else { State::Changed };

@@ -4,8 +4,10 @@ mod against;
 mod base;
 mod case;
 mod crash_points;
+mod git;
 mod reports;
 mod result;
+mod shared_code;
 mod suite;
 mod terminal;
 
@@ -54,7 +56,7 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
         base.iter().try_for_each(|base| terminal::print_reviews(&reviews, &base.label))?;
     }
     let mut summary = Summary::of(&tests, orphans, wall_seconds);
-    summary.add_reviews(&tests, &reviews);
+    summary.add_reviews(&tests, &reviews, arguments);
     base.iter().for_each(|base| reports::append_reviews(&reviews, &base.label));
     reports::append_markdown(&tests, &summary);
     match arguments.json {
@@ -62,7 +64,7 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
         false => terminal::summary(&tests, &summary).print()?,
     }
     // Write the file last, so that the summary is printed even if this fails.
-    arguments.junit.as_deref().map(|path| reports::write_junit(path, &tests)).transpose()?;
+    arguments.junit.as_deref().map(|path| reports::write_junit(path, &tests, &reviews, arguments)).transpose()?;
     Ok(summary.status)
 }
 

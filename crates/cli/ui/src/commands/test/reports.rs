@@ -11,6 +11,7 @@ use state::{one_line, printable};
 
 use super::against::{TestReview, describe_reviews, differing};
 use super::result::{Summary, TestResult};
+use crate::arguments::Test;
 use crate::output;
 use crate::screens::markdown::{block, cell, code, fenced};
 use crate::screens::{junit, markdown};
@@ -34,8 +35,13 @@ fn notes(test: &TestResult) -> Vec<String> {
     weaker.chain(test.table.iter().chain(&test.output).cloned()).chain(warnings).chain(commands).collect()
 }
 
-/// Writes one suite with a case for each test.
-pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
+/// Writes one suite with a case for each test, and for each review that does not pass.
+pub fn write_junit(
+    path: &Path,
+    tests: &[TestResult],
+    reviews: &[TestReview],
+    arguments: &Test,
+) -> Result<(), CliError> {
     let mut suite = TestSuite::new("scenarios");
     for test in tests {
         let body = [vec![test.message()], test.diff.clone(), notes(test)].concat().join("\n");
@@ -46,6 +52,13 @@ pub fn write_junit(path: &Path, tests: &[TestResult]) -> Result<(), CliError> {
             case.set_system_err(printable(&notes(test).join("\n")));
         }
         case.set_classname(one_line(&test.file)).set_time(Duration::from_secs_f64(test.wall_seconds));
+        suite.add_test_case(case);
+    }
+    for review in reviews.iter().filter(|review| review.conclusion(arguments) != sim::Conclusion::Pass) {
+        let (label, body) = (review.label().to_lowercase(), super::terminal::review(review).render(false));
+        let status = status(review.conclusion(arguments), arguments.allow_incomplete, &label, &label, &body);
+        let mut case = TestCase::new(one_line(&format!("{} against the base", review.name)), status);
+        case.set_classname("review").set_time(Duration::ZERO);
         suite.add_test_case(case);
     }
     suite.set_time(Duration::from_secs_f64(tests.iter().map(|test| test.wall_seconds).sum()));
@@ -88,7 +101,7 @@ pub fn append_reviews(reviews: &[TestReview], base: &str) {
                 parts.push("The job's log has the other tests.".to_owned());
                 break;
             }
-            parts.push(format!("### {} {}", test.judgement.label(), code(&test.name)));
+            parts.push(format!("### {} {}", test.label(), code(&test.name)));
             parts.push(block(&super::terminal::review(test).render(false)));
         }
         parts.join("\n\n") + "\n\n"

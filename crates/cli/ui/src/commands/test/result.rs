@@ -2,12 +2,14 @@
 
 use std::path::Path;
 
+use figures::review::Judgement;
 use runner::Status;
 use runner::error::CliError;
 use serde::Serialize;
 use sim::{Checks, Conclusion};
 
 use super::against::TestReview;
+use crate::arguments::Test;
 use crate::snapshot::file::Comparison;
 
 /// The version of the objects that `--json` prints.
@@ -93,9 +95,9 @@ pub struct TestResult {
     /// The command that opens the kept run in the app.
     pub view: Option<String>,
     pub wall_seconds: f64,
-    /// The result of the flows in a few words.
+    /// The line below the test's name: the result of its flows, or the limit of its quick table.
     #[serde(skip)]
-    pub flows: Option<String>,
+    pub remark: Option<String>,
     /// The snapshot that waits to be accepted.
     #[serde(skip)]
     pub pending: Option<Comparison>,
@@ -194,6 +196,9 @@ pub struct Summary {
     incomplete_tests: usize,
     /// With `--against`: the tests that fail only in further seeds, which pass in the base.
     new_failures: usize,
+    /// With `--against`: the tests that are worse than in the base, and those whose base could not be run as it was.
+    pub worse: usize,
+    not_compared: usize,
     #[serde(skip)]
     allowed: usize,
     #[serde(skip)]
@@ -221,6 +226,8 @@ impl Summary {
             broken: count(State::Broken),
             incomplete_tests: incomplete(State::Pass) + incomplete(State::Fail),
             new_failures: 0,
+            worse: 0,
+            not_compared: 0,
             allowed: incomplete(State::Pass),
             conclusion: results.iter().map(TestResult::conclusion).max().unwrap_or(Conclusion::Pass),
             orphans,
@@ -229,12 +236,16 @@ impl Summary {
         }
     }
 
-    /// Fails the summary if a seed fails only after the change. Other differences are for the reviewer to accept.
-    pub fn add_reviews(&mut self, results: &[TestResult], reviews: &[TestReview]) {
+    /// Fails the summary if a seed fails only after the change, or if a review says so. Other differences are for the reviewer to accept.
+    pub fn add_reviews(&mut self, results: &[TestResult], reviews: &[TestReview], arguments: &Test) {
         let has_failed = |name: &String| results.iter().any(|it| it.name == *name && it.state == State::Fail);
         self.new_failures = reviews.iter().filter(|it| it.has_new_failure() && !has_failed(&it.name)).count();
-        if self.new_failures > 0 {
-            (self.status, self.conclusion) = (self.status.max(Status::Failed), self.conclusion.max(Conclusion::Fail));
+        self.worse = reviews.iter().filter(|it| it.judgement == Judgement::Worse).count();
+        self.not_compared = reviews.iter().filter(|it| it.not_compared).count();
+        let of_reviews = reviews.iter().map(|review| review.conclusion(arguments));
+        for conclusion in of_reviews.chain((self.new_failures > 0).then_some(Conclusion::Fail)) {
+            self.status = self.status.max(Status::of(conclusion, arguments.allow_incomplete));
+            self.conclusion = self.conclusion.max(conclusion);
         }
     }
 
@@ -250,6 +261,8 @@ impl Summary {
             (self.invalid, "invalid"),
             (self.broken, "broken"),
             (self.new_failures, "failing in further seeds"),
+            (self.worse, "worse than the base"),
+            (self.not_compared, "not compared with the base"),
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}"));
         format!("{}: {}", strings::counted(self.tests, "test"), counts.collect::<Vec<_>>().join(", "))

@@ -31,7 +31,7 @@ pub fn line(test: &TestResult) -> Screen {
     let note = if test.state == State::Pass && test.snapshot.is_none() { " (verdict only)" } else { "" };
     let mut screen = Screen::default();
     screen.spans([label(test), (Style::new(), format!(" [{:>7.2}s] {}{note}", test.wall_seconds, test.name))]);
-    test.flows.iter().for_each(|flows| screen.paragraph(Style::new(), &" ".repeat(NAME_COLUMN), flows));
+    test.remark.iter().for_each(|remark| screen.paragraph(Style::new(), &" ".repeat(NAME_COLUMN), remark));
     screen
 }
 
@@ -84,7 +84,7 @@ pub fn print_reviews(reviews: &[TestReview], base: &str) -> io::Result<()> {
     for test in differing(reviews).into_iter().rev() {
         let mut heading = Screen::default();
         heading.blank();
-        let label = (review::style(test.judgement).bold(), format!("=== {}", test.judgement.label()));
+        let label = (review::style(test.judgement).bold(), format!("=== {}", test.label()));
         heading.spans([label, (Style::new().bold(), format!(" {}", test.name))]);
         heading.print()?;
         review(test).print()?;
@@ -106,7 +106,11 @@ pub fn summary(tests: &[TestResult], summary: &Summary) -> Screen {
         screen.line(yellow, "warning: no test uses these snapshots; delete them if their scenarios are gone:");
         summary.orphans.iter().for_each(|path| screen.line(Style::new(), &format!("  {path}")));
     }
-    let colour = if summary.status == Status::Good { AnsiColor::Green } else { AnsiColor::Red };
+    let colour = match summary.status {
+        Status::Good if summary.worse > 0 => AnsiColor::Yellow,
+        Status::Good => AnsiColor::Green,
+        _ => AnsiColor::Red,
+    };
     let totals = format!(" [{:>7.2}s] {}", summary.wall_seconds, summary.line());
     screen.spans([(colour.on_default().bold(), " Summary".to_owned()), (Style::new(), totals)]);
     summary.help().iter().for_each(|help| screen.line(Style::new(), help));

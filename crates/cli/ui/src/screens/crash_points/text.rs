@@ -14,6 +14,7 @@ use state::one_line;
 use crate::output::Screen;
 use crate::screens::finding;
 use crate::screens::result::describe_check;
+use crate::snapshot::table::{STEPS_TITLE_END, TITLE_END};
 use crate::snapshot::text::missing_checks;
 
 /// The width beyond which a step's name gets a line of its own, so that the table fits the screen.
@@ -48,12 +49,21 @@ pub fn screen(table: &Table, program: &str, folders: &[&Path]) -> Screen {
     screen
 }
 
-/// The text of a snapshot: the cells, without counts, times or folders.
+/// The text of a snapshot: the cells, without counts, times or folders. That of a quick table has only the steps, since the choice of
+/// its cells depends on their results and on the release.
 pub fn snapshot(table: &Table) -> String {
-    let mut screen = Screen::default();
-    screen.line(Style::new(), &format!("{}{}", table.scenario, crate::snapshot::table::TITLE_END));
+    let (mut screen, rows) = (Screen::default(), Page::of_table(table).rows);
+    let title_end = if table.is_quick { STEPS_TITLE_END } else { TITLE_END };
+    screen.line(Style::new(), &format!("{}{title_end}", table.scenario));
     screen.blank();
-    add_grid(&Page::of_table(table).rows, &mut screen);
+    if table.is_quick {
+        for (row, _) in rows.iter().zip(&table.rows).filter(|(_, row)| !row.is_whole_run) {
+            row.heading.iter().for_each(|heading| screen.line(Style::new(), heading));
+            screen.line(Style::new(), &format!("  {}", row.name));
+        }
+    } else {
+        add_grid(&rows, &mut screen);
+    }
     missing_checks(&table.checks).for_each(|line| screen.line(Style::new(), &line));
     screen.render(false)
 }
@@ -135,7 +145,8 @@ fn describe_recovery_steps(table: &Table) -> Option<String> {
     let has_row = |label: &&String| table.rows.iter().any(|row| **label == format!("{}: {}", row.service, row.step));
     let left: Vec<&str> = table.recovery_steps.iter().filter(|it| !has_row(it)).map(String::as_str).collect();
     let list = left.join("; ");
-    (!left.is_empty()).then(|| format!("the steps that only a recovery has; add --budget 5m to try them. {list}"))
+    (!left.is_empty() && !table.is_quick)
+        .then(|| format!("the steps that only a recovery has; add --budget 5m to try them. {list}"))
 }
 
 /// Adds the commands that concern all new findings.

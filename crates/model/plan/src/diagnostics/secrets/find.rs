@@ -14,6 +14,9 @@ const PUBLIC_KEYS: &str =
 const DESCRIPTIONS: &str = "url uri endpoint host port file path dir location name user username id topic queue ttl timeout ms seconds \
     length type mode method mechanism mechanisms backends algorithm encryption enabled class";
 
+/// A shorter user or segment of a URL is a name, and no key.
+const MIN_KEY_LENGTH: usize = 8;
+
 /// Whether a variable, a header, an option or a field with this name probably holds a secret.
 pub fn is_secret_name(name: &str) -> bool {
     let words = words(name);
@@ -45,17 +48,23 @@ fn with_word_breaks(name: &str) -> String {
     letters.flatten().collect()
 }
 
-/// The passwords in the text's URLs, and the values of their secret parameters.
+/// The passwords and keys in the text's URLs, and the values of their secret parameters.
 pub(crate) fn in_urls(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     let mut start = 0;
+    let mut is_https = false;
     for (index, rest) in text.split("://").enumerate() {
         if index > 0 {
             let url = until(rest, "\"'");
             let query = until(url, "?;").len();
             found.extend(password(until(url, "/?")).map(|range| shift(range, start)));
+            if is_https {
+                let keys = key_as_user(until(url, "/?")).into_iter().chain(webhook_token(&url[..query]));
+                found.extend(keys.map(|range| shift(range, start)));
+            }
             found.extend(in_assignments(&url[query..]).map(|range| shift(range, start + query)));
         }
+        is_https = rest.ends_with("https");
         start += rest.len() + "://".len();
     }
     found.retain(|range| &text[range.clone()] != "guest" && !text[range.clone()].contains('{'));
@@ -65,6 +74,27 @@ pub(crate) fn in_urls(text: &str) -> Vec<Range<usize>> {
 fn password(authority: &str) -> Option<Range<usize>> {
     let (account, _) = authority.rsplit_once('@')?;
     Some(account.find(':')? + 1..account.len())
+}
+
+/// A user without a password, which is the key in a DSN of Sentry and the token in a URL of git.
+fn key_as_user(authority: &str) -> Option<Range<usize>> {
+    let (account, _) = authority.rsplit_once('@')?;
+    (account.len() >= MIN_KEY_LENGTH && !account.contains(':')).then_some(0..account.len())
+}
+
+/// The last segment of the path of a webhook, whose address is its only credential. `url` begins with the host.
+fn webhook_token(url: &str) -> Option<Range<usize>> {
+    let (host, path) = url.split_once('/')?;
+    let is_webhook = host.contains("hook") || path.starts_with("api/webhooks/");
+    last_segment(url).filter(|_| is_webhook && host.contains('.'))
+}
+
+/// The last segment of a URL's path, if it is long and no plain word.
+pub(crate) fn last_segment(url: &str) -> Option<Range<usize>> {
+    let url = until(url, "?").trim_end_matches('/');
+    let (before, segment) = url.rsplit_once('/')?;
+    let is_random = segment.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase());
+    (segment.len() >= MIN_KEY_LENGTH && is_random && !before.ends_with('/')).then_some(before.len() + 1..url.len())
 }
 
 /// The values in `NAME=VALUE`, `"NAME": "VALUE"` and `--NAME VALUE` whose names are secret.

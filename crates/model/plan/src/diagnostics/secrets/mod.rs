@@ -114,6 +114,15 @@ mod tests {
     }
 
     #[test]
+    fn the_key_of_a_dsn_and_the_token_of_a_webhook_are_hidden() {
+        let public =
+            "https://git@a.example/b https://api.example/orders/ORDER-123 https://hooks.a.example/notifications";
+        let text = format!("{public} https://0123abcd@a.example/1 https://hooks.a.example/services/T0/X1y2Z3w4?a=b");
+        let hidden = format!("{public} https://********@a.example/1 https://hooks.a.example/services/T0/********?a=b");
+        assert_eq!(hide_url_passwords(text), hidden);
+    }
+
+    #[test]
     fn the_lines_of_a_multi_line_secret_are_continuations() {
         for text in [
             "a=-----BEGIN KEY-----\nx\n-----END KEY-----\nb=1",

@@ -1,5 +1,6 @@
 //! Reads `[expect]`.
 
+mod crash_points;
 mod flows;
 mod matching;
 pub(crate) mod programs;
@@ -9,6 +10,7 @@ use plan::keys::{Section as _, TypedKey};
 use plan::tables::expect::{eventually, keys};
 use plan::{Reference, check_suffix};
 
+pub(crate) use self::crash_points::CrashPoints;
 use self::programs::{check_allowance, check_program_allowance, not_an_oracle};
 use super::reader::Reader;
 use super::server::queries::{check_signature, names_checks};
@@ -24,8 +26,8 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
     let flows = self::flows::flows(reader, &mut table);
     let has_flows = !flows.is_empty();
     let mut expect: Expect = table.section(&mut reader.report);
-    reader.tests_crash_points = table.value(keys::CRASH_POINTS, &mut reader.report);
-    if reader.tests_crash_points && (!table.has(keys::FLOWS) || reader.plan.programs.is_empty()) {
+    reader.crash_points = table.optional(keys::CRASH_POINTS.name(), &mut reader.report).unwrap_or_default();
+    if reader.crash_points != CrashPoints::None && (!table.has(keys::FLOWS) || reader.plan.programs.is_empty()) {
         let problem = Problem::with_help(
             "`crash_points` needs a service with a `command`, and `flows`",
             "add them, or remove this key",

@@ -13,7 +13,7 @@ use super::dialogue::{Dialogue, Exchange, Question};
 use super::store::{Cache, length_of};
 use super::tape::{Position, Record, Request, Response, StepResult};
 use crate::linux::checkpoint::encode;
-use crate::linux::sys::real_time;
+use crate::linux::sys::own_cpu_time;
 use crate::linux::{LiveProgram, Overlay};
 use crate::{Error, Output, Watcher};
 
@@ -49,13 +49,20 @@ struct State {
     records: Vec<(Position, Vec<u8>)>,
     /// Held from the first request that no tape has, until the recording ends.
     claim: Option<Claim>,
-    /// The real time of the steps since the latest checkpoint, and the latest estimate of the time that another takes.
+    /// The CPU time of the steps since the latest checkpoint, and the latest estimate of the time that another takes.
     work: Duration,
     checkpoint_cost: Duration,
     /// The latest checkpoint of this run if no run has needed it yet, and the work that it saves.
     speculative: Option<(Position, Duration)>,
     /// Whether the latest request was a step.
     is_between_steps: bool,
+}
+
+impl State {
+    /// The CPU time of the tracer's thread and of the live programs. Unlike real time, it does not grow with the load on the machine.
+    fn cpu_time(&self) -> Duration {
+        own_cpu_time() + self.programs.values().map(LiveProgram::cpu_time).sum::<Duration>()
+    }
 }
 
 /// The programs of one overlay.
@@ -270,9 +277,10 @@ impl Player {
             }
         };
         self.overlay.set_device(dialogue.clone());
-        let began = real_time();
+        let began = state.cpu_time();
         let response = self.execute(state, program, request, Some(&mut watch));
-        state.work += real_time() - began;
+        // A process that has ended takes its time with it.
+        state.work += state.cpu_time().saturating_sub(began);
         self.overlay.set_device(device);
         report_changes();
         let Some(exchanges) = dialogue.finish() else {

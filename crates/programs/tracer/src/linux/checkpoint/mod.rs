@@ -100,6 +100,12 @@ impl LiveProgram {
         (bytes, Duration::from_nanos(NANOSECONDS[0] + NANOSECONDS[1] * sizes.len() as u64 + NANOSECONDS[2] * bytes))
     }
 
+    /// The CPU time of the processes that have not ended.
+    pub(super) fn cpu_time(&self) -> Duration {
+        let living = self.processes.values().filter(|process| process.exit.is_none());
+        living.map(|process| crate::linux::sys::cpu_time_of(process.leader.0)).sum()
+    }
+
     /// Writes a checkpoint of this program, which must be the only one of its overlay. An error does not change the program.
     pub(super) fn save(&mut self, output: &mut dyn Write) -> io::Result<()> {
         let living: Vec<Id> = self.processes.iter().filter(|(_, it)| it.exit.is_none()).map(|(id, _)| *id).collect();

@@ -180,7 +180,9 @@ pub fn restore(
     let (mut pipes, mut created) = (BTreeMap::new(), Vec::new());
     for OpenFile { kind, flags, position } in files {
         let flags = OFlags::from_bits_retain(*flags);
-        let open = |path: &Path| rustix::fs::open(path, flags | OFlags::CLOEXEC, Mode::empty()).map(SharedFd::from);
+        // The paths in `/proc` are symbolic links, and `shm_open` sets `O_NOFOLLOW`.
+        let open_flags = flags.difference(OFlags::NOFOLLOW) | OFlags::CLOEXEC;
+        let open = |path: &Path| rustix::fs::open(path, open_flags, Mode::empty()).map(SharedFd::from);
         let new = match kind {
             Kind::Stream(index) => open(&path_of(&program.stream_readers[*index]))?,
             Kind::File { location, is_exclusive } => {

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
+use super::redirection::Redirection;
 use super::{Overlay, rebase};
 use crate::{NESTED_WORKING_DIRECTORY, WORKING_DIRECTORY};
 
@@ -13,11 +14,16 @@ pub struct Aliases {
     pub shown_dir: &'static str,
     /// Each name that leads to another folder, as a canonical path, with that folder.
     targets: Vec<(PathBuf, PathBuf)>,
+    pub(super) redirection: Option<Redirection>,
 }
 
 impl Aliases {
     pub fn new(dir: &Path) -> Aliases {
-        Aliases { shown_dir: WORKING_DIRECTORY, targets: vec![(WORKING_DIRECTORY.into(), dir.to_owned())] }
+        Aliases {
+            shown_dir: WORKING_DIRECTORY,
+            targets: vec![(WORKING_DIRECTORY.into(), dir.to_owned())],
+            redirection: None,
+        }
     }
 
     /// The folder to which a path leads if its last name is an alias.

@@ -14,6 +14,7 @@ mod isolation;
 mod mount;
 mod permissions;
 mod power;
+mod redirection;
 mod resolve;
 mod saved;
 mod space;

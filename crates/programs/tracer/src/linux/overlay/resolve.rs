@@ -104,6 +104,15 @@ impl Tree {
                 }
                 _ => current.push(name),
             }
+            if let Some(target) = self.aliases.redirection.as_ref().and_then(|it| it.target(&current, &names)) {
+                links += 1;
+                if links > MAX_LINKS {
+                    return errno(libc::ELOOP);
+                }
+                names.extend(reversed_names(&target));
+                current = "/".into();
+                continue;
+            }
             if let Some(target) = self.aliases.target(&current) {
                 current.clone_from(target);
             } else if links == 0 && names.len() < own_names && self.is_neighbour(&current) {

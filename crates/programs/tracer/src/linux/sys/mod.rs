@@ -17,11 +17,22 @@ fn check(result: i64) -> io::Result<i64> {
     if result == -1 { Err(io::Error::last_os_error()) } else { Ok(result) }
 }
 
-/// Reads the real monotonic clock by a system call, since `rdtsc` in the kernel's vDSO would fault.
-pub fn real_time() -> Duration {
+/// The CPU time of the calling thread.
+pub fn own_cpu_time() -> Duration {
+    read_clock(libc::CLOCK_THREAD_CPUTIME_ID)
+}
+
+/// The CPU time of all threads of a process. Zero if it is gone.
+pub fn cpu_time_of(process: libc::pid_t) -> Duration {
+    // The id that `clock_getcpuclockid` computes; 2 is `CPUCLOCK_SCHED`.
+    read_clock(!process << 3 | 2)
+}
+
+/// Reads a real clock by a system call, since `rdtsc` in the kernel's vDSO would fault.
+fn read_clock(clock: libc::clockid_t) -> Duration {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the kernel writes only to `time`.
-    unsafe { libc::syscall(libc::SYS_clock_gettime, i64::from(libc::CLOCK_MONOTONIC), &raw mut time) };
+    unsafe { libc::syscall(libc::SYS_clock_gettime, i64::from(clock), &raw mut time) };
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
