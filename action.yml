@@ -8,14 +8,17 @@ inputs:
   against:
     description: With test, a commit or a branch of origin, such as the base of the pull request. The job summary then says what became worse or better.
     default: ""
+  fail-if-worse:
+    description: With against and true, the step fails if a test is worse than in the base.
+    default: "false"
   scenarios:
     description: Scenario files, folders, patterns or names of built-in scenarios, one per line.
     default: scenarios/*.toml
   crash-points:
-    description: With true, the sweep tries each failure at each step of your programs, and fails only on findings that are not accepted.
+    description: With true, the sweep tries each failure at each step of your programs, and fails only on findings that are not accepted. With quick it tries the likeliest.
     default: "false"
   sarif:
-    description: With true, new findings go to code scanning, which annotates their lines. The job needs the permission security-events write.
+    description: With true, the findings of whole, finished tables also go to code scanning. The job needs the permissions security-events write and actions read.
     default: "false"
   seeds:
     description: The seeds, such as 100 or 500..700. The default is 200 seeds derived from the commit, and for crash points seed 1.
@@ -32,6 +35,9 @@ inputs:
   variant:
     description: The variant to sweep, such as search. The default is each scenario's default variant, or else all.
     default: ""
+  all-variants:
+    description: With true, sweep every variant. In a scenario from `odradek new`, only the variant search draws faults.
+    default: "false"
   original:
     description: The folder of a broker's release, or a version from `odradek install`, to run in place of the built-in broker. Such a run takes about a minute.
     default: ""
@@ -42,7 +48,12 @@ inputs:
     description: The unique name of the artifact and of its folder in runs/. A shard appends -I-of-N, and a test appends -test.
     default: odradek
   program:
-    description: The path of an odradek program to use. The default is to build the action's own source, which needs rustup or Rust 1.95, and a C compiler.
+    description: The path of an odradek program to use.
+    default: ""
+  package:
+    description: >-
+      The URL of a release's archive, with its .sha256 beside it. The default is the archive of the action's own release. If there is none, the
+      action builds its source, which needs rustup or Rust 1.95, and a C compiler.
     default: ""
   install-only:
     description: With true, only put odradek on the PATH of later steps.
@@ -60,29 +71,61 @@ outputs:
 runs:
   using: composite
   steps:
-    - name: Identify the source
+    - name: Find the program
       id: source
       shell: bash
       env:
         PROGRAM: ${{ inputs.program }}
+        PACKAGE: ${{ inputs.package }}
         INSTALL_ONLY: ${{ inputs.install-only }}
+        ACTION_REPOSITORY: ${{ github.action_repository }}
+        ACTION_REF: ${{ github.action_ref }}
       run: |
         fail() { echo "::error::$*"; exit 2; }
         [[ $INSTALL_ONLY =~ ^(true|false)$ ]] || fail "install-only must be true or false"
+        sha256=(sha256sum)
+        command -v sha256sum >/dev/null || sha256=(shasum -a 256)
+        root=$(mktemp -d "$RUNNER_TEMP/odradek-XXXXXX")
+        mkdir "$root/bin"
+
+        # Prints the URL of this machine's archive, if the action's source is that of a release.
+        own_package() {
+          local version repository
+          version=$(sed -n 's/^version *= *"\(.*\)"/\1/p' "$GITHUB_ACTION_PATH/Cargo.toml" | head -n 1)
+          if [ -e "$GITHUB_ACTION_PATH/.git" ]; then
+            # A submodule has no tags, so its origin is asked.
+            cd "$GITHUB_ACTION_PATH" && repository=$(git config remote.origin.url) && [[ $repository == https://* ]] || return 0
+            git ls-remote origin "refs/tags/v$version" "refs/tags/v$version^{}" | grep -q "^$(git rev-parse HEAD)" || return 0
+          elif [ "$ACTION_REF" = "v$version" ]; then
+            repository=$GITHUB_SERVER_URL/$ACTION_REPOSITORY
+          else
+            return 0
+          fi
+          echo "${repository%.git}/releases/download/v$version/odradek-$version-$(uname -m)-$(uname -s | tr '[:upper:]' '[:lower:]').tar.gz"
+        }
+
+        # Fails if the archive is missing, or if its program does not run here.
+        unpack() {
+          curl --fail --silent --show-error --location --retry 3 --output "$root/archive" --url "$1" || return 1
+          curl --fail --silent --show-error --location --retry 3 --output "$root/checksum" --url "$1.sha256" || return 1
+          [ "$("${sha256[@]}" <"$root/archive" | cut -c1-64)" = "$(cut -c1-64 "$root/checksum")" ] || fail "the package does not match its checksum"
+          tar -xzf "$root/archive" -C "$root/bin" --strip-components 1 && "$root/bin/odradek" --version
+        }
+
         if [ -n "$PROGRAM" ]; then
           [[ -f $PROGRAM && -x $PROGRAM ]] || fail "program is not an executable file; correct the path, or run chmod +x on it"
-          root=$(mktemp -d "$RUNNER_TEMP/odradek-XXXXXX")
-          mkdir "$root/bin"
           cp -- "$PROGRAM" "$root/bin/odradek"
+        elif [ -n "$PACKAGE" ]; then
+          unpack "$PACKAGE" || fail "package names no archive that runs on this machine"
+        elif PACKAGE=$(own_package) && [ -n "$PACKAGE" ] && unpack "$PACKAGE"; then
+          echo "Odradek is taken from $PACKAGE"
         else
           # A downloaded action has no git history, and hashFiles() reads only the workspace.
-          sha256=(sha256sum)
-          command -v sha256sum >/dev/null || sha256=(shasum -a 256)
           cd "$GITHUB_ACTION_PATH"
           hash=$({
             uname -sm
             cat /etc/os-release 2>/dev/null || sw_vers -productVersion
-            find . \( -name .git -o -path ./target -o -path ./runs \) -prune -o -type f -exec "${sha256[@]}" {} + | LC_ALL=C sort
+            find . \( -path './Cargo.*' -o -path './.cargo/*' -o -path './crates/*' -o -path './scenarios/*' \) -type f -exec "${sha256[@]}" {} + | LC_ALL=C sort
           } | "${sha256[@]}" | cut -c1-32)
           root=$RUNNER_TEMP/odradek-$hash
           echo "key=odradek-program-$hash" >>"$GITHUB_OUTPUT"
@@ -92,14 +135,14 @@ runs:
 
     - name: Restore the program
       id: cache
-      if: inputs.program == ''
+      if: steps.source.outputs.key != ''
       uses: actions/cache/restore@v5
       with:
         path: ${{ steps.source.outputs.root }}
         key: ${{ steps.source.outputs.key }}
 
     - name: Build the program
-      if: inputs.program == '' && steps.cache.outputs.cache-hit != 'true'
+      if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
       shell: bash
       env:
         ROOT: ${{ steps.source.outputs.root }}
@@ -118,7 +161,7 @@ runs:
 
     # actions/cache alone saves only when the job succeeds, so a failing sweep would cause another build.
     - name: Save the program
-      if: inputs.program == '' && steps.cache.outputs.cache-hit != 'true'
+      if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
       uses: actions/cache/save@v5
       with:
         path: ${{ steps.source.outputs.root }}
@@ -126,12 +169,52 @@ runs:
 
     # Odradek reuses a cell only if its plan, the program and all files that it has read have the same content.
     - name: Restore the cells of earlier tables
-      if: inputs.install-only == 'false' && inputs.crash-points == 'true'
+      if: inputs.install-only == 'false' && inputs.crash-points != 'false'
       uses: actions/cache/restore@v5
       with:
         path: ${{ runner.temp }}/odradek-cells
         key: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
         restore-keys: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-
+
+    # A quick table says when a library has changed since the last whole one.
+    - name: Restore the libraries of the last whole table
+      if: inputs.install-only == 'false' && (inputs.test != '' || inputs.crash-points == 'quick')
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/odradek-libraries
+        key: odradek-libraries-${{ github.run_id }}
+        restore-keys: odradek-libraries-
+
+    - name: Fetch the base
+      id: base
+      if: inputs.install-only == 'false' && inputs.test != '' && inputs.against != ''
+      shell: bash
+      env:
+        AGAINST: ${{ inputs.against }}
+      run: |
+        fail() { echo "::error::$*"; exit 2; }
+        [[ $AGAINST != *$'\n'* ]] || fail "against must be one name"
+        if [ ! -d "$AGAINST" ]; then
+          is_shallow=$(git rev-parse --is-shallow-repository)
+          if ! git cat-file -e --end-of-options "$AGAINST^{commit}" 2>/dev/null; then
+            # With a depth, a fetch would make a full clone shallow.
+            fetch=(git fetch --quiet --no-tags)
+            [ "$is_shallow" = false ] || fetch+=(--depth=1)
+            "${fetch[@]}" --end-of-options origin "${AGAINST#origin/}" || fail "cannot fetch the commit that against names"
+            AGAINST=$(git rev-parse FETCH_HEAD)
+          fi
+          commit=$(git rev-parse --verify --end-of-options "$AGAINST^{commit}")
+          # actions/checkout fetches one commit by default, and the merge base is an earlier one.
+          for more in --deepen=20 --deepen=500 --unshallow; do
+            if [ "$(git rev-parse --is-shallow-repository)" = false ] || git merge-base HEAD "$commit" >/dev/null; then break; fi
+            git fetch --quiet --no-tags "$more" origin "$(git rev-parse HEAD)" "$commit"
+          done
+          # shellcheck disable=SC2016 # git sets the variables.
+          BASE=$(git merge-base HEAD "$commit" || echo "$commit") git submodule --quiet foreach '
+            commit=$(git -C "$toplevel" rev-parse --quiet --verify "$BASE:$sm_path") || exit 0
+            git cat-file -e "$commit" 2>/dev/null || git fetch --quiet --no-tags origin "$commit"'
+        fi
+        echo "name=$AGAINST" >>"$GITHUB_OUTPUT"
 
     - name: Test or sweep
       id: run
@@ -139,7 +222,8 @@ runs:
       shell: bash
       env:
         TEST: ${{ inputs.test }}
-        AGAINST: ${{ inputs.against }}
+        AGAINST: ${{ steps.base.outputs.name || inputs.against }}
+        FAIL_IF_WORSE: ${{ inputs.fail-if-worse }}
         SCENARIOS: ${{ inputs.scenarios }}
         CRASH_POINTS: ${{ inputs.crash-points }}
         SEEDS: ${{ inputs.seeds }}
@@ -147,6 +231,7 @@ runs:
         SHARD: ${{ inputs.shard }}
         SETTINGS: ${{ inputs.set }}
         VARIANT: ${{ inputs.variant }}
+        ALL_VARIANTS: ${{ inputs.all-variants }}
         ORIGINAL: ${{ inputs.original }}
         ALLOW_INCOMPLETE: ${{ inputs.allow-incomplete }}
         ARTIFACT: ${{ inputs.artifact }}
@@ -154,7 +239,9 @@ runs:
         COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
       run: |
         fail() { echo "::error::$*"; exit 2; }
-        [[ $CRASH_POINTS =~ ^(true|false)$ ]] || fail "crash-points must be true or false"
+        [[ $CRASH_POINTS =~ ^(true|quick|false)$ ]] || fail "crash-points must be true, quick or false"
+        [[ $ALL_VARIANTS =~ ^(true|false)$ && $FAIL_IF_WORSE =~ ^(true|false)$ ]] || fail "all-variants and fail-if-worse must be true or false"
+        [[ $FAIL_IF_WORSE == false || -n $AGAINST ]] || fail "fail-if-worse needs against"
         if [ -n "$TEST" ]; then
           [[ -z $SEEDS$SHARD$SETTINGS$VARIANT && $CRASH_POINTS == false && $SCENARIOS == 'scenarios/*.toml' ]] ||
             fail "crash-points, scenarios, seeds, shard, set and variant apply to a sweep; use the action once with test, and once with them"
@@ -162,7 +249,7 @@ runs:
         elif [ -n "$AGAINST" ]; then
           fail "against applies only with test"
         fi
-        if [[ -z $SEEDS && $CRASH_POINTS == true ]]; then
+        if [[ -z $SEEDS && $CRASH_POINTS != false ]]; then
           SEEDS=1..2
         elif [ -z "$SEEDS" ]; then
           first=$(( 0x${COMMIT:0:8} * 1000 ))
@@ -197,20 +284,22 @@ runs:
         unset IFS
         [ ${#scenarios[@]} -gt 0 ] || fail "scenarios is empty; name at least one file"
 
+        if [[ -s $RUNNER_TEMP/odradek-libraries/libraries.jsonl && ! -e runs/crash-points ]]; then
+          mkdir -p runs/crash-points
+          cp "$RUNNER_TEMP/odradek-libraries/libraries.jsonl" runs/crash-points
+        fi
         if [ -n "$TEST" ]; then
           printf '%s\n' "results=runs" "sweep=runs/test" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
-          # actions/checkout fetches one commit by default.
-          if [[ -n $AGAINST && ! -d $AGAINST ]] && ! git cat-file -e --end-of-options "$AGAINST^{commit}" 2>/dev/null; then
-            git fetch --quiet --no-tags --depth=1 --end-of-options origin "$AGAINST" || fail "cannot fetch the commit that against names"
-            AGAINST=$(git rev-parse FETCH_HEAD)
-          fi
           [ -z "$AGAINST" ] || settings+=("--against=$AGAINST")
+          [ "$FAIL_IF_WORSE" = false ] || verdict+=(--fail-if-worse)
           exec odradek test "${settings[@]}" "${verdict[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
         fi
+        [ "$ALL_VARIANTS" = false ] || options+=(--all-variants)
         out=runs/$ARTIFACT
         printf '%s\n' "seeds=$SEEDS" "results=$out" "sweep=$out" "artifact=$ARTIFACT" >>"$GITHUB_OUTPUT"
-        if [ "$CRASH_POINTS" = true ]; then
+        if [ "$CRASH_POINTS" != false ]; then
           options+=(--crash-points)
+          [ "$CRASH_POINTS" = true ] || options+=(--quick)
           [[ -e $out || ! -d $RUNNER_TEMP/odradek-cells ]] || { mkdir -p runs && mv "$RUNNER_TEMP/odradek-cells" "$out"; }
         else
           odradek check --seeds 0..2 "${settings[@]}" -- "${scenarios[0]}"
@@ -219,19 +308,60 @@ runs:
         mkdir -p "$out"
         odradek sweep "${options[@]}" "${settings[@]}" "${verdict[@]}" --out "$out" --junit "$out/junit.xml" -- "${scenarios[@]}"
 
-    - name: Collect the cells
-      id: collect
-      if: ${{ !cancelled() && inputs.crash-points == 'true' && steps.run.outputs.sweep != '' }}
+    - name: Write the page, and annotate the lines of the findings
+      id: page
+      if: ${{ !cancelled() && steps.run.outputs.sweep != '' }}
       shell: bash
       env:
         SWEEP: ${{ steps.run.outputs.sweep }}
+        SARIF: ${{ inputs.sarif }}
+      run: |
+        [[ -s $SWEEP/crash-points.jsonl || -s $SWEEP/results.jsonl ]] || exit 0
+        odradek report "$SWEEP" --annotations --sarif "$SWEEP/findings.sarif"
+        if grep -q '"executionSuccessful": true' "$SWEEP/findings.sarif"; then
+          echo "sarif=$SWEEP/findings.sarif" >>"$GITHUB_OUTPUT"
+        elif [ "$SARIF" = true ]; then
+          echo "::notice::Only a whole, finished table goes to code scanning, which closes each alert that an upload lacks."
+        fi
+
+    - name: Upload the findings to code scanning
+      if: ${{ !cancelled() && inputs.sarif == 'true' && steps.page.outputs.sarif != '' }}
+      uses: github/codeql-action/upload-sarif@v4
+      with:
+        sarif_file: ${{ steps.page.outputs.sarif }}
+        category: ${{ steps.run.outputs.artifact }}
+
+    # No later step runs unless this one succeeds. A cache is shared too, since any pull request can read it.
+    - name: Hide the secrets in the plans
+      id: redact
+      if: ${{ !cancelled() && steps.run.outputs.results != '' }}
+      shell: bash
+      env:
+        RESULTS: ${{ steps.run.outputs.results }}
+      run: |
+        [ -d "$RESULTS" ] || exit 0
+        odradek redact -- "$RESULTS"
+        echo "done=true" >>"$GITHUB_OUTPUT"
+
+    - name: Collect the cells
+      id: collect
+      if: ${{ !cancelled() && inputs.crash-points != 'false' && steps.redact.outputs.done != '' }}
+      shell: bash
+      env:
+        SWEEP: ${{ steps.run.outputs.sweep }}
+        CRASH_POINTS: ${{ inputs.crash-points }}
       run: |
         [[ -s $SWEEP/cells.jsonl ]] || exit 0
         rm -rf "$RUNNER_TEMP/odradek-cells"
         cp -R "$SWEEP" "$RUNNER_TEMP/odradek-cells"
         # A later job that fails early must not show this job's results.
-        rm -f "$RUNNER_TEMP"/odradek-cells/{crash-points.jsonl,junit.xml}
+        rm -f "$RUNNER_TEMP"/odradek-cells/{crash-points.jsonl,junit.xml,report.html,findings.sarif}
         echo "cells=true" >>"$GITHUB_OUTPUT"
+        if [[ $CRASH_POINTS == true && -s $SWEEP/libraries.jsonl ]]; then
+          mkdir -p "$RUNNER_TEMP/odradek-libraries"
+          cp "$SWEEP/libraries.jsonl" "$RUNNER_TEMP/odradek-libraries"
+          echo "libraries=true" >>"$GITHUB_OUTPUT"
+        fi
 
     - name: Save the cells
       if: ${{ !cancelled() && steps.collect.outputs.cells != '' }}
@@ -240,26 +370,15 @@ runs:
         path: ${{ runner.temp }}/odradek-cells
         key: odradek-cells-${{ inputs.artifact }}-${{ inputs.shard }}-${{ github.run_id }}-${{ github.run_attempt }}
 
-    - name: Write the page
-      id: page
-      if: ${{ !cancelled() && steps.run.outputs.sweep != '' }}
-      shell: bash
-      env:
-        SWEEP: ${{ steps.run.outputs.sweep }}
-      run: |
-        [[ -s $SWEEP/crash-points.jsonl || -s $SWEEP/results.jsonl ]] || exit 0
-        odradek report "$SWEEP" --sarif "$SWEEP/findings.sarif"
-        echo "sarif=$SWEEP/findings.sarif" >>"$GITHUB_OUTPUT"
-
-    - name: Annotate the lines of the findings
-      if: ${{ !cancelled() && inputs.sarif == 'true' && steps.page.outputs.sarif != '' }}
-      uses: github/codeql-action/upload-sarif@v4
+    - name: Save the libraries
+      if: ${{ !cancelled() && steps.collect.outputs.libraries != '' }}
+      uses: actions/cache/save@v5
       with:
-        sarif_file: ${{ steps.page.outputs.sarif }}
-        category: ${{ steps.run.outputs.artifact }}
+        path: ${{ runner.temp }}/odradek-libraries
+        key: odradek-libraries-${{ steps.run.outputs.artifact }}-${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Upload the results
-      if: ${{ !cancelled() && steps.run.outputs.results != '' }}
+      if: ${{ !cancelled() && steps.redact.outputs.done != '' }}
       uses: actions/upload-artifact@v7
       with:
         name: ${{ steps.run.outputs.artifact }}

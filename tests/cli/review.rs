@@ -67,6 +67,54 @@ fn a_harmless_change_is_only_different_and_a_removed_test_is_worse() {
 
 #[test]
 #[ignore = "slow"]
+fn a_removed_fault_is_weaker_and_fails_only_with_the_option() {
+    let fault = |at: &str| format!("[[fault]]\nat = '{at}'\nkind = 'pause'\nnode = 'broker-1'\nfor = '100ms'\n");
+    let folder = committed("review-fault", &format!("{TINY}{}{}", fault("100ms"), fault("500ms")));
+    let review = |scenario: String, options: &str, status| {
+        folder.write(SCENARIO, scenario);
+        assert_status(&folder, &format!("test --accept --against HEAD --seeds 1{options}"), status)
+    };
+    assert!(!review(format!("{TINY}{}{}", fault("200ms"), fault("500ms")), " --fail-if-worse", 0).contains("WEAKER"));
+    let text = review(format!("{TINY}{}", fault("500ms")), "", 0);
+    assert_contains(&text, &["WEAKER    fault pause-1"]);
+    assert!(text.trim_end().ends_with("1 worse than the base"), "{text}");
+    review(format!("{TINY}{}", fault("500ms")), " --fail-if-worse --junit runs/junit.xml", 1);
+    assert_contains(&folder.read("runs/junit.xml"), &["a against the base", "<failure"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_scenario_that_the_base_branch_has_gained_is_not_missed() {
+    let folder = committed("review-behind", TINY);
+    git(&folder, "checkout --quiet -b later");
+    folder.write("scenarios/b.toml", TINY);
+    for command in ["add .", "commit --quiet --message=later", "checkout --quiet -"] {
+        git(&folder, command);
+    }
+    assert_contains(
+        &assert_status(&folder, "test --against later --fail-if-worse", 0),
+        &["later (merge base ", "1 same"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_sweep_that_draws_no_faults_says_so_and_names_the_variant_that_would() {
+    let variants =
+        "default_variant = 'written'\nvariant = [{ name = 'written' }, { name = 'search', set = { chaos = {} } }]\n";
+    let folder = Folder::with_file("review-undrawn", SCENARIO, format!("{variants}{TINY}"));
+    let warning = "no faults were drawn for tiny/written; its variant `search` draws them";
+    assert_contains(&assert_status(&folder, "sweep scenarios --seeds 1", 0), &[warning]);
+    let output = command(&folder.0, &["sweep", "scenarios", "--seeds", "1", "--all-variants"]).output().unwrap();
+    assert!(
+        printed(&output).contains("2 runs") && !printed(&output).contains("no faults were drawn"),
+        "{}",
+        printed(&output)
+    );
+}
+
+#[test]
+#[ignore = "slow"]
 fn another_folder_serves_as_the_base_and_an_unknown_name_is_refused() {
     let (base, folder) = (committed("review-base", TINY), committed("review-new", &with_producer_config("acks = 0")));
     assert_contains(

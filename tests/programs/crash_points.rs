@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::script::{Run, Script, run};
 use crate::support::{assert_contains, file};
 
-const SCENARIO: &str = r#"
+pub(super) const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "6s", settle = "10s" }
 stub = [{ name = "api", port = 80, routes = [{ path = "/orders/{id}", fact = "stored" }] }]
 producer = [{ name = "app", command = ["bash", "app.sh"], facts = { accepted = 'accepted (\S+)' } }]
@@ -15,7 +15,7 @@ expect.flows = [{ from = "fact(accepted)", to = "fact(stored)", by = "value" }]
 "#;
 
 /// A service that runs `work` for a new `$id` every 3 s. `post` repeats its request until it succeeds.
-fn service(work: &str) -> String {
+pub(super) fn service(work: &str) -> String {
     let request = r#"printf 'POST /orders/%s HTTP/1.1\r\nContent-Length: 0\r\n\r\n' $id"#;
     format!(
         "post() {{ until (exec 3<>/dev/tcp/api/80 && {request} >&3 && read -r _ status _ <&3 && [ $status = 200 ]) 2>/dev/null; do sleep 8; done; }}
@@ -23,14 +23,14 @@ fn service(work: &str) -> String {
     )
 }
 
-const ACCEPTS_FIRST: &str = "echo accepted $id; post";
-const POSTS_FIRST: &str = "post; echo accepted $id";
+pub(super) const ACCEPTS_FIRST: &str = "echo accepted $id; post";
+pub(super) const POSTS_FIRST: &str = "post; echo accepted $id";
 
 fn with_fault(step: &str, keys: &str) -> String {
     format!("{SCENARIO}[[fault]]\nstep = {{ service = 'app', {step} }}\n{keys}")
 }
 
-fn sweep(script: &Script, arguments: &[&str]) -> Run {
+pub(super) fn sweep(script: &Script, arguments: &[&str]) -> Run {
     script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], arguments].concat())
 }
 

@@ -4,6 +4,7 @@ Only the features that action.yml and docs/guides/ci.md use are implemented.
 """
 
 import fnmatch
+import json
 import re
 import shutil
 import tempfile
@@ -48,6 +49,8 @@ class Service:
     def __init__(self, folder, repository, env):
         self.folder, self.repository, self.env = folder, repository, env
         self.cache, self.artifacts, self.number = {}, {}, 0
+        # The results of the latest upload to code scanning, by category.
+        self.alerts = {}
 
     def begin_pipeline(self):
         self.number += 1
@@ -62,8 +65,9 @@ class Service:
         job.workspace.mkdir()
         return job
 
-    def clone(self, job, submodules):
-        job.run(["git", "clone", "--quiet", *(["--recurse-submodules"] if submodules else []), self.repository, "."], {})
+    def clone(self, job, submodules, is_shallow=False):
+        options = (["--recurse-submodules"] if submodules else []) + (["--depth=1", "--shallow-submodules"] if is_shallow else [])
+        job.run(["git", "clone", "--quiet", *options, self.repository.as_uri(), "."], {})
 
     def store(self, path):
         stored = self.new_folder() / "content"
@@ -77,7 +81,7 @@ class GitHub(Service):
         github = {"event_name": event, "run_number": self.number + 1, "run_id": self.number + 1, "run_attempt": 1}
         github["sha"] = self.begin_pipeline()
         if event == "pull_request":
-            github |= {"event.pull_request.head.sha": github["sha"], "sha": "f" * 40}
+            github |= {"event.pull_request.head.sha": github["sha"], "sha": "f" * 40, "base_ref": "main"}
         context = {f"github.{key}": value for key, value in github.items()}
         jobs = {}
         for name, spec in workflow["jobs"].items():
@@ -144,7 +148,9 @@ class GitHub(Service):
         path = job.workspace / inputs.get("path", "")
         match uses.split("@")[0]:
             case "actions/checkout":
-                self.clone(job, inputs.get("submodules") == "true")
+                self.clone(job, inputs.get("submodules") == "true", inputs.get("fetch-depth") != "0")
+            case "github/codeql-action/upload-sarif":
+                self.alerts[inputs["category"]] = json.loads((job.workspace / inputs["sarif_file"]).read_text())["runs"][0]["results"]
             case "actions/cache/restore":
                 prefix = inputs.get("restore-keys")
                 keys = [key for key in self.cache if key == inputs["key"] or (prefix and key.startswith(prefix))]
@@ -177,6 +183,7 @@ class GitLab(Service):
     def run(self, pipeline, source, lost_shard=None):
         """Returns the jobs that ran, by name. The runner of `lost_shard` never starts."""
         variables = {"CI_COMMIT_SHA": self.begin_pipeline(), "CI_PIPELINE_IID": str(self.number)}
+        variables["CI_MERGE_REQUEST_DIFF_BASE_SHA"] = execute(["git", "merge-base", "main", "HEAD"], self.repository).stdout.strip()
         jobs = {}
         for name, own in pipeline.items():
             template = pipeline.get(own.get("extends"), {})
@@ -210,6 +217,7 @@ class GitLab(Service):
         for path, stored in self.cache.get(cache.get("key"), []) + artifacts:
             copy(stored, job.workspace / path)
         job.run(["bash", "-eo", "pipefail", "-c", "\n".join(spec.get("before_script", []) + spec["script"])], variables)
+        job.log += execute(["bash", "-ec", "\n".join(spec.get("after_script", []))], job.workspace, job.env).stdout
         if saved := save(cache):
             self.cache[cache["key"]] = saved
         self.artifacts.setdefault(name, []).extend(save(spec["artifacts"]))

@@ -16,6 +16,7 @@ class Lint(Case):
             (self.folder / folder).mkdir(parents=True)
         shutil.copy(ROOT / "action.yml", self.folder / "tools/odradek")
         (self.folder / ".github/workflows/odradek.yml").write_text(example("GitHub Actions"))
+        (self.folder / ".github/workflows/odradek-nightly.yml").write_text(example("Every night"))
         self.assert_succeeds("actionlint", cwd=self.folder)
 
     def test_action_matches_its_schema(self):

@@ -71,6 +71,8 @@ pub struct Node {
     pub needs_sync: Cell<bool>,
     /// The number of processes that have ended without a signal since one last got a delivery or a request.
     pub exits_without_input: Cell<u32>,
+    /// The number of those exits that had another status than 0 while a fault was active.
+    pub crashes_in_fault: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
     /// The change of the last odd input before the first of the crashes in `exits`.
@@ -121,6 +123,7 @@ impl Node {
             health_error: "no check has ended".to_owned().into(),
             needs_sync: Cell::default(),
             exits_without_input: Cell::default(),
+            crashes_in_fault: Cell::default(),
             launched_at: Cell::default(),
             odd_input_at_crash: RefCell::default(),
             growth: Cell::default(),
@@ -255,6 +258,8 @@ impl Node {
             return;
         }
         self.exits_without_input.update(|count| count + 1);
+        let is_crash_in_fault = !is_clean && run.state.has_active_fault.get();
+        self.crashes_in_fault.update(|count| if is_crash_in_fault { count + 1 } else { 0 });
         if is_clean && (self.is_producer || self.program.is_job) {
             self.has_been_ready.set(true);
             self.note_start(run);
@@ -280,6 +285,11 @@ impl Node {
             return self.report_crash_loop(run, circumstance);
         }
         run.state.report_failure(host);
+    }
+
+    /// Whether `restart_limit` keeps the program down while a fault is active.
+    pub fn has_reached_restart_limit(&self, plan: &Plan) -> bool {
+        plan.restart_limit.is_some_and(|limit| self.crashes_in_fault.get() >= limit)
     }
 
     /// The time by which `restart_backoff` postpones the next start, in nanoseconds.

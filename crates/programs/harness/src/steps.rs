@@ -166,6 +166,7 @@ impl<'a> ProcessSteps<'a> {
             // A delivery may count towards a limit, such as that of a quorum queue. A fetch from an offset does not.
             if step.role == Role::Input && !step.items.iter().any(|item| matches!(item.stream, Stream::Process(_))) {
                 self.node.exits_without_input.set(0);
+                self.node.crashes_in_fault.set(0);
             }
             if let Some(time) = in_chaos {
                 let occurrence = (time, connection.map(|(_, peer)| peer));

@@ -17,7 +17,7 @@ const RUNS: &str = "runs";
 /// The default folders whose files have no marks.
 const UNMARKED_FOLDERS: [&str; 2] = ["runs/pytest", "runs/flaw-bench"];
 /// The files to which a sweep appends. They are empty during its first runs.
-const JOURNALS: [&str; 3] = ["results.jsonl", "cells.jsonl", "installed.jsonl"];
+const JOURNALS: [&str; 4] = ["results.jsonl", "cells.jsonl", "installed.jsonl", "libraries.jsonl"];
 const TABLES: &str = "crash-points.jsonl";
 const LEDGER: &str = "ledger.jsonl";
 const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\

@@ -18,6 +18,8 @@ const SHARED_RESTART: Duration = Duration::from_millis(9_500);
 const RESTART_GRID: Duration = Duration::from_secs(2);
 /// The longest delay of a restart in a crash loop. Kubernetes waits for up to five minutes.
 const RESTART_BACKOFF: Duration = Duration::from_secs(60);
+/// The number of crashes in one outage after which further starts would only repeat the last one.
+const RESTART_LIMIT: u32 = 3;
 /// The least time that a service gets to recover. Inputs continue for half of it.
 const SETTLE: Duration = Duration::from_secs(150);
 /// The longest `restart` of a service that is not taken for a scheduled job.
@@ -58,6 +60,7 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     plan.remove_faults();
     (plan.restart_grid, plan.ends_early) = (plan.restart_grid.or(Some(RESTART_GRID)), true);
     plan.restart_backoff = plan.restart_backoff.or(Some(RESTART_BACKOFF));
+    plan.restart_limit = plan.restart_limit.or(Some(RESTART_LIMIT));
     plan.expect
         .never
         .retain(|condition| condition.comparisons().iter().all(|it| it.function.argument != Argument::Fault));

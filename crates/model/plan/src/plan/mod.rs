@@ -123,6 +123,9 @@ declare_keys! {
         pub restart_grid: Option<crate::Duration>,
         /// The longest delay of the restart of a program that keeps exiting during a fault. With `None` the delay does not grow.
         pub restart_backoff: Option<crate::Duration>,
+        /// The number of crashes during a fault after which a program stays down until all faults are healed.
+        #[doc(hidden)]
+        pub restart_limit: Option<u32>,
         /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
         pub warmups: Option<u32>,
         /// The value of `phases.extension`; see [`Plan::max_extension`].

@@ -49,6 +49,9 @@ declare_keys! {
         /// in between, the delay of each restart doubles up to this time. It restarts at once when all faults are
         /// healed. Crash points set it; default: none.
         RESTART_BACKOFF("restart_backoff", example = r#""60s""#): Duration;
+        /// With programs: if one crashes this often during a fault and gets no request or message of a queue in between,
+        /// it stays down until all faults are healed. Crash points set it; default: none.
+        RESTART_LIMIT("restart_limit", example = "3"): u32;
         /// With programs: the number of warm-ups that all seeds share, so that a sweep starts the programs only that
         /// often. A seed's own randomness begins with chaos; default: one for each seed.
         WARMUPS("warmups", example = "4"): u32;

@@ -24,6 +24,7 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
     out.key(keys::ODD_INPUTS, &plan.sends_odd_inputs);
     out.optional(keys::RESTART_GRID, plan.restart_grid.as_ref());
     out.optional(keys::RESTART_BACKOFF, plan.restart_backoff.as_ref());
+    out.optional(keys::RESTART_LIMIT, plan.restart_limit.as_ref());
     out.optional(keys::WARMUPS, plan.warmups.as_ref());
     if plan.has_application() {
         out.optional(keys::EXTENSION, plan.extension.as_ref());

@@ -104,6 +104,8 @@ fn shared_starts(reader: &mut Reader, table: &mut Table<'_>) {
         value_with_programs(reader, table, keys::RESTART_GRID, is_grid, "above 0s and at most 60s");
     let is_backoff = |backoff: Duration| backoff > Duration::ZERO;
     reader.plan.restart_backoff = value_with_programs(reader, table, keys::RESTART_BACKOFF, is_backoff, "above 0s");
+    reader.plan.restart_limit =
+        value_with_programs(reader, table, keys::RESTART_LIMIT, |count| count > 0, "at least 1");
     reader.plan.warmups = value_with_programs(reader, table, keys::WARMUPS, |count| count > 0, "at least 1");
 }
 

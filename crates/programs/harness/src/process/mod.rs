@@ -34,7 +34,8 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     node.on_started(&run, &host);
     let backoff_ends = run.world.now_ns() + node.backoff(&run.plan);
     let is_due = || {
-        let backs_off = run.state.has_active_fault.get() && run.world.now_ns() < backoff_ends;
+        let backs_off = run.state.has_active_fault.get()
+            && (run.world.now_ns() < backoff_ends || node.has_reached_restart_limit(&run.plan));
         run.state.topics_ready.get().is_some()
             && run.world.now_ns() >= run.plan.start_of_programs().nanos()
             && !backs_off

@@ -127,7 +127,7 @@ static void process_pool(void) {
     sem_t *removed = sem_open(name, O_CREAT, 0600, 0);
     sem_unlink(name);
     sem_t *named = sem_open(name, O_CREAT, 0600, 2);
-    int arena = open("arena", O_CREAT | O_RDWR, 0600);
+    int arena = open("arena", O_CREAT | O_RDWR | O_NOFOLLOW, 0600);
     unlink("arena"), ftruncate(arena, 4096);
     char *value = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, arena, 0);
     if (!fork()) sem_wait(removed), sem_post(sem_open(name, 0)), *value += 1, exit(0);

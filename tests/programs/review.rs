@@ -1,0 +1,125 @@
+//! `test --against` with programs: the base runs its own code in each layout of a project, or the test is not compared.
+
+use std::process::Command;
+
+use crate::support::{Folder, assert_contains, assert_status, printed};
+
+const SCENARIO: &str = r#"
+schema = 1
+name = "s"
+intent = "A test."
+phases = { warmup = "1s", chaos = "4s", settle = "10s" }
+stub = [{ name = "api", port = 80, routes = [{ path = "/orders/{id}", fact = "stored" }] }]
+producer = [{ name = "app", dir = "../service", command = ["bash", "app.sh"], facts = { accepted = 'accepted (\S+)' } }]
+expect.flows = [{ from = "fact(accepted)", to = "fact(stored)", by = "value" }]
+"#;
+
+/// The service, which takes `TIMES` and `BODY` from the file that `$library` names.
+const SERVICE: &str = r#". "$library"
+post() { exec 3<>/dev/tcp/api/80 && printf 'POST /orders/%s HTTP/1.1\r\nContent-Length: %s\r\n\r\n%s' $id ${#BODY} "$BODY" >&3 && read -r _ <&3; }
+while :; do id=o-$((++n)); for _ in $(seq $TIMES); do post; done; echo accepted $id; sleep 1; done"#;
+
+const WORSE: [&str; 3] = ["=== WORSE", "repeated", "worse than the base"];
+
+fn shell(folder: &Folder, script: &str) {
+    let git =
+        "git() { command git -c user.name=test -c user.email=test@example.org -c protocol.file.allow=always \"$@\"; }";
+    let output = Command::new("sh").args(["-ec", &format!("{git}\n{script}")]).current_dir(&folder.0).output().unwrap();
+    assert!(output.status.success(), "{}", printed(&output));
+}
+
+/// A repository whose service reads `library`, after `layout` has arranged the files. The source of the library is `src/lib.sh`.
+fn project(name: &str, library: &str, layout: &str) -> Folder {
+    let folder = Folder::with_file(name, "scenarios/s.toml", SCENARIO);
+    folder.write("service/app.sh", format!("library={library}\n{SERVICE}"));
+    folder.write("src/lib.sh", "TIMES=1\n");
+    folder.write(".gitignore", "/runs\n*.snap.new\n.venv\nnode_modules\nbuild\n");
+    shell(&folder, &format!("git init -qb main\n{layout}"));
+    assert_status(&folder, "test --accept", 0);
+    shell(&folder, "git add . && git commit -qm base");
+    folder
+}
+
+/// Lets the service repeat each request, runs `build`, and returns the review.
+fn review_change(folder: &Folder, build: &str, status: i32) -> String {
+    shell(folder, &format!("echo TIMES=2 > src/lib.sh\n{build}"));
+    assert_status(folder, "test --accept --against main --seeds 1 --fail-if-worse", status)
+}
+
+const VENV: &str = "mkdir service/.venv && touch service/.venv/pyvenv.cfg";
+
+#[test]
+#[ignore = "slow"]
+fn the_base_of_an_editable_install_runs_its_own_sources() {
+    let layout = format!("{VENV} && echo $PWD/src > service/.venv/project.pth");
+    let folder = project("review-editable", "$(cat .venv/project.pth)/lib.sh", &layout);
+    assert_contains(&review_change(&folder, "", 1), &[&WORSE[..], &["file      src/lib.sh"]].concat());
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_base_of_a_workspace_runs_its_own_sources() {
+    let folder = project(
+        "review-workspace",
+        "../node_modules/lib/lib.sh",
+        "mkdir node_modules && ln -s ../src node_modules/lib",
+    );
+    assert_contains(&review_change(&folder, "", 1), &WORSE);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_base_has_its_submodules() {
+    let layout = "mkdir build && mv src build && (cd build/src && git init -q && git add . && git commit -qm first)
+                  git submodule -q add $PWD/build/src src";
+    assert_contains(&review_change(&project("review-submodule", "../src/lib.sh", layout), "", 1), &WORSE);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_change_that_reaches_the_base_through_a_build_or_an_install_is_not_compared() {
+    let build = "mkdir -p service/build && (cat src/lib.sh; echo) > service/build/app";
+    let folder = project("review-built", "build/app", build);
+    folder.write("README.md", "A change that no build takes in.");
+    assert_status(&folder, "test --against main", 0);
+    let expected = ["=== NOT COMPARED", "both sides run service/build", "1 not compared with the base"];
+    assert_contains(&review_change(&folder, build, 1), &expected);
+    assert_status(&folder, "test --against main --allow-incomplete", 0);
+
+    let install = "cp src/lib.sh service/.venv";
+    let folder = project("review-installed", ".venv/lib.sh", &format!("{VENV} && {install}"));
+    assert_contains(&review_change(&folder, install, 1), &["=== NOT COMPARED", "service/.venv/lib.sh"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_base_that_does_not_start_is_not_compared() {
+    let folder = project("review-start", "../src/lib.sh", "");
+    shell(&folder, "echo 'exit 1' > src/lib.sh && git commit -qam broken");
+    assert_contains(&review_change(&folder, "", 1), &["=== NOT COMPARED", "the base does not start"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_field_that_an_output_has_lost_changes_the_snapshot_and_is_weaker() {
+    let body = |json: &str| format!("TIMES=1 BODY='{json}'\n");
+    let scenario = SCENARIO.replace("by = \"value\"", "by = { from = \"value\", to = \"segment(2)\" }");
+    let folder = project("review-field", "../src/lib.sh", "");
+    folder.write("scenarios/s.toml", scenario.replace("path = \"/orders/{id}\"", "path = \"/orders/*\""));
+    folder.write("src/lib.sh", body(r#"{"total":1,"currency":"EUR"}"#));
+    assert_status(&folder, "test --accept", 0);
+    shell(&folder, "git commit -qam fields");
+    let current = folder.read("snapshots/s.snap");
+    assert_contains(&current, &["key none; headers none; fields currency, total"]);
+
+    let earlier: String = current.split_inclusive('\n').filter(|line| !line.starts_with("output of")).collect();
+    folder.write("snapshots/s.snap", earlier);
+    assert_contains(&assert_status(&folder, "test", 0), &["lists no keys, headers and fields"]);
+
+    folder.write("snapshots/s.snap", current);
+    folder.write("src/lib.sh", body(r#"{"total":1}"#));
+    assert_contains(
+        &assert_status(&folder, "test --against main --seeds 1", 1),
+        &["CHANGED", "WEAKER    output of", "field currency"],
+    );
+}
