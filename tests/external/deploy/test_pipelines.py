@@ -40,12 +40,11 @@ cp "$HOME/release/${url##*/}" "$output"
 SEARCHED = """schema = 1
 name = "searched"
 intent = "No confirmed message is lost."
-default_variant = "written"
 cluster = { system = "activemq", brokers = 1 }
 queue = [{ name = "orders" }]
 producer = [{ name = "shop", queue = "orders", rate = "5/s", persistent = false }]
-phases = { warmup = "2s", chaos = "10s", settle = "20s" }
-variant = [{ name = "written" }, { name = "search", set = { chaos = { weights = { crash = 1 }, gap = "2s", buggify = false } } }]
+phases = { warmup = "2s", chaos = "60s", settle = "20s" }
+variant = [{ name = "written", default = true }, { name = "search", set = { chaos = { weights = { crash = 1 }, gap = "2s", buggify = false } } }]
 """
 
 SERVICE_SCENARIO = """schema = 1
@@ -167,8 +166,8 @@ class Pipeline:
     def test_bug_that_only_drawn_faults_show_fails_the_pull_request_and_the_night(self):
         self.add_to_main({"scenarios/searched.toml": SEARCHED})
         self.shell('"$ODRADEK" sweep scenarios --seeds 4')
-        self.assert_job(self.pull_request(), False, "again: odradek run scenarios/searched.toml --variant search")
-        self.assert_job(self.night(), False, "again: odradek run scenarios/searched.toml --variant search")
+        self.assert_job(self.pull_request(), False, "searched/search: FAIL: lost-write")
+        self.assert_job(self.night(), False, "searched/search: FAIL: lost-write")
 
     def test_bug_that_only_a_crash_point_shows_fails_the_nightly_tables_and_their_artifact_has_no_secret(self):
         self.add_service(accepts_first=True)
@@ -180,7 +179,7 @@ class Pipeline:
         self.assertIn("same verdict: FAIL: flow", self.shell('"$ODRADEK" replay "$RUN"', RUN=str(plans[0].parent)))
 
     def test_weaker_scenario_fails_the_pull_request_although_its_snapshot_is_accepted(self):
-        self.scenario.write_text(re.sub(r"(?m)^violation *=.*", r'\g<0>\nallow = ["redelivery"]', self.scenario.read_text()))
+        self.scenario.write_text(re.sub(r"(?m)^allow *= *\[", r'\g<0>"redelivery", ', self.scenario.read_text()))
         self.shell('"$ODRADEK" test --accept')
         self.commit()
         self.assert_job(self.pull_request(), False, "1 passed, 1 worse than the base")

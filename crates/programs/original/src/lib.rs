@@ -26,6 +26,8 @@ use std::sync::Arc;
 pub use adapt::{conditions_of, remove_unobservable_conditions};
 use outcome::OriginalRecord;
 use outcome::Warning;
+#[doc(hidden)]
+pub use program_harness::original::CachedFolder;
 use program_harness::original::Original;
 use scenario::Plan;
 

@@ -205,11 +205,13 @@ impl<'a> Point<'a> {
         std::iter::once(self.with(fault)).chain(self.lasting_error()).collect()
     }
 
-    /// Refuses a write to Kafka until the client's delivery timeout has passed. A producer retries any number of errors before that.
+    /// Refuses a write until the client's timeout has passed, if its library retries any number of errors before that.
     fn lasting_error(&self) -> Option<Trial<'a>> {
         let plan = &self.base.plan;
-        let is_kafka_write = self.group == BROKERS && self.kind.role == StepRole::Write && !plan.topics.is_empty();
-        if !is_kafka_write || self.base.load != Load::Single || self.position.index > 0 {
+        let is_retried = self.group == BROKERS
+            && self.kind.role == StepRole::Write
+            && plan.system.catalogue().retries_refused_writes;
+        if !is_retried || self.base.load != Load::Single || self.position.index > 0 {
             return None;
         }
         let (from, to, lasts) = (Selector::emitter(), self.peers(), Some(plan.system.catalogue().long_outages.request));

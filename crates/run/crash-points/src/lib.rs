@@ -13,6 +13,7 @@ pub mod accepted;
 mod base_run;
 mod base_runs;
 mod cells;
+mod class_archives;
 mod code;
 mod cost;
 mod explore;

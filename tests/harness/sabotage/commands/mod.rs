@@ -70,7 +70,7 @@ const OTHER_COMMANDS: [(&str, &str); 5] = [
     ("assess flaws", "they run scenarios of their own"),
     ("serve fault state verdict", "they refuse programs, and judge a cluster in real time"),
     (
-        "plan show report accept export view install images scenarios new explain completions worker",
+        "plan show report accept export redact view install images scenarios new explain completions worker",
         "they print no verdict of their own",
     ),
 ];

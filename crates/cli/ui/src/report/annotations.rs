@@ -10,18 +10,18 @@ use super::sarif::{line_of, message, new_findings};
 /// One `::error` for each new finding. One without a line is shown at its scenario.
 pub fn of_pages(pages: &[Page]) -> String {
     let mut text = String::new();
-    for (page, entry) in new_findings(pages) {
+    for entry in new_findings(pages) {
         let line = entry.code.iter().find_map(line_of);
-        let (file, number) = line.map_or((page.file.as_str(), 1), |line| (line.file.as_str(), line.line));
+        let (file, number) = line.map_or((entry.file.as_str(), 1), |line| (line.file.as_str(), line.line));
         let (file, title) = (escape_property(&shorten(Path::new(file))), escape_property(&entry.name));
         text += &format!("::error file={file},line={number},title={title}::{}\n", escape(&message(entry)));
     }
-    state::printable(&text)
+    text
 }
 
 /// A line break would let a user's text begin a command of its own.
 fn escape(text: &str) -> String {
-    text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
+    state::printable(text).replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
 }
 
 fn escape_property(text: &str) -> String {
@@ -37,8 +37,8 @@ mod tests {
     #[test]
     fn a_finding_is_one_command_whatever_its_text() {
         let entry = Entry { name: "a,b::c".into(), title: "100%\n::stop-commands::x".into(), ..Entry::default() };
-        let text = of_pages(&[Page { file: "s.toml".into(), entries: vec![entry], ..Page::default() }]);
-        assert!(text.starts_with("::error file=s.toml,line=1,title=a%2Cb%3A%3Ac::FINE: 100%25%0A::stop"), "{text}");
+        let text = of_pages(&[Page { entries: vec![Entry { file: "s.toml".into(), ..entry }], ..Page::default() }]);
+        assert!(text.starts_with("::error file=s.toml,line=1,title=a%2Cb%3A%3Ac::FINE: 100%25%0A"), "{text}");
         assert_eq!(text.lines().count(), 1);
     }
 }

@@ -30,14 +30,14 @@ pub fn document(rules: Vec<Value>, mut run: Value) -> String {
 /// Code scanning closes each alert that an upload lacks, so the run counts as successful only if all tables are complete.
 pub fn of_pages(pages: &[Page]) -> String {
     let (mut rule_ids, mut results) = (Vec::new(), Vec::new());
-    for (page, entry) in new_findings(pages) {
+    for entry in new_findings(pages) {
         let rule_id = entry.mistake.as_deref().unwrap_or(OTHER_RULE);
         if !rule_ids.contains(&rule_id) {
             rule_ids.push(rule_id);
         }
         let lines: Vec<Value> = entry.code.iter().filter_map(line_location).collect();
         // Code scanning rejects a result without a location.
-        let first = lines.first().cloned().unwrap_or_else(|| location(&page.file, 1, 0));
+        let first = lines.first().cloned().unwrap_or_else(|| location(&entry.file, 1, 0));
         results.push(json!({
             "ruleId": rule_id,
             "ruleIndex": rule_ids.iter().position(|it| *it == rule_id),
@@ -83,9 +83,8 @@ fn rule(id: &str) -> Value {
     })
 }
 
-pub(super) fn new_findings(pages: &[Page]) -> impl Iterator<Item = (&Page, &Entry)> {
-    let entries = pages.iter().flat_map(|page| page.entries.iter().map(move |entry| (page, entry)));
-    entries.filter(|(_, entry)| entry.accepted.is_none())
+pub(super) fn new_findings(pages: &[Page]) -> impl Iterator<Item = &Entry> {
+    pages.iter().flat_map(|page| &page.entries).filter(|entry| entry.accepted.is_none())
 }
 
 /// The line of the user's code that a row shows, unless it only leads to another.

@@ -47,6 +47,9 @@ pub struct Catalogue {
     /// The outages that `sweep --crash-points` tries.
     #[doc(hidden)]
     pub long_outages: crate::LongOutages,
+    /// Whether client libraries repeat a refused write by themselves, until a timeout ends.
+    #[doc(hidden)]
+    pub retries_refused_writes: bool,
     /// See [`System::name`].
     pub(crate) name: &'static str,
     /// See [`System::title`].

@@ -13,8 +13,6 @@ use crate::crash_points::{Outcome, Violation};
 #[derive(Clone, Debug, Default)]
 pub struct Page {
     pub title: String,
-    /// The file of the scenario, or of the last one.
-    pub file: String,
     pub verdict: String,
     pub has_passed: bool,
     /// Whether a finding that the page lacks is gone. That holds only for a whole table, or a shard of it, that has been finished.
@@ -32,6 +30,8 @@ pub struct Page {
 #[derive(Clone, Debug, Default)]
 pub struct Entry {
     pub name: String,
+    /// The file of the example's scenario.
+    pub file: String,
     /// The name of the known mistake, if the steps prove one.
     pub mistake: Option<String>,
     pub outcome: Outcome,

@@ -34,7 +34,6 @@ impl Page {
         let checks = "`odradek merge` gives the verdict of the whole sweep, which also needs all seeds, marks and repeated runs.";
         Page {
             title: format!("sweep in {}", folder.display()),
-            file: lines.last().map(|line| line.file.clone()).unwrap_or_default(),
             verdict: format!("{failed} of {} did not pass", counted(runs.len() as u64, "stored run")),
             has_passed: failed == 0 && !runs.is_empty(),
             entries: entries(folder, &runs),
@@ -77,6 +76,7 @@ fn entries(folder: &Path, runs: &[&Line]) -> Vec<Entry> {
     let entry = |(violation, lines): (Violation, Vec<&Line>)| {
         let mut entry = Entry::of(&violation, &directory(folder, lines[0]));
         (entry.count, entry.example) = (counted(lines.len() as u64, "run"), describe(lines[0]));
+        entry.file.clone_from(&lines[0].file);
         entry.commands.retain(|_| has_directory(lines[0]));
         entry.commands.insert(0, ("again", lines[0].record.again.trim_start_matches("odradek ").to_owned()));
         let stored = lines.iter().filter(|line| has_directory(line)).take(MAX_RUNS);

@@ -13,7 +13,6 @@ impl Page {
         let not_tried = table.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
         Page {
             title: format!("{}, seed {}: crash points", table.scenario, table.seed),
-            file: table.file.clone(),
             verdict: table.verdict_line(),
             has_passed: table.checks.conclusion() == Conclusion::Pass,
             // Older builds did not store `is_finished`.
@@ -67,6 +66,7 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
     let mut entry = Entry::of(violation, &trial.directory);
     (entry.name, entry.outcome, entry.accepted) = (finding.name.clone(), finding.outcome, finding.accepted.clone());
     (entry.count, entry.example) = (counted(finding.cells.len() as u64, "cell"), describe(&members[0]));
+    entry.file.clone_from(&table.file);
     let others: sorted::Set<&str> = members.iter().map(|it| it.violation.signature.as_str()).collect();
     let others: Vec<&str> = others.into_iter().filter(|it| *it != violation.signature).collect();
     entry.advice.extend((!others.is_empty()).then(|| format!("It also violates {}.", others.join(", "))));

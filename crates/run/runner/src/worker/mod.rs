@@ -18,6 +18,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use processes::BaseCheckout;
+use processes::environment::SPIN_VARIABLE;
 use rustix::process::{Pid, Signal, kill_process};
 use scenario::Plan;
 use serde::{Deserialize, Serialize};
@@ -90,9 +91,17 @@ enum Reply {
 
 /// Runs one job at a time. Its process starts with the first job, and is replaced after it has died or hung.
 #[derive(Default)]
-pub struct Worker(Option<Process>);
+pub struct Worker {
+    process: Option<Process>,
+    spin_limit: Option<Duration>,
+}
 
 impl Worker {
+    /// A worker whose programs may compute for this long without a system call, as with `ODRADEK_SPIN_SECONDS`.
+    pub fn with_spin_limit(limit: Duration) -> Worker {
+        Worker { process: None, spin_limit: Some(limit) }
+    }
+
     /// Runs a job. A run that hangs or aborts gets a report with the verdict `ERROR`.
     ///
     /// # Errors
@@ -140,12 +149,12 @@ impl Worker {
         retries: &[Retry],
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Attempt<Report>, CliError> {
-        let mut process = self.0.take().map_or_else(Process::start, Ok)?;
+        let mut process = self.process.take().map_or_else(|| Process::start(self.spin_limit), Ok)?;
         let mut report = match process.run(pass, retries, on_progress) {
             // The signal may have reached the run's programs, so its result does not count.
             _ if interrupt::is_requested() => return Err(CliError::broken("error: interrupted")),
             Ok(Attempt::Continue(retry)) => {
-                self.0 = Some(process);
+                self.process = Some(process);
                 return Ok(Attempt::Continue(retry));
             }
             Ok(Attempt::Break(report)) => *report,
@@ -154,7 +163,7 @@ impl Worker {
                 Report { error: Some(error.clone()), ..Report::new(pass.job.plan, error_record(&pass.job, &error)) }
             }
         };
-        self.0 = Some(process).filter(|process| report.error.is_none() && process.runs < MAX_RUNS_PER_PROCESS);
+        self.process = Some(process).filter(|process| report.error.is_none() && process.runs < MAX_RUNS_PER_PROCESS);
         report.warnings.extend(pass.job.warning.clone());
         Ok(Attempt::Break(report))
     }
@@ -180,12 +189,13 @@ struct Process {
 
 impl Process {
     /// Spawns `odradek worker`.
-    fn start() -> Result<Process, CliError> {
+    fn start(spin_limit: Option<Duration>) -> Result<Process, CliError> {
         let mut child = Command::new(crate::build::executable()?)
             .arg("worker")
             // The next run needs about as much memory as the last one. Returning it to the operating system in between
             // costs up to 10 % of a run.
             .env("MIMALLOC_PURGE_DELAY", "-1")
+            .envs(spin_limit.map(|limit| (SPIN_VARIABLE, limit.as_secs().to_string())))
             .envs(BASE_CHECKOUT.get().map(|file| (BaseCheckout::VARIABLE, file)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

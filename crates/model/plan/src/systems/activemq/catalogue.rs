@@ -9,6 +9,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     title: "ActiveMQ",
     client_port: 5672,
     // Qpid JMS asks for an idle timeout of 60 s, and the broker for one of 30 s.
+    retries_refused_writes: false,
     long_outages: crate::LongOutages {
         fault: crate::FaultType::Crash,
         request: crate::Duration::from_secs(70),

@@ -9,6 +9,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     title: "RabbitMQ",
     client_port: 5672,
     // A broker closes a silent connection after at most three heartbeat intervals of 60 s.
+    retries_refused_writes: false,
     long_outages: crate::LongOutages {
         fault: crate::FaultType::Crash,
         request: crate::Duration::from_secs(70),
