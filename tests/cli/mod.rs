@@ -4,6 +4,7 @@ mod command_line;
 mod compose;
 pub mod control;
 mod evidence;
+mod fixes;
 mod folders;
 mod hostile_traces;
 mod input_sizes;

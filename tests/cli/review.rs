@@ -102,7 +102,7 @@ fn a_scenario_that_the_base_branch_has_gained_is_not_missed() {
 fn a_sweep_that_draws_no_faults_says_so_and_names_the_variant_that_would() {
     let variants = "variant = [{ name = 'written', default = true }, { name = 'search', set = { chaos = {} } }]\n";
     let folder = Folder::with_file("review-undrawn", SCENARIO, format!("{variants}{TINY}"));
-    let warning = "no faults were drawn for tiny/written; its variant `search` draws them";
+    let warning = "no faults were drawn for tiny; its variant `search` draws them";
     assert_contains(&assert_status(&folder, "sweep scenarios --seeds 1", 0), &[warning]);
     let output = command(&folder.0, &["sweep", "scenarios", "--seeds", "1", "--all-variants"]).output().unwrap();
     assert!(

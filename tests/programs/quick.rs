@@ -50,7 +50,7 @@ fn another_value_of_the_key_is_refused_with_the_valid_ones() {
 fn with_library(name: &str) -> Script {
     let script = Script::new(name, "", SCENARIO);
     for (version, work) in [("1", POSTS_FIRST), ("2", ACCEPTS_FIRST)] {
-        script.0.write(&format!("library/{version}/work.sh"), format!("work() {{ {work}; }}"));
+        script.0.write(format!("library/{version}/work.sh"), format!("work() {{ {work}; }}"));
     }
     symlink("1", script.path("library/current")).unwrap();
     let library = script.path("library/current/work.sh");

@@ -216,19 +216,27 @@ impl Outcome {
         }
     }
 
+    /// For example `3 of 1,658 acknowledged records were lost`. `None` without a loss.
+    pub fn describe_loss(&self, system: System) -> Option<String> {
+        let all = counted(self.records.acked, Terms::of(system).acked_record);
+        match self.records.lost {
+            0 => None,
+            1 => Some(format!("1 of {all} was lost")),
+            lost => Some(format!("{} of {all} were lost", grouped(lost))),
+        }
+    }
+
     /// The result in one sentence: the flows, the loss, the other figures above zero, and a check that failed or was not made.
     pub fn headline(&self, system: System) -> String {
         let flows = self.describe_flows();
         if !self.has_counts() && flows.is_none() {
             return "The run ended before its final checks, so losses are unknown.".to_owned();
         }
-        let Records { acked, lost, .. } = self.records;
-        let noun = Terms::of(system).acked_record;
-        let loss = match lost {
-            0 if flows.is_some() => String::new(),
-            0 => format!("No {noun} was lost"),
-            1 => format!("1 of {} was lost", counted(acked, noun)),
-            _ => format!("{} of {} were lost", grouped(lost), counted(acked, noun)),
+        let lost = self.records.lost;
+        let loss = match self.describe_loss(system) {
+            Some(loss) => loss,
+            None if flows.is_some() => String::new(),
+            None => format!("No {} was lost", Terms::of(system).acked_record),
         };
         let is_loss = |it: &&Violation| it.oracle == "lost-write" && lost > 0;
         let violations = self.violations.iter().filter(|it| !is_flow(&it.oracle));

@@ -19,6 +19,7 @@ mod bench;
 mod brokers;
 mod commands;
 mod deployment_files;
+mod fixes;
 mod input;
 mod output;
 mod report;

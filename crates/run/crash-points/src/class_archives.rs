@@ -1,4 +1,4 @@
-//! Lets the JVMs of a whole table start from an archive of their classes (AppCDS), which saves about a fifth of each start.
+//! Lets the JVMs of a whole table start from an archive of their classes (AppCDS), which saves about a seventh of each start.
 //!
 //! The archive is written by one short simulated run, so the user's program never runs outside the simulation. That run costs as much
 //! as ten starts save, which only a whole table has.

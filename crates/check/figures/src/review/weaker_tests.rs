@@ -77,7 +77,7 @@ fn checks(plan: &Plan, other: &Plan) -> BTreeSet<String> {
 }
 
 /// The entries of `reference.except` that the base lacks.
-fn new_exceptions<'a>([base, new]: [&'a Plan; 2]) -> impl Iterator<Item = &'a String> {
+fn new_exceptions([base, new]: [&Plan; 2]) -> impl Iterator<Item = &String> {
     let both = base.expect.reference.iter().zip(&new.expect.reference);
     both.flat_map(|(base, new)| new.except.iter().filter(|entry| !base.except.contains(entry)))
 }

@@ -1,5 +1,6 @@
 //! Finds the reason why a partition or a consumer group is unavailable.
 
+use plan::FaultType;
 use plan::{Plan, Scope};
 use trace::{EventId, GroupState, Name, Partition, broker_name};
 
@@ -118,7 +119,13 @@ impl ClusterState {
         if let Some((member, (event, problem))) = members.find_map(|member| Some((member, self.node_problem(member)?)))
         {
             let diagnosis = Diagnosis::new(event, format!("{member}, a member of group {group}, {problem}"));
-            return Some(diagnosis.decided_by(Scope::Consumer, "session.timeout.ms"));
+            // A slow consumer goes on sending heartbeats, so only the limit on the time between its polls ends its membership.
+            let is_slow =
+                self.faults.values().any(|it| it.event == event && it.fault_type == Some(FaultType::SlowConsumer));
+            return Some(
+                diagnosis
+                    .decided_by(Scope::Consumer, if is_slow { "max.poll.interval.ms" } else { "session.timeout.ms" }),
+            );
         }
         match state.state {
             GroupState::Stable => None,

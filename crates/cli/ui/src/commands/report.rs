@@ -24,8 +24,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
         Some(pages) => {
             super::report_sweep::write(directory, &pages, &report_path, arguments.sarif.as_deref())?;
             if arguments.annotations {
-                // `output::stdout` escapes workflow commands. These have their users' texts escaped.
-                std::io::stdout().write_all(annotations::of_pages(&pages).as_bytes())?;
+                output::print_workflow_commands(&annotations::of_pages(&pages))?;
             }
         }
         None if arguments.sarif.is_some() || arguments.annotations => {

@@ -16,12 +16,12 @@ use super::several;
 use super::several::FileStatuses;
 use crate::arguments::command_line::{crash_points_command, program, run_command, sweep_command};
 use crate::arguments::{Changes, RUN_TIMEOUT, Run, TraceMode, Variants};
-use crate::brokers::cluster_system;
+use crate::brokers::{Profile, cluster_system};
 use crate::input::originals;
 use crate::input::source::is_standard_input;
 use crate::output::Screen;
 use crate::screens::{result, systems, variants};
-use crate::{input, output};
+use crate::{fixes, input, output};
 
 /// The timeout of a command that has no `--timeout`.
 pub fn run_timeout(plan: &Plan) -> Duration {
@@ -143,7 +143,15 @@ impl FinishedRun {
 fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Conclusion, CliError> {
     let done = run_case(arguments, path, case, arguments.out.clone())?;
     if !arguments.json {
-        let mut screen = result::screen(&done.report, arguments.verbose);
+        let propose = Profile::of(case.plan.system).propose_fixes;
+        let fix = fixes::find(&case.plan, &done.report.record, propose, run_timeout(&case.plan));
+        // A variant or an option may have changed the setting, which is then on another line.
+        let is_as_written =
+            case.job().variant.is_none() && arguments.changes.set.is_empty() && arguments.changes.properties.is_empty();
+        let file = input::source::on_disk(path).filter(|file| fix.is_some() && is_as_written && file.is_file());
+        let source = file.and_then(|file| Some((file.display().to_string(), input::text(&file).ok()?)));
+        let source = source.as_ref().map(|(name, text)| (name.as_str(), text.as_str()));
+        let mut screen = result::screen_with_fix(&done.report, arguments.verbose, fix.as_ref(), source);
         let mut commands = next_commands(arguments, path, case, &done);
         if done.conclusion() == Conclusion::Fail && !arguments.verbose {
             commands = first_commands(commands);

@@ -16,6 +16,11 @@ pub fn stdout() -> Printable<IgnoreBrokenPipe<StdoutLock<'static>>> {
     Printable::new(IgnoreBrokenPipe(io::stdout().lock()))
 }
 
+/// Prints workflow commands of GitHub Actions, which [`stdout`] would escape. The caller has escaped the users' texts in them.
+pub fn print_workflow_commands(commands: &str) -> io::Result<()> {
+    IgnoreBrokenPipe(io::stdout().lock()).write_all(commands.as_bytes())
+}
+
 /// Returns standard output for a command that only prints, and so stops at a closed pipe.
 pub fn listing() -> Printable<StdoutLock<'static>> {
     Printable::new(io::stdout().lock())

@@ -12,15 +12,21 @@ use state::Columns;
 use state::story::Statement;
 
 use crate::brokers::Profile;
+use crate::fixes::{self, Candidate, Fix};
 use crate::output::Screen;
 use crate::report::story::{Entry, Kind};
 
 /// Renders everything up to and including the verdict. `verbose` adds the detailed tables and the fingerprint.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
-    let mut screen = Screen::default();
+    screen_with_fix(report, verbose, None, None)
+}
+
+/// Like [`screen`], with a fix that was tried. `source` is the name and the text of the scenario's file, if that has the run's settings.
+pub fn screen_with_fix(report: &Report, verbose: bool, fix: Option<&Fix>, source: Option<(&str, &str)>) -> Screen {
+    let (mut screen, loss) = (Screen::default(), describe_loss(report));
     screen.paragraph(Style::new().bold(), "", &report.title);
     screen.blank();
-    story(&mut screen, report);
+    story(&mut screen, report, loss.is_some());
     if !report.record.callers.is_empty() {
         let mut table = Columns::new(&CallerRecord::HEADERS, 1);
         report.record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
@@ -53,10 +59,41 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
         program_warnings(&mut screen, &programs.summary.warnings);
         last_lines(&mut screen, "", &programs.summary.last_lines);
     }
-    verdict(&mut screen, "", &report.record);
+    match loss {
+        Some(loss) => screen.paragraph(AnsiColor::Red.on_default().bold(), "", &format!("FAIL: {loss}.")),
+        None => verdict(&mut screen, "", &report.record),
+    }
     remedy(&mut screen, &report.record);
+    fix.iter().for_each(|fix| add_fix(&mut screen, fix, source));
     screen.blank();
     screen
+}
+
+/// The size of the loss, if that is the reason why a run has failed. The violations in the story have the evidence.
+fn describe_loss(report: &Report) -> Option<String> {
+    let violation = fixes::worst_violation(&report.record)?;
+    let is_loss = report.record.verdict == Verdict::Fail && violation.oracle == fixes::LOST_WRITE;
+    crate::report::story::outcome(&report.record).describe_loss(report.system()?).filter(|_| is_loss)
+}
+
+/// Adds the cause that a fix has shown, and what was run. One seed is evidence and no proof.
+fn add_fix(screen: &mut Screen, fix: &Fix, source: Option<(&str, &str)>) {
+    let describe = |candidate: &Candidate| {
+        let place = source.and_then(|(file, text)| Some(format!(" ({file}:{})", fixes::line_of(text, candidate)?)));
+        candidate.describe() + &place.unwrap_or_default()
+    };
+    let causes: Vec<&str> = fix.candidates.iter().map(|candidate| candidate.cause.as_str()).collect();
+    let changes: Vec<String> = fix.candidates.iter().map(describe).collect();
+    let result = match &fix.other_failure {
+        Some(oracle) => format!("lacks this failure, but fails the check {oracle}"),
+        None => "passes".to_owned(),
+    };
+    screen.paragraph(Style::new(), "cause: ", &causes.join(" "));
+    screen.paragraph(
+        Style::new(),
+        "fix:   ",
+        &format!("{}. With that, the same seed {result}.", changes.join(", and ")),
+    );
 }
 
 /// Adds a line for each check.
@@ -128,8 +165,9 @@ pub fn command(screen: &mut Screen, label: &str, command: &str) {
     screen.line(Style::new(), &format!("{:<6} {command}", format!("{label}:")));
 }
 
-fn story(screen: &mut Screen, report: &Report) {
-    let verdict = report.record.verdict_line();
+/// With `has_short_verdict`, the verdict quotes no violation.
+fn story(screen: &mut Screen, report: &Report, has_short_verdict: bool) {
+    let verdict = if has_short_verdict { String::new() } else { report.record.verdict_line() };
     let lines = figures::story::lines(&report.story);
     for line in &lines {
         let mut entry = Entry::of(line);

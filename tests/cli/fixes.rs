@@ -1,0 +1,69 @@
+//! The cause and the fix that `odradek run` prints after it has tried them.
+
+use crate::support::{Folder, assert_contains, assert_status};
+
+const KAFKA: &str = r#"cluster = { brokers = 3, controllers = "combined" }
+topic = [{ name = "orders", partitions = 1, replication = 3 }]
+"#;
+const RABBITMQ: &str = r#"cluster = { system = "rabbitmq", brokers = 3 }
+"#;
+const ACTIVEMQ: &str = r#"cluster = { system = "activemq", brokers = 2 }
+queue = [{ name = "orders" }]
+"#;
+
+/// Runs a scenario that fails, and returns its screen as one line.
+fn screen(name: &str, scenario: &str) -> String {
+    let head = "schema = 1\nname = 's'\nintent = 'A test.'\nphases = { warmup = '5s', chaos = '30s', settle = '60s' }";
+    let folder = Folder::with_file(&format!("fixes-{name}"), "s.toml", format!("{head}\n{scenario}"));
+    assert_status(&folder, "run s.toml", 1).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_loss_by_acks_has_its_size_its_cause_and_the_line_of_its_fix() {
+    let scenario = r#"producer = [{ name = "shop", topic = "orders", rate = "20/s", config = { acks = "1" } }]
+fault = [{ at = "5s", kind = "isolate", node = "leader(orders/0)", except = "clients", for = "20s" }]"#;
+    let fix = r#"fix: acks = "all" for shop (s.toml:7). With that, the same seed passes."#;
+    assert_contains(
+        &screen("acks", &format!("{KAFKA}{scenario}")),
+        &["acknowledged records were lost. cause: shop has acks=1", fix],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_loss_that_no_setting_prevents_gets_no_fix() {
+    let scenario = r#"producer = [{ name = "shop", topic = "orders", rate = "20/s", config = { acks = "1" } }]
+fault = [{ at = "5s", kind = "replace-disk", node = "brokers", down = "5s" }]"#;
+    let screen = screen("disks", &format!("{}{scenario}", KAFKA.replace("\"combined\"", "1")));
+    assert!(screen.contains("were lost") && !screen.contains("cause:") && !screen.contains("fix:"), "{screen}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_settings_that_help_only_together_are_both_named() {
+    let scenario = r#"queue = [{ name = "orders", type = "classic", durable = false }]
+producer = [{ name = "shop", queue = "orders", rate = "5/s", persistent = false }]
+fault = [{ at = "5s", kind = "shutdown", node = "leader(orders)", down = "5s" }]"#;
+    assert_contains(
+        &screen("transient", &format!("{RABBITMQ}{scenario}")),
+        &["persistent = true for shop", ", and durable = true for orders"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_early_acknowledgement_is_named_on_the_consumer() {
+    let scenario = r#"producer = [{ name = "shop", queue = "orders", rate = "5/s" }]
+consumer = [{ name = "mailer", queues = ["orders"], ack = "before-processing", process = "190ms" }]
+fault = [{ at = "5.1s", kind = "kill-client", node = "mailer", down = "2s" }]"#;
+    let expected = ["cause: mailer acknowledges before it processes", r#"ack = "after-processing" for mailer"#];
+    assert_contains(&screen("ack", &format!("{ACTIVEMQ}{scenario}")), &expected);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_group_that_waits_for_a_slow_consumer_is_put_down_to_the_poll_interval() {
+    let text = assert_status(&Folder::new("fixes-slow"), "run rebalance-storm --variant eager --trace none", 0);
+    assert!(text.contains("(max.poll.interval.ms=") && !text.contains("(session.timeout.ms="), "{text}");
+}
