@@ -63,9 +63,10 @@ pub fn trials<'a>(base: &'a BaseRun, kind: &'a StepKind, position: Position<'a>,
         let first = base.first(step, position);
         occurrences.extend((0..INPUTS_AT_REBALANCE).map(|input| first + input * (position.repeats + 1)));
     }
-    let points = occurrences.into_iter().filter_map(|index| Trial::new(base, step, index, failure)).map(|trial| {
+    let points = occurrences.into_iter().filter_map(|occurrence| {
+        let trial = Trial::new(base, step, occurrence, failure)?;
         let group = trial.peer.map(|peer| group_of(&base.plan, peer)).unwrap_or_default();
-        Point { base, kind, position, has_response: response.is_some(), group, trial }
+        Some(Point { base, kind, position, occurrence, has_response: response.is_some(), group, trial })
     });
     points.flat_map(|point| point.trials(failure)).collect()
 }
@@ -75,6 +76,8 @@ struct Point<'a> {
     base: &'a BaseRun,
     kind: &'a StepKind,
     position: Position<'a>,
+    /// The index among the step's occurrences.
+    occurrence: usize,
     has_response: bool,
     /// The name of all nodes that can replace the peer. Empty for a step without a connection.
     group: String,
@@ -211,7 +214,10 @@ impl<'a> Point<'a> {
         let is_retried = self.group == BROKERS
             && self.kind.role == StepRole::Write
             && plan.system.catalogue().retries_refused_writes;
-        if !is_retried || self.base.load != Load::Single || self.position.index > 0 {
+        // A backlog has several inputs with one key, which can overtake the one that failed.
+        let load = if plan.input_sources().next().is_some() { Load::Backlog } else { Load::Single };
+        let is_chosen = self.occurrence == self.base.chosen(self.kind, self.position);
+        if !is_retried || self.base.load != load || self.position.index > 0 || !is_chosen {
             return None;
         }
         let (from, to, lasts) = (Selector::emitter(), self.peers(), Some(plan.system.catalogue().long_outages.request));
