@@ -31,5 +31,9 @@ while True:
         continue
     if order.error():
         raise KafkaException(order.error())  # after some errors, only a new consumer fetches again
-    invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
+    try:
+        invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
+    except (TypeError, ValueError):
+        print("skipped an order that is no JSON object")
+        continue
     producer.produce("invoices", invoice, order.key(), on_delivery=check_delivery)

@@ -31,7 +31,12 @@ while True:
         continue
     if order.error():
         raise KafkaException(order.error())  # after some errors, only a new consumer fetches again
-    invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
+    try:
+        invoice = json.dumps({**json.loads(order.value()), "due_days": 30})
+    except (TypeError, ValueError):
+        print("skipped an order that is no JSON object")
+        consumer.store_offsets(order)
+        continue
     producer.produce("invoices", invoice, order.key(), on_delivery=check_delivery)
     producer.flush()
     consumer.store_offsets(order)
