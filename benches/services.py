@@ -89,7 +89,8 @@ class Scenario:
         plan = subprocess.check_output([self.odradek, "plan", self.file, *self.flags, "--toml"], text=True)
         # A plan has a seed, and with `count = 1` it would forbid a second instance.
         self.file.write_text(re.sub(r"(?m)^(flows = \[\n(  .*\n)*\]|queries\b.*|(schedule_)?seed = .*|count = 1)\n", "", plan))
-        self.flags = []
+        # The cases have no guard against input that they cannot read, with or without their mistake. `verdicts` tests odd inputs.
+        self.flags = ["--set", "expect.odd_inputs=false"]
         call([self.odradek, "new", self.file.stem, "--learn"], self.service, **self.variables)
 
     def execute(self, verb: str, *arguments: str) -> Finished:

@@ -35,7 +35,7 @@ pub enum Dependence {
 }
 
 /// The result of the probes.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Varying {
     pub subjects: BTreeMap<Subject, Dependence>,
     /// The places at which inputs have items of their own. Empty if no comparison is possible.

@@ -5,7 +5,7 @@ use plan::{Plan, Reference};
 use crate::checks::{Checks, Observations, Rejected};
 use crate::document::Document;
 use crate::gaps::Gaps;
-use crate::probes::entry_of;
+use crate::probes::{Varying, entry_of};
 use crate::{Learned, MAX_ROUNDS, OTHER_SEED, RunResult, Runner, indented, mutations, plans, uncovered};
 
 /// The growth of connections or threads that a scenario permits. The usual pools have up to 200.
@@ -35,6 +35,15 @@ pub fn try_checks(
             if checks.reject(&run, &mut rejected) {
                 hints = [run.warnings, run.errors].concat();
                 continue 'rounds;
+            }
+            let is_unjudged = !run.violated.contains(Reference::CHECK) && !observed.varying.places.is_empty();
+            if let Some(reason) = run.failures.get(Reference::CHECK).filter(|_| is_unjudged) {
+                // A comparison that cannot be made says nothing about the application. Its places are listed as gaps instead.
+                let varying = &Varying { places: Default::default(), ..observed.varying.clone() };
+                let observed = &Observations { varying, ..*observed };
+                let mut learned = try_checks(document, plan, observed, followed, has_new_input, runner)?;
+                learned.warnings.push(format!("the comparison with an undisturbed run is left out: {reason}"));
+                return Ok(learned);
             }
             failures.extend(run.failures);
         }
