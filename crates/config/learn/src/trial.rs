@@ -37,7 +37,7 @@ pub fn try_checks(
                 continue 'rounds;
             }
             let is_unjudged = !run.violated.contains(Reference::CHECK) && !observed.varying.places.is_empty();
-            if let Some(reason) = run.failures.get(Reference::CHECK).filter(|_| is_unjudged) {
+            if is_unjudged && let Some(reason) = run.failures.get(Reference::CHECK) {
                 // A comparison that cannot be made says nothing about the application. Its places are listed as gaps instead.
                 let varying = &Varying { places: Default::default(), ..observed.varying.clone() };
                 let observed = &Observations { varying, ..*observed };

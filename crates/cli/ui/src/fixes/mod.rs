@@ -54,7 +54,7 @@ impl Candidate {
 /// The candidates with which the same seed lacks the violation.
 pub struct Fix {
     pub candidates: Vec<Candidate>,
-    /// The oracle of a violation that the changed run still has, or has anew.
+    /// The oracle of a violation that the changed run has, whether or not the first run had it.
     pub other_failure: Option<String>,
 }
 

@@ -52,9 +52,10 @@ pub fn restore(source: &Source, own_changes: &[String]) -> Result<Vec<String>, C
     let (mut changes, mut missing) = (Vec::new(), Vec::new());
     for path in paths.into_iter().filter(|path| !is_given(path)) {
         // A value of another length was not the run's.
-        match real.get(&path).filter(|_| hidden.get(&path) == stored.get(&path)) {
-            Some(value) => changes.push(format!("{path}={value}")),
-            None => missing.push(path),
+        let has_same_form = hidden.get(&path) == stored.get(&path);
+        match real.get(&path) {
+            Some(value) if has_same_form => changes.push(format!("{path}={value}")),
+            _ => missing.push(path),
         }
     }
     if missing.is_empty() {

@@ -72,8 +72,10 @@ pub fn screen_with_fix(report: &Report, verbose: bool, fix: Option<&Fix>, source
 /// The size of the loss, if that is the reason why a run has failed. The violations in the story have the evidence.
 fn describe_loss(report: &Report) -> Option<String> {
     let violation = fixes::worst_violation(&report.record)?;
-    let is_loss = report.record.verdict == Verdict::Fail && violation.oracle == fixes::LOST_WRITE;
-    crate::report::story::outcome(&report.record).describe_loss(report.system()?).filter(|_| is_loss)
+    if report.record.verdict != Verdict::Fail || violation.oracle != fixes::LOST_WRITE {
+        return None;
+    }
+    crate::report::story::outcome(&report.record).describe_loss(report.system()?)
 }
 
 /// Adds the cause that a fix has shown, and what was run. One seed is evidence and no proof.

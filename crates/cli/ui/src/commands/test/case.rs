@@ -88,7 +88,7 @@ pub fn compare(
     if is_current || !accepts {
         comparison.update_pending()?;
     }
-    if let Some(gap) = gap.filter(|_| is_current) {
+    if is_current && let Some(gap) = gap {
         result.warnings.push(format!("{gap}; --accept adds them"));
     }
     if !is_current {

@@ -108,9 +108,11 @@ impl Sides<'_> {
     /// A file of the working tree that the base has read, although its own differs.
     fn read_changed_file(&self) -> Option<&Path> {
         let differs = |file: &&PathBuf| {
-            let Some(counterpart) = self.base.counterpart(file).filter(|_| !file.starts_with(&self.base.root)) else {
+            // The base's folder may be inside the working tree.
+            if file.starts_with(&self.base.root) {
                 return false;
-            };
+            }
+            let Some(counterpart) = self.base.counterpart(file) else { return false };
             hash(&counterpart).is_some_and(|of_base| Some(of_base) != hash(file))
         };
         self.read[0].0.iter().find(differs).map(PathBuf::as_path)
@@ -165,7 +167,7 @@ impl Sides<'_> {
     /// The ignored files and folders of the working tree that the base has read, apart from installed packages.
     fn shared_entries(&self) -> BTreeSet<&Path> {
         let entry_of = |file: &PathBuf| self.base.checkout.ignored.iter().find(|entry| file.starts_with(entry));
-        let shared = self.read[0].0.iter().filter_map(|file| entry_of(file).filter(|_| !is_in_package(file)));
+        let shared = self.read[0].0.iter().filter(|file| !is_in_package(file)).filter_map(entry_of);
         shared.map(PathBuf::as_path).collect()
     }
 }
