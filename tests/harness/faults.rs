@@ -302,3 +302,34 @@ value = "100B"
     assert!(5.0 < created && created < written && written < 6.0, "created at {created} s, written at {written} s");
     assert!(outcome.record.records.acked > 500, "{:?}", outcome.record.records);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_topic_that_is_created_again_while_a_log_directory_has_failed_gets_all_its_replicas() {
+    let scenario = BASE
+        .replace("partitions = 1\n", "partitions = 2\n")
+        .replace("assignment = [[1, 2, 3]]\n", "")
+        .replace("config = { replica", "config = { log.dirs = \"/disk-1,/disk-2\", replica")
+        .replace("zookeepers = 3", "controllers = 3")
+        .replace("zookeeper.session", "broker.session");
+    let faults = r#"[[fault]]
+at = "1s"
+kind = "log-dir-error"
+node = "broker-1"
+for = "15s"
+[[fault]]
+at = "5s"
+kind = "delete-topic"
+topic = "orders"
+recreate = "1s"
+"#;
+    let outcome = run_traced(&parse_plan(&format!("{scenario}{faults}")));
+    let digest = outcome.digest.render(true);
+    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
+    let during_fault = 12_000_000_000..22_000_000_000;
+    let new_logs = outcome.events.iter().filter(|event| {
+        let is_new_log = matches!(event.kind, EventKind::TopicIdApplied { topic, .. } if topic.as_str() == "orders");
+        is_new_log && event.node.as_str() == "broker-1" && during_fault.contains(&event.at)
+    });
+    assert_eq!(new_logs.count(), 2, "{digest}");
+}

@@ -27,6 +27,7 @@ use crate::metadata::quorum::follower::run_follower;
 use crate::metadata::quorum::kraft_broker::KRaftBroker;
 use crate::metadata::quorum::metadata_log::MetadataLog;
 use crate::metadata::quorum::registration::run_registration;
+use crate::metadata::quorum::strays::discard_stray_duplicates;
 use crate::metadata::view::MetadataView;
 use crate::metadata::zookeeper::config_watch::ConfigWatch;
 use crate::metadata::zookeeper::controller::run_controller;
@@ -203,13 +204,26 @@ async fn run_with_quorum(
         }
         host.spawn("elections", run_elections(metadata_log.clone()));
     }
+    let start_follower = || {
+        if controller_port.is_none() {
+            host.spawn("metadata-follower", run_follower(metadata_log.clone()));
+        }
+    };
+    // Only the metadata tells which of two logs belongs to the current topic, so they cannot be loaded before it.
+    let duplicates = partitions.find_duplicate_logs();
+    if !duplicates.is_empty() {
+        start_follower();
+        if discard_stray_duplicates(&partitions, &metadata_log, &duplicates).await.is_err() {
+            return partitions.halt(local.started);
+        }
+    }
     if partitions.load(local.started).await.is_err() {
         return partitions.halt(local.started);
     }
     applier.view.set_cluster_id(Some(CLUSTER_ID.to_owned()));
     let broker = Rc::new(KRaftBroker::new(applier.clone(), metadata_log.clone()));
-    if controller_port.is_none() {
-        host.spawn("metadata-follower", run_follower(metadata_log));
+    if duplicates.is_empty() {
+        start_follower();
     }
     host.spawn("metadata-applier", run_applier(broker.clone()));
     host.spawn("registration", run_registration(broker.clone()));

@@ -236,7 +236,7 @@ fn unflushed_bytes(disk: &Disk, directory: &str, recovery_point: i64) -> io::Res
 }
 
 /// Parses a directory name such as `orders-0`.
-fn partition_of(directory: &str) -> Option<Partition> {
+pub(super) fn partition_of(directory: &str) -> Option<Partition> {
     let (topic, index) = directory.rsplit_once('-')?;
     let index = index.parse().ok().filter(|index| *index >= 0)?;
     crate::util::is_legal_topic(topic).then(|| Partition { topic: Name::new(topic), index })

@@ -4,7 +4,8 @@
 //!   [`follower`], [`purgatory`], [`replica_selector`].
 //! - State: [`replica`] is one replica with its log, [`table`] holds all of them, [`directories`] tracks the log
 //!   directories.
-//! - Log operations: [`append`], [`truncate`], [`load`], [`checkpoints`], [`retention`], [`flushing`], [`cleaner`].
+//! - Log operations: [`append`], [`truncate`], [`load`], [`duplicates`], [`checkpoints`], [`retention`], [`flushing`],
+//!   [`cleaner`].
 //! - Replication: [`fetcher`] fetches from leaders, [`fetcher_state`] tracks its partitions, and [`idle`] lets it skip
 //!   idle ones.
 //! - ISR changes: [`isr`] shrinks ISRs and applies stored changes, [`alter_partition`] requests changes from the
@@ -18,6 +19,7 @@ pub mod checkpoints;
 pub mod cleaner;
 mod delete_records;
 pub mod directories;
+pub mod duplicates;
 mod fetch_session;
 pub mod fetcher;
 pub mod fetcher_state;

@@ -159,6 +159,11 @@ impl Partitions {
         self.offline.borrow().iter().any(matches)
     }
 
+    /// Forgets that a deleted partition was offline, so that a new topic of its name gets a log (KAFKA-16157).
+    pub fn forget_offline(&self, partition: Partition) {
+        self.offline.borrow_mut().remove(&partition);
+    }
+
     /// Returns whether an assigned replica is offline. Marks it offline if it is missing and not new while a log
     /// directory has failed, since it can only be in that directory.
     pub fn detect_offline(&self, partition: Partition, is_new: bool) -> bool {

@@ -11,6 +11,7 @@ use super::clean_shutdown;
 use super::image::{Delta, MetadataImage};
 use super::kraft_broker::KRaftBroker;
 use super::publish::publish;
+use super::strays::delete_stray_replicas;
 use crate::Flaw;
 use crate::fatal::FatalError;
 use crate::metadata::store::ConfigResource;
@@ -85,6 +86,7 @@ fn apply_change(
         Delta::TopicRemoved(topic, partitions) => {
             for partition in &partitions {
                 changed.remove(partition);
+                broker.applier.partitions.forget_offline(*partition);
                 // A starting broker replays old deletions while its disk may hold a newer topic of the same name.
                 let replica = broker.applier.partitions.get(*partition);
                 if let Some(replica) = replica.filter(|replica| replica.topic_id.get() == topic) {
@@ -117,17 +119,6 @@ fn apply_change(
             }
         }
         Delta::Broker(_) | Delta::Nothing => {}
-    }
-}
-
-/// Deletes local replicas that were deleted or reassigned while the broker was down.
-fn delete_stray_replicas(broker: &KRaftBroker, image: &MetadataImage, cause: EventId) {
-    for replica in broker.applier.partitions.all() {
-        let topic = replica.topic_id.get();
-        let state = image.partition(topic, replica.partition.index);
-        if state.is_none_or(|state| !state.placement.replicas.contains(&broker.local.id)) {
-            let _ = broker.applier.stop_replica(&replica, true, cause);
-        }
     }
 }
 

@@ -7,7 +7,7 @@
 //!
 //! Brokers follow the log too. [`kraft_broker`] is their shared state, [`registration`] registers and sends heartbeats,
 //! and [`apply`] applies committed records. [`isr`] requests ISR changes and [`directories`] reports offline replicas,
-//! each over a [`controller_channel`].
+//! each over a [`controller_channel`]. [`strays`] deletes logs that are no longer assigned to the broker.
 
 pub mod apply;
 pub mod clean_shutdown;
@@ -28,4 +28,5 @@ mod quorum_state;
 mod records;
 pub mod registration;
 pub mod snapshot;
+pub mod strays;
 pub mod voter;
