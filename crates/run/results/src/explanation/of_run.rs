@@ -120,6 +120,8 @@ fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Expl
             }
             with_cause_of(missed, wait)
         }),
+        // No client's wait explains why a broker has exited.
+        "liveness" if Signature(&violation.signature).kind() == "halted" => None,
         "liveness" => wait().or_else(|| harms.missed().map(|missed| Explanation { cause: String::new(), ..missed })),
         "never" | "eventually" => condition_of(violation).and_then(|text| of_condition(plan, harms, text)),
         _ => None,
