@@ -38,6 +38,8 @@ impl Table<'_> {
             self.known.iter().copied().filter(|known| !self.entries.iter().any(|entry| entry.key == *known)).collect();
         match nearest(key, &unused_keys).or_else(|| nearest(key, &self.known)) {
             Some(near) => Some(format!("did you mean `{near}`?")),
+            // The key belongs to another kind of fault, and not to another table.
+            None if self.is_fault_parameter(key) => suggest(key, &unused_keys),
             None => misplaced::other_table_help(dialect.system(), key).or_else(|| suggest(key, &unused_keys)),
         }
     }
@@ -45,7 +47,12 @@ impl Table<'_> {
     /// Whether the grammar has `key` in this table. A fault also has the parameters of its kind.
     fn is_in_grammar(&self, system: System, key: &str) -> bool {
         let (Some(path), Some(declared)) = (&self.path, self.declared(system)) else { return true };
-        let is_parameter = || FAULTS.iter().flat_map(|form| form.parameters).any(|parameter| parameter.name == key);
-        declared.has_key(key) || system.has_table(&child_path(path, key)) || (path == "fault" && is_parameter())
+        declared.has_key(key) || system.has_table(&child_path(path, key)) || self.is_fault_parameter(key)
+    }
+
+    /// Whether this table is a fault, and any kind of fault has the parameter `key`.
+    fn is_fault_parameter(&self, key: &str) -> bool {
+        let mut parameters = FAULTS.iter().flat_map(|form| form.parameters);
+        self.path.as_deref() == Some("fault") && parameters.any(|parameter| parameter.name == key)
     }
 }

@@ -31,6 +31,14 @@ fn an_unknown_key_is_an_error_with_a_suggestion() {
 }
 
 #[test]
+fn a_parameter_of_another_kind_of_fault_is_answered_with_the_keys_of_this_kind() {
+    let text = VALID_SCENARIO
+        .replace("[expect]", "[[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\nfor = \"1s\"\n[expect]");
+    let found: Vec<String> = errors(&text).diagnostics.iter().map(summarize).collect();
+    assert!(matches!(found.as_slice(), [only] if only.contains("down") && !only.contains("belongs in")), "{found:#?}");
+}
+
+#[test]
 fn a_missing_key_is_reported_by_name() {
     assert_error(
         "rate = \"20/s\"\n",
