@@ -3,6 +3,8 @@
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
 //! standard output and error, where a line `...` matches any lines and `[..]` any text. A `toml` block whose first line is `# NAME.toml` is
 //! written to that file first. A command must succeed, unless it ends with a comment such as `# exit status 1`.
+//!
+//! The commands of `sh` blocks need other files or programs, so only their options are checked here.
 
 use std::fs;
 use std::path::Path;
@@ -17,6 +19,14 @@ const TIMEOUT: Duration = Duration::from_secs(300);
 /// The language and the text of each fenced block.
 fn blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
     page.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
+}
+
+/// Creates a folder for [`output`].
+fn folder_with_program(name: &str) -> Folder {
+    let folder = Folder::new(name);
+    ["bin", "work"].iter().for_each(|name| fs::create_dir(folder.0.join(name)).unwrap());
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_odradek-under-test"), folder.0.join("bin/odradek")).unwrap();
+    folder
 }
 
 /// Runs a command of a page, and returns its output and its exit status.
@@ -45,9 +55,8 @@ fn expected_status(command: &str) -> i32 {
 
 /// Returns the commands of a page whose output or exit status differs from the sample, each with the actual ones.
 fn stale_samples(page: &Path) -> Vec<String> {
-    let (text, folder) = (fs::read_to_string(page).unwrap(), Folder::new("page"));
-    ["bin", "work"].iter().for_each(|name| fs::create_dir(folder.0.join(name)).unwrap());
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_odradek-under-test"), folder.0.join("bin/odradek")).unwrap();
+    let text = fs::read_to_string(page).unwrap();
+    let folder = folder_with_program(&format!("page-{}", page.file_stem().unwrap().display()));
     let mut stale = Vec::new();
     for (language, block) in blocks(&text) {
         let file = block
@@ -76,6 +85,24 @@ fn stale_samples(page: &Path) -> Vec<String> {
         }
     }
     stale
+}
+
+/// Returns the calls of `odradek` in a page's `sh` blocks, each without its comment and the rest of its pipeline.
+fn commands_without_output(page: &str) -> Vec<String> {
+    let mut commands = Vec::new();
+    for (_, block) in blocks(page).filter(|(language, _)| *language == "sh") {
+        for line in block.replace("\\\n", "").lines().filter(|line| line.starts_with("odradek ")) {
+            let end = [" #", " |", " &", " >"].iter().filter_map(|separator| line.find(separator)).min();
+            commands.push(line[..end.unwrap_or(line.len())].to_owned());
+        }
+    }
+    commands
+}
+
+/// Returns the error if the program does not know a command or one of its options. `--help` keeps the command from running.
+fn usage_error(folder: &Folder, command: &str) -> Option<String> {
+    let (text, status) = output(&folder.0, &format!("first=0; {command} --help"));
+    if status == Some(0) { None } else { Some(format!("$ {command}\n{text}")) }
 }
 
 fn matches(expected: &[&str], actual: &[&str]) -> bool {
@@ -119,6 +146,29 @@ fn a_sample_with_the_right_output_and_another_exit_status_is_stale() {
 fn the_sample_output_of_every_page_matches_the_program() {
     let stale: Vec<String> = pages().iter().flat_map(|page| stale_samples(page)).collect();
     assert!(stale.is_empty(), "{}", stale.join("\n"));
+}
+
+#[test]
+fn a_command_with_an_unknown_option_or_a_wrong_value_has_a_usage_error() {
+    let folder = folder_with_program("wrong-options");
+    let commands = commands_without_output(
+        "```sh\nodradek run mail \\\n  --seed 1 | less\nodradek run mail --sed 1\nodradek run mail --seed one\n```",
+    );
+    let has_error: Vec<bool> = commands.iter().map(|command| usage_error(&folder, command).is_some()).collect();
+    assert_eq!(has_error, [false, true, true]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_program_accepts_every_command_that_a_page_shows_without_output() {
+    let folder = folder_with_program("options-of-pages");
+    let mut errors = Vec::new();
+    for page in pages() {
+        for command in commands_without_output(&fs::read_to_string(&page).unwrap()) {
+            errors.extend(usage_error(&folder, &command).map(|error| format!("{}\n{error}", page.display())));
+        }
+    }
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
