@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use super::outputs::{FAILS, TINY};
-use crate::support::{Folder, assert_contains, assert_status, command, odradek, odradek_with_stdin, printed};
+use crate::support::{Folder, assert_contains, assert_status, command, file, odradek, odradek_with_stdin, printed};
 
 const VARIANTS: &str = "[[variant]]\nname = \"x\"\ndefault = true\n[[variant]]\nname = \"y\"\n";
 
@@ -144,8 +144,10 @@ fn unused_snapshots_are_listed_only_if_their_scenario_would_have_run() {
 }
 
 #[test]
-fn a_snapshot_that_fc0996d_accepted_still_matches() {
-    let stored = include_str!("../cases/files/fc0996d/snapshots/tiny.snap");
-    let folder = project("snapshot-stored", &[("scenarios/tiny.toml", TINY), ("snapshots/tiny.snap", stored)]);
-    assert!(assert_status(&folder, "test", 0).contains("1 test: 1 passed"));
+fn a_snapshot_that_an_earlier_release_accepted_still_matches() {
+    for release in ["fc0996d", "72d6c16", "1e5bd1d0"] {
+        let stored = fs::read_to_string(file(&format!("tests/cases/files/{release}/snapshots/tiny.snap"))).unwrap();
+        let folder = project("snapshot-stored", &[("scenarios/tiny.toml", TINY), ("snapshots/tiny.snap", &stored)]);
+        assert!(assert_status(&folder, "test", 0).contains("1 test: 1 passed"), "{release}");
+    }
 }

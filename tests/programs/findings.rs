@@ -45,10 +45,10 @@ for frame in frames():
     )
 }
 
-const ACKNOWLEDGES_FIRST: &str = "ack(head)  # <b>early</b>\n    insist(body)";
-const IGNORES_ERRORS: &str = "post(body)\n    ack(head)";
-const CORRECT: &str = "insist(body)\n    ack(head)";
-const EARLY: &str = "app/acknowledging-first/message-from-orders";
+pub(super) const ACKNOWLEDGES_FIRST: &str = "ack(head)  # <b>early</b>\n    insist(body)";
+pub(super) const IGNORES_ERRORS: &str = "post(body)\n    ack(head)";
+pub(super) const CORRECT: &str = "insist(body)\n    ack(head)";
+pub(super) const EARLY: &str = "app/acknowledging-first/message-from-orders";
 const CELLS: [&str; 4] = ["--step", "POST", "--failure", "kill-before,error"];
 
 fn project(name: &str, handle: &str) -> Script {
@@ -57,7 +57,7 @@ fn project(name: &str, handle: &str) -> Script {
     script
 }
 
-fn edit(script: &Script, handle: &str) {
+pub(super) fn edit(script: &Script, handle: &str) {
     fs::write(script.path("service/app.py"), service(handle)).unwrap();
 }
 

@@ -31,6 +31,7 @@ mod quick;
 mod recovery;
 mod redact;
 mod refusals;
+mod releases;
 mod requests;
 mod results;
 mod review;

@@ -1,0 +1,61 @@
+//! The scenarios, accepted findings, snapshots and tables that earlier releases wrote for a service.
+
+use std::fs;
+
+use super::findings::{ACKNOWLEDGES_FIRST, CORRECT, EARLY, IGNORES_ERRORS, edit};
+use super::script::{Run, Script};
+use crate::support::file;
+
+/// Copies these files of a release's project into a new one.
+fn project(name: &str, release: &str, files: &[&str]) -> Script {
+    let script = Script::new(&format!("{name}-of-{release}"), "", "");
+    for relative in files {
+        let copy = script.path("service").join(relative);
+        fs::create_dir_all(copy.parent().unwrap()).unwrap();
+        fs::copy(file(&format!("tests/cases/files/{release}/project/{relative}")), copy).unwrap();
+    }
+    script
+}
+
+/// Tries one kind of failure at the service's request.
+fn sweep(script: &Script, failure: &str) -> Run {
+    script.run_with(&["sweep", "scenarios/s.toml", "--crash-points", "--step", "POST", "--failure", failure])
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_scenario_that_an_earlier_release_learned_fails_only_the_broken_service() {
+    for release in ["72d6c16", "1e5bd1d0"] {
+        let script = project("learned", release, &["scenarios/s.toml"]);
+        edit(&script, ACKNOWLEDGES_FIRST);
+        sweep(&script, "kill-before").assert_ends(1, &["LOST", EARLY]);
+        edit(&script, CORRECT);
+        sweep(&script, "kill-before").assert_ends(0, &["POST /invoices to api fine"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_finding_that_1e5bd1d0_accepted_stays_known_and_another_one_fails() {
+    let script = project("findings", "1e5bd1d0", &["scenarios/s.toml", "scenarios/s.findings"]);
+    edit(&script, ACKNOWLEDGES_FIRST);
+    sweep(&script, "kill-before").assert_ends(0, &["known: app/acknowledging-first", "ticket 7", "To make it exact"]);
+    edit(&script, IGNORES_ERRORS);
+    sweep(&script, "error").assert_ends(1, &["name: app/ignored-send-errors", "1 new finding"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_still_match() {
+    let files = ["scenarios/s.toml", "scenarios/s.findings", "snapshots/s.snap", "snapshots/s@crash-points.snap"];
+    let script = project("snapshots", "1e5bd1d0", &files);
+    edit(&script, ACKNOWLEDGES_FIRST);
+    script.run_with(&["test", "scenarios"]).assert_ends(0, &["2 tests: 2 passed", "--accept adds them"]);
+}
+
+#[test]
+fn a_table_of_1e5bd1d0_is_merged_with_its_findings_and_their_lines() {
+    let script = Script::new("table-of-1e5bd1d0", "", "");
+    let run = script.run_with(&["merge", file("tests/cases/files/1e5bd1d0/table").to_str().unwrap()]);
+    run.assert_ends(1, &[EARLY, "app.py:11", "14 of 35 crash points fail (11 LOST, 3 STUCK)"]);
+}
