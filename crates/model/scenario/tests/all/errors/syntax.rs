@@ -2,7 +2,7 @@
 
 use odradek_scenario::Scenario;
 
-use super::{VALID_SCENARIO, assert_error, errors};
+use super::{VALID_SCENARIO, assert_error, errors, summarize};
 
 #[test]
 fn the_base_scenario_parses() {
