@@ -170,19 +170,21 @@ mod tests {
         }
     }
 
-    /// Kafka's column is copied from the page, because it differs from run to run.
+    /// Kafka's column is copied from the page, because it needs the original broker. tests/external/guides checks it.
     #[test]
     fn the_sample_in_the_docs_matches_the_simulation() {
         let page = include_str!("../../../../../../docs/guides/original.md");
-        let sample = page.rsplit("```text\n").next().and_then(|rest| rest.split("```").next()).unwrap();
+        let (_, output) = page.split_once("$ odradek confirm acks-one-loses --original 3.6.1\n...\n").unwrap();
+        let (sample, _) = output.split_once("```").unwrap();
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/acks-one-loses.toml");
-        let plan = input::plan(Path::new(file)).unwrap();
+        let mut plan = input::plan(Path::new(file)).unwrap();
         let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
         let mut rows = confirm::compare(&plan, &outcome, &outcome);
         for (row, line) in rows.iter_mut().zip(sample.lines().skip(1)) {
             row.theirs = line.rsplit("  ").next().unwrap().trim().to_owned();
         }
         let comparison = Comparison { rows, obstacles: Vec::new(), notes: Vec::new() };
+        plan.original.release = Some("3.6.1".to_owned());
         assert_eq!(table(&plan, "3.6.1", &comparison) + "\n" + &conclusion("Kafka 3.6.1", &comparison), sample);
     }
 }
