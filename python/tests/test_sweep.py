@@ -45,12 +45,12 @@ def test_a_sweep_that_passes_leaves_no_files() -> None:
 
 
 def test_a_failure_has_the_verdict_and_a_command_that_repeats_it() -> None:
-    with pytest.raises(ScenarioFailed, match="FAIL: lost-write") as failure:
+    with pytest.raises(ScenarioFailed, match="1x lost-write/acked-one") as failure:
         sweep("orders.toml", seeds=range(3, 100), jobs=1, overrides={"producer.shop.config.acks": "1"})
     assert "1 of 97 runs" in str(failure.value)
     again = str(failure.value).split("again: ")[1].splitlines()[0]
     repeated = subprocess.run(f"{again} --json", shell=True, capture_output=True, text=True)
-    assert json.loads(repeated.stdout)["reason"] in str(failure.value)
+    assert json.loads(repeated.stdout)["explanation"]["harm"] in str(failure.value)
 
 
 def test_a_mark_that_no_seed_reaches_fails_the_sweep() -> None:

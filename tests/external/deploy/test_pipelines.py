@@ -166,8 +166,8 @@ class Pipeline:
     def test_bug_that_only_drawn_faults_show_fails_the_pull_request_and_the_night(self):
         self.add_to_main({"scenarios/searched.toml": SEARCHED})
         self.shell('"$ODRADEK" sweep scenarios --seeds 4')
-        self.assert_job(self.pull_request(), False, "searched/search: FAIL: lost-write")
-        self.assert_job(self.night(), False, "searched/search: FAIL: lost-write")
+        self.assert_job(self.pull_request(), False, "x lost-write/transient")
+        self.assert_job(self.night(), False, "x lost-write/transient")
 
     def test_bug_that_only_a_crash_point_shows_fails_the_nightly_tables_and_their_artifact_has_no_secret(self):
         self.add_service(accepts_first=True)
@@ -319,7 +319,7 @@ class GitHubExample(Pipeline, Repository):
     def test_settings_apply_and_the_failure_is_in_the_summary(self):
         job = self.pull_request(set="expect.violation=[]\nproducer.order-service.template=a b\n", program=str(ODRADEK), budget="")
         self.assert_job(job, False, "4x lost-write/")
-        self.assertIn("`odradek run 'scenarios/my orders.toml' --seed", job.summary)
+        self.assertIn("again: odradek run 'scenarios/my orders.toml' --seed", job.summary)
         self.assertEqual(self.builds(), [])
 
     def test_unknown_variant_is_refused_by_name(self):

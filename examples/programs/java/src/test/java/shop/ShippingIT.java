@@ -17,7 +17,7 @@ class ShippingIT {
     @Test
     void theDefaultErrorHandlerLosesOrdersWhenTheWarehouseRestarts(@TempDir Path results) {
         var failure = assertThrows(AssertionError.class, () -> Odradek.sweep(results, "scenario.toml", 2, "--variant=buggy")).getMessage();
-        assertTrue(failure.contains("FAIL: flow") && failure.contains("run scenario.toml --seed"), failure);
+        assertTrue(failure.contains("flow/missing") && failure.contains("run scenario.toml --seed"), failure);
     }
 
     @Test
