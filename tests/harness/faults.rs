@@ -309,7 +309,10 @@ fn a_topic_that_is_created_again_while_a_log_directory_has_failed_gets_all_its_r
     let scenario = BASE
         .replace("partitions = 1\n", "partitions = 2\n")
         .replace("assignment = [[1, 2, 3]]\n", "")
-        .replace("config = { replica", "config = { log.dirs = \"/disk-1,/disk-2\", replica")
+        .replace(
+            "config = { replica",
+            "config = { log.dirs = \"/disk-1,/disk-2\", auto.create.topics.enable = false, replica",
+        )
         .replace("zookeepers = 3", "controllers = 3")
         .replace("zookeeper.session", "broker.session");
     let faults = r#"[[fault]]
