@@ -8,6 +8,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use figures::story::Kind;
 use figures::text::{counted, format_time, grouped};
 use scenario::Scenario;
 use trace::{EventKind, Name, broker_name};
@@ -143,12 +144,23 @@ impl Views {
         let table = between(&self.page, "<table class=\"story\">", "</table>").next().unwrap_or_default();
         let in_report: Vec<String> =
             between(table, "<td>", "</td></tr>").map(|row| row.replace("</td><td>", " ")).collect();
+        if lines != in_report {
+            let in_app = lines.iter().find(|line| !in_report.contains(line));
+            self.mismatches.push(format!("the report's story differs; the app has {in_app:?}"));
+        }
         // The terminal wraps lines, also within words.
-        let [screen, text] = [&self.screen, &lines.concat()].map(|text| text.replace(char::is_whitespace, ""));
-        if lines != in_report || !screen.contains(&text) {
-            let in_app =
-                lines.iter().find(|line| !in_report.contains(line) || !screen.contains(&line.replace(' ', "")));
-            self.mismatches.push(format!("the stories differ; the app has {in_app:?}"));
+        let screen = self.screen.replace(char::is_whitespace, "");
+        let mut rest = screen.as_str();
+        for (entry, line) in story.iter().zip(&lines) {
+            if let Some((_, after)) = rest.split_once(&line.replace(' ', "")) {
+                rest = after;
+                continue;
+            }
+            // The terminal moves a violation's summary from the story to the verdict.
+            let summary = entry.text.split_once(": ").map_or(line.as_str(), |(_, summary)| summary);
+            if entry.kind != Kind::Violation || !screen.contains(&summary.replace(' ', "")) {
+                self.mismatches.push(format!("the terminal's story lacks `{line}`"));
+            }
         }
     }
 
@@ -214,8 +226,12 @@ impl Views {
     fn leaders_at(&self, subject: &str, time: u64) -> Option<Vec<Name>> {
         let (index, queues) = (self.model.index_at(time), self.model.queues());
         let is_open = |from: usize, to: Option<usize>| from <= index && to.is_none_or(|to| index < to);
-        let nodes =
-            |periods: &Periods| periods.all().iter().filter(|it| is_open(it.from, it.to)).map(|it| it.node).collect();
+        // The app also has a paused leader that does not know of its successor, and the report has only the latest term.
+        let nodes = |periods: &Periods| {
+            let term = periods.all().iter().filter(|it| it.from <= index).map(|it| it.term).max();
+            let current = periods.all().iter().filter(|it| is_open(it.from, it.to) && Some(it.term) == term);
+            current.map(|it| it.node).collect()
+        };
         if subject.is_empty() {
             return Some(nodes(&queues.primaries));
         }
