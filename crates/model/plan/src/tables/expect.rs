@@ -99,7 +99,8 @@ impl Expect {
         self.oracles_among(crate::ORACLES)
     }
 
-    /// The slugs of the oracles in `catalogue` ([`ORACLES`] or [`QUEUE_ORACLES`]) that `always` selects, in its order.
+    /// The slugs of the oracles in `catalogue` ([`ORACLES`](crate::ORACLES) or
+    /// [`QUEUE_ORACLES`](crate::QUEUE_ORACLES)) that `always` selects, in its order.
     pub fn oracles_among(&self, catalogue: &[Oracle]) -> Vec<&'static str> {
         let is_listed = |slug: &str| self.always.iter().any(|entry| entry == slug);
         let is_selected = |oracle: &&Oracle| {

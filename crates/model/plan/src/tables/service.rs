@@ -2,7 +2,7 @@
 
 use crate::keys::declare_keys;
 
-/// The nodes of a [`Program`] that declares no topics or queues, and need not use a broker.
+/// The nodes of a [`Program`](crate::Program) that declares no topics or queues, and need not use a broker.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Service {

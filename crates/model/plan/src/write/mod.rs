@@ -1,6 +1,6 @@
 //! Serializes a plan as TOML, in the grammar of scenarios.
 //!
-//! [`Writer::fields`] writes the keys that have a field. A function here names such a key only to keep its position
+//! `Writer::fields` writes the keys that have a field. A function here names such a key only to keep its position
 //! among the others, since stored plans are compared as text.
 
 mod caller;

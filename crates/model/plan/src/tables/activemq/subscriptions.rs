@@ -1,7 +1,8 @@
 //! Expresses ActiveMQ's topics in the terms of [`Queueing`], so that [`Queueing::route`] finds the queues of a message.
 //!
 //! A topic is a fanout exchange. Its subscriptions, and the consumer queues of a virtual topic, are queues that are
-//! bound to it. The scenario lists none of these bindings: [`Plan::derive_routes`] computes them.
+//! bound to it. The scenario lists none of these bindings: [`Plan::derive_routes`](crate::Plan::derive_routes)
+//! computes them.
 
 use std::collections::BTreeMap;
 

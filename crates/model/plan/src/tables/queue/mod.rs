@@ -27,17 +27,18 @@ pub struct Queueing {
     pub exchanges: Vec<Exchange>,
     /// The bindings, in file order.
     pub bindings: Vec<Binding>,
-    /// One entry for each of [`Plan::producers`].
+    /// One entry for each of [`Plan::producers`](crate::Plan::producers).
     pub publishers: Vec<Publisher>,
-    /// One entry for each of [`Plan::consumers`].
+    /// One entry for each of [`Plan::consumers`](crate::Plan::consumers).
     pub subscribers: Vec<Subscriber>,
     /// On ActiveMQ: the client library of each producer and consumer, by its name.
     pub client_kinds: BTreeMap<String, ClientKind>,
     /// On ActiveMQ: the producers and consumers that speak OpenWire or STOMP, by their names.
     pub native_clients: BTreeMap<String, crate::NativeClient>,
-    /// On ActiveMQ: one entry for each of [`Plan::consumers`].
+    /// On ActiveMQ: one entry for each of [`Plan::consumers`](crate::Plan::consumers).
     pub receivers: Vec<Receiver>,
-    /// On ActiveMQ: the subscriptions, by the name of their queue. [`Plan::derive_routes`] computes them.
+    /// On ActiveMQ: the subscriptions, by the name of their queue.
+    /// [`Plan::derive_routes`](crate::Plan::derive_routes) computes them.
     pub subscriptions: BTreeMap<String, Subscription>,
 }
 

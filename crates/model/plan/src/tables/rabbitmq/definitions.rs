@@ -41,7 +41,8 @@ pub fn qualified_name(default_vhost: &str, vhost: &str, name: &str) -> String {
 }
 
 impl PlanDefinitions {
-    /// Takes checked definitions. [`Plan::apply_definitions`] adds them to the topology.
+    /// Takes checked definitions. [`Plan::apply_definitions`](crate::Plan::apply_definitions) adds them to the
+    /// topology.
     pub fn new(content: Definitions, default_vhost: &str) -> PlanDefinitions {
         if content == Definitions::default() {
             return PlanDefinitions::default();
