@@ -134,7 +134,7 @@ impl Flow {
         Allowance { slug: "flow/dropped", meaning: "An input has no output, because its queue dropped it." },
         Allowance { slug: "flow/lost", meaning: "An input has no output, because the broker lost it." },
         Allowance { slug: "flow/unfinished", meaning: "An input has no output yet when the run ends: the service is slow or stuck." },
-        Allowance { slug: "flow/stalled", meaning: "None of the inputs that arrived after the last fault has an output, although `times` or `allow` permits single losses." },
+        Allowance { slug: "flow/stalled", meaning: "None of the inputs that arrived after the last fault has an output, even if single losses are permitted or accepted." },
         Allowance { slug: "flow/idle", meaning: "No input is known to have arrived after the last fault, so the run is incomplete. Allow this for a finite input." },
         Allowance { slug: "flow/late", meaning: "The first output of an input came later than `within` permits." },
         Allowance { slug: "flow/reordered", meaning: "The first output of an input came before that of an earlier input with the same value of `order`." },

@@ -10,15 +10,17 @@ use super::{Extension, FinalContext, Problem, SECOND, finding, is_allowed, secon
 pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -> Vec<Extension> {
     let (timeline, Some(record)) = (&result.timeline, &mut result.record) else { return Vec::new() };
     record.longest_delay_ms = timeline.passages.iter().filter_map(Passage::delay).max().map(|ns| ns / 1_000_000);
-    // Any other problem of the flow explains more than the lack of fresh outputs does.
+    // Another violation of the flow is no reason to leave this check out, since that one may be accepted.
     let unrecovered = match context.period.has_faults {
-        _ if result.success.is_none() || !context.plan.has_application() => None,
+        _ if result.vacuity.is_some() || !context.plan.has_application() => None,
         true => check_fresh_input(context, flow, timeline),
         false => check_arrivals(context, flow, timeline),
     };
     let extension = match unrecovered {
+        // Further inputs would only add to those that wait.
+        _ if may_still_finish(context, flow, timeline) => Some(Extension::SecondHalf),
         Some(_) if context.plan.inputs_stop.is_none() => Some(Extension::BothHalves),
-        _ => may_still_finish(context, flow, timeline).then_some(Extension::SecondHalf),
+        _ => None,
     };
     let has_long_limit = extension == Some(Extension::SecondHalf) && flow.within > Some(context.plan.max_extension());
     let wait =
