@@ -1,5 +1,6 @@
 //! Unmodified programs in simulated time. The programs are shell scripts, which run through the `odradek` binary.
 
+mod acceptance;
 mod bridge;
 mod callers;
 mod checkpoints;

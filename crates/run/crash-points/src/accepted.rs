@@ -2,8 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::Signature;
-use results::crash_points::{Accepted, Finding, Table};
+use results::crash_points::Accepted;
 use runner::error::CliError;
 use runner::files::{input, output};
 use serde::{Deserialize, Serialize};
@@ -11,8 +10,6 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item};
 
 const HEADER: &str = "# The findings of crash points that do not fail this scenario. `odradek accept` adds to this file.\n\
                       # Remove an entry when its bug is fixed.\n\n";
-/// The anomalies that stand for any other ending of an input.
-const ENDINGS: [&str; 4] = ["flow/ended-otherwise", "flow/parked", "flow/dead-lettered", "flow/differs"];
 const KEY: &str = "accepted";
 const KIND: output::Kind = output::Kind("a file of accepted findings", |file| read_file(file).is_ok());
 
@@ -50,37 +47,19 @@ fn read_file(path: &Path) -> Result<Vec<Accepted>, CliError> {
     Ok(accepted)
 }
 
-/// Says what the entries without behaviours and the allowances of other endings can hide, and how to make them exact.
-pub(crate) fn warnings(accepted: &[Accepted], allow: &[String]) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for Accepted { name, .. } in accepted.iter().filter(|entry| !entry.is_exact()) {
-        warnings.push(format!(
-            "the accepted finding {name} records no behaviour, so it also hides any new bug with the same violations. \
-             To make it exact, run: odradek accept {} --reason TEXT",
-            runner::shell_quote(name)
-        ));
-    }
-    for entry in allow.iter().filter(|entry| ENDINGS.iter().any(|ending| Signature(entry).begins_with(ending))) {
-        warnings.push(format!(
-            "allow = [\"{entry}\"] permits this for every input and under every fault, so it also hides a new bug with such an ending. \
-             To make it exact, remove it and accept the findings that the table then shows."
-        ));
-    }
-    warnings
+/// Changes the entry with this name in the file of a scenario, or adds it. Other entries and comments stay. Returns the file.
+pub fn update(scenario: &Path, name: &str, change: impl FnOnce(&mut Accepted)) -> Result<PathBuf, CliError> {
+    let path = path_of(scenario);
+    output::update(&path, KIND, || changed_text(scenario, name, change)).map(|()| path)
 }
 
-/// Adds a finding to the file of its table's scenario, or widens its entry. Other entries and comments stay. Returns the file.
-pub fn add(table: &Table, finding: &Finding, reason: &str) -> Result<PathBuf, CliError> {
-    let (scenario, path) = (Path::new(&table.file), path_of(Path::new(&table.file)));
+fn changed_text(scenario: &Path, name: &str, change: impl FnOnce(&mut Accepted)) -> Result<String, CliError> {
+    let path = path_of(scenario);
     let mut entries = read(scenario)?;
-    let index = entries.iter().position(|it| it.name == finding.name);
+    let index = entries.iter().position(|it| it.name == name);
     let mut entry = index.map(|index| entries.remove(index)).unwrap_or_default();
-    (entry.name, entry.reason) = (finding.name.clone(), reason.to_owned());
-    // An entry that becomes exact must still cover the cells in which it is known.
-    let known = table.findings.iter().filter(|other| other.name == finding.name && other.accepted.is_some());
-    for member in known.chain([finding]).flat_map(|finding| &finding.places).map(|place| table.member(*place)) {
-        entry.add(&member.cell(), member.trial, member.violation);
-    }
+    name.clone_into(&mut entry.name);
+    change(&mut entry);
     let new = toml::to_string_pretty(&File { accepted: vec![entry] }).expect("an entry has only texts");
     let old = if path.exists() { input::text(&path)? } else { HEADER.to_owned() };
     let mut document: DocumentMut = old.parse().expect("the file has been read");
@@ -92,7 +71,7 @@ pub fn add(table: &Table, finding: &Finding, reason: &str) -> Result<PathBuf, Cl
         _ => String::new(),
     };
     let text = format!("{}\n\n{}{new}", document.to_string().trim_end(), kept.trim_start());
-    output::replace(&path, KIND, text.trim_start()).map(|()| path)
+    Ok(text.trim_start().to_owned())
 }
 
 /// Removes an entry, and returns the comments above it.

@@ -254,9 +254,11 @@ impl Search<'_> {
         };
         if record.conclusion() == Conclusion::Fail {
             let (outcome, mut cell) = (Outcome::of(record, &[]), Cell::default());
-            let trial = FailedTrial::new(record, explanation.as_ref(), outcome, &row.service, load, directory.clone());
-            cell.add_failure(outcome, FailedTrial { adds_instance: failure == Failure::Rebalance, ..trial });
-            cell.apply(&row.cell_name(failure), &self.runs.accepted);
+            let mut trial =
+                FailedTrial::new(record, explanation.as_ref(), outcome, &row.service, load, directory.clone());
+            trial.adds_instance = failure == Failure::Rebalance;
+            cell.add_failure(outcome, trial);
+            cell.apply(&row.cell_name(failure), &self.runs.accepted, &self.runs.plan.expect.allow);
             let is_known = !cell.has_new_failure();
             row.cells.insert(failure, cell);
             self.table.rows.push(row);

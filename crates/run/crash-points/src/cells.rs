@@ -49,13 +49,15 @@ impl BaseRuns {
             ranked.sort_by_key(|(.., kind)| rank(failure, kind.map_or(StepRole::Control, |kind| kind.role)));
             let (mut likelier, mut peers) = (BTreeMap::<&str, usize>::new(), BTreeSet::new());
             for (index, row, kind) in ranked {
-                let Some(trials) = self.trials(index, row, failure).filter(|_| filter.has_cell(row, failure)) else {
+                let Some(mut trials) = self.trials(index, row, failure).filter(|_| filter.has_cell(row, failure))
+                else {
                     continue;
                 };
                 let peer = kind
                     .and_then(|it| it.occurrences[0].peer.as_ref())
                     .map(|it| group_of(&self.as_written[0].plan, it));
-                if peers.insert((&row.service, peer)) || !failure.is_once_for_each_peer() {
+                trials.is_first_for_peer = peers.insert((&row.service, peer));
+                if trials.is_first_for_peer || !failure.is_once_for_each_peer() {
                     let count = likelier.entry(&row.service).or_default();
                     cells.push((place + STEP_PENALTY * *count, trials));
                     *count += 1;

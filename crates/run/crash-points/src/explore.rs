@@ -68,7 +68,6 @@ impl<'a> Search<'a> {
     pub fn table(&self) -> Table {
         let mut warnings = self.warnings.paragraphs();
         warnings.extend(self.table.warnings.iter().cloned());
-        warnings.extend(crate::accepted::warnings(&self.runs.accepted, &self.runs.plan.expect.allow));
         let runs = self.runs.count.load(Ordering::Relaxed);
         let mut table = Table { warnings, runs, ..self.table.clone() };
         let limits = &self.runs.options.limits;
@@ -137,7 +136,7 @@ impl<'a> Search<'a> {
         let results = self.resume_or_run(executor, journal, stage, trials)?;
         for (trials, result) in trials.iter().zip(&results) {
             let mut cell = result.as_ref().map_or(Cell::NOT_TRIED, |it| it.cell.clone());
-            cell.apply(&trials.name, &self.runs.accepted);
+            cell.apply(&trials.name, &self.runs.accepted, &self.runs.plan.expect.allow);
             let has_new_failure = cell.has_new_failure();
             self.table.rows[trials.row].cells.insert(trials.failure, cell);
             let Some(result) = result else { continue };

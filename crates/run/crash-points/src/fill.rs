@@ -20,6 +20,8 @@ pub(super) enum Stage {
     Likeliest,
     /// See [`selection::take_guided`](crate::selection::take_guided).
     Guided,
+    /// The cells with which a quick table takes each peer down once.
+    Outages,
     Others,
     Recoveries,
 }
@@ -29,6 +31,7 @@ impl Stage {
         match self {
             Stage::Likeliest => "the likeliest faults",
             Stage::Guided => "faults that lead to new steps",
+            Stage::Outages => "an outage of each peer",
             Stage::Others => "faults at each step",
             Stage::Recoveries => "faults during a recovery",
         }
@@ -61,7 +64,8 @@ impl Search<'_> {
             (&*runs, &*table, &*cost, &*changed, executor);
         let cost_of = |cell: &OpenCell| cost.of_cell(&trials[cell.index], checkpoints.is_some());
         let mut estimate = Estimate::new(open.iter().map(cost_of).sum());
-        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() && stage != Stage::Guided {
+        let is_short = matches!(stage, Stage::Guided | Stage::Outages);
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() && !is_short {
             let count = open.iter().map(|cell| trials[cell.index].plans.len()).sum();
             errln!("{}: {}", table.scenario, estimate.describe(open.len(), count, stage.remark()));
         }
@@ -87,7 +91,7 @@ impl Search<'_> {
                     open.push(cell);
                     return Ok(());
                 };
-                let new = result.cell.trials().find(|trial| !trial.is_known());
+                let new = result.cell.trials().find(|trial| trial.is_new());
                 if let Some(trial) = new.filter(|it| printed_signatures.insert(it.signature.clone())) {
                     print(format!(
                         "found: {} {title}; the run is in {}",
@@ -112,9 +116,13 @@ impl Search<'_> {
         let (limits, mut changed) = (&self.runs.options.limits, Vec::new());
         let reuse = |(key, trials): (&Key, &Trials<'_>)| {
             let mut result = journal.take(*key).map_err(|files| changed.extend(files)).ok()?;
-            result.cell.trials_mut().for_each(|trial| trial.apply(&trials.name, &self.runs.accepted));
+            for trial in result.cell.trials_mut() {
+                trial.apply(&trials.name, &self.runs.accepted, &self.runs.plan.expect.allow);
+            }
             if result.cell.has_new_failure() {
                 limits.on_failure();
+            } else if result.lacks_escalation {
+                return None;
             }
             (!result.is_partial || result.cell.has_new_failure() && limits.is_reached()).then_some(result)
         };

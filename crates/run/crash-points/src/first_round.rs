@@ -1,6 +1,6 @@
 //! Tries each failure at each recorded step. The likeliest cells come first, and a recording is made only when cells need it.
 
-use results::crash_points::{Cell, Obstacle, Outcome};
+use results::crash_points::{Cell, Failure, Obstacle, Outcome};
 use runner::error::CliError;
 use sim::Conclusion;
 
@@ -63,7 +63,11 @@ impl Search<'_> {
         let mut cells = self.add_rows(base_runs);
         // A quick table adds no second instance, and without one these failures seldom find anything.
         cells.sort_by_key(|cell| cell.failure.uses_second_instance());
-        let left_out = self.try_likeliest(executor, journal, base_runs, cells)?;
+        let mut left_out = self.try_likeliest(executor, journal, base_runs, cells)?;
+        // Only an outage shows what a service does if a peer refuses its connection.
+        let is_first_outage = |cell: &mut Trials| cell.failure == Failure::PeerDown && cell.is_first_for_peer;
+        let outages: Vec<Trials> = left_out.extract_if(.., is_first_outage).collect();
+        self.try_cells(executor, journal, base_runs, Stage::Outages, &outages)?;
         self.table.left_out = left_out.len();
         for cell in left_out {
             self.table.rows[cell.row].cells.remove(&cell.failure);

@@ -37,6 +37,9 @@ pub struct CellResult {
     /// Whether `--fail-fast` has left out some of the cell's trials.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_partial: bool,
+    /// Whether a new failure has made a harsher trial needless. Once that failure is accepted, the trial must run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_escalation: bool,
     pub warnings: AllWarnings,
     /// The files that the trials have read. A recovery may read more than a run without faults.
     pub files: Hashes,

@@ -68,6 +68,8 @@ pub struct Trials<'a> {
     pub plans: Vec<TrialPlan<'a>>,
     /// The service of the row.
     pub service: String,
+    /// Whether no likelier cell of the service has this failure with the same peer.
+    pub is_first_for_peer: bool,
     /// See [`Row::cell_name`].
     pub name: String,
 }
@@ -87,8 +89,16 @@ impl<'a> Trials<'a> {
                 .map(move |trial| TrialPlan { plan: trial.plan, base, is_escalation: trial.is_escalation })
         };
         let (label, plans) = (folder_label(row, failure), bases.into_iter().flat_map(of_base).collect());
-        Some(Trials { row: index, failure, label, plans, service: row.service.clone(), name: row.cell_name(failure) })
-            .filter(|it| !it.plans.is_empty())
+        Some(Trials {
+            row: index,
+            failure,
+            label,
+            plans,
+            service: row.service.clone(),
+            is_first_for_peer: false,
+            name: row.cell_name(failure),
+        })
+        .filter(|it| !it.plans.is_empty())
     }
 
     /// Identifies the cell by its plans, and by the fingerprint of the run without faults.
@@ -178,7 +188,11 @@ impl Runs<'_> {
         let mut result = CellResult::new(key);
         result.name.clone_from(&trials.name);
         for (trial, TrialPlan { plan, base, is_escalation }) in trials.plans.iter().enumerate() {
-            if *is_escalation && (result.cell.has_new_failure() || result.has_new_work()) {
+            if *is_escalation && result.has_new_work() {
+                continue;
+            }
+            if *is_escalation && result.cell.has_new_failure() {
+                result.lacks_escalation = true;
                 continue;
             }
             if result.cell.has_new_failure()
@@ -235,8 +249,8 @@ impl Runs<'_> {
                         FailedTrial::new(&record, explanation.as_ref(), outcome, &trials.service, base.load, directory);
                     failed.adds_instance = self.plan.first_nodes(&trials.service).len() == 1
                         && plan.group(&trials.service).is_some_and(|nodes| nodes.len() > 1);
-                    failed.apply(&trials.name, &self.accepted);
-                    if !failed.is_known() {
+                    failed.apply(&trials.name, &self.accepted, &self.plan.expect.allow);
+                    if failed.is_new() {
                         self.options.limits.on_failure();
                     }
                     result

@@ -1,6 +1,6 @@
 //! Builds the plan of a trial: a recorded run with faults that begin at one of its steps.
 
-use results::crash_points::Failure;
+use results::crash_points::{Failure, allowed_in_trial};
 use scenario::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
 use sim::StepKind;
 
@@ -36,6 +36,7 @@ impl<'a> Trial<'a> {
     pub fn new(base: &BaseRun, kind: &'a StepKind, index: usize, failure: Failure) -> Option<Trial<'a>> {
         let (occurrence, mut plan) = (kind.occurrences.get(index)?, base.plan.clone());
         plan.ends_early = true;
+        plan.expect.allow = allowed_in_trial(&plan.expect.allow);
         plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
         let id = if plan.faults.is_empty() { failure.slug() } else { format!("then-{}", failure.slug()) };
         if plan.faults.is_empty() {

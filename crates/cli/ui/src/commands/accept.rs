@@ -1,15 +1,17 @@
 //! `odradek accept`: adds findings of a stored table to the files beside their scenarios.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 
 use clap::Parser;
 use crash_points::{accepted, store};
-use results::crash_points::{Finding, Outcome, Table};
+use results::crash_points::{Accepted, Finding, Member, Outcome, Table};
 use runner::Status;
 use runner::error::CliError;
 use state::one_line;
 
+use crate::arguments::command_line::program;
 use crate::arguments::{Accept, Arguments, Command};
 use crate::output;
 
@@ -33,28 +35,46 @@ pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
         }
     }
     for (table, finding) in chosen {
-        let file = accepted::add(table, finding, &arguments.reason)?;
-        for whole in whole_tables.iter().filter(|whole| (&whole.scenario, whole.seed) == (&table.scenario, table.seed))
-        {
-            for further in
-                whole.findings.iter().filter(|other| other.name == finding.name && other.outcome != Outcome::Error)
-            {
-                accepted::add(whole, further, &arguments.reason)?;
-            }
+        let whole = whole_tables.iter().find(|whole| (&whole.scenario, whole.seed) == (&table.scenario, table.seed));
+        let further = whole.map(|whole| whole.members_of(&finding.name)).unwrap_or_default();
+        let mut unseen = BTreeSet::new();
+        let file = accepted::update(Path::new(&table.file), &finding.name, |entry| {
+            entry.reason.clone_from(&arguments.reason);
+            table.members_of(&finding.name).iter().for_each(|member| entry.add(member));
+            unseen = add_further_cells(entry, &further);
+        })?;
+        let mut stdout = output::stdout();
+        writeln!(stdout, "{}", one_line(&format!("accepted {} in {}", finding.name, file.display())))?;
+        for behaviour in &unseen {
+            writeln!(stdout, "{}", one_line(&format!("still new, since your table did not show it: {behaviour}")))?;
         }
-        writeln!(output::stdout(), "{}", one_line(&format!("accepted {} in {}", finding.name, file.display())))?;
+        if !unseen.is_empty()
+            && let Some(whole) = whole
+        {
+            writeln!(stdout, "{}", one_line(&format!("look: {} {} --out {WHOLE_TABLE}", program(), whole.again)))?;
+        }
     }
     Ok(Status::Good)
 }
 
-/// The findings that the arguments name. A known one can be named too if its entry records no behaviour, which makes that exact.
+/// Adds the violations whose behaviours the entry has in another cell. Returns the other behaviours.
+fn add_further_cells(entry: &mut Accepted, members: &[Member<'_>]) -> BTreeSet<String> {
+    let mut unseen = BTreeSet::new();
+    for member in members.iter().filter(|member| member.violation.outcome != Outcome::Error) {
+        let new = member.behaviours().filter(|behaviour| !entry.has_behaviour(behaviour));
+        let new: Vec<String> = new.map(|behaviour| Vec::from_iter(behaviour.clone()).join("; ")).collect();
+        if new.is_empty() {
+            entry.add(member);
+        }
+        unseen.extend(new);
+    }
+    unseen
+}
+
+/// The findings that the arguments name.
 fn choose<'a>(arguments: &Accept, tables: &'a [Table]) -> Result<Vec<(&'a Table, &'a Finding)>, CliError> {
-    let is_open = |(table, finding): &(&Table, &Finding)| {
-        let is_inexact = table.accepted.iter().any(|entry| entry.name == finding.name && !entry.is_exact());
-        finding.accepted.is_none() || (is_inexact && !arguments.all)
-    };
     let all = tables.iter().flat_map(|table| table.findings.iter().map(move |finding| (table, finding)));
-    let mut open: Vec<(&Table, &Finding)> = all.filter(is_open).collect();
+    let mut open: Vec<(&Table, &Finding)> = all.filter(|(_, finding)| finding.accepted.is_none()).collect();
     let unknown = arguments.names.iter().find(|name| open.iter().all(|(_, finding)| finding.name != **name));
     if unknown.is_some() || open.is_empty() {
         let names: Vec<&str> = open.iter().map(|(_, finding)| finding.name.as_str()).collect();

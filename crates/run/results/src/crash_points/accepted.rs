@@ -3,9 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use outcome::Behaviour;
+use plan::allowances::covers_signature;
 use serde::{Deserialize, Serialize};
 
-use super::{FailedTrial, Outcome, Violation};
+use super::{FailedTrial, Member, Outcome, Violation};
+
+/// The anomalies that stand for any other ending of an input. An allowance of one does not say where the input may end.
+const ENDINGS: [&str; 3] = ["flow/parked", DEAD_LETTERED, "flow/ended-otherwise"];
+const DEAD_LETTERED: &str = "flow/dead-lettered";
 
 /// An entry of a scenario's file of accepted findings.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -19,7 +24,7 @@ pub struct Accepted {
     /// For each cause without a known mistake, the cells in which it may occur. Its name alone could hide another bug.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub cells: BTreeMap<String, BTreeSet<String>>,
-    /// The behaviours that the finding may have. Empty in the entry of an older build, which covers any.
+    /// The behaviours that the finding may have. Empty in the entry of an older build.
     #[serde(default, rename = "behaviour", skip_serializing_if = "Vec::is_empty")]
     pub behaviours: Vec<AcceptedBehaviour>,
 }
@@ -32,34 +37,86 @@ pub struct AcceptedBehaviour {
     pub cells: BTreeSet<String>,
 }
 
-impl Accepted {
-    /// Widens the entry so that it covers a violation of a trial in this cell.
-    pub fn add(&mut self, cell: &str, trial: &FailedTrial, violation: &Violation) {
-        self.violations.insert(violation.signature.clone());
-        if !self.covers_cause(cell, trial, violation) {
-            self.cells.entry(violation.cause.name.clone()).or_default().insert(cell.to_owned());
+/// A permission that applies to a violation, and would apply to a new bug too. Its cell neither fails nor passes.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Inexact {
+    /// The name of an entry that lists no behaviours, or not the checks that the trial could not make.
+    Entry(String),
+    /// An entry of `expect.allow` for another ending.
+    Allowance(String),
+}
+
+impl Inexact {
+    pub fn describe(&self) -> String {
+        match self {
+            Inexact::Entry(name) => format!("the earlier acceptance of {name}"),
+            Inexact::Allowance(entry) => format!("allow = [\"{entry}\"]"),
         }
-        for differences in &violation.behaviours {
+    }
+}
+
+fn is_for_ending(entry: &str) -> bool {
+    ENDINGS.iter().any(|ending| covers_signature(ending, entry))
+}
+
+/// The `expect.allow` of a trial. Without the entries for other endings, the trial reports where its inputs have ended.
+pub fn allowed_in_trial(allow: &[String]) -> Vec<String> {
+    let mut kept: Vec<String> = allow.iter().filter(|entry| !is_for_ending(entry)).cloned().collect();
+    // An allowance of dead letters also lets an input wait for its retry.
+    for flow in allow.iter().filter_map(|entry| entry.strip_prefix(DEAD_LETTERED)) {
+        let waiting = format!("flow/waiting{flow}");
+        if !kept.contains(&waiting) {
+            kept.push(waiting);
+        }
+    }
+    kept
+}
+
+impl Member<'_> {
+    /// The behaviours of the violation's inputs, and the checks that its trial could not make.
+    pub fn behaviours(&self) -> impl Iterator<Item = &Behaviour> {
+        self.violation.behaviours.iter().chain(self.trial.unchecked())
+    }
+}
+
+impl Accepted {
+    /// Widens the entry so that it covers a violation in its cell.
+    pub fn add(&mut self, member: &Member<'_>) {
+        let (Member { trial, violation, .. }, cell) = (member, member.cell());
+        self.violations.insert(violation.signature.clone());
+        if !self.covers_cause(&cell, trial, violation) {
+            self.cells.entry(violation.cause.name.clone()).or_default().insert(cell.clone());
+        }
+        for differences in member.behaviours() {
             match self.behaviours.iter_mut().find(|known| known.differences == *differences) {
-                Some(known) => _ = known.cells.insert(cell.to_owned()),
+                Some(known) => _ = known.cells.insert(cell.clone()),
                 None => {
-                    let cells = BTreeSet::from([cell.to_owned()]);
+                    let cells = BTreeSet::from([cell.clone()]);
                     self.behaviours.push(AcceptedBehaviour { differences: differences.clone(), cells });
                 }
             }
         }
     }
 
-    /// Whether the entry covers only the behaviours that it lists.
-    pub fn is_exact(&self) -> bool {
-        !self.behaviours.is_empty()
+    /// Whether the entry lists the behaviour for any cell.
+    pub fn has_behaviour(&self, differences: &Behaviour) -> bool {
+        self.behaviours.iter().any(|known| known.differences == *differences)
+    }
+
+    fn lists(&self, differences: &Behaviour, cell: &str) -> bool {
+        self.behaviours.iter().any(|known| known.differences == *differences && known.cells.contains(cell))
     }
 
     fn covers(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
-        let is_listed = |differences: &Behaviour| {
-            self.behaviours.iter().any(|known| known.differences == *differences && known.cells.contains(cell))
-        };
-        self.covers_cause(cell, trial, violation) && (!self.is_exact() || violation.behaviours.iter().all(is_listed))
+        let mut behaviours = violation.behaviours.iter();
+        self.covers_cause(cell, trial, violation)
+            && (self.behaviours.is_empty() || behaviours.all(|differences| self.lists(differences, cell)))
+    }
+
+    /// Whether an entry that covers a violation of the trial could hide nothing else.
+    fn is_exact(&self, cell: &str, trial: &FailedTrial) -> bool {
+        !self.behaviours.is_empty() && trial.unchecked().is_none_or(|unchecked| self.lists(unchecked, cell))
     }
 
     fn covers_cause(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
@@ -74,13 +131,23 @@ impl Accepted {
 }
 
 impl FailedTrial {
-    /// Notes the entry that covers each violation. A run that broke is never accepted.
-    pub fn apply(&mut self, cell: &str, accepted: &[Accepted]) {
+    /// Notes the entry or the allowance that covers each violation. A run that broke is never accepted.
+    pub fn apply(&mut self, cell: &str, accepted: &[Accepted], allow: &[String]) {
         for index in 0..self.violations.len() {
             let violation = &self.violations[index];
-            let entry =
-                accepted.iter().find(|it| violation.outcome != Outcome::Error && it.covers(cell, self, violation));
-            self.violations[index].accepted_as = entry.map(|it| it.name.clone());
+            if violation.outcome == Outcome::Error {
+                continue;
+            }
+            let entries: Vec<&Accepted> = accepted.iter().filter(|it| it.covers(cell, self, violation)).collect();
+            let exact = entries.iter().find(|entry| entry.is_exact(cell, self));
+            let allowance = allow.iter().find(|it| is_for_ending(it) && covers_signature(it, &violation.signature));
+            let inexact = match (exact, entries.first()) {
+                (Some(_), _) => None,
+                (None, Some(entry)) => Some(Inexact::Entry(entry.name.clone())),
+                (None, None) => allowance.cloned().map(Inexact::Allowance),
+            };
+            self.violations[index].accepted_as = exact.map(|entry| entry.name.clone());
+            self.violations[index].inexact = inexact;
         }
     }
 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde::Serialize;
 
-use super::{FailedTrial, Failure, Outcome, Row, Table, Violation};
+use super::{FailedTrial, Failure, Inexact, Outcome, Row, Table, Violation};
 use crate::explanation::Explanation;
 
 /// One bug of a table.
@@ -59,6 +59,10 @@ impl<'a> Member<'a> {
     /// The name of the member's finding. A cause without a mistake joins one with a mistake that lacks the same step, or that
     /// explains an equal cause in another trial.
     fn finding(&self, all: &[Member<'a>]) -> &'a str {
+        // Accepting the finding must complete its entry, whatever name its cause has now.
+        if let Some(Inexact::Entry(name)) = &self.violation.inexact {
+            return name;
+        }
         let (leader, ours) = (self.leader(), &self.leader().cause);
         let is_explanation = |member: &&Member<'a>| {
             let (other, theirs) = (member.leader(), &member.leader().cause);
@@ -80,8 +84,12 @@ impl<'a> Member<'a> {
     /// The lower, the easier the trial is to understand. A fault at the step that is missing shows the bug most directly.
     fn complexity(&self, finding: &str) -> impl Ord + use<> {
         let (Member { row, trial, failure, .. }, cause) = (self, &self.violation.cause);
-        let is_indirect =
-            (self.violation.accepted_as.is_some(), cause.name != finding, cause.difference.rows.is_empty());
+        let is_indirect = (
+            self.violation.accepted_as.is_some(),
+            !trial.is_new(),
+            cause.name != finding,
+            cause.difference.rows.is_empty(),
+        );
         (is_indirect, row.after.is_some(), trial.adds_instance, trial.load, row.step != cause.step, *failure)
     }
 }
@@ -103,6 +111,12 @@ impl Table {
         let row = &self.rows[place.row];
         let trial = row.cells[&place.failure].trials().nth(place.trial).expect("the place is of this table");
         Member { place, row, failure: place.failure, trial, violation: &trial.violations[place.violation] }
+    }
+
+    /// The violations of all findings with this name, whether or not they are accepted.
+    pub fn members_of(&self, name: &str) -> Vec<Member<'_>> {
+        let findings = self.findings.iter().filter(|finding| finding.name == name);
+        findings.flat_map(|finding| &finding.places).map(|place| self.member(*place)).collect()
     }
 
     pub fn violation_mut(&mut self, place: Place) -> &mut Violation {

@@ -10,7 +10,7 @@ mod table;
 mod tests;
 mod trial;
 
-pub use self::accepted::Accepted;
+pub use self::accepted::{Accepted, Inexact, allowed_in_trial};
 pub use self::columns::{COLUMNS, Column};
 pub use self::failure::Failure;
 pub use self::findings::{Finding, Member, Place};

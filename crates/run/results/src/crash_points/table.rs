@@ -1,12 +1,12 @@
 //! Defines the result of one scenario and seed: its steps by failures.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use outcome::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion};
 use serde::{Deserialize, Serialize};
 
-use super::{Accepted, FailedTrial, Failure, Finding, Outcome};
+use super::{Accepted, FailedTrial, Failure, Finding, Inexact, Outcome};
 use crate::Key;
 use crate::json::Json;
 use crate::programs::{Hashes, is_listing};
@@ -158,6 +158,7 @@ impl Cell {
     pub fn label(&self) -> String {
         match &self.failed {
             Some(_) if self.has_new_failure() => self.outcome.label().to_uppercase(),
+            Some(_) if self.is_inexact() => Outcome::NotReached.label().into(),
             Some(_) if self.was_tried() => "known".into(),
             _ => self.outcome.label().into(),
         }
@@ -184,15 +185,20 @@ impl Cell {
     }
 
     /// Notes which violations are accepted. If all are, a trial without a result decides the cell.
-    pub fn apply(&mut self, name: &str, accepted: &[Accepted]) {
-        self.trials_mut().for_each(|trial| trial.apply(name, accepted));
+    pub fn apply(&mut self, name: &str, accepted: &[Accepted], allow: &[String]) {
+        self.trials_mut().for_each(|trial| trial.apply(name, accepted, allow));
         if self.reason.is_some() && !self.has_new_failure() {
             self.outcome = Outcome::NotReached;
         }
     }
 
     pub fn has_new_failure(&self) -> bool {
-        self.trials().any(|trial| !trial.is_known())
+        self.trials().any(FailedTrial::is_new)
+    }
+
+    /// Whether only an [`Inexact`] permission keeps the cell from failing.
+    pub fn is_inexact(&self) -> bool {
+        !self.has_new_failure() && !self.trials().all(FailedTrial::is_known)
     }
 
     pub fn was_tried(&self) -> bool {
@@ -318,7 +324,9 @@ impl Table {
             (true, left_out) => format!("; this quick table leaves out at least {left_out} more"),
         };
         let reason = match self.checks.decisive() {
-            Some(check) if count(false) > 0 => format!("{new}{others}; {}", check.reason),
+            Some(check) if count(false) > 0 && check.conclusion() >= Conclusion::Fail => {
+                format!("{new}{others}; {}", check.reason)
+            }
             Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
             Some(check) => format!("{}: {}", check.name(), check.describe_result()),
             None if known > 0 => format!("no new finding at {shard}{}{others}{limit}", self.describe_tried()),
@@ -367,6 +375,7 @@ impl Table {
                 };
                 check.failed(format!("{count} of {} {verb} ({failures}){rest}", self.describe_all()))
             }
+            None if let Some(reason) = self.describe_inexact_cells() => check.not_checked(reason),
             None if in_first_round(Outcome::NotTried) > self.left_to_other_shards => {
                 check.not_checked(format!("only {tried} were tried: {reason}"))
             }
@@ -381,6 +390,22 @@ impl Table {
             check.result = CheckResult::Error;
         }
         check
+    }
+
+    /// Says which permissions could hide a new bug, if a cell depends on one.
+    fn describe_inexact_cells(&self) -> Option<String> {
+        let cells: Vec<&Cell> = self.cells().map(|(.., cell)| cell).filter(|cell| cell.is_inexact()).collect();
+        if cells.is_empty() {
+            return None;
+        }
+        let violations = cells.iter().flat_map(|cell| cell.trials()).flat_map(|trial| &trial.violations);
+        let permissions: BTreeSet<String> = violations.flat_map(|it| &it.inexact).map(Inexact::describe).collect();
+        Some(format!(
+            "{} could hide a new bug at {} of {}. If what happens there is intended, record it with `odradek accept`",
+            Vec::from_iter(permissions).join(" and "),
+            cells.len(),
+            self.describe_all()
+        ))
     }
 
     /// Adds the cells of another shard of the same scenario and seed.

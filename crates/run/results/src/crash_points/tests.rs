@@ -12,7 +12,7 @@ fn violation(signature: &str, mistake: &str, step: &str, input: &str) -> Value {
     let mistake = (!mistake.is_empty()).then(|| json!({ "slug": mistake, "text": mistake, "remedy": "Fix it." }));
     let difference = json!({ "failed": input, "succeeded": null, "rows": [] });
     let cause = json!({ "name": name, "service": "billing", "step": step, "mistake": mistake, "difference": difference, "marks": [] });
-    json!({ "signature": signature, "summary": "lost", "number": 1, "outcome": "lost", "cause": cause })
+    json!({ "signature": signature, "summary": "lost", "number": 1, "outcome": "lost", "cause": cause, "behaviours": [[signature]] })
 }
 
 fn early() -> Value {
@@ -21,15 +21,20 @@ fn early() -> Value {
 
 /// A table with one row, whose cells have these violations.
 fn table(cells: &[(Failure, Vec<Value>)], accepted: &[Accepted]) -> Table {
+    table_with(cells, accepted, &[], &[])
+}
+
+/// Each failed trial lacks the checks in `unchecked`.
+fn table_with(cells: &[(Failure, Vec<Value>)], accepted: &[Accepted], allow: &[String], unchecked: &[&str]) -> Table {
     let mut row: Row =
         serde_json::from_value(json!({ "service": "billing", "step": "publish", "after": null, "cells": {} })).unwrap();
     for (failure, violations) in cells {
-        let trial = json!({ "load": "single", "signature": FLOW, "summary": "", "violation": 1, "directory": "", "violations": violations });
+        let trial = json!({ "load": "single", "signature": FLOW, "summary": "", "violation": 1, "directory": "", "violations": violations, "unchecked": unchecked });
         let mut cell = Cell::default();
         if !violations.is_empty() {
             cell.add_failure(Outcome::Lost, serde_json::from_value(trial).unwrap());
         }
-        cell.apply(&row.cell_name(*failure), accepted);
+        cell.apply(&row.cell_name(*failure), accepted, allow);
         row.cells.insert(*failure, cell);
     }
     let mut table = Table { rows: vec![row], accepted: accepted.to_vec(), ..Table::new("billing".into(), 1) };
@@ -40,7 +45,7 @@ fn table(cells: &[(Failure, Vec<Value>)], accepted: &[Accepted]) -> Table {
 fn accept_all(table: &Table) -> Vec<Accepted> {
     let entry = |finding: &Finding| {
         let mut entry = Accepted { name: finding.name.clone(), reason: "later".into(), ..Accepted::default() };
-        finding.places.iter().map(|it| table.member(*it)).for_each(|it| entry.add(&it.cell(), it.trial, it.violation));
+        table.members_of(&finding.name).iter().for_each(|member| entry.add(member));
         entry
     };
     table.findings.iter().map(entry).collect()
@@ -67,10 +72,61 @@ fn cells_that_lack_the_same_step_are_one_finding_whose_example_has_the_mistake()
 }
 
 #[test]
-fn an_accepted_finding_passes_also_in_a_new_cell_that_proves_its_mistake() {
+fn an_accepted_finding_passes_only_in_the_cells_that_have_shown_it() {
     let (accepted, mut cells) = (accept_all(&table(&one_bug(), &[])), one_bug());
+    assert_eq!(table(&cells, &accepted).verdict_line(), "PASS: no new finding at 2 crash points, 1 known");
     cells.push((Failure::Sigterm, vec![early()]));
-    assert_eq!(table(&cells, &accepted).verdict_line(), "PASS: no new finding at 3 crash points, 1 known");
+    assert_eq!(table(&cells, &accepted).verdict_line(), "FAIL: 1 new finding; 1 of 3 crash points fails (1 LOST)");
+}
+
+#[test]
+fn an_entry_without_behaviours_makes_its_cells_incomplete_until_it_is_accepted_again() {
+    let mut older = accept_all(&table(&one_bug(), &[]));
+    older[0].behaviours.clear();
+    let incomplete = table(&one_bug(), &older);
+    let verdict = "INCOMPLETE: the earlier acceptance of billing/early/publish could hide a new bug at 2 of 2";
+    assert!(incomplete.verdict_line().starts_with(verdict), "{}", incomplete.verdict_line());
+    assert!(incomplete.cells().all(|(.., cell)| cell.label() == "?"));
+    assert!(table(&one_bug(), &accept_all(&incomplete)).verdict_line().starts_with("PASS"));
+}
+
+#[test]
+fn an_allowance_of_an_ending_makes_its_cells_incomplete_until_they_are_accepted_and_hides_no_other_violation() {
+    for ending in ["flow/parked", "flow/dead-lettered", "flow/ended-otherwise"] {
+        let allow = [ending.to_owned()];
+        let mut cells = [(Failure::Error, vec![violation(&format!("{ending}/orders/invoices"), "", "publish", "o-1")])];
+        let incomplete = table_with(&cells, &[], &allow, &[]);
+        assert!(incomplete.verdict_line().starts_with(&format!("INCOMPLETE: allow = [\"{ending}\"]")));
+        assert!(table_with(&cells, &accept_all(&incomplete), &allow, &[]).verdict_line().starts_with("PASS"));
+        cells[0].1.push(early());
+        assert!(table_with(&cells, &[], &allow, &[]).verdict_line().starts_with("FAIL"));
+    }
+}
+
+#[test]
+fn a_trial_keeps_all_allowances_but_those_of_endings() {
+    let allow = ["flow/parked", "flow/missing", "flow/dead-lettered/a/b", "flow/differs", "unseen"].map(String::from);
+    assert_eq!(allowed_in_trial(&allow), ["flow/missing", "flow/differs", "unseen", "flow/waiting/a/b"]);
+}
+
+#[test]
+fn an_accepted_finding_does_not_hide_that_another_check_is_no_longer_made() {
+    let unchecked = ["not checked: flow invoices to mails"];
+    let incomplete = table_with(&one_bug(), &accept_all(&table(&one_bug(), &[])), &[], &unchecked);
+    assert!(incomplete.verdict_line().starts_with("INCOMPLETE"));
+    assert!(crate::page::Page::of_table(&incomplete).entries[0].caveats[0].contains(unchecked[0]));
+    assert!(table_with(&one_bug(), &accept_all(&incomplete), &[], &unchecked).verdict_line().starts_with("PASS"));
+}
+
+#[test]
+fn a_new_finding_names_the_behaviours_that_its_example_lacks() {
+    let mut elsewhere = early();
+    elsewhere["behaviours"] = json!([[FLOW, "ends at errors"]]);
+    let table = table(&[(Failure::KillBefore, vec![early()]), (Failure::Error, vec![elsewhere])], &[]);
+    assert_eq!(
+        crate::page::Page::of_table(&table).entries[0].caveats,
+        ["Also seen at its crash points: ends at errors."]
+    );
 }
 
 #[test]

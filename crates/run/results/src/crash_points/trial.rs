@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use outcome::causes::{Cause, Mark};
-use outcome::{Behaviour, RunRecord};
+use outcome::{Behaviour, CheckRecord, Conclusion, RunRecord};
 use plan::{Flow, Signature};
 use serde::{Deserialize, Serialize};
 
-use super::Outcome;
+use super::{Inexact, Outcome};
 use crate::explanation::Explanation;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -30,6 +30,9 @@ pub struct FailedTrial {
     /// All violations, once for each of their causes. Older builds did not record them.
     #[serde(default)]
     pub violations: Vec<Violation>,
+    /// The required checks that the run could not make, each as `not checked: NAME`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    unchecked: Behaviour,
 }
 
 /// The inputs that a service has when a failure hits it.
@@ -61,6 +64,9 @@ pub struct Violation {
     /// The name of the accepted finding that covers it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted_as: Option<String>,
+    /// The permission that keeps it from failing, although it is not accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inexact: Option<Inexact>,
 }
 
 impl Violation {
@@ -110,6 +116,7 @@ impl Violation {
             of_run: None,
             behaviours: BTreeSet::new(),
             accepted_as: None,
+            inexact: None,
         }
     }
 
@@ -187,7 +194,23 @@ impl FailedTrial {
         let (signature, summary, violation) = (worst.signature.clone(), worst.summary.clone(), worst.number);
         let (violation, mistake) =
             (violation.filter(|_| outcome != Outcome::Error), record.mistake(&signature).cloned());
-        FailedTrial { load, signature, summary, violation, mistake, directory, adds_instance: false, violations }
+        let unchecked = record.checks.iter().filter(|check| was_not_made(check, record));
+        FailedTrial {
+            load,
+            signature,
+            summary,
+            violation,
+            mistake,
+            directory,
+            adds_instance: false,
+            violations,
+            unchecked: unchecked.map(|check| format!("not checked: {}", check.name())).collect(),
+        }
+    }
+
+    /// The checks that the run could not make, if there are any. They are accepted like a behaviour.
+    pub fn unchecked(&self) -> Option<&Behaviour> {
+        if self.unchecked.is_empty() { None } else { Some(&self.unchecked) }
     }
 
     /// Gives the trial of an older build its one violation.
@@ -204,4 +227,15 @@ impl FailedTrial {
     pub fn is_known(&self) -> bool {
         !self.violations.is_empty() && self.violations.iter().all(|it| it.accepted_as.is_some())
     }
+
+    /// Whether it has a violation that nothing covers, not even inexactly.
+    pub fn is_new(&self) -> bool {
+        self.violations.is_empty() || self.violations.iter().any(|it| it.accepted_as.is_none() && it.inexact.is_none())
+    }
+}
+
+/// Whether a required check was left out, wholly or in part. The entry of a check that has also failed shows only the failure.
+fn was_not_made(check: &CheckRecord, record: &RunRecord) -> bool {
+    let prefix = format!("{}: ", check.name());
+    check.conclusion() == Conclusion::Incomplete || record.vacuous.iter().any(|entry| entry.starts_with(&prefix))
 }

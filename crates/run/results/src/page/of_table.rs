@@ -1,5 +1,7 @@
 //! Builds the page of a table of crash points.
 
+use std::collections::BTreeSet;
+
 use figures::text::counted;
 use outcome::Conclusion;
 
@@ -72,12 +74,8 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
     if trial.adds_instance {
         entry.caveats.push(format!("This run adds a second instance. {}.", row.single_instance_help()));
     }
-    if finding.accepted.is_none() && table.accepted.iter().any(|it| it.name == finding.name) {
-        let behaviours = violation.behaviours.iter().map(|behaviour| Vec::from_iter(behaviour.clone()).join(", "));
-        let behaviours: String = behaviours.map(|text| format!(" Seen here: {text}.")).collect();
-        entry.caveats.push(format!(
-            "A finding of this name is accepted, but not with this behaviour or at these crash points.{behaviours}"
-        ));
+    if finding.accepted.is_none() {
+        entry.caveats.extend(describe_behaviours(table, finding, &members));
     }
     if !table.again.is_empty() {
         // The folder of the whole table is kept for `--failed` and `accept`.
@@ -89,6 +87,32 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
         }
     }
     entry
+}
+
+/// Lists what `accept` would record of a new finding, as far as its example does not show that.
+fn describe_behaviours(table: &Table, finding: &Finding, members: &[Member<'_>]) -> Option<String> {
+    let open = members.iter().filter(|member| member.violation.accepted_as.is_none());
+    let mut traits: BTreeSet<&String> = open.clone().flat_map(Member::behaviours).flatten().collect();
+    let example = members[0];
+    let introduction = match &example.violation.inexact {
+        Some(permission) if !example.trial.is_new() => {
+            format!("This finding is covered only by {}, which could hide a new bug. Seen", permission.describe())
+        }
+        _ if table.accepted.iter().any(|entry| entry.name == finding.name) => {
+            "A finding of this name is accepted, but not with this behaviour or at these crash points. Seen here".into()
+        }
+        _ => {
+            // The entry lists the signatures, and the example shows one behaviour.
+            let signatures = open.map(|member| &member.violation.signature);
+            let is_in_each_input = |text: &String| example.violation.behaviours.iter().all(|it| it.contains(text));
+            traits.retain(|text| !is_in_each_input(text) && signatures.clone().all(|signature| signature != *text));
+            if traits.is_empty() {
+                return None;
+            }
+            "Also seen at its crash points".into()
+        }
+    };
+    Some(format!("{introduction}: {}.", Vec::from_iter(traits.into_iter().map(String::as_str)).join("; ")))
 }
 
 /// The options that select a cell. That of a recovery needs the cells that lead to it.
@@ -121,6 +145,7 @@ fn grid_cell(row: &Row, failure: Failure, cell: &Cell) -> GridCell {
         Outcome::Fine => Tone::Good,
         _ => Tone::Warning,
     };
-    let run = cell.trials().min_by_key(|trial| trial.is_known()).map(|trial| trial.directory.clone());
+    let run =
+        cell.trials().min_by_key(|trial| (!trial.is_new(), trial.is_known())).map(|trial| trial.directory.clone());
     GridCell { label: cell.label(), tone, description: row.describe(failure), run }
 }

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
@@ -100,13 +101,36 @@ pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
 pub fn update(path: &Path, kind: Kind, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
     let write_error = |error: io::Error| CliError::file(path, "write", &error);
     fs::create_dir_all(folder_of(path)).map_err(write_error)?;
-    let lock = |file: PathBuf| {
-        let name = file.file_name().unwrap_or_default().to_string_lossy();
-        let lock = OpenOptions::new().create(true).append(true).open(file.with_file_name(format!(".{name}.lock")))?;
-        lock.lock().map(|()| lock)
-    };
-    let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
+    let _lock =
+        regular_file(path).and_then(|file| file.map(|it| Lock::beside(&it)).transpose()).map_err(write_error)?;
     replace(path, kind, change()?)
+}
+
+/// An exclusive lock on a file that exists only while the lock is held, so that it is never committed.
+struct Lock {
+    path: PathBuf,
+    _file: File,
+}
+
+impl Lock {
+    fn beside(file: &Path) -> io::Result<Lock> {
+        let path = file.with_file_name(format!(".{}.lock", file.file_name().unwrap_or_default().to_string_lossy()));
+        loop {
+            let file = OpenOptions::new().create(true).append(true).open(&path)?;
+            file.lock()?;
+            // The previous holder has removed the file on which this command was waiting.
+            let locked = file.metadata()?.ino();
+            if path.metadata().is_ok_and(|current| current.ino() == locked) {
+                return Ok(Lock { path, _file: file });
+            }
+        }
+    }
+}
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _ = fs::remove_file(&self.path);
+    }
 }
 
 /// Like [`write`](fn@write), for a file that the command has read.
@@ -256,6 +280,16 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     use super::*;
+
+    #[test]
+    fn updates_at_once_keep_each_others_changes_and_leave_no_lock() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("file");
+        let append = || update(&file, Kind("a file", |_| true), || Ok(text_of(&file) + "x")).unwrap();
+        std::thread::scope(|scope| (0..4).for_each(|_| _ = scope.spawn(|| (0..10).for_each(|_| append()))));
+        assert_eq!(text_of(&file).len(), 40);
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    }
 
     #[test]
     fn a_file_keeps_its_old_content_until_the_commit_and_its_permissions_and_links_after_it() {

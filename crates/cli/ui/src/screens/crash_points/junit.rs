@@ -37,7 +37,7 @@ fn suite(table: &Table, allows_incomplete: bool) -> TestSuite {
     let entries = Page::of_table(table).entries;
     for (row, failure, cell) in table.cells() {
         let of_cell = table.findings.iter().zip(&entries).filter(|(it, _)| it.cells.contains(&row.cell_name(failure)));
-        let status = match cell.trials().find(|trial| !trial.is_known()) {
+        let status = match cell.trials().find(|trial| trial.is_new()) {
             Some(trial) => {
                 let conclusion = if cell.outcome == Outcome::Error { Conclusion::Error } else { Conclusion::Fail };
                 let mut findings = Screen::default();
@@ -48,6 +48,11 @@ fn suite(table: &Table, allows_incomplete: bool) -> TestSuite {
                 let worst = trial.violations.iter().find(|violation| violation.signature == trial.signature);
                 let message = worst.map_or(trial.summary.clone(), |violation| violation.explain().headline());
                 junit::status(conclusion, allows_incomplete, &message, &trial.signature, &body)
+            }
+            None if cell.is_inexact() => {
+                let names: Vec<&str> = of_cell.map(|(it, _)| it.name.as_str()).collect();
+                let message = format!("not accepted with its behaviours: {}", names.join(", "));
+                junit::status(Conclusion::Incomplete, allows_incomplete, &message, "", &message)
             }
             None if cell.failed.is_some() => {
                 let names: Vec<&str> = of_cell.map(|(it, _)| it.name.as_str()).collect();

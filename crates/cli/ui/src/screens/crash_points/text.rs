@@ -133,6 +133,10 @@ fn add_legend(table: &Table, screen: &mut Screen) {
             shown().flatten().any(|cell| cell.label() == "known"),
             "known: the crash point fails only by accepted findings.",
         ),
+        (
+            shown().flatten().any(|cell| cell.is_inexact()),
+            "?: the crash point has a finding that you have yet to accept.",
+        ),
         (shown().any(|cell| cell.is_none()), dash),
     ];
     let legend: Vec<&str> = meanings.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect();
