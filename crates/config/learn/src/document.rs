@@ -224,17 +224,20 @@ impl Document {
     }
 
     /// Lets `odradek test` keep the table of crash points, unless the scenario says otherwise or has no flow.
-    pub fn test_crash_points(&mut self) {
+    pub fn test_crash_points(&mut self, is_whole: bool) {
         let expect = self.table("expect");
         if !expect.contains_key("flows") || expect.contains_key("crash_points") {
             return;
         }
-        self.add_key(
-            "expect",
-            "crash_points",
-            "\"quick\"",
-            "`odradek test` tries the crash points that are most likely to fail. Write true to try all.",
-        );
+        let (value, remark) = if is_whole {
+            (
+                "true",
+                "`odradek test` tries all crash points. Write \"quick\" to try only those that are most likely to fail.",
+            )
+        } else {
+            ("\"quick\"", "`odradek test` tries the crash points that are most likely to fail. Write true to try all.")
+        };
+        self.add_key("expect", "crash_points", value, remark);
         let text = self.toml.to_string();
         let lines = text.split_inclusive('\n').filter(|line| !line.starts_with(CRASH_POINTS_HINT));
         self.toml = String::from_iter(lines).parse().unwrap_or_else(|_| self.toml.clone());

@@ -26,6 +26,7 @@ mod replicas;
 pub mod samples;
 mod start;
 mod stubs;
+mod table_cost;
 #[cfg(test)]
 mod tests;
 mod totals;

@@ -68,7 +68,8 @@ pub fn try_checks(
         uncovered::add_values_beside_totals(&mut gaps, plan, observed);
         gaps.unchecked.extend(checks.partly_covered.iter().cloned());
         mutations::add_unnoticed(&mut gaps, &with_checks, &checks, observed);
-        return Ok(finish(checks, plan, gaps, findings, warnings));
+        let is_whole = crate::table_cost::is_cheap(plan, &followed.inventory.steps);
+        return Ok(finish(checks, plan, is_whole, gaps, findings, warnings));
     }
     let reasons = rejected.iter().map(|(label, reason)| format!("{label}: {reason}")).chain(hints);
     Err(format!(
@@ -114,7 +115,14 @@ fn warnings(
 }
 
 /// Writes the gaps, and the keys that only a table of crash points needs.
-fn finish(mut checks: Checks<'_>, plan: &Plan, gaps: Gaps, findings: Vec<String>, warnings: Vec<String>) -> Learned {
+fn finish(
+    mut checks: Checks<'_>,
+    plan: &Plan,
+    is_whole_table: bool,
+    gaps: Gaps,
+    findings: Vec<String>,
+    warnings: Vec<String>,
+) -> Learned {
     // The user has decided on the entries that are in `unchecked` already.
     let undecided: Vec<String> =
         gaps.undecided.into_iter().filter(|gap| !plan.expect.unchecked.contains(gap)).collect();
@@ -148,7 +156,7 @@ fn finish(mut checks: Checks<'_>, plan: &Plan, gaps: Gaps, findings: Vec<String>
         "true",
         "Delivers some data to your services in pieces, as a real network does.",
     );
-    document.test_crash_points();
+    document.test_crash_points(is_whole_table);
     Learned {
         text: document.text(),
         start_seconds: 0,
