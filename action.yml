@@ -6,11 +6,11 @@ inputs:
     description: Scenario files, folders or patterns for `odradek test`, one per line. With this input the action does not sweep.
     default: ""
   against:
-    description: With test, a commit or a branch of origin, such as the base of the pull request. The job summary then says what became worse or better.
+    description: With test, a commit, a branch of origin or the folder of another checkout. The job summary then says what became worse or better.
     default: ""
   fail-if-worse:
-    description: With against and true, the step fails if a test is worse than in the base.
-    default: "false"
+    description: With against, the step fails if a test is worse than in the base. With false it only says so.
+    default: "true"
   scenarios:
     description: Scenario files, folders, patterns or names of built-in scenarios, one per line.
     default: scenarios/*.toml
@@ -33,10 +33,10 @@ inputs:
     description: Settings as PATH=VALUE, one per line.
     default: ""
   variant:
-    description: The variant to sweep, such as search. The default is each scenario's default variant, or else all.
+    description: The variant to sweep, such as search. The default is all variants, and for crash points each scenario's default variant.
     default: ""
   all-variants:
-    description: With true, sweep every variant. In a scenario from `odradek new`, only the variant search draws faults.
+    description: With true, try the crash points of every variant. A sweep of seeds takes all variants anyway.
     default: "false"
   original:
     description: The folder of a broker's release, or a version from `odradek install`, to run in place of the built-in broker. Such a run takes about a minute.
@@ -194,7 +194,8 @@ runs:
       run: |
         fail() { echo "::error::$*"; exit 2; }
         [[ $AGAINST != *$'\n'* ]] || fail "against must be one name"
-        if [ ! -d "$AGAINST" ]; then
+        # A branch counts before a folder of the same name.
+        if [ ! -d "$AGAINST" ] || git ls-remote --exit-code origin "refs/heads/${AGAINST#origin/}" "refs/tags/$AGAINST" >/dev/null 2>&1; then
           is_shallow=$(git rev-parse --is-shallow-repository)
           if ! git cat-file -e --end-of-options "$AGAINST^{commit}" 2>/dev/null; then
             # With a depth, a fetch would make a full clone shallow.
@@ -241,7 +242,6 @@ runs:
         fail() { echo "::error::$*"; exit 2; }
         [[ $CRASH_POINTS =~ ^(true|quick|false)$ ]] || fail "crash-points must be true, quick or false"
         [[ $ALL_VARIANTS =~ ^(true|false)$ && $FAIL_IF_WORSE =~ ^(true|false)$ ]] || fail "all-variants and fail-if-worse must be true or false"
-        [[ $FAIL_IF_WORSE == false || -n $AGAINST ]] || fail "fail-if-worse needs against"
         if [ -n "$TEST" ]; then
           [[ -z $SEEDS$SHARD$SETTINGS$VARIANT && $CRASH_POINTS == false && $SCENARIOS == 'scenarios/*.toml' ]] ||
             fail "crash-points, scenarios, seeds, shard, set and variant apply to a sweep; use the action once with test, and once with them"
@@ -290,8 +290,7 @@ runs:
         fi
         if [ -n "$TEST" ]; then
           printf '%s\n' "results=runs" "sweep=runs/test" "artifact=$ARTIFACT-test" >>"$GITHUB_OUTPUT"
-          [ -z "$AGAINST" ] || settings+=("--against=$AGAINST")
-          [ "$FAIL_IF_WORSE" = false ] || verdict+=(--fail-if-worse)
+          [ -z "$AGAINST" ] || settings+=("--against=$AGAINST" "--fail-if-worse=$FAIL_IF_WORSE")
           exec odradek test "${settings[@]}" "${verdict[@]}" --junit runs/junit.xml -- "${scenarios[@]}"
         fi
         [ "$ALL_VARIANTS" = false ] || options+=(--all-variants)

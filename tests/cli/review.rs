@@ -38,7 +38,7 @@ fn a_weaker_acks_is_named_although_no_seed_loses_a_record_and_the_working_tree_s
     assert_contains(&assert_status(&folder, "test", 1), &["CHANGED", weaker, "+   p writes t: acks=1"]);
     assert_status(&folder, "test --accept", 0);
     let before = git(&folder, "status --porcelain");
-    let mut test = command(&folder.0, &["test", "--against", "HEAD", "--seeds", "2"]);
+    let mut test = command(&folder.0, &["test", "--against", "HEAD", "--seeds", "2", "--fail-if-worse=false"]);
     let output = test.env("GITHUB_STEP_SUMMARY", "summary.md").output().unwrap();
     assert!(output.status.success(), "{}", printed(&output));
     for text in [printed(&output), folder.read("summary.md")] {
@@ -67,7 +67,7 @@ fn a_harmless_change_is_only_different_and_a_removed_test_is_worse() {
 
 #[test]
 #[ignore = "slow"]
-fn a_removed_fault_is_weaker_and_fails_only_with_the_option() {
+fn a_removed_fault_is_weaker_and_fails_unless_the_option_permits_it() {
     let fault = |at: &str| format!("[[fault]]\nat = '{at}'\nkind = 'pause'\nnode = 'broker-1'\nfor = '100ms'\n");
     let folder = committed("review-fault", &format!("{TINY}{}{}", fault("100ms"), fault("500ms")));
     let review = |scenario: String, options: &str, status| {
@@ -75,11 +75,13 @@ fn a_removed_fault_is_weaker_and_fails_only_with_the_option() {
         assert_status(&folder, &format!("test --accept --against HEAD --seeds 1{options}"), status)
     };
     assert!(!review(format!("{TINY}{}{}", fault("200ms"), fault("500ms")), " --fail-if-worse", 0).contains("WEAKER"));
-    let text = review(format!("{TINY}{}", fault("500ms")), "", 0);
-    assert_contains(&text, &["WEAKER    fault pause-1"]);
-    assert_contains(&text, &["1 worse than the base\n"]);
-    review(format!("{TINY}{}", fault("500ms")), " --fail-if-worse --junit runs/junit.xml", 1);
-    assert_contains(&folder.read("runs/junit.xml"), &["a against the base", "<failure"]);
+    for (option, status, element) in
+        [("", 1, "<failure"), (" --fail-if-worse", 1, "<failure"), (" --fail-if-worse=false", 0, "<skipped")]
+    {
+        let text = review(format!("{TINY}{}", fault("500ms")), &format!("{option} --junit runs/junit.xml"), status);
+        assert_contains(&text, &["WEAKER    fault pause-1", "1 worse than the base\n"]);
+        assert_contains(&folder.read("runs/junit.xml"), &["a against the base", element, "WEAKER"]);
+    }
 }
 
 #[test]
@@ -99,17 +101,31 @@ fn a_scenario_that_the_base_branch_has_gained_is_not_missed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_sweep_that_draws_no_faults_says_so_and_names_the_variant_that_would() {
-    let variants = "variant = [{ name = 'written', default = true }, { name = 'search', set = { chaos = {} } }]\n";
+fn a_sweep_takes_all_variants_and_is_incomplete_if_no_run_has_a_fault() {
+    let search = "{ name = 'search', set = { chaos = { weights = { pause = 1 }, gap = '100ms' } } }";
+    let variants = format!("variant = [{{ name = 'written', default = true }}, {search}]\n");
     let folder = Folder::with_file("review-undrawn", SCENARIO, format!("{variants}{TINY}"));
-    let warning = "no faults were drawn for tiny; its variant `search` draws them";
-    assert_contains(&assert_status(&folder, "sweep scenarios --seeds 1", 0), &[warning]);
-    let output = command(&folder.0, &["sweep", "scenarios", "--seeds", "1", "--all-variants"]).output().unwrap();
-    assert!(
-        printed(&output).contains("2 runs") && !printed(&output).contains("no faults were drawn"),
-        "{}",
-        printed(&output)
-    );
+    let written = assert_status(&folder, "sweep scenarios --seeds 1 --variant written", 1);
+    assert_contains(&written, &["missing: a run with a fault", "its variant `search` draws them", "INCOMPLETE"]);
+    assert_contains(&assert_status(&folder, "merge runs/sweep", 1), &["missing: a run with a fault"]);
+    assert_status(&folder, "sweep scenarios --seeds 1 --variant written --allow-incomplete", 0);
+    for option in ["", " --all-variants"] {
+        let all = assert_status(&folder, &format!("sweep scenarios --seeds 1{option}"), 0);
+        assert!(all.contains("2 of 2 runs") && !all.contains("no faults were drawn"), "{all}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_folder_of_this_checkout_and_a_branch_without_a_common_ancestor_are_refused() {
+    let folder = committed("review-refused", TINY);
+    assert_contains(&assert_status(&folder, "test --against scenarios", 2), &["a part of this checkout"]);
+    git(&folder, "branch earlier");
+    git(&folder, "checkout --quiet --orphan alone");
+    git(&folder, "commit --quiet --message=alone");
+    assert_contains(&assert_status(&folder, "test --against earlier", 2), &["no common ancestor"]);
+    let commit = git(&folder, "rev-parse earlier");
+    assert_contains(&assert_status(&folder, &format!("test --against {}", commit.trim()), 0), &["1 same"]);
 }
 
 #[test]
@@ -117,7 +133,7 @@ fn a_sweep_that_draws_no_faults_says_so_and_names_the_variant_that_would() {
 fn another_folder_serves_as_the_base_and_an_unknown_name_is_refused() {
     let (base, folder) = (committed("review-base", TINY), committed("review-new", &with_producer_config("acks = 0")));
     assert_contains(
-        &assert_status(&folder, &format!("test --seeds 1 --against {}", base.0.display()), 0),
+        &assert_status(&folder, &format!("test --seeds 1 --against {}", base.0.display()), 1),
         &["1 worse"],
     );
     assert_contains(&assert_status(&folder, "test --against=--help", 2), &["is no commit of this repository"]);
@@ -125,11 +141,11 @@ fn another_folder_serves_as_the_base_and_an_unknown_name_is_refused() {
 
 #[test]
 #[ignore = "slow"]
-fn a_snapshot_without_guarantees_matches_with_a_warning_until_accept_adds_them() {
+fn a_snapshot_without_guarantees_is_incomplete_until_accept_adds_them() {
     let folder = committed("review-earlier", TINY);
     let current = folder.read("snapshots/a.snap");
     folder.write("snapshots/a.snap", format!("{}PASS\n", current.split("guarantees\n").next().unwrap()));
-    assert_contains(&assert_status(&folder, "test", 0), &["lists no guarantees"]);
+    assert_contains(&assert_status(&folder, "test", 1), &["INCOMPLETE", "lists no guarantees"]);
     assert_status(&folder, "test --accept", 0);
     assert_eq!(folder.read("snapshots/a.snap"), current);
 }

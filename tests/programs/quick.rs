@@ -34,7 +34,7 @@ fn a_snapshot_matches_whichever_cells_have_run() {
     assert_contains(&snapshot(), &["s: steps, format 2\n\napp\n  POST /orders/* to api\n  fact accepted\n"]);
 
     fs::write(script.path("service/s.toml"), with_key("true")).unwrap();
-    test(&[]).assert_ends(0, &["1 passed", "lists no crash points"]);
+    test(&[]).assert_ends(1, &["1 incomplete", "lists no crash points"]);
     test(&["--accept"]).assert_ends(0, &["1 accepted"]);
     test(&["--quick", "--accept"]).assert_ends(0, &["1 passed"]);
     assert_contains(&snapshot(), &["twice"]);
@@ -95,9 +95,6 @@ fn only_a_finished_whole_table_is_a_successful_run_in_sarif() {
         let run = &sarif["runs"][0];
         assert_eq!(run["invocations"][0]["executionSuccessful"], is_successful, "{options:?}");
         let fingerprints = &run["results"][0]["partialFingerprints"];
-        assert!(
-            fingerprints["primaryLocationLineHash"].as_str().is_some_and(|name| name.starts_with("app")),
-            "{fingerprints}"
-        );
+        assert!(fingerprints["findingId/v1"].as_str().is_some_and(|name| name.starts_with("app")), "{fingerprints}");
     }
 }

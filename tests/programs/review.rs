@@ -43,7 +43,7 @@ fn project(name: &str, library: &str, layout: &str) -> Folder {
 /// Lets the service repeat each request, runs `build`, and returns the review.
 fn review_change(folder: &Folder, build: &str, status: i32) -> String {
     shell(folder, &format!("echo TIMES=2 > src/lib.sh\n{build}"));
-    assert_status(folder, "test --accept --against main --seeds 1 --fail-if-worse", status)
+    assert_status(folder, "test --accept --against main --seeds 1", status)
 }
 
 const VENV: &str = "mkdir service/.venv && touch service/.venv/pyvenv.cfg";
@@ -91,6 +91,81 @@ fn a_change_that_reaches_the_base_through_a_build_or_an_install_is_not_compared(
     assert_contains(&review_change(&folder, install, 1), &["=== NOT COMPARED", "service/.venv/lib.sh"]);
 }
 
+/// Reports each order `TIMES` times as stored.
+const BUILT_SERVICE: &str = r#"#include <stdio.h>
+#include <unistd.h>
+#define TIMES 1
+int main(void) {
+    for (int id = 1;; id++, fflush(stdout), sleep(1)) {
+        printf("accepted o-%d\n", id);
+        for (int time = 0; time < TIMES; time++) printf("stored o-%d\n", id);
+    }
+}"#;
+const CHANGE: &str = "sed -i 's/TIMES 1/TIMES 3/' app.c";
+
+/// A repository whose service has this command and is built from `app.c` by `build`, and its base in the folder `../base`.
+fn built_project(name: &str, command: &str, build: &str) -> (Folder, Folder) {
+    let outer = Folder::new(name);
+    let scenario = SCENARIO
+        .replace(r#"dir = "../service", command = ["bash", "app.sh"]"#, &format!("dir = '..', command = {command}"))
+        .replace("facts = { ", r"facts = { stored = 'stored (\S+)', ")
+        .replace(r#", routes = [{ path = "/orders/{id}", fact = "stored" }]"#, "")
+        .replace("$outer", &outer.0.display().to_string());
+    outer.write("project/scenarios/s.toml", scenario);
+    outer.write("project/app.c", BUILT_SERVICE);
+    outer.write("project/requirements.txt", "codec==1.0");
+    outer.write("project/.gitignore", "/runs\n/app\n");
+    let folder = Folder(outer.0.join("project"));
+    shell(&folder, &format!("git init -qb main && {build}"));
+    assert_status(&folder, "test --accept", 0);
+    shell(&folder, "git add . && git commit -qm base && git worktree add -q --detach ../base");
+    (folder, outer)
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_program_that_is_installed_outside_the_repository_is_not_compared_with_a_commit_or_a_folder() {
+    let install = "cc -o ../installed app.c";
+    for (name, command) in [("direct", "['$outer/installed']"), ("wrapped", "['sh', '-c', 'exec $outer/instal?ed']")] {
+        let (folder, _outer) = built_project(&format!("review-outside-{name}"), command, install);
+        let review = |status, text: &str| {
+            for base in ["main", "../base"] {
+                assert_contains(&assert_status(&folder, &format!("test --accept --against {base}"), status), &[text]);
+            }
+        };
+        shell(&folder, "mkdir docs && touch README.md LICENSE docs/conf.py docs/requirements.txt");
+        review(0, "1 same");
+        shell(&folder, "echo codec==2.0 > requirements.txt");
+        review(1, "although requirements.txt has changed");
+        shell(&folder, &format!("git checkout -q . && {CHANGE} && {install}"));
+        review(1, "installed, which may be built from the changed app.c");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sides_with_their_own_builds_are_compared_unless_one_is_outdated() {
+    let build = "cc -o app app.c";
+    let (folder, _outer) = built_project("review-own-builds", "['./app']", build);
+    let review = |status, text: &str| {
+        assert_contains(&assert_status(&folder, "test --accept --against ../base --seeds 1", status), &[text]);
+    };
+    shell(&folder, &format!("echo 'int other;' > tool.c && {build} && cd ../base && {build}"));
+    review(0, "1 same");
+    shell(&folder, CHANGE);
+    review(1, "app is older than the changed app.c");
+    shell(&folder, build);
+    review(1, "=== WORSE");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_service_that_runs_its_sources_is_the_same_after_a_change_to_other_files() {
+    let folder = project("review-unrelated", "../src/lib.sh", "");
+    shell(&folder, "mkdir tests web && touch tests/app.sh Dockerfile tool.go web/package-lock.json");
+    assert_contains(&assert_status(&folder, "test --against main", 0), &["1 same"]);
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_base_that_does_not_start_is_not_compared() {
@@ -114,7 +189,7 @@ fn a_field_that_an_output_has_lost_changes_the_snapshot_and_is_weaker() {
 
     let earlier: String = current.split_inclusive('\n').filter(|line| !line.starts_with("output of")).collect();
     folder.write("snapshots/s.snap", earlier);
-    assert_contains(&assert_status(&folder, "test", 0), &["lists no keys, headers and fields"]);
+    assert_contains(&assert_status(&folder, "test", 1), &["INCOMPLETE", "lists no keys, headers and fields"]);
 
     folder.write("snapshots/s.snap", current);
     folder.write("src/lib.sh", body(r#"{"total":1}"#));

@@ -165,7 +165,7 @@ class Pipeline:
 
     def test_bug_that_only_drawn_faults_show_fails_the_pull_request_and_the_night(self):
         self.add_to_main({"scenarios/searched.toml": SEARCHED})
-        self.shell('"$ODRADEK" sweep scenarios --seeds 4')
+        self.shell('"$ODRADEK" sweep scenarios/searched.toml --seeds 4 --variant written --allow-incomplete')
         self.assert_job(self.pull_request(), False, "x lost-write/transient")
         self.assert_job(self.night(), False, "x lost-write/transient")
 
@@ -241,7 +241,7 @@ class GitHubExample(Pipeline, Repository):
     def pull_request(self, **inputs):
         pipeline = deepcopy(self.pipeline)
         steps = pipeline["jobs"]["odradek"]["steps"]
-        steps[2]["with"] |= {"seeds": "4"} | inputs
+        steps[2]["with"] = {"seeds": "4"} | inputs
         if "program" in inputs:
             steps[1]["with"]["program"] = inputs["program"]
         return self.service.run(pipeline, "pull_request")["odradek"][0]
@@ -283,6 +283,12 @@ class GitHubExample(Pipeline, Repository):
             self.assert_job(job, True, "(merge base ")
         self.assertEqual(self.shell("git rev-parse --is-shallow-repository", job.workspace), "false\n")
 
+    def test_folder_with_the_name_of_the_base_branch_is_not_the_base(self):
+        (self.repository / "main").mkdir()
+        (self.repository / "main/values.yaml").write_text("replicas: 1\n")
+        self.commit()
+        self.assert_job(self.pull_request(), True, " same")
+
     def test_change_to_the_manual_builds_nothing(self):
         self.pull_request()
         (self.folder / "upstream/README.md").touch()
@@ -323,7 +329,7 @@ class GitHubExample(Pipeline, Repository):
         self.assertEqual(self.builds(), [])
 
     def test_unknown_variant_is_refused_by_name(self):
-        self.assert_job(self.pull_request(variant="no-such-variant", program=str(ODRADEK), **{"all-variants": False}), False, "no-such-variant")
+        self.assert_job(self.pull_request(variant="no-such-variant", program=str(ODRADEK)), False, "no-such-variant")
 
     def test_failing_test_is_in_the_summary_and_in_its_own_artifact(self):
         self.break_scenario()

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{ArgAction, Args};
 
 use super::values::duration;
 use super::{Changes, Release};
@@ -32,8 +32,8 @@ pub struct Test {
     /// With --against: how many seeds to run for each changed test; default: 20, or 3 with your own services.
     #[arg(long, value_name = "N", requires = "against", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub seeds: Option<u64>,
-    /// With --against: exit with status 1 if a test is worse than in the base.
-    #[arg(long, requires = "against")]
+    /// With --against: whether a test that is worse than in the base gives exit status 1.
+    #[arg(long, requires = "against", value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, require_equals = true, default_value_t = true, default_missing_value = "true")]
     pub fail_if_worse: bool,
     /// The folder of snapshots, instead of snapshots/ beside scenarios/.
     #[arg(long, value_name = "DIR")]

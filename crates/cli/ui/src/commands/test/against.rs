@@ -16,7 +16,8 @@ use sim::Conclusion;
 use super::base::Base;
 use super::case::job;
 use super::crash_points::{self, Tables};
-use super::shared_code::{ReadFiles, Sides};
+use super::read_files::ReadFiles;
+use super::shared_code::Sides;
 use super::suite::{Case, Suite, paths};
 use crate::arguments::Test;
 use crate::arguments::command_line::program;
@@ -26,6 +27,8 @@ use crate::snapshot::{self, project};
 
 /// The default number of seeds, without and with processes.
 const SEEDS: [u64; 2] = [20, 3];
+
+const NOT_COMPARED: &str = "NOT COMPARED";
 
 /// The folders of the runs that are kept.
 const BASE_RUNS: &str = "runs/review/base";
@@ -77,15 +80,15 @@ impl TestReview {
 
     /// The word in the review's heading.
     pub fn label(&self) -> &'static str {
-        if self.not_compared { "NOT COMPARED" } else { self.judgement.label() }
+        if self.not_compared && self.judgement != Judgement::Worse { NOT_COMPARED } else { self.judgement.label() }
     }
 
     /// The review's part in the exit status. A new failure counts apart, since the test itself may have failed.
     pub fn conclusion(&self, arguments: &Test) -> Conclusion {
-        if self.not_compared {
-            Conclusion::Incomplete
-        } else if self.judgement == Judgement::Worse && arguments.fail_if_worse {
+        if self.judgement == Judgement::Worse && arguments.fail_if_worse {
             Conclusion::Fail
+        } else if self.not_compared {
+            Conclusion::Incomplete
         } else {
             Conclusion::Pass
         }
@@ -100,7 +103,7 @@ impl TestReview {
 /// The tests that are not the same as in the base, from the worst.
 pub fn differing(reviews: &[TestReview]) -> Vec<&TestReview> {
     let mut differing: Vec<&TestReview> = reviews.iter().filter(|it| it.judgement != Judgement::Same).collect();
-    sorted::sort_by_key(&mut differing, |it| std::cmp::Reverse((it.not_compared, it.judgement)));
+    sorted::sort_by_key(&mut differing, |it| std::cmp::Reverse((it.label() == NOT_COMPARED, it.judgement)));
     differing
 }
 
@@ -190,12 +193,15 @@ impl Reviewer<'_> {
         }
         let read = [0, 1].map(|index| ReadFiles::of(&sides[index].plan, &first[index]));
         let both = Sides { base: self.base, plans: [&sides[0].plan, &sides[1].plan], read: read.each_ref() };
-        if let Some(reason) = both.find_shared_change() {
-            return Ok(TestReview::not_compared(new, &reason));
-        }
-        let notes = both.notes();
-        let judgement = if notes.is_empty() { Judgement::Same } else { Judgement::Different };
-        let mut test = TestReview { notes, ..TestReview::new(new, judgement, None) };
+        // The sides may differ in more than the change that they share, and that part is compared.
+        let mut test = match both.find_shared_change() {
+            Some(reason) => TestReview::not_compared(new, &reason),
+            None => {
+                let notes = both.notes();
+                let judgement = if notes.is_empty() { Judgement::Same } else { Judgement::Different };
+                TestReview { notes, ..TestReview::new(new, judgement, None) }
+            }
+        };
         for ((side, read), root) in sides.iter_mut().zip(&read).zip([&self.base.root, &self.base.own_root]) {
             side.other_files = read.sources_below(root, &side.plan);
         }
@@ -222,7 +228,12 @@ impl Reviewer<'_> {
             }
         }
         test.review = Review::of(&sides[0], &sides[1]).with(rows);
-        test.judgement = test.judgement.max(test.review.judgement());
+        if test.not_compared {
+            test.review.withdraw_improvements();
+        }
+        if !test.not_compared || test.review.judgement() == Judgement::Worse {
+            test.judgement = test.judgement.max(test.review.judgement());
+        }
         if !new.is_crash_points && test.judgement > Judgement::Different {
             let kept = self.keep(cases, test.review.seed().unwrap_or(new.plan.seed), &mut test);
             test.notes.extend(kept.err().map(|error| format!("the runs were not kept: {error}")));

@@ -64,7 +64,7 @@ fn judge(
     }
     result.remark = crate::report::story::outcome(&report.record).describe_flows();
     result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
-    compare(case, || text::render(&case.plan, &report), arguments.accept, result)?;
+    compare(case, || text::render(&case.plan, &report), arguments, result)?;
     // The result stands even if the run cannot be kept, as in a read-only checkout.
     let kept = if result.is_good() { Ok(()) } else { keep(worker, case, job, &mut report, result) };
     result.warnings.extend(AllWarnings::of(&report).paragraphs());
@@ -76,9 +76,10 @@ fn judge(
 pub fn compare(
     case: &Case,
     text: impl FnOnce() -> String,
-    accepts: bool,
+    arguments: &Test,
     result: &mut TestResult,
 ) -> Result<(), CliError> {
+    let accepts = arguments.accept;
     let Some(path) = &case.snapshot else { return Ok(()) };
     let comparison = Comparison::of(path, text())?;
     result.weaker = comparison.weaker_guarantees();
@@ -94,7 +95,7 @@ pub fn compare(
         comparison.update_pending()?;
     }
     if is_current && let Some(gap) = gap {
-        result.warnings.push(format!("{gap}; --accept adds them"));
+        result.add_snapshot_gap(gap, arguments.allow_incomplete);
     }
     if !is_current {
         result.state = if comparison.is_new() { State::New } else { State::Changed };

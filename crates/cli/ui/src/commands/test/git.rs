@@ -25,6 +25,17 @@ pub fn root() -> Option<PathBuf> {
     Some(path_of(root.trim_ascii_end()).to_owned())
 }
 
+/// The files and the nested repositories below a folder that git does not ignore. `None` outside a repository.
+pub fn files(folder: &Path) -> Option<Vec<PathBuf>> {
+    list(folder, &["ls-files", "-z", "--cached", "--others", "--exclude-standard"]).ok()
+}
+
+/// Whether a repository tracks a file below the folder.
+pub fn tracks(repository: &Path, folder: &Path) -> bool {
+    let pattern = format!(":(literal){}/", folder.display());
+    list(repository, &["ls-files", "-z", "--", &pattern]).is_ok_and(|files| !files.is_empty())
+}
+
 /// The short name of the commit that a name stands for.
 pub fn find_commit(repository: &Path, name: &str) -> Result<String, String> {
     let name = format!("{name}^{{commit}}");

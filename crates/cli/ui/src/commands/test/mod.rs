@@ -5,9 +5,11 @@ mod base;
 mod case;
 mod crash_points;
 mod git;
+mod read_files;
 mod reports;
 mod result;
 mod shared_code;
+mod sources;
 mod suite;
 mod terminal;
 

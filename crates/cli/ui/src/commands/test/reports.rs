@@ -4,7 +4,8 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use quick_junit::{Report, TestCase, TestSuite};
+use figures::review::Judgement;
+use quick_junit::{Report, TestCase, TestCaseStatus, TestSuite};
 use runner::error::CliError;
 use runner::junit::{properties, status};
 use state::{one_line, printable};
@@ -35,7 +36,7 @@ fn notes(test: &TestResult) -> Vec<String> {
     weaker.chain(test.table.iter().chain(&test.output).cloned()).chain(warnings).chain(commands).collect()
 }
 
-/// Writes one suite with a case for each test, and for each review that does not pass.
+/// Writes one suite with a case for each test, and for each review that is worse or was not made.
 pub fn write_junit(
     path: &Path,
     tests: &[TestResult],
@@ -55,9 +56,16 @@ pub fn write_junit(
         case.set_classname(one_line(&test.file)).set_time(Duration::from_secs_f64(test.wall_seconds));
         suite.add_test_case(case);
     }
-    for review in reviews.iter().filter(|review| review.conclusion(arguments) != sim::Conclusion::Pass) {
+    for review in reviews.iter().filter(|review| review.not_compared || review.judgement == Judgement::Worse) {
         let (label, body) = (review.label().to_lowercase(), super::terminal::review(review).render(false));
-        let status = status(review.conclusion(arguments), arguments.allow_incomplete, &label, &label, &body);
+        let status = match review.conclusion(arguments) {
+            sim::Conclusion::Pass => {
+                let mut permitted = TestCaseStatus::skipped();
+                permitted.set_message("worse, which --fail-if-worse=false permits").set_description(printable(&body));
+                permitted
+            }
+            conclusion => status(conclusion, arguments.allow_incomplete, &label, &label, &body),
+        };
         let mut case = TestCase::new(one_line(&format!("{} against the base", review.name)), status);
         case.set_classname("review").set_time(Duration::ZERO);
         suite.add_test_case(case);

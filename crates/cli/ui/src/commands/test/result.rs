@@ -7,7 +7,7 @@ use results::explanation::Explanation;
 use runner::Status;
 use runner::error::CliError;
 use serde::Serialize;
-use sim::{Checks, Conclusion};
+use sim::{CheckKind, CheckRecord, Checks, Conclusion};
 
 use super::against::TestReview;
 use crate::arguments::Test;
@@ -135,6 +135,20 @@ impl TestResult {
         }
     }
 
+    /// Notes that the stored snapshot holds too little for a whole comparison.
+    pub fn add_snapshot_gap(&mut self, gap: &str, allows_incomplete: bool) {
+        let reason = format!("{gap}; --accept adds them");
+        if !self.incomplete {
+            self.reason = format!("INCOMPLETE: {reason}");
+        }
+        let mut checks = self.checks.clone();
+        checks.add(CheckRecord::held(CheckKind::Run, "snapshot").not_checked(reason));
+        // `set_checks` lists all missing checks again.
+        let listed: Vec<String> = self.checks.missing().map(crate::screens::result::describe_check).collect();
+        self.warnings.retain(|warning| !listed.contains(warning));
+        self.set_checks(&checks, allows_incomplete);
+    }
+
     /// The conclusion of the checks and the snapshot together.
     pub fn conclusion(&self) -> Conclusion {
         match self.state {
@@ -252,7 +266,7 @@ impl Summary {
         }
     }
 
-    /// Fails the summary if a seed fails only after the change, or if a review says so. Other differences are for the reviewer to accept.
+    /// Fails the summary if a seed fails only after the change, or if a review says so.
     pub fn add_reviews(&mut self, results: &[TestResult], reviews: &[TestReview], arguments: &Test) {
         let has_failed = |name: &String| results.iter().any(|it| it.name == *name && it.state == State::Fail);
         self.new_failures = reviews.iter().filter(|it| it.has_new_failure() && !has_failed(&it.name)).count();

@@ -1,55 +1,21 @@
 //! Finds out whether the base has run its own code. A change that is in both sides would be compared with itself.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use runner::Report;
 use runner::programs::files::{self, hash};
-use runner::programs::has_dependencies;
-use scenario::Plan;
+use scenario::{Plan, Program};
 
 use super::base::Base;
+use super::read_files::{ReadFiles, is_archive, is_in_package, is_named};
+use super::sources::Role;
 
-const OWN_BUILD: &str = "Build the base in another folder, and give that folder to --against";
-/// The extensions of the files that no build takes in.
-const NO_SOURCES: [&str; 8] = ["md", "rst", "adoc", "txt", "png", "svg", "snap", "findings"];
-/// The folders of the same kind. A hidden folder or file counts too.
-const NO_SOURCE_FOLDERS: [&str; 4] = ["docs", "scenarios", "snapshots", "runs"];
-/// The beginnings of the names of the files that list the packages of Python and Node.js.
-const PACKAGE_LISTS: [&str; 7] =
-    ["requirements", "poetry.lock", "uv.lock", "Pipfile.lock", "package-lock.json", "yarn.lock", "pnpm-lock.yaml"];
-
-/// The canonical paths of the files that the programs of a run have read.
-pub struct ReadFiles(BTreeSet<PathBuf>);
-
-impl ReadFiles {
-    /// `plan` has the hashes of the run.
-    pub fn of(plan: &Plan, report: &Report) -> ReadFiles {
-        let own = plan.all_programs().flat_map(|it| it.hashes.keys().map(|name| Path::new(&it.dir).join(name)));
-        let installed = report.programs.iter().flat_map(|programs| programs.installed.keys().map(PathBuf::from));
-        ReadFiles(
-            own.chain(installed).filter(|path| path.is_file()).filter_map(|path| path.canonicalize().ok()).collect(),
-        )
-    }
-
-    /// The hashes of the files below a checkout's root that are neither a program's own nor an installed package's, by their names
-    /// there. The sources of an editable install are such files.
-    pub fn sources_below(&self, root: &Path, plan: &Plan) -> BTreeMap<String, String> {
-        let own = plan.all_programs().flat_map(|it| it.hashes.keys().map(|name| Path::new(&it.dir).join(name)));
-        let own: BTreeSet<PathBuf> = own.filter_map(|path| path.canonicalize().ok()).collect();
-        let entry = |path: &PathBuf| Some((path.strip_prefix(root).ok()?.display().to_string(), hash(path)?));
-        self.0
-            .difference(&own)
-            .filter(|path| path.starts_with(root) && !is_in_package(path))
-            .filter_map(entry)
-            .collect()
-    }
-}
-
-fn is_in_package(file: &Path) -> bool {
-    file.ancestors().skip(1).any(has_dependencies)
-}
+const OWN_BUILD: &str =
+    "Build the base in another folder, let each side run its own build, and give that folder to --against";
+const OWN_PACKAGES: &str = "Check the base out into another folder, let each side run with its own packages, and give that folder to --against";
+/// The interpreters of the lists of packages that [`Role::Packages`] knows.
+const WITH_PACKAGES: [&str; 4] = ["python", "node", "ruby", "php"];
 
 /// The runs of one test on both sides, each with the base first.
 pub struct Sides<'a> {
@@ -71,38 +37,56 @@ impl Sides<'_> {
                 "the base has read {copy}, a copy of the changed {file}. Install the project in editable mode"
             ));
         }
-        let sources = self.unread_sources();
-        let built = self.shared_build_results();
-        if sources.is_empty() || built.is_empty() {
+        if self.plans[1].programs.is_empty() {
             return None;
         }
-        let (built, sources) = (files::list(&built), files::list(&sources));
-        Some(format!("both sides run {built}, which may be built from the changed {sources}. {OWN_BUILD}"))
+        let lists = self.uncompared_package_lists();
+        if !lists.is_empty() {
+            let lists = self.list(lists);
+            return Some(format!(
+                "both sides use the same installed packages, although {lists} has changed. {OWN_PACKAGES}"
+            ));
+        }
+        let (services, tools) = self.shared_builds();
+        for (builds, roles) in [(services, &[Role::Compiled, Role::Other][..]), (tools, &[Role::Compiled])] {
+            let sources = self.unread_sources(roles);
+            if !builds.is_empty() && !sources.is_empty() {
+                let (builds, sources) = (files::list(&builds), self.list(sources));
+                return Some(format!(
+                    "both sides run {builds}, which may be built from the changed {sources}. {OWN_BUILD}"
+                ));
+            }
+        }
+        let (build, source) = self.find_outdated_build()?;
+        let [build, source] = [build, &source].map(|path| self.base.name_of(path));
+        Some(format!(
+            "the builds of both sides are equal, and {build} is older than the changed {source}. Build it again"
+        ))
     }
 
-    /// Names the shared files and packages whose changes a review cannot show.
+    /// Names the shared files whose changes a review cannot show.
     pub fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
-        let shared: Vec<String> = self.shared_entries().into_iter().map(|entry| self.base.name_of(entry)).collect();
+        let shared = self.shared_entries();
         if !shared.is_empty() {
             notes.push(format!(
                 "both sides use {} of the working tree, which git ignores, so a change to it is not compared. {OWN_BUILD}",
-                files::list(&shared)
+                self.list(shared)
             ));
         }
-        let is_list = |file: &&PathBuf| {
-            let name = file.file_name().unwrap_or_default().to_string_lossy();
-            PACKAGE_LISTS.iter().any(|beginning| name.starts_with(beginning))
-        };
-        let lists: Vec<String> =
-            self.base.checkout.changed.iter().filter(is_list).map(|it| self.base.name_of(it)).collect();
-        if !lists.is_empty() && !self.plans[1].programs.is_empty() {
+        let (_, tools) = self.shared_builds();
+        let sources = self.unread_sources(&[Role::Other]);
+        if !tools.is_empty() && !sources.is_empty() {
+            let (tools, sources) = (files::list(&tools), self.list(sources));
             notes.push(format!(
-                "both sides use the installed packages, so the change to {} is not compared. {OWN_BUILD}",
-                files::list(&lists)
+                "both sides run {tools}, so if that is built from {sources}, the change is not compared"
             ));
         }
         notes
+    }
+
+    fn list<'p>(&self, paths: impl IntoIterator<Item = &'p Path>) -> String {
+        files::list(&Vec::from_iter(paths.into_iter().map(|path| self.base.name_of(path))))
     }
 
     /// A file of the working tree that the base has read, although its own differs.
@@ -120,7 +104,7 @@ impl Sides<'_> {
 
     /// A file that the base has read, and the changed one that has its name and content, as after `pip install .`.
     fn read_copy_of_changed_file(&self) -> Option<(&Path, &Path)> {
-        for file in &self.base.checkout.changed {
+        for (file, _) in &self.base.changes {
             // Many packages have an empty `__init__.py`.
             if file.metadata().is_ok_and(|it| it.len() == 0) {
                 continue;
@@ -136,32 +120,112 @@ impl Sides<'_> {
         None
     }
 
-    /// The changed files that no run has read, and that a build may have taken in.
-    fn unread_sources(&self) -> Vec<String> {
-        let is_source = |name: &String| {
-            let path = Path::new(name);
-            let is_other_folder = |part: &str| part.starts_with('.') || NO_SOURCE_FOLDERS.contains(&part);
-            !name.split('/').any(is_other_folder)
-                && path.extension().is_none_or(|it| NO_SOURCES.iter().all(|other| it != *other))
+    /// The changed files with one of these roles that neither side has read.
+    fn unread_sources(&self, roles: &[Role]) -> Vec<&Path> {
+        let is_read = |file: &Path| {
+            self.read[1].0.contains(file) || self.base.counterpart(file).is_some_and(|it| self.read[0].0.contains(&it))
         };
-        let unread = self.base.checkout.changed.iter().filter(|file| !self.read[1].0.contains(*file));
-        unread.map(|file| self.base.name_of(file)).filter(is_source).collect()
+        let changes = self.base.changes.iter().filter(|(file, role)| roles.contains(role) && !is_read(file));
+        changes.map(|(file, _)| file.as_path()).collect()
     }
 
-    /// The ignored folders and executables, and the images, from which both sides run.
-    fn shared_build_results(&self) -> Vec<String> {
+    /// The changed lists of the packages that the services may use, unless each side has installed its own.
+    fn uncompared_package_lists(&self) -> Vec<&Path> {
+        let mut installed = self.read.map(ReadFiles::package_folders);
+        if installed.iter().all(BTreeSet::is_empty) {
+            installed = [0, 1].map(|side| self.own_builds(side));
+        }
+        let [of_base, current] = installed;
+        let images_differ =
+            self.shared_images().is_empty() && self.plans[1].programs.iter().all(|it| it.container.is_some());
+        if images_differ || !of_base.is_subset(&current) && !current.is_subset(&of_base) {
+            return Vec::new();
+        }
+        let mut interpreters = self.read[1].interpreters();
+        interpreters.retain(|name| WITH_PACKAGES.contains(name));
+        let is_used = |list: &Path, interpreter: &str| {
+            if !interpreters.is_empty() {
+                return interpreters.contains(interpreter);
+            }
+            // A built service may have the packages inside.
+            self.plans[1]
+                .programs
+                .iter()
+                .any(|program| Path::new(&program.dir).starts_with(list.parent().unwrap_or(list)))
+        };
+        let changes = self.base.changes.iter();
+        let lists = changes.filter(|(list, role)| matches!(role, Role::Packages(it) if is_used(list, it)));
+        lists.map(|(list, _)| list.as_path()).collect()
+    }
+
+    /// The builds that only this side has run.
+    fn own_builds(&self, side: usize) -> BTreeSet<&Path> {
+        let mut builds = self.read[side].builds(self.plans[side]);
+        builds.retain(|build| !self.read[1 - side].0.contains(*build));
+        builds
+    }
+
+    /// The builds from which both sides run: first those of the services, and then those that may be no more than their tools.
+    fn shared_builds(&self) -> (Vec<String>, Vec<String>) {
         let is_built = |entry: &&Path| {
             let is_executable = entry.metadata().is_ok_and(|it| it.permissions().mode() & 0o100 != 0);
-            is_executable || entry.extension().is_some_and(|it| it == "jar" || it == "js")
+            is_executable || is_archive(entry) || entry.extension().is_some_and(|it| it == "js")
         };
-        let mut built: Vec<String> =
-            self.shared_entries().into_iter().filter(is_built).map(|it| self.base.name_of(it)).collect();
-        for program in self.plans[1].programs.iter().filter(|program| program.container.is_some()) {
-            if self.plans[0].program(&program.service).is_some_and(|it| it.container == program.container) {
-                built.push(format!("the image of {}", program.service));
+        let ignored: Vec<&Path> = self.shared_entries().into_iter().filter(is_built).collect();
+        let mut services: Vec<String> = ignored.iter().map(|entry| self.base.name_of(entry)).collect();
+        services.extend(self.shared_images());
+        let (programs, own_builds) = (&self.plans[1].programs, self.own_builds(1));
+        // Beside a build of its own, a command names only launchers and libraries.
+        let without_own: Vec<&Program> =
+            programs.iter().filter(|program| !own_builds.iter().any(|build| is_named(program, build))).collect();
+        // The command of an interpreted service may begin with a launcher too, such as `uv` or `env`.
+        let is_interpreted = !self.read[1].interpreters().is_empty();
+        let is_shared_bundle = |file: &&PathBuf| {
+            let is_javascript = file.extension().is_some_and(|it| it == "js" || it == "mjs" || it == "cjs");
+            is_javascript && !file.starts_with(&self.base.own_root) && without_own.iter().any(|it| is_named(it, file))
+        };
+        let bundles = self.read[0].0.intersection(&self.read[1].0).filter(is_shared_bundle);
+        services.extend(bundles.filter(|file| !is_in_package(file)).map(|file| self.base.name_of(file)));
+        let mut tools = Vec::new();
+        for build in self.read[1].builds(self.plans[1]) {
+            if own_builds.contains(build) || ignored.iter().any(|entry| build.starts_with(entry)) {
+                continue;
+            }
+            let is_in_command = without_own.iter().any(|program| is_named(program, build));
+            if is_in_command && (is_archive(build) || !is_interpreted) {
+                services.push(self.base.name_of(build));
+            } else if is_in_command || own_builds.is_empty() {
+                tools.push(self.base.name_of(build));
             }
         }
-        built
+        (services, tools)
+    }
+
+    fn shared_images(&self) -> Vec<String> {
+        let with_image = self.plans[1].programs.iter().filter(|program| program.container.is_some());
+        let shared = with_image
+            .filter(|new| self.plans[0].program(&new.service).is_some_and(|it| it.container == new.container));
+        shared.map(|program| format!("the image of {}", program.service)).collect()
+    }
+
+    /// The latest build of a side, and a changed source that is newer, if the builds of both sides are equal. Equal builds that are
+    /// newer than their sources show that the change is unrelated.
+    fn find_outdated_build(&self) -> Option<(&Path, PathBuf)> {
+        let builds = [0, 1].map(|side| self.own_builds(side));
+        let [of_base, current] = builds.each_ref().map(|it| BTreeSet::from_iter(it.iter().map(|build| hash(build))));
+        if of_base != current {
+            return None;
+        }
+        let modified = |path: &Path| path.metadata().and_then(|it| it.modified()).ok();
+        for source in self.unread_sources(&[Role::Compiled]) {
+            for (builds, source) in builds.iter().zip([self.base.counterpart(source)?, source.to_owned()]) {
+                let latest = *builds.iter().max_by_key(|build| modified(build))?;
+                if modified(latest) < modified(&source) {
+                    return Some((latest, source));
+                }
+            }
+        }
+        None
     }
 
     /// The ignored files and folders of the working tree that the base has read, apart from installed packages.
