@@ -1,4 +1,5 @@
 # Publishes the manual with the viewer on GitHub Pages. In the repository's settings, the source of Pages must be "GitHub Actions".
+# The environment `github-pages` refuses tags by default. Under "Deployment branches and tags" in its settings, add a rule for the tags `v*`.
 name: site
 on:
   push:

@@ -199,6 +199,8 @@ fn a_report_holds_the_viewer_and_the_trace_or_says_why_not() {
     assert_contains(&printed(&refusal), &["belongs to Odradek 0.1.0", "deploy/viewer", "--text-only"]);
 
     std::fs::remove_file(folder.0.join("it/trace.jsonl.zst")).unwrap();
+    assert_contains(&printed(&report(env!("CARGO_PKG_VERSION"))), &["has a replay, which the new page would lack"]);
+    std::fs::remove_file(folder.0.join("it/report.html")).unwrap();
     assert_contains(&printed(&report(env!("CARGO_PKG_VERSION"))), &["it has no trace to replay"]);
     assert!(!folder.read("it/report.html").contains("<script"));
 }
@@ -348,4 +350,27 @@ fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
     assert_eq!(oracles(80, &options), Vec::<String>::new());
     assert_eq!(oracles(79, &Options::default()), Vec::<String>::new(), "off by default");
     assert!(file("docs/measurements/flaw-bench.toml").exists());
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_report_of_a_sweep_keeps_the_replay_in_the_page_of_its_run() {
+    let folder = Folder::with_file("fuller", "tiny.toml", format!("{}{}", super::outputs::TINY, super::outputs::FAILS));
+    let version = env!("CARGO_PKG_VERSION");
+    let viewer =
+        serde_json::json!({ "version": version, "script": "start()", "script_hash": "HASH", "module": "AAAA" });
+    folder.write("viewer.json", viewer.to_string());
+    assert_exit(&folder.0, &["sweep", "tiny.toml", "--seeds", "1", "--out", "s"], 1);
+    for page in ["s/tiny/0", "s"] {
+        assert!(
+            command(&folder.0, &["report", page])
+                .env("ODRADEK_VIEWER", "viewer.json")
+                .output()
+                .unwrap()
+                .status
+                .success()
+        );
+    }
+    assert_contains(&folder.read("s/tiny/0/report.html"), &["<script>start()</script>"]);
+    assert_contains(&folder.read("s/report.html"), &["tiny/0/report.html"]);
 }

@@ -57,7 +57,14 @@ fn read_replay(arguments: &Arguments, report_path: &Path, runs: &[PathBuf]) -> R
     if arguments.text_only || runs.is_empty() {
         return Ok(None);
     }
-    input::viewer::read()?.map(|viewer| Replay::read(viewer, runs)).transpose()
+    let replay = input::viewer::read()?.map(|viewer| Replay::read(viewer, runs)).transpose()?;
+    if !replay.as_ref().is_some_and(Replay::has_recordings) && replay::is_in(report_path) {
+        return Err(CliError::input(format!(
+            "error: {} has a replay, which the new page would lack\nhelp: write to another file with --out, or replace it with --text-only",
+            report_path.display()
+        )));
+    }
+    Ok(replay)
 }
 
 pub(super) fn read_record(directory: &Path) -> Result<RunRecord, CliError> {

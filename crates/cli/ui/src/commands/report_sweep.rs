@@ -62,7 +62,13 @@ pub fn write(
         if let Some(run) = locate_run(folder, stored).filter(|_| !links.contains_key(stored)) {
             let run = folder.join(run);
             let report = run.join(REPORT);
-            match read_record(&run).and_then(|record| write_run(&run, &record, None, &report)) {
+            // A new run removes the page of the earlier one, so a page with a replay is still of this run.
+            let written = if replay::is_in(&report) {
+                Ok(())
+            } else {
+                read_record(&run).and_then(|record| write_run(&run, &record, None, &report))
+            };
+            match written {
                 Ok(()) => _ = links.insert(stored, sarif::uri_from(output::folder_of(path), &report)),
                 Err(error) => errln!("{error}\nwarning: the page has no link to that run"),
             }

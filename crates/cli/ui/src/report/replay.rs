@@ -16,6 +16,10 @@ use crate::input::viewer::Viewer;
 const MAX_EVENTS: u64 = 1_000_000;
 /// The limit of all traces and verdicts in one page.
 const MAX_BYTES: u64 = 64 << 20;
+/// The number of bytes in which the head of a page ends.
+const MAX_HEAD_BYTES: u64 = 1 << 20;
+/// The part of the content security policy that only a page with the viewer has.
+const WASM_SOURCE: &str = "'wasm-unsafe-eval'";
 const END_OF_PAGE: &str = "</body></html>\n";
 
 /// The runs that a page replays.
@@ -68,6 +72,10 @@ impl Replay {
         Ok(())
     }
 
+    pub fn has_recordings(&self) -> bool {
+        !self.recordings.is_empty()
+    }
+
     /// The name under which the page has the run in this folder.
     pub fn name_of(&self, folder: &Path) -> Option<String> {
         let index = self.recordings.iter().position(|recording| recording.folder == folder)?;
@@ -109,10 +117,17 @@ impl Replay {
 /// The content security policy of a page: it loads nothing, and runs no script but the viewer's.
 pub fn policy(replay: Option<&Replay>) -> Markup {
     let mut policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'".to_owned();
-    if let Some(replay) = replay {
-        policy += &format!("; script-src 'sha256-{}' 'wasm-unsafe-eval'", replay.viewer.script_hash);
+    if let Some(replay) = replay.filter(|replay| replay.has_recordings()) {
+        policy += &format!("; script-src 'sha256-{}' {WASM_SOURCE}", replay.viewer.script_hash);
     }
     html! { meta http-equiv="Content-Security-Policy" content=(policy); }
+}
+
+/// Whether the page in this file replays runs.
+pub fn is_in(page: &Path) -> bool {
+    // The policy follows the style, and precedes all text of a run but the title.
+    let start = file::peek(page, MAX_HEAD_BYTES).unwrap_or_default();
+    String::from_utf8_lossy(&start).split("</head>").next().is_some_and(|head| head.contains(WASM_SOURCE))
 }
 
 /// Makes the text of a page printable, and then adds the scripts, whose hash must not change.

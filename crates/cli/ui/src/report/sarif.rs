@@ -15,9 +15,11 @@ pub const SARIF: output::Kind = output::Kind("a SARIF report", |file| {
 
 /// The rule of a finding that is no known mistake.
 const OTHER_RULE: &str = "finding";
+const FINDING_ID: &str = "findingId/v1";
 
 /// Renders a document with one run, which gets its tool.
 pub fn document(rules: Vec<Value>, mut run: Value) -> String {
+    run["results"].as_array_mut().into_iter().for_each(|results| keep_apart(results));
     run["tool"] =
         json!({ "driver": { "name": "Odradek", "semanticVersion": env!("CARGO_PKG_VERSION"), "rules": rules } });
     let document =
@@ -61,9 +63,25 @@ pub fn of_pages(pages: &[Page]) -> String {
     document(rule_ids.into_iter().map(rule).collect(), json!({ "invocations": [invocation], "results": results }))
 }
 
-/// Identifies a result by its name. GitHub reads only `primaryLocationLineHash`, and would otherwise hash the result's line.
+/// Identifies a result by its name.
 pub fn fingerprints(name: &str) -> Value {
-    json!({ "primaryLocationLineHash": name, "findingId/v1": name })
+    json!({ FINDING_ID: name })
+}
+
+/// GitHub identifies a result by its rule and `primaryLocationLineHash`. Its upload computes that from the line, and warns of any
+/// other value. So only results that would otherwise become one alert get their names as that hash.
+fn keep_apart(results: &mut [Value]) {
+    let place = |result: &Value| {
+        let location = &result["locations"][0]["physicalLocation"];
+        json!([result["ruleId"], location["artifactLocation"], location["region"]["startLine"]])
+    };
+    let places: Vec<Value> = results.iter().map(place).collect();
+    for (result, own) in results.iter_mut().zip(&places) {
+        if places.iter().filter(|other| *other == own).count() > 1 {
+            let fingerprints = &mut result["partialFingerprints"];
+            fingerprints["primaryLocationLineHash"] = fingerprints[FINDING_ID].clone();
+        }
+    }
 }
 
 fn rule(id: &str) -> Value {
@@ -157,4 +175,18 @@ fn encode(path: &Path) -> String {
         .map(strings::percent_encode)
         .collect::<Vec<_>>()
         .join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_results_with_the_same_rule_and_line_have_a_hash_of_their_own() {
+        let result = |(name, line)| json!({ "ruleId": "a", "locations": [location("app.py", line, 0)], "partialFingerprints": fingerprints(name) });
+        let mut results = [("one", 1), ("two", 1), ("three", 2)].map(result);
+        keep_apart(&mut results);
+        let hashes = results.map(|it| it["partialFingerprints"]["primaryLocationLineHash"].clone());
+        assert_eq!(hashes, [json!("one"), json!("two"), Value::Null]);
+    }
 }
