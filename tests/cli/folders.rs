@@ -82,7 +82,7 @@ fn the_list_begins_with_the_users_scenarios_and_has_internal_plans_only_on_reque
 #[test]
 #[ignore = "slow"]
 fn a_merge_lacks_the_runs_of_a_broken_file_until_it_is_corrected_and_swept() {
-    let tiny = super::outputs::TINY;
+    let tiny = &format!("{}{}", super::outputs::TINY, super::outputs::PAUSE);
     let folder = project("merge-broken", &[("a.toml", tiny)]);
     assert_status(&folder, "sweep scenarios --seeds 1..2 --out resumed", 0);
     folder.write("scenarios/b.toml", "name = \n");

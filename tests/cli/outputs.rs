@@ -13,12 +13,19 @@ use crate::support::{Folder, assert_contains, assert_status, command, file, odra
 pub const TINY: &str = include_str!("../cases/files/tiny.toml");
 /// The releases that have written a run and a sweep of [`TINY`] to tests/cases/files.
 pub const RELEASES: [&str; 6] = ["53c3105", "a98499a", "050e878", "fc0996d", "72d6c16", "1e5bd1d0"];
+/// A harmless fault that can be appended to [`TINY`].
+pub const PAUSE: &str = "[[fault]]\nat = '500ms'\nkind = 'pause'\nnode = 'broker-1'\nfor = '100ms'\n";
 /// Makes every run fail when appended to [`TINY`].
 pub const FAILS: &str = "[expect]\nnever = [\"acked(t) > 1\"]\n";
 
 /// Creates a folder that contains [`TINY`] as `tiny.toml`.
 pub fn with_tiny(name: &str) -> Folder {
     Folder::with_file(name, "tiny.toml", TINY)
+}
+
+/// Like [`with_tiny`], with the fault that a sweep needs to pass.
+pub fn with_tiny_and_fault(name: &str) -> Folder {
+    Folder::with_file(name, "tiny.toml", format!("{TINY}{PAUSE}"))
 }
 
 /// All files below a folder, with their content.
@@ -94,7 +101,7 @@ fn running_the_plan_of_a_run_directory_never_changes_that_plan() {
 #[test]
 #[ignore = "slow"]
 fn no_output_replaces_an_input_under_any_name() {
-    let folder = with_tiny("inputs");
+    let folder = with_tiny_and_fault("inputs");
     let path = |name: &str| folder.0.join(name);
     assert_status(&folder, "run tiny.toml --out r", 0);
     assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
@@ -143,7 +150,7 @@ fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
 #[test]
 #[ignore = "slow"]
 fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
-    let folder = with_tiny("kinds");
+    let folder = with_tiny_and_fault("kinds");
     assert_status(&folder, "run tiny.toml --out r", 0);
     let commands = [
         "sweep tiny.toml --seeds 1 --out s --junit",
@@ -169,7 +176,7 @@ fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
 #[test]
 #[ignore = "slow"]
 fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
-    let folder = with_tiny("forgotten-name");
+    let folder = with_tiny_and_fault("forgotten-name");
     assert_status(&folder, "run tiny.toml --out r", 0);
     assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
     folder.write("a.toml", TINY);

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::outputs::{RELEASES, with_tiny};
+use super::outputs::{RELEASES, with_tiny_and_fault};
 use crate::support::{Folder, assert_status, command, file, printed};
 
 /// Checks that the text, the JSON, the JUnit file and the job summary of a command all name what is missing.
@@ -27,7 +27,7 @@ fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) 
 #[test]
 #[ignore = "slow"]
 fn a_sweep_without_runs_fails_and_so_does_its_merge() {
-    let folder = with_tiny("no-runs");
+    let folder = with_tiny_and_fault("no-runs");
     assert_missing(&folder, "sweep tiny.toml --seeds 10 --budget 1ns --out a", 1, "all 10 runs: the budget ended");
     assert_missing(&folder, "merge a", 1, "all runs of a/results.jsonl");
     assert_missing(&folder, "sweep tiny.toml --seeds 2 --shard 2/3 --out b", 1, "shard 2/3 is empty");
@@ -36,10 +36,14 @@ fn a_sweep_without_runs_fails_and_so_does_its_merge() {
 #[test]
 #[ignore = "slow"]
 fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() {
-    let folder = with_tiny("some-runs");
+    let folder = with_tiny_and_fault("some-runs");
     assert_status(&folder, "sweep tiny.toml --seeds 1-1 --out a", 0);
     let resumed = assert_status(&folder, "sweep tiny.toml --seeds 1..=10 --budget 1ns --out a", 0);
     assert!(resumed.starts_with("1 of 10 runs") && resumed.ends_with("PASS so far\n"), "{resumed}");
+    // The stored result is found without a look at each seed.
+    assert!(
+        assert_status(&folder, "sweep tiny.toml --seeds 100000000 --budget 1s --out a", 0).contains("reused: 1 run")
+    );
     for shard in 0..2 {
         assert_status(
             &folder,
@@ -54,7 +58,7 @@ fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() 
 #[test]
 #[ignore = "slow"]
 fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
-    let folder = with_tiny("killed-shard");
+    let folder = with_tiny_and_fault("killed-shard");
     let sweep = |shard| format!("sweep tiny.toml --seeds 1..5 --shard {shard}/2 --budget 1h --jobs 1 --out s{shard}");
     (0..2).for_each(|shard| drop(assert_status(&folder, &sweep(shard), 0)));
     // Lines are only appended, so a kill after the first run leaves the first line.
@@ -63,8 +67,7 @@ fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
     fs::write(&results, &first).unwrap();
     assert_missing(&folder, "merge s0 s1", 1, "1 of the runs of shard 1/2 of the sweep of tiny");
     folder.write("old.jsonl", first.replace("\"is_stopping\":false,", ""));
-    let merged = assert_status(&folder, "merge s0 old.jsonl", 0);
-    assert!(merged.contains("warning: the merge lacks 1 of the runs of shard 1/2"), "{merged}");
+    assert_missing(&folder, "merge s0 old.jsonl", 1, "1 of the runs of shard 1/2");
     assert_status(&folder, &sweep(1), 0);
     assert!(assert_status(&folder, "merge s0 s1", 0).ends_with("\nPASS\n"));
 }
@@ -72,7 +75,7 @@ fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
 #[test]
 #[ignore = "slow"]
 fn a_merge_that_lacks_a_shard_fails_and_names_it() {
-    let folder = with_tiny("lacks-a-shard");
+    let folder = with_tiny_and_fault("lacks-a-shard");
     assert_status(&folder, "sweep tiny.toml --seeds 0..2 --shard 0/2 --out s0", 0);
     assert_missing(&folder, "merge s0", 1, "shard 1/2 of the sweep of tiny with seeds 0..2");
     assert_missing(&folder, "merge s0 s0", 1, "shard 1/2");
@@ -89,8 +92,13 @@ fn shards_of_earlier_releases_merge_and_a_missing_one_is_noticed() {
         for name in ["shard-0.jsonl", "shard-1.jsonl"] {
             fs::copy(file(&format!("tests/cases/files/{release}/{name}")), folder.0.join(name)).unwrap();
         }
-        let merged = assert_status(&folder, "merge shard-0.jsonl shard-1.jsonl", 0);
-        assert!(merged.starts_with("4 of 4 runs: 4 passed") && merged.ends_with("\nPASS\n"), "{merged}");
+        // The stored scenario has no fault.
+        let merged = assert_status(&folder, "merge shard-0.jsonl shard-1.jsonl", 1);
+        assert!(
+            merged.starts_with("4 of 4 runs: 4 passed") && merged.contains("missing: a run with a fault"),
+            "{merged}"
+        );
+        assert_eq!(merged.matches("missing: ").count(), 1, "{merged}");
         // The first two releases did not store the number of a shard.
         let missing = match release {
             "53c3105" | "a98499a" => ["a shard with 2 of the 4 runs"; 2],

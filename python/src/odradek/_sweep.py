@@ -19,7 +19,7 @@ def sweep(
     original: str | os.PathLike[str] | None = None,
     allow_incomplete: bool = False,
 ) -> None:
-    """Runs a scenario with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
+    """Runs each variant of a scenario, or `variant`, with each seed in simulated time, and raises `ScenarioFailed` at the first failure.
 
     `seeds` is a count or a range. `overrides` is `--set` of `odradek sweep`, and the others are its options of the same name.
     """

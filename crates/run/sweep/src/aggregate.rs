@@ -30,6 +30,7 @@ pub struct Aggregate {
     states: StateCounts,
     /// The number of continued plans, if any run is of a guided sweep.
     continued: Option<u64>,
+    has_fault: bool,
 }
 
 impl Aggregate {
@@ -47,6 +48,7 @@ impl Aggregate {
         if let Some(guided) = &line.guided {
             *self.continued.get_or_insert(0) += u64::from(!guided.option.is_empty());
         }
+        self.has_fault |= line.record.faults > 0;
         let name = line.name();
         self.overall.add(line);
         let renamed = line.name_is_taken.then(|| RunRecord { scenario: line.scenario(), ..line.record.clone() });
@@ -64,6 +66,11 @@ impl Aggregate {
     /// The keys of all added runs.
     pub fn seen(&self) -> &Set<Key> {
         &self.seen
+    }
+
+    /// Whether runs have passed, and no more can be said since none had a fault.
+    pub fn lacks_faults(&self) -> bool {
+        !self.has_fault && self.overall.passed > 0 && self.failing.is_empty()
     }
 
     /// The runs that did not pass.

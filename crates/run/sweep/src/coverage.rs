@@ -116,23 +116,14 @@ impl Coverage {
         missing
     }
 
-    /// Returns a warning for each incomplete sweep whose results do not show why it is incomplete.
-    pub fn warnings(&self) -> Vec<String> {
-        let warning = |(extent, sweep): (&Extent, &Sweep)| {
-            Some(format!(
-                "{} lacks {}; its results are from an older release and do not record whether a shard is missing or a budget ended it",
-                sweep.describe(extent),
-                sweep.missing_runs(extent)?
-            ))
+    /// Returns a message for each incomplete sweep whose results do not show why it is incomplete.
+    pub fn unexplained(&self) -> Vec<String> {
+        let of_sweep = |(extent, sweep): (&Extent, &Sweep)| {
+            Some(format!("{} of {}", sweep.missing_runs(extent)?, sweep.describe(extent)))
         };
         let shards = self.sweeps.iter().flat_map(|(extent, sweep)| self.incomplete_shards(extent, sweep, None));
-        let reason =
-            "its results are from an older release and do not record whether it was killed or a budget ended it";
-        self.sweeps
-            .iter()
-            .filter_map(warning)
-            .chain(shards.map(|runs| format!("the merge lacks {runs}; {reason}")))
-            .collect()
+        let reason = "its results are from an older release, and do not record whether a budget ended it";
+        self.sweeps.iter().filter_map(of_sweep).chain(shards).map(|runs| format!("{runs}: {reason}")).collect()
     }
 
     /// Describes the runs that no sweep covers, for each shard whose last run has this [`Line::is_stopping`].
@@ -258,15 +249,15 @@ mod tests {
     }
 
     #[test]
-    fn results_without_positions_report_a_missing_shard_if_provable_and_otherwise_warn() {
+    fn results_without_positions_report_a_missing_shard_if_provable_and_otherwise_the_number_of_runs() {
         let old = |files: &[File]| coverage(files, false);
         let shard = |index, runs| ((0, 9), (index, 3), runs);
         let missing_runs = old(&[shard(0, 99), shard(2, 99)]).missing();
         assert_eq!(missing_runs, ["a shard with 6 of the 18 runs of the sweep of s with seeds 0..9"]);
         let complete = old(&[shard(0, 99), shard(1, 99), shard(2, 99)]);
-        assert!(complete.missing().is_empty() && complete.warnings().is_empty());
+        assert!(complete.missing().is_empty() && complete.unexplained().is_empty());
         for ended in [old(&[shard(0, 99), shard(1, 2), shard(2, 99)]), old(&[((0, 9), (0, 1), 17)])] {
-            assert_eq!((ended.missing().len(), ended.warnings().len()), (0, 1));
+            assert_eq!((ended.missing().len(), ended.unexplained().len()), (0, 1));
         }
     }
 }

@@ -35,11 +35,6 @@ pub fn run_items(
     on_result: &mut dyn FnMut(Finished) -> Result<(), CliError>,
 ) -> Result<(), CliError> {
     let names = items.names();
-    for ((_, scenario), name) in items.scenarios.iter().zip(&names) {
-        if scenario.chaos.is_none() {
-            errln!("warning: {} has no [chaos], so its seeds run without guidance", state::one_line(name));
-        }
-    }
     if options.jobs > ROUND {
         errln!("note: a guided sweep uses at most {ROUND} workers; use --shard for more");
     }

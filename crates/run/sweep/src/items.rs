@@ -81,6 +81,25 @@ impl<'a> Items<'a> {
         Item { file, scenario, seed, continuations: Vec::new(), position, again }
     }
 
+    /// Returns the run of this shard whose result a stored line is. The time does not depend on the number of seeds.
+    pub fn find(&self, line: &Line) -> Result<Option<Item<'a>>, CliError> {
+        let (record, (shard_index, shard_count)) = (&line.record, self.shard);
+        if !self.seeds.contains(&record.seed) {
+            return Ok(None);
+        }
+        let first_of_seed = (record.seed - self.seeds.start) * self.scenarios.len() as u64;
+        for (index, (_, scenario)) in self.scenarios.iter().enumerate() {
+            let is_in_shard = (first_of_seed + index as u64) % shard_count == shard_index;
+            if is_in_shard && scenario.name() == record.scenario && scenario.variant() == record.variant.as_deref() {
+                let item = self.item(index, record.seed);
+                if item.key()? == line.key {
+                    return Ok(Some(item));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns each scenario's display name, as [`Line::name`] does.
     pub fn names(&self) -> Vec<String> {
         let name = |((file, scenario), (_, is_taken)): (&(&Path, Scenario), (String, bool))| {

@@ -21,7 +21,7 @@ mod session;
 mod states;
 mod versions;
 
-use results::sweep::Summary;
+use results::sweep::{NO_FAULT, Summary};
 
 pub use self::aggregate::{Aggregate, Counts};
 pub use self::guided::default_seeds;
@@ -40,11 +40,14 @@ pub struct Swept {
 }
 
 impl Swept {
-    /// Concludes the sweep. A shard leaves the marks that it has not reached to the merge.
+    /// Concludes the sweep. A shard leaves the marks that it has not reached, and the lack of faults, to the merge.
     pub fn summary(&self, is_shard: bool) -> Summary {
         let mut summary =
             Summary { missing: self.missing.clone(), reused: self.reused, ..self.aggregate.summary(self.total) };
         summary.warnings.extend_from_slice(&self.warnings);
+        if self.aggregate.lacks_faults() && !is_shard {
+            summary.missing.push(NO_FAULT.to_owned());
+        }
         summary.conclude(is_shard);
         summary
     }

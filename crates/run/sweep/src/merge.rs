@@ -1,7 +1,7 @@
 //! Joins the stored results of several sweeps or shards.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use results::Key;
 use results::sweep::Line;
@@ -9,7 +9,7 @@ use runner::error::CliError;
 use runner::programs::files::{self, Hashes};
 
 use crate::coverage::Coverage;
-use crate::versions::Versions;
+use crate::versions::{LatestVersions, Versions};
 use crate::{Aggregate, Swept};
 
 /// Reads the files that are `present`. The result names each that is `absent`, as that of a shard whose job died.
@@ -20,7 +20,12 @@ pub fn merge(present: &[&PathBuf], absent: &[&PathBuf]) -> Result<Swept, CliErro
     let mut versions = Versions::default();
     for file in present {
         coverage.begin_file(file.display().to_string());
-        runner::files::lines::read(file, |line: Line| {
+        let latest = read_latest_versions(file)?;
+        runner::files::lines::read(file, |mut line: Line| {
+            if !latest.includes(&line) {
+                return Ok(());
+            }
+            latest.update_extent(&mut line);
             if line.is_withdrawn {
                 withdrawn.insert(line.key);
                 with_programs.remove(&line.key);
@@ -45,9 +50,21 @@ pub fn merge(present: &[&PathBuf], absent: &[&PathBuf]) -> Result<Swept, CliErro
     let count = Some(withdrawn.len()).filter(|count| *count > 0);
     missing.extend(count.map(|count| format!("runs whose checkpoints were rejected: {count}; repeat their sweep")));
     if missing.is_empty() {
-        coverage.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
+        missing = coverage.unexplained();
     }
     Ok(Swept { aggregate, total: coverage.total(), missing, warnings: versions.warnings(), reused: 0 })
+}
+
+/// A stream cannot be read twice, so all its versions count.
+fn read_latest_versions(file: &Path) -> Result<LatestVersions, CliError> {
+    let mut latest = LatestVersions::default();
+    if file.is_file() && !runner::files::input::is_standard_input(file) {
+        runner::files::lines::read(file, |line: Line| {
+            latest.add(&line);
+            Ok(())
+        })?;
+    }
+    Ok(latest)
 }
 
 /// Describes the runs that are missing because the results are of several versions of a program, if they are.

@@ -3,17 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use results::Key;
 use results::sweep::{Extent, Line, RESULTS, UNLIMITED_SEEDS, extent};
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
 use runner::progress::SweepProgress;
 use runner::resume::{self, Freshness};
 use runner::{Checkpoints, Limits, interrupt};
-use sorted::Set;
 
 use crate::runs::{Finished, run_items};
 use crate::states::LowestSeeds;
+use crate::versions::LatestVersions;
 use crate::{Aggregate, Items, SweepOptions, Swept, guided};
 
 /// Lines are appended as runs finish, so they survive if the sweep is killed.
@@ -129,17 +128,17 @@ fn resume(
     invalid_files: &[String],
     freshness: &mut Freshness,
 ) -> Result<(Results, Aggregate), CliError> {
-    // The file may also hold results of other sweeps. Without a file, skip computing the keys.
-    let keys: Set<Key> = match path.exists() {
-        true => items.iter().map(|item| item.key()).collect::<Result<_, _>>()?,
-        false => Set::new(),
-    };
     let mut aggregate = Aggregate::default();
     let (mut outdated, mut with_programs) = (BTreeMap::new(), BTreeMap::new());
     let mut last_line = None;
+    let (mut versions, mut last_of_scenarios) = (LatestVersions::default(), BTreeMap::new());
     let mut results = Results::open(path, |mut line| {
-        if !keys.contains(&line.key) {
-            return;
+        versions.add(&line);
+        // The file may also hold results of other sweeps. A seed without a valid plan reports that when its turn comes.
+        let Ok(Some(item)) = items.find(&line) else { return };
+        if !line.is_withdrawn {
+            let record = sim::RunRecord { again: item.again, ..line.record.clone() };
+            last_of_scenarios.insert(item.position.scenario, Line { record, ..line.clone() });
         }
         if !invalid_files.is_empty() {
             last_line = Some(line.clone());
@@ -155,6 +154,10 @@ fn resume(
         }
     })?;
     with_programs.values().for_each(|line| aggregate.add(line));
+    // A file that was changed back has nothing left to run, and a merge takes the version of the last line for the current one.
+    for last in last_of_scenarios.into_values().filter(|last| !versions.includes(last)) {
+        results.append(&last)?;
+    }
     // The sweep may have nothing left to run, and a merge learns of invalid files only from a line.
     if let Some(last) = last_line.filter(|last| last.invalid_files != invalid_files) {
         results.append(&Line { invalid_files: invalid_files.to_vec(), ..last })?;

@@ -1,10 +1,9 @@
-//! Finds the scenarios of a merge whose results come from several versions of their file, or from several builds.
+//! Finds the results that come from an earlier version of their scenario, or from another build.
 //!
-//! The earlier results still count. A sweep of a file that was changed back stores nothing new, so the last results need
-//! not be those of the current file.
+//! In one file, only the latest version counts. Several files have no order, so all their versions count, with a warning.
 
 use results::Key;
-use results::sweep::Line;
+use results::sweep::{Line, Position};
 use sorted::{Map, Set};
 
 /// The versions of each scenario, by its name and by its command without the seed, which has the file and any `--set`.
@@ -13,6 +12,54 @@ pub struct Versions(Map<(String, String), ScenarioVersions>);
 
 /// The scenario as in [`results::sweep::Extent::scenarios`], and the hash of the executable.
 type Version = (Key, String);
+
+/// The version of a line, and the name and the command of its scenario. `None` for the line of a build that recorded no position.
+fn version_of(line: &Line) -> Option<(Version, (String, String))> {
+    let key = *line.extent.scenarios.get(line.position?.scenario)?;
+    let again = line.record.again.as_str();
+    let again = line.guided.as_ref().and_then(|it| again.strip_suffix(it.option.as_str())).unwrap_or(again);
+    let command = again.replacen(&format!(" --seed {}", line.record.seed), "", 1);
+    Some(((key, line.executable.clone()), (line.name(), command)))
+}
+
+/// I and N of `--shard I/N`. A file may be the concatenation of shards, each with a build of its own.
+type Shard = (u64, u64);
+
+/// The latest version of each scenario in one file.
+#[derive(Default)]
+pub struct LatestVersions {
+    by_command: Map<(Shard, (String, String)), Version>,
+    /// The name and the command of each version's scenario.
+    commands: Map<(Shard, Key), (String, String)>,
+}
+
+impl LatestVersions {
+    /// Adds a run. Runs arrive in the order in which they were stored.
+    pub fn add(&mut self, line: &Line) {
+        if let Some((position, (version, command))) = line.position.zip(version_of(line)) {
+            self.commands.insert((position.shard, version.0), command.clone());
+            self.by_command.insert((position.shard, command), version);
+        }
+    }
+
+    /// Whether no later version has replaced that of the line.
+    pub fn includes(&self, line: &Line) -> bool {
+        let Some((position, (version, command))) = line.position.zip(version_of(line)) else { return true };
+        !self.by_command.contains_key(&(position.shard, command))
+            || self.by_command.iter().any(|((shard, _), latest)| *shard == position.shard && *latest == version)
+    }
+
+    /// Lets the line's sweep name the latest version of each scenario, so that a merge does not miss the runs of a replaced one.
+    pub fn update_extent(&self, line: &mut Line) {
+        let Some(Position { shard, scenario: own }) = line.position else { return };
+        for (_, key) in line.extent.scenarios.iter_mut().enumerate().filter(|(index, _)| *index != own) {
+            let command = self.commands.get(&(shard, *key));
+            if let Some((latest, _)) = command.and_then(|command| self.by_command.get(&(shard, command.clone()))) {
+                *key = *latest;
+            }
+        }
+    }
+}
 
 struct ScenarioVersions {
     file: String,
@@ -24,13 +71,9 @@ struct ScenarioVersions {
 impl Versions {
     /// Adds a run. Runs arrive in the order in which they were stored.
     pub fn add(&mut self, line: &Line) {
-        let Some(&key) = line.position.and_then(|it| line.extent.scenarios.get(it.scenario)) else { return };
-        let version = (key, line.executable.clone());
-        let again = line.record.again.as_str();
-        let again = line.guided.as_ref().and_then(|it| again.strip_suffix(it.option.as_str())).unwrap_or(again);
-        let command = again.replacen(&format!(" --seed {}", line.record.seed), "", 1);
+        let Some((version, command)) = version_of(line) else { return };
         let new = || ScenarioVersions { file: line.file.clone(), failures: Map::new(), last: version.clone() };
-        let scenario = self.0.entry((line.name(), command)).or_insert_with(new);
+        let scenario = self.0.entry(command).or_insert_with(new);
         scenario.failures.entry(version.clone()).or_default().extend(line.signature());
         scenario.last = version;
     }
@@ -53,7 +96,7 @@ impl ScenarioVersions {
         };
         format!(
             "the results of {name} come from {} versions of {file} or of Odradek, and all count.{earlier} \
-             To judge the current version alone, sweep with a new --out.",
+             To judge one version alone, merge only its folders.",
             failures.len()
         )
     }

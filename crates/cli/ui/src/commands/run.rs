@@ -118,11 +118,10 @@ impl Case {
     }
 }
 
-/// The options with which a sweep includes the chosen variants. Without a default variant it includes all of them anyway.
+/// The options of the suggested sweep. The default variant usually draws no faults, so only the choice of another one is kept.
 fn sweep_options(choice: &Variants, scenario: &Scenario) -> Vec<String> {
     match (scenario.default_variant(), &choice.variant) {
-        (Some(_), Some(variant)) => vec!["--variant".into(), variant.clone()],
-        (Some(_), None) if choice.all_variants => vec!["--all-variants".into()],
+        (Some(default), Some(variant)) if variant != default => vec!["--variant".into(), variant.clone()],
         _ => Vec::new(),
     }
 }

@@ -13,7 +13,7 @@ use sorted::Set;
 use sweep::{Items, Session, SweepOptions, Swept, corpus, ledger, shares_warmup};
 
 use crate::arguments::command_line::{program, run_command};
-use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep};
+use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep, Variants};
 use crate::input::originals;
 use crate::screens::junit::JUNIT;
 use crate::screens::{junit, markdown};
@@ -54,7 +54,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         is_verbose: arguments.verbose,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
-        warnings: if arguments.guided { Vec::new() } else { describe_undrawn_faults(&scenarios) },
+        warnings: describe_undrawn_faults(&scenarios),
     };
     // The JSON lines of an attempt whose checkpoints were rejected are not printed again.
     let mut printed = Set::new();
@@ -101,7 +101,7 @@ fn describe_undrawn_faults(scenarios: &[(&Path, Scenario)]) -> Vec<String> {
         let draws = |name: &&String| scenario.with_variant(name).is_ok_and(|variant| variant.chaos.is_some());
         match scenario.variants.iter().map(|variant| &variant.name).find(draws) {
             Some(other) => warnings.push(format!(
-                "no faults were drawn for {}; its variant `{other}` draws them: add --variant {other} or --all-variants",
+                "no faults were drawn for {}; its variant `{other}` draws them: leave --variant out",
                 name_of(scenario.name(), scenario.variant())
             )),
             None => without_chaos.push(scenario.name().to_owned()),
@@ -124,6 +124,9 @@ pub(super) struct Loaded<'a> {
 /// Loads each chosen variant. A plan or an invalid file is an error if it is named, and is left out if it is in a folder.
 pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded<'a>, CliError> {
     let (mut scenarios, mut invalid, mut plans) = (Vec::new(), Vec::new(), 0);
+    // The default variant usually draws no faults. Crash points replace the faults, so the others would repeat its table.
+    let all_variants = arguments.variants.all_variants || !arguments.crash_points;
+    let choice = Variants { variant: arguments.variants.variant.clone(), all_variants };
     for path in files {
         let is_named = arguments.scenarios.contains(path);
         // `--variant` and `--set` are not meant for a saved plan, and may not apply to it.
@@ -131,7 +134,7 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
             plans += 1;
             continue;
         }
-        let variants = input::variants(path, &arguments.changes, &arguments.variants);
+        let variants = input::variants(path, &arguments.changes, &choice);
         match variants.and_then(|variants| prepare_originals(arguments, &variants).map(|()| variants)) {
             Ok(variants) if variants.iter().any(Scenario::is_plan) => {
                 let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());

@@ -8,7 +8,7 @@ declare_keys! {
         /// The variant's name.
         NAME("name", example = r#""acks-1""#): String;
         /// Whether this variant runs alone if none is named, as if the file had no variants. `--variant` and
-        /// `--all-variants` run the others. Default: false.
+        /// `--all-variants` run the others. A sweep of seeds takes all. Default: false.
         DEFAULT("default", example = "true"): bool;
     }
 

@@ -108,6 +108,6 @@ pub(crate) struct SearchVariant {
     pub(crate) settle: &'static str,
     /// The value of `[chaos] max_down`, as TOML.
     pub(crate) max_down: &'static str,
-    /// The value of `expect.allow`, as TOML.
-    pub(crate) allow: &'static str,
+    /// An anomaly that the drawn faults cause in a correct system, and that the variant adds to `expect.allow`.
+    pub(crate) allow: Option<&'static str>,
 }

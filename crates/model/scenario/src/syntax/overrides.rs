@@ -36,8 +36,13 @@ const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];
 /// The maximum number of segments in a path, which bounds the recursion.
 const MAX_DEPTH: usize = 32;
 
-/// Sets `path` to `item`. Missing tables are created, so that the reader reports unknown keys later.
+/// Sets `path` to `item`. Missing tables are created, so that the reader reports unknown keys later. A path that ends with `+` adds
+/// to a list.
 pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Problem> {
+    if let Some(list) = path.strip_suffix('+').filter(|list| !list.ends_with('+')) {
+        let joined = join_lists(root, list, item)?;
+        return apply(root, list, joined);
+    }
     if path.split('.').any(str::is_empty) || path.split('.').count() > MAX_DEPTH {
         return Err(Problem::with_help(
             format!("invalid path `{path}`"),
@@ -52,6 +57,27 @@ pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Probl
         return Err(Problem::new(format!("the scenario has no [[{first}]]")));
     }
     descend(root, "", path, item)
+}
+
+/// The list at `path`, followed by the elements of `added`. A text that both have is listed once.
+fn join_lists(root: &Item, path: &str, added: Item) -> Result<Item, Problem> {
+    let current = find_value(root.entries().unwrap_or_default(), path).map(|item| &item.node);
+    let (mut joined, new) = match (current, added.node) {
+        (None, Node::Array(new)) if !ARRAY_TABLES.iter().any(|it| path.starts_with(&format!("{it}."))) => {
+            (Vec::new(), new)
+        }
+        (Some(Node::Array(current)), Node::Array(new)) => (current.clone(), new),
+        _ => {
+            let help = r#"write a list on both sides, and outside of [[tables]], as in expect.allow+=["redelivery"]"#;
+            return Err(Problem::with_help(format!("cannot add this value to `{path}`"), help));
+        }
+    };
+    for element in new {
+        if element.text().is_none() || joined.iter().all(|known| known.text() != element.text()) {
+            joined.push(element);
+        }
+    }
+    Ok(Item { span: added.span, node: Node::Array(joined) })
 }
 
 /// Whether the document has a value at `path`. Either key for the metadata nodes stands for both.

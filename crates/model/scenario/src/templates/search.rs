@@ -37,6 +37,8 @@ fn render(system: System, keeps_cluster: bool, set: &str, chaos: &str) -> String
     let drawn = families.filter(|family| !keeps_cluster || *family == "clients");
     let swarm = string_array(&drawn.map(str::to_owned).collect::<Vec<_>>());
     let SearchVariant { settle, max_down, allow } = dialect.search_variant();
+    let allow = allow
+        .map_or(String::new(), |it| format!("\"expect.allow+\"     = [\"{it}\"]   # adds to `allow` under [expect]\n"));
     format!(
         r#"
 [[variant]]                         # runs the faults above, unless you choose another variant
@@ -53,8 +55,7 @@ note                = []
 "phases.settle"     = "{settle}"
 "expect.sometimes"  = []
 "expect.eventually" = []
-"expect.allow"      = {allow}
-{set}
+{allow}{set}
 [variant.chaos]                     # random faults, which differ with each seed
 max_down  = {max_down}
 {chaos}at_events = "40%"                   # this share of the faults follows a protocol event, such as a vote

@@ -187,6 +187,28 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
 }
 
 #[test]
+fn the_search_variant_keeps_the_allowances_of_its_scenario() {
+    for &system in System::ALL {
+        let template = system.template("s");
+        let mut lines: Vec<&str> = template.lines().filter(|line| !line.starts_with("always")).collect();
+        lines.insert(lines.iter().position(|line| line.starts_with("[expect]")).unwrap() + 1, "allow = ['redelivery']");
+        let search = parse(&(lines.join("\n") + &system.search_variant(false)), &[], Some("search")).unwrap();
+        let allow = search.resolve(1, None).unwrap().expect.allow;
+        assert!(allow.contains(&"redelivery".to_owned()), "{allow:?}");
+        assert_eq!(allow.contains(&"duplicate/forgotten".to_owned()), system == System::Kafka);
+    }
+}
+
+#[test]
+fn a_path_with_a_plus_adds_each_text_once_and_only_to_a_list() {
+    let added = ["expect.allow+=['redelivery']", "expect.allow+=['redelivery', 'duplicate']"];
+    assert_eq!(resolve_seeds(OPEN, &added, 1)[0].expect.allow[..2], ["redelivery", "duplicate"]);
+    for wrong in ["expect.allow+=redelivery", "name+=['a']", "consumer.a.topics+=['a']"] {
+        assert!(parse(OPEN, &[wrong], None).unwrap_err().to_string().contains("cannot add this value"), "{wrong}");
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn no_codec_is_drawn_in_a_scenario_with_a_program() {
     let has_codec =

@@ -33,10 +33,15 @@ impl Page {
         let total =
             lines.last().map(|line| line.total).filter(|it| (runs.len() as u64 + 1..UNLIMITED_SEEDS).contains(it));
         let checks = "`odradek merge` gives the verdict of the whole sweep, which also needs all seeds, marks and repeated runs.";
+        let mut verdict = format!("{failed} of {} did not pass", counted(runs.len() as u64, "stored run"));
+        let has_fault = runs.iter().any(|line| line.record.faults > 0);
+        if failed == 0 && !has_fault {
+            verdict += ", but none had a fault";
+        }
         Page {
             title: format!("sweep in {}", folder.display()),
-            verdict: format!("{failed} of {} did not pass", counted(runs.len() as u64, "stored run")),
-            has_passed: failed == 0 && !runs.is_empty(),
+            verdict,
+            has_passed: failed == 0 && has_fault,
             entries: entries(folder, &runs),
             columns: CONCLUSIONS.iter().map(|(_, label)| (*label).to_owned()).collect(),
             rows: runs.chunk_by(|one, next| one.name() == next.name()).map(|runs| grid_row(folder, runs)).collect(),

@@ -6,4 +6,4 @@ mod summary;
 
 pub use self::extent::Extent;
 pub use self::line::{Guided, Line, Position, RESULTS, StateIds};
-pub use self::summary::{FlowTotals, Signature, StateSummary, Summary, UNLIMITED_SEEDS};
+pub use self::summary::{FlowTotals, NO_FAULT, Signature, StateSummary, Summary, UNLIMITED_SEEDS};

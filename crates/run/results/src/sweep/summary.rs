@@ -10,6 +10,10 @@ use crate::variants::Row;
 /// The number of seeds of a sweep that only its budget ends.
 pub const UNLIMITED_SEEDS: u64 = 1 << 40;
 
+/// The entry of [`Summary::missing`] for a sweep whose seeds differ only in timing.
+pub const NO_FAULT: &str =
+    "a run with a fault: none had one. Add [chaos] or a [[fault]], or sweep a variant that has them";
+
 /// A distinct failure.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Signature {

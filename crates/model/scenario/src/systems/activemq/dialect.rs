@@ -161,7 +161,7 @@ impl Help for ActiveMqDialect {
     }
 
     fn search_variant(&self) -> SearchVariant {
-        SearchVariant { settle: "300s", max_down: "{ brokers = 1 }", allow: "[]" }
+        SearchVariant { settle: "300s", max_down: "{ brokers = 1 }", allow: None }
     }
 
     fn program_template(&self) -> &'static TemplateParts {

@@ -193,7 +193,7 @@ impl Help for KafkaDialect {
         SearchVariant {
             settle: "120s",
             max_down: "{ brokers = 1, controllers = 1 }",
-            allow: "[\"duplicate/forgotten\"]",
+            allow: Some("duplicate/forgotten"),
         }
     }
 

@@ -144,7 +144,7 @@ impl Help for RabbitMqDialect {
     }
 
     fn search_variant(&self) -> SearchVariant {
-        SearchVariant { settle: "200s", max_down: "{ brokers = 1 }", allow: "[]" }
+        SearchVariant { settle: "200s", max_down: "{ brokers = 1 }", allow: None }
     }
 
     fn program_template(&self) -> &'static TemplateParts {
