@@ -29,7 +29,7 @@ def test_a_violation_fails_the_test_itself_unless_the_test_has_caught_it(pyteste
 
         @pytest.fixture(autouse=True)
         def violation(monkeypatch):
-            broken = {"violations": [{"oracle": "log-matching", "summary": "two replicas differ"}]}
+            broken = {"violations": [{"signature": "log-matching", "summary": "two replicas differ", "at": 1.0}], "unchecked": []}
             monkeypatch.setattr(Cluster, "verdict", lambda self: broken)
 
         def test_fixture(odradek):

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import time
+
 import pika
 import pytest
 from pika.adapters.blocking_connection import BlockingChannel
 
-from odradek import Cluster, OdradekError
+from odradek import BrokenPromise, Cluster, OdradekError
 
 
 def connect(url: str) -> pika.BlockingConnection:
@@ -56,3 +58,35 @@ def test_options_of_the_other_system_are_refused() -> None:
         Cluster(virtual_hosts=["shop"]).start()
     with pytest.raises(OdradekError, match='pass system="rabbitmq"'):
         Cluster().url
+
+
+def crash_with_a_message(cluster: Cluster, delivery_mode: int) -> None:
+    """Crashes the only broker while a classic queue has a confirmed message."""
+    with connect(cluster.url) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.queue_declare("audit", durable=True)
+        channel.basic_publish("", "audit", b"entry", pika.BasicProperties(delivery_mode=delivery_mode))
+    cluster.crash("broker-1")
+    while cluster.state()["nodes"][0]["state"] != "down":
+        time.sleep(0.05)
+
+
+@pytest.mark.odradek(brokers=1)
+def test_a_lost_message_is_raised(odradek_rabbitmq: Cluster) -> None:
+    crash_with_a_message(odradek_rabbitmq, delivery_mode=1)
+    with pytest.raises(BrokenPromise, match="lost-write/transient: audit: 1 message lost"):
+        odradek_rabbitmq.check()
+
+
+@pytest.mark.odradek(brokers=1, allow=["lost-write/transient"])
+def test_an_allowed_loss_is_counted(odradek_rabbitmq: Cluster) -> None:
+    crash_with_a_message(odradek_rabbitmq, delivery_mode=1)
+    verdict = odradek_rabbitmq.verdict()
+    assert (verdict["verdict"], verdict["allowed"]) == ("pass", {"lost-write/transient": 1})
+
+
+@pytest.mark.odradek(brokers=1)
+def test_a_message_on_a_crashed_broker_is_checked_after_the_test(odradek_rabbitmq: Cluster) -> None:
+    crash_with_a_message(odradek_rabbitmq, delivery_mode=2)
+    assert odradek_rabbitmq.verdict()["incomplete"]

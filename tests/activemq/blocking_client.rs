@@ -40,11 +40,16 @@ impl BlockingClient {
 
     /// Sends a persistent message, and waits until it is accepted.
     pub fn send(&mut self, address: &str, body: &str) {
+        self.send_as(address, body, true);
+    }
+
+    /// Sends a message that is persistent if `durable`, and waits until it is accepted.
+    pub fn send_as(&mut self, address: &str, body: &str, durable: bool) {
         let link = self.attach("out", Role::Sender, Source::default(), address.into());
         if self.core.credit(link) == 0 {
             self.wait_for(|it| matches!(it, Output::Credit { .. }));
         }
-        let (header, body) = (Header { durable: true, ..Header::default() }, Body::Data(body.to_owned().into()));
+        let (header, body) = (Header { durable, ..Header::default() }, Body::Data(body.to_owned().into()));
         self.core
             .send(link, Message::new(Sections { header, body, ..Sections::default() }).bytes().clone(), false)
             .unwrap();

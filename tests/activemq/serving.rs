@@ -6,7 +6,7 @@ use amqp::v10::SASL_HEADER;
 use serde_json::{Value, json};
 
 use super::blocking_client::{BlockingClient, open_socket};
-use crate::cli::control::{assert_ok_json, run_control};
+use crate::cli::control::{assert_ok_json, await_verdict, run_control};
 use crate::cli::serving::ServeProcess;
 use crate::load::until;
 use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
@@ -24,6 +24,26 @@ fn address_of<'a>(ready: &'a Value, broker: &Value) -> &'a str {
 
 fn connect_to_primary(ready: &Value, client_id: &str) -> BlockingClient {
     BlockingClient::connect(address_of(ready, &ready["primary"]), client_id)
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failover_loses_a_message_that_is_not_persistent_which_fails_the_verdict_unless_serve_allows_it() {
+    for (options, violations, text) in [
+        ("", &["lost-write/transient"][..], "mail: 1 message lost"),
+        ("--allow lost-write/transient", &[], "1 lost as allowed (lost-write/transient)"),
+    ] {
+        let folder = Folder::new("activemq-loss");
+        let (_serving, ready) = start(&folder, options);
+        let address = ready["control"].as_str().unwrap();
+        let mut client = connect_to_primary(&ready, "");
+        client.send("mail", "kept");
+        client.send_as("mail", "lost", false);
+        assert_ok_json(&run_control(&folder, address, &["fault", "crash", "primary"]));
+        let primary = || assert_ok_json(&run_control(&folder, address, &["state"]))["primary"].clone();
+        until("the standby is the primary", || ![Value::Null, ready["primary"].clone()].contains(&primary()));
+        assert_contains(&await_verdict(&folder, address, violations, &[]), &[text]);
+    }
 }
 
 #[test]

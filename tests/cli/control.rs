@@ -22,6 +22,19 @@ pub fn assert_ok_json(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).expect("JSON")
 }
 
+/// Waits until the verdict has these signatures of violations and of unchecked records. Returns its text.
+pub fn await_verdict(folder: &Folder, control: &str, violations: &[&str], unchecked: &[&str]) -> String {
+    until(&format!("the verdict has {violations:?} and {unchecked:?}"), || {
+        let verdict: Value = serde_json::from_slice(&run_control(folder, control, &["verdict"]).stdout).expect("JSON");
+        let signatures =
+            |list: &str| verdict[list].as_array().unwrap().iter().map(|it| it["signature"].clone()).collect::<Vec<_>>();
+        signatures("violations") == violations && signatures("unchecked") == unchecked
+    });
+    let output = odradek(&folder.0, &["verdict", "--control", control]);
+    assert_eq!(output.status.success(), violations.is_empty() && unchecked.is_empty(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
 #[test]
 #[ignore = "slow"]
 fn faults_injected_through_the_control_endpoint_heal_and_lose_no_acknowledged_record() {

@@ -9,5 +9,6 @@ mod experiments;
 mod follower_fetching;
 mod idle_partitions;
 mod own_cluster;
+mod serving_loss;
 mod serving_sasl;
 mod setting_ranges;

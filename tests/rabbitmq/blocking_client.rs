@@ -52,9 +52,14 @@ impl BlockingClient {
 
     /// Publishes a persistent message, and asserts that it is routed and confirmed.
     pub fn publish(&mut self, exchange: &str, routing_key: &str, body: &str) {
+        self.publish_with_mode(exchange, routing_key, body, 2);
+    }
+
+    /// Publishes a message that is persistent with the mode 2 and not with 1, and waits for its confirm.
+    pub fn publish_with_mode(&mut self, exchange: &str, routing_key: &str, body: &str, delivery_mode: u8) {
         let (exchange, routing_key) = (exchange.into(), routing_key.into());
         let method = Method::BasicPublish { ticket: 0, exchange, routing_key, mandatory: true, immediate: false };
-        let properties = Properties { delivery_mode: Some(2), ..Properties::default() }.encode();
+        let properties = Properties { delivery_mode: Some(delivery_mode), ..Properties::default() }.encode();
         self.connection.send_content(CHANNEL, method, &Content { properties, body: body.to_owned().into() });
         let response = self.receive().method;
         assert!(matches!(response, Method::BasicAck { .. }), "{response:?}");

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use serde_json::{Value, json};
 
 use super::blocking_client::BlockingClient;
-use crate::cli::control::{assert_ok_json, run_control};
+use crate::cli::control::{assert_ok_json, await_verdict, run_control};
 use crate::cli::serving::ServeProcess;
 use crate::load::until;
 use crate::support::data_directory::{assert_refused_untouched, stop, unpack};
@@ -48,6 +48,30 @@ fn a_queue_fails_over_on_command_and_the_state_log_and_trace_show_it() {
     assert_contains(&log, &["queue mail declared: quorum", "broker-2   leads mail", "broker-3   stops: exit"]);
     let shown = odradek(&folder.0, &["show", "t.jsonl", "--kind", "MessageEnqueued"]);
     assert!(String::from_utf8_lossy(&shown.stdout).contains("mail enqueues message"), "{shown:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_crash_leaves_a_persistent_message_unchecked_until_the_restart_and_loses_a_transient_one() {
+    let folder = Folder::new("rabbitmq-loss");
+    let (_serving, ready) = start(&folder, "--brokers 1");
+    let await_verdict = |violations: &[&str], unchecked: &[&str]| {
+        await_verdict(&folder, ready["control"].as_str().unwrap(), violations, unchecked)
+    };
+    let mut client = connect(&ready, 1);
+    client.declare("mail", "classic");
+    client.publish_with_mode("", "mail", "consumed", 1);
+    assert_eq!(client.drain("mail"), ["consumed"]);
+    client.publish("", "mail", "kept");
+    control(&folder, &ready, &["fault", "crash", "broker-1"]);
+    assert_contains(&await_verdict(&[], &["lost-write/unreadable"]), &["INCOMPLETE: ", "has 1 accepted message"]);
+    control(&folder, &ready, &["fault", "heal"]);
+    assert_contains(&await_verdict(&[], &[]), &["PASS: "]);
+
+    until("the cluster is healthy", || control(&folder, &ready, &["state"])["healthy"] == true);
+    connect(&ready, 1).publish_with_mode("", "mail", "lost", 1);
+    control(&folder, &ready, &["fault", "crash", "broker-1", "--for", "100ms"]);
+    assert_contains(&await_verdict(&["lost-write/transient"], &[]), &["mail: 1 message lost"]);
 }
 
 #[test]

@@ -59,6 +59,7 @@ class Cluster:
         tls: bool = False,
         short_timeouts: bool = False,
         trace: str | os.PathLike[str] | None = None,
+        allow: Sequence[str] = (),
     ) -> None:
         """`brokers` is 3 by default, or 2 for ActiveMQ. `settings` have the names of `server.properties`, `rabbitmq.conf`
         or `activemq.xml`.
@@ -70,7 +71,11 @@ class Cluster:
         trust the authority in `ca`.
 
         With `short_timeouts` the cluster notices a failed node within about 2 s. `trace` is a file for all events.
+
+        `allow` has the signatures of the losses that `verdict` and `check` permit, such as `lost-write/acked-one`.
         """
+        if isinstance(allow, str):
+            raise TypeError(f"allow takes a list of signatures, such as [{allow!r}]")
         if isinstance(virtual_hosts, str):
             raise TypeError(f"virtual_hosts takes a list of names, such as [{virtual_hosts!r}]")
         if any(":" in name for name in users or {}):
@@ -83,6 +88,7 @@ class Cluster:
             self._options += ["--controllers", str(1 if controllers is None else controllers), "--controller-port", "0"]
         self._options += [f"--vhost={name}" for name in virtual_hosts]
         self._options += [f"--user={name}:{password}" for name, password in (users or {}).items()]
+        self._options += [f"--allow={signature}" for signature in allow]
         if tls:
             self._options.append("--tls")
         if properties is not None:
@@ -98,8 +104,8 @@ class Cluster:
         self._folder: Path | None = None
         self._final_log = ""
         self._final_verdict: dict[str, Any] | None = None
-        # The number of violations that have been raised as `BrokenPromise`.
-        self._raised = 0
+        # The findings that have been raised as `BrokenPromise`: each signature with its time or its text.
+        self._raised: set[tuple[str, object]] = set()
         self._control = ""
         self._bootstrap = ""
         self._openwire = self._stomp = ""
@@ -153,7 +159,7 @@ class Cluster:
         if self._process is not None:
             raise OdradekError("the cluster is already running")
         command = [find_program(), "serve", "--json", "--stop-on-eof", "--port", "0", "--control", "127.0.0.1:0", *self._options]
-        self._final_verdict, self._raised = None, 0
+        self._final_verdict, self._raised = None, set()
         self._folder = Path(tempfile.mkdtemp(prefix="odradek-"))
         try:
             trace = observers[-1](self) if observers else self._trace
@@ -319,14 +325,26 @@ class Cluster:
         return verdict
 
     def check(self) -> None:
-        """Raises `BrokenPromise` if an oracle has found a violation."""
+        """Raises `BrokenPromise` if an oracle has found a violation, or if records cannot be checked."""
         __tracebackhide__ = True
-        self._check_after(0)
+        self._raised.clear()
+        self._check_new()
 
-    def _check_after(self, count: int) -> None:
-        """Raises `BrokenPromise` for the violations after the first `count`."""
+    def _check_after_test(self) -> None:
+        """Checks the cluster after a test. Ends the faults first if they keep records from being checked."""
         __tracebackhide__ = True
-        violations = self.verdict()["violations"]
-        self._raised = len(violations)
-        if violations[count:]:
-            raise BrokenPromise("; ".join(f"{it['oracle']}: {it['summary']}" for it in violations[count:]))
+        if self._process is not None and self.verdict()["unchecked"]:
+            self.heal()
+            self.wait_until_healthy()
+        self._check_new()
+
+    def _check_new(self) -> None:
+        """Raises `BrokenPromise` for the violations and unchecked records for which it has not been raised yet."""
+        __tracebackhide__ = True
+        verdict = self.verdict()
+        findings = {(it["signature"], it["at"]): f"{it['signature']}: {it['summary']}" for it in verdict["violations"]}
+        findings |= {(it["signature"], it["summary"]): f"not checked: {it['signature']}: {it['summary']}" for it in verdict["unchecked"]}
+        new = [text for key, text in findings.items() if key not in self._raised]
+        self._raised.update(findings)
+        if new:
+            raise BrokenPromise("; ".join(new))

@@ -8,7 +8,7 @@ class OdradekError(Exception):
 
 
 class BrokenPromise(AssertionError):
-    """An oracle found a violation of one of the brokers' guarantees."""
+    """An oracle found a violation of one of the brokers' guarantees, or records could not be checked."""
 
     __module__ = "odradek"
 

@@ -93,7 +93,7 @@ class Reporter:
         yield
         for it in self._used_by(item):
             # A violation fails one test of a shared cluster, and none if the test has caught it from `check`.
-            it.cluster._check_after(it.cluster._raised)
+            it.cluster._check_after_test()
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:

@@ -111,8 +111,8 @@ def virtual_topic(cluster):
     equal([take(url, mail), take(url, late)], [[1, 2], [2]], "the contents of the consumer queues")
 
 
-def run(body):
-    with ActiveMq() as cluster:
+def run(body, *options):
+    with ActiveMq(*options) as cluster:
         body(cluster)
         cluster.assert_passes_at_shutdown()
 
@@ -137,7 +137,7 @@ def restart():
             cluster.assert_passes_at_shutdown()
 
 
-check("the standby takes over with the persistent messages, and only those", lambda: run(failover))
+check("the standby takes over with the persistent messages, and only those", lambda: run(failover, "--allow", "lost-write/transient"))
 check("a send waits for a crashed store, and the primary keeps its lock", lambda: run(store_crash))
 check("a durable subscription keeps its messages across a failover", lambda: run(durable_subscription))
 check("a selector takes the matching messages and leaves the others", lambda: run(selector))

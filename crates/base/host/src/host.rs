@@ -240,6 +240,12 @@ impl Host {
         on_host!(self, host => host.traces_preconditions())
     }
 
+    /// Whether a broker records `MessageAccepted`. True on the real host, whose clients may record no events.
+    #[inline]
+    pub fn traces_acceptance(&self) -> bool {
+        on_host!(self, host => host.traces_acceptance())
+    }
+
     /// Records an event on this node, and returns its id. A dead process records nothing and gets `cause` back.
     #[inline]
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {

@@ -2083,6 +2083,19 @@ pub enum EventKind {
         /// The last transaction in the log or the snapshot.
         zxid: u64,
     },
+
+    // ---- steps that nodes record only on real sockets
+    /// A queue without Raft has become responsible for an enqueued message: it has confirmed it, or no confirm is due.
+    MessageAccepted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, as in its `MessageEnqueued`.
+        entry: u64,
+        /// Whether the message is persistent and the queue durable.
+        is_persistent: bool,
+        /// False if the queue does not wait for its disk, because the publisher uses no confirms.
+        is_confirmed: bool,
+    },
 }
 
 impl EventKind {

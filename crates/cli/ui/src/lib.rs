@@ -110,7 +110,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         Command::Install(install) => commands::install::install(&install),
         Command::Fault(fault) => commands::control::fault(&fault),
         Command::State(control) => commands::control::state(&control),
-        Command::Verdict(control) => commands::control::verdict(&control),
+        Command::Verdict(arguments) => commands::control::verdict(&arguments),
         Command::Scenarios(scenarios) => commands::scenarios::scenarios(&scenarios),
         Command::New(new) => commands::new::new(&new),
         Command::Explain(explain) => commands::explain::explain(&explain),

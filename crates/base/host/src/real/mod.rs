@@ -451,6 +451,10 @@ impl RealHost {
         false
     }
 
+    pub fn traces_acceptance(&self) -> bool {
+        true
+    }
+
     pub fn traces_preconditions(&self) -> bool {
         false
     }

@@ -145,6 +145,11 @@ impl SimHost {
     }
 
     #[inline]
+    pub fn traces_acceptance(&self) -> bool {
+        false
+    }
+
+    #[inline]
     pub fn traces_preconditions(&self) -> bool {
         self.0.world.options.traces_preconditions
     }

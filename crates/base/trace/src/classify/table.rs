@@ -227,6 +227,7 @@ define_kinds! {
         AmqpError:                          Queue,       Warning,   Anything, true;
         StoreLockChanged:                   Node,        Notice,    Anything, true;
         StoreWritten:                       Queue,       Trace,     Nothing,  true;
+        MessageAccepted:                    Queue,       Trace,     Nothing,  false;
         StoreFlushed:                       Queue,       Trace,     Nothing,  true;
         PrimaryChanged:                     Node,        Notice,    Anything, true;
         DuplicateSuppressed:                Queue,       Warning,   Anything, true;

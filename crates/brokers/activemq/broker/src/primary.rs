@@ -118,6 +118,11 @@ impl Primary {
         while let Some(output) = self.destinations.outputs.pop_front() {
             match output {
                 Output::Event(kind) => self.emit(kind),
+                Output::Accepted { queue, entry, is_persistent } => {
+                    if self.host.traces_acceptance() {
+                        self.emit(EventKind::MessageAccepted { queue, entry, is_persistent, is_confirmed: true });
+                    }
+                }
                 Output::LimitReached(setting, bytes) => {
                     let text = format!("has used up its {bytes} bytes").into();
                     self.emit(EventKind::LimitReached { setting: setting.into(), subject: self.host.name(), text });

@@ -133,6 +133,7 @@ fn describe_broker(kind: &EventKind) -> String {
         }
         K::RaftFlushed { name, index, term, .. } => format!("{name}: log flushed to entry {index} of term {term}"),
         K::RaftStateHashed { name, index, hash, .. } => format!("{name}: has state {hash:x} after entry {index}"),
+        K::MessageAccepted { queue, entry, .. } => format!("{queue}: is responsible for entry {entry}"),
         K::StoreFlushed { writer } => format!("a write of {writer} is flushed"),
         K::RaftApplied { name, index, term, .. } => format!("{name}: applies entry {index} of term {term}"),
         K::PeerStatusChanged { peer, detector, reachable } => match (detector, reachable) {

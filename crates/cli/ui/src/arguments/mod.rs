@@ -22,7 +22,7 @@ pub use self::assess::{Assess, FailOn};
 pub use self::original::{Install, Release};
 pub use help::{command, parse};
 pub use new::New;
-pub use real::{Confirm, Control, Fault, FaultKind, Serve};
+pub use real::{Confirm, Control, Fault, FaultKind, Serve, Verdict};
 pub use stored::{Diff, Export, Format, Redact, Report, Show, View};
 pub use sweep::{Accept, Merge, Sweep};
 pub use test::Test;
@@ -100,9 +100,9 @@ pub enum Command {
     Fault(Fault),
     /// Print the nodes, leaders and faults of a served cluster.
     State(Control),
-    /// Check the events of a served cluster for violations.
-    #[command(after_help = "Exit status: 1 if there is a violation.")]
-    Verdict(Control),
+    /// Check a served cluster for lost records and other violations.
+    #[command(after_help = "Exit status: 1 if there is a violation, or records cannot be checked.")]
+    Verdict(Verdict),
     /// List the scenarios in this folder and those built in.
     Scenarios(Scenarios),
     /// Write a new scenario. With --learn, run your service and write the checks too.

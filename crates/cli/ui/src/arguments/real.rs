@@ -93,6 +93,9 @@ pub struct Serve {
     /// Accept commands at this address, such as 127.0.0.1:9190: see `odradek fault`, `state` and `verdict`.
     #[arg(long, value_name = "ADDRESS", conflicts_with = "scenario")]
     pub control: Option<std::net::SocketAddr>,
+    /// In every verdict, permit the losses whose signature begins with this, such as lost-write/acked-one (repeatable).
+    #[arg(long, value_name = "SIGNATURE", requires = "control")]
+    pub allow: Vec<String>,
     /// Change a broker setting, named as in Kafka, rabbitmq.conf or activemq.xml, or ZooKeeper's tickTime, initLimit or syncLimit. With --scenario,
     /// change a value of the scenario instead (repeatable).
     #[arg(long = "set", value_name = "NAME=VALUE")]
@@ -215,6 +218,16 @@ pub struct Control {
     /// Print one JSON object.
     #[arg(long)]
     pub json: bool,
+}
+
+/// The arguments of `verdict`.
+#[derive(Args)]
+pub struct Verdict {
+    /// Permit the losses whose signature begins with this, such as lost-write/acked-one (repeatable).
+    #[arg(long, value_name = "SIGNATURE")]
+    pub allow: Vec<String>,
+    #[command(flatten)]
+    pub control: Control,
 }
 
 /// The faults that a served cluster accepts.

@@ -10,10 +10,10 @@ use serde::de::DeserializeOwned;
 use serve::control::api;
 use serve::control::api::{
     ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, NodeState, QueueState, SharedStoreState,
-    StateResponse, Verdict,
+    StateResponse, Unchecked, Verdict, Violation,
 };
 
-use crate::arguments::{Control, Fault, FaultKind};
+use crate::arguments::{self, Control, Fault, FaultKind};
 use crate::output;
 
 /// The environment variable with the default for `--control`.
@@ -24,7 +24,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The HTTP method and body of a request.
 enum Request<'a> {
-    Get,
+    /// With the parameters of the URL.
+    Get(Vec<(&'a str, &'a str)>),
     Delete,
     Post(&'a FaultRequest),
 }
@@ -45,7 +46,9 @@ fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Re
     let url = format!("http://{}{path}", address.trim_start_matches("http://").trim_end_matches('/'));
     let token = std::env::var(TOKEN_ENV).map(|token| format!("Bearer {token}")).unwrap_or_default();
     let response = match request {
-        Request::Get => agent.get(&url).header("Authorization", &token).call(),
+        Request::Get(parameters) => {
+            agent.get(&url).query_pairs(parameters.iter().copied()).header("Authorization", &token).call()
+        }
         Request::Delete => agent.delete(&url).header("Authorization", &token).call(),
         Request::Post(fault_request) => {
             let body = serde_json::to_string(fault_request).expect("the value serializes to JSON");
@@ -107,7 +110,7 @@ fn heal(control: &Control) -> Result<Status, CliError> {
 
 /// Prints the cluster's nodes, faults, and partitions or queues.
 pub fn state(control: &Control) -> Result<Status, CliError> {
-    let state: StateResponse = send_request(control, api::STATE, &Request::Get)?;
+    let state: StateResponse = send_request(control, api::STATE, &Request::Get(Vec::new()))?;
     print(control.json, &state, || describe(&state))?;
     Ok(Status::Good)
 }
@@ -161,21 +164,42 @@ fn describe_queue(queue: &QueueState, has_own_leader: bool) -> String {
 }
 
 /// Fetches and prints the cluster's verdict.
-pub fn verdict(control: &Control) -> Result<Status, CliError> {
-    let verdict: Verdict = send_request(control, api::VERDICT, &Request::Get)?;
-    print_verdict(&verdict, control.json)
+pub fn verdict(arguments: &arguments::Verdict) -> Result<Status, CliError> {
+    let parameters = arguments.allow.iter().map(|signature| ("allow", signature.as_str())).collect();
+    let verdict: Verdict = send_request(&arguments.control, api::VERDICT, &Request::Get(parameters))?;
+    print_verdict(&verdict, arguments.control.json)
 }
 
-/// Prints a verdict. The exit status is 1 if it has a violation.
+/// Prints a verdict. The exit status is 1 if it has a violation or is incomplete.
 pub(super) fn print_verdict(verdict: &Verdict, json: bool) -> Result<Status, CliError> {
-    print(json, verdict, || match verdict.violations.as_slice() {
-        [] if verdict.facts == 0 => "NOTHING to judge yet\n".to_owned(),
-        [] => format!("PASS: {} facts, and nothing that must not happen\n", verdict.facts),
-        violations => {
-            violations.iter().map(|it| format!("FAIL: {} at {:.3}s: {}\n", it.oracle, it.at, it.summary)).collect()
-        }
-    })?;
-    Ok(if verdict.violations.is_empty() { Status::Good } else { Status::Failed })
+    print(json, verdict, || describe_verdict(verdict))?;
+    Ok(if verdict.violations.is_empty() && !verdict.incomplete { Status::Good } else { Status::Failed })
+}
+
+fn describe_verdict(verdict: &Verdict) -> String {
+    let mut lines = Vec::new();
+    for Violation { signature, summary, at, .. } in &verdict.violations {
+        lines.push(format!("FAIL: {signature} at {at:.3}s: {}", state::one_line(summary)));
+    }
+    for Unchecked { signature, summary } in &verdict.unchecked {
+        lines.push(format!("INCOMPLETE: {signature}: {}", state::one_line(summary)));
+    }
+    if verdict.incomplete {
+        lines.push("help: end the faults and ask again once the cluster is healthy, or pass --allow SIGNATURE".into());
+    } else if verdict.violations.iter().any(|violation| violation.oracle == "lost-write") {
+        lines.push("help: if your settings are meant to permit a loss, pass --allow SIGNATURE".into());
+    } else if lines.is_empty() && verdict.facts == 0 {
+        lines.push("NOTHING to judge yet".into());
+    } else if lines.is_empty() {
+        let allowed =
+            verdict.allowed.iter().map(|(signature, count)| format!("; {count} lost as allowed ({signature})"));
+        lines.push(format!(
+            "PASS: {} facts, and nothing that must not happen{}",
+            verdict.facts,
+            allowed.collect::<String>()
+        ));
+    }
+    lines.join("\n") + "\n"
 }
 
 fn print(json: bool, response: &impl serde::Serialize, text: impl FnOnce() -> String) -> Result<(), CliError> {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use host::real::SharedRecorder;
 use runner::error::CliError;
 use runner::{Status, build};
-use serve::control::Control;
+use serve::control::{Allow, Control, VerdictOptions};
 use serve::{Certificates, Cluster, DataDirectory, EventFormatter, Node, PendingElections, Readiness, TraceFile};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -53,7 +53,11 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let mode = if arguments.trace.is_some() { Mode::Full } else { Mode::None };
     let recorder = SharedRecorder::new(mode);
     let token = std::env::var(TOKEN_ENV).ok();
-    let listen = |address| Control::listen_for(setup.system(), address, token, nodes.clone(), recorder.clone());
+    let allow = Allow::default().with(setup.system(), &arguments.allow);
+    let allow = allow.map_err(|problem| CliError::input(format!("error: --allow: {problem}")))?;
+    let options = VerdictOptions { allow, has_other_nodes: nodes.len() < setup.nodes().len() };
+    let listen =
+        |address| Control::listen_for(setup.system(), address, token, nodes.clone(), recorder.clone(), options);
     let control = arguments.control.map(listen);
     let mut control = control.transpose().map_err(to_cli_error)?;
     let data = DataDirectory::open(arguments.data.as_deref()).map_err(to_cli_error)?;

@@ -26,6 +26,7 @@ pub fn is_routine(kind: &EventKind) -> bool {
             | K::MessageProcessed { succeeded: true, .. }
             | K::MessageSettled { .. }
             | K::MessageEnqueued { .. }
+            | K::MessageAccepted { .. }
             | K::MessageAssigned { .. }
             | K::MessageRemoved { reason: RemovalReason::Acked, .. }
             | K::RaftApplied { .. }

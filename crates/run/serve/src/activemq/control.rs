@@ -7,13 +7,19 @@ use state::ClusterState;
 use crate::Node;
 use crate::control::ClusterRules;
 use crate::control::api::{SharedStoreState, StateResponse};
+use crate::control::losses::LossCheck;
 use crate::queue::control::{new_judge, queue_states};
+use crate::queue::losses::QueueLosses;
 
 pub(super) struct ActiveMqRules;
 
 impl ClusterRules for ActiveMqRules {
     fn new_judge(&self, _: &[Node]) -> Judge {
         new_judge(System::ActiveMq)
+    }
+
+    fn new_loss_check(&self) -> Box<dyn LossCheck> {
+        Box::<QueueLosses>::default()
     }
 
     fn check_fault(&self, fault_type: FaultType, to: Option<&[Node]>) -> Result<(), String> {

@@ -15,7 +15,7 @@ pub const FAULTS: &str = "/v1/faults";
 pub const TOPICS: &str = "/v1/topics";
 /// The route whose `GET` returns the [`StateResponse`].
 pub const STATE: &str = "/v1/state";
-/// The route whose `GET` returns the [`Verdict`].
+/// The route whose `GET` returns the [`Verdict`]. Each parameter `allow` permits the losses with a signature.
 pub const VERDICT: &str = "/v1/verdict";
 
 /// The JSON form of the [`FaultType`]s that a served cluster supports.
@@ -210,21 +210,38 @@ pub struct StateResponse {
 pub struct Violation {
     /// The oracle's slug, such as `log-matching`.
     pub oracle: String,
+    /// The oracle with the kind of violation, such as `lost-write/acked-one/after-election`.
+    pub signature: String,
     /// A description of the violation.
     pub summary: String,
     /// The time in seconds since the start.
     pub at: f64,
 }
 
+/// Records of which it is not known whether they are lost.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Unchecked {
+    /// The signature with which `allow` permits their loss.
+    pub signature: String,
+    /// The records, and the reason.
+    pub summary: String,
+}
+
 /// The response to `GET /v1/verdict`: the oracles' verdict on the events so far.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Verdict {
-    /// `pass`, `fail`, or `nothing` if there was nothing to judge yet.
+    /// `pass`, `fail`, or `nothing` if there was nothing to judge yet. As in a run's record, an incomplete verdict is `fail`.
     pub verdict: String,
+    /// Whether there is no violation, and something is `unchecked`.
+    pub incomplete: bool,
     /// The number of checks that the oracles made.
     pub facts: u64,
-    /// The violations found so far.
+    /// The violations found so far, in the order of time.
     pub violations: Vec<Violation>,
+    /// The records that could not be checked.
+    pub unchecked: Vec<Unchecked>,
+    /// The number of lost records for each signature that `allow` permits.
+    pub allowed: BTreeMap<String, u64>,
 }
 
 /// The body of a response with an error status.

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use http1::{Parsed, Parser, Request};
+use percent_encoding::percent_decode_str;
 use serde::Serialize;
 
 use super::api::ErrorResponse;
@@ -22,7 +23,20 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 pub(super) struct ControlRequest {
     pub method: String,
     pub path: String,
+    /// The text after the `?` of the URL.
+    pub query: String,
     pub body: String,
+}
+
+impl ControlRequest {
+    /// The decoded values of the only parameter that a route has.
+    pub fn values_of(&self, parameter: &str) -> Result<Vec<String>, String> {
+        let value = |pair: &str| match pair.split_once('=') {
+            Some((name, value)) if name == parameter => Ok(percent_decode_str(value).decode_utf8_lossy().into_owned()),
+            _ => Err(format!("{} takes only the parameter {parameter}=VALUE", self.path)),
+        };
+        self.query.split('&').filter(|pair| !pair.is_empty()).map(value).collect()
+    }
 }
 
 /// An HTTP status and a JSON body.
@@ -168,8 +182,8 @@ fn read_request(request: &Request, parser: &Parser, policy: &AccessPolicy) -> Re
     let Some(body) = str::from_utf8(&request.body).ok().filter(|body| body.len() <= MAX_BODY_BYTES) else {
         return Err(invalid_body());
     };
-    let path = request.target.split('?').next().unwrap_or_default().to_owned();
-    Ok(ControlRequest { method: request.method.clone(), path, body: body.to_owned() })
+    let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
+    Ok(ControlRequest { method: request.method.clone(), path: path.into(), query: query.into(), body: body.into() })
 }
 
 fn invalid_body() -> ControlResponse {

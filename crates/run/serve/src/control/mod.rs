@@ -2,14 +2,16 @@
 //!
 //! [`api`] defines the JSON. `http` reads requests on separate threads and passes them to the thread that calls
 //! [`Control::poll`], so no state is shared. `faults` tracks the active faults, `links` builds link faults, and
-//! `status` reports the state. Each kind of broker implements the trait in `rules`.
+//! `status` reports the state. `verdict` and `losses` judge the cluster. Each kind of broker implements the trait in `rules`.
 
 pub mod api;
 mod faults;
 mod http;
 mod links;
+pub(crate) mod losses;
 mod rules;
 mod status;
+mod verdict;
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
@@ -19,17 +21,17 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use host::real::{LinkFault, SharedRecorder};
-use oracle::{Finding, Judge};
 use scenario::{FaultType, Problem, Selector, System};
 use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, FaultTarget, Name, NodeList};
 
-use self::api::{
-    ActiveFault, FaultRequest, HealResponse, State, StateResponse, TopicRequest, TopicResponse, Verdict, Violation,
-};
+use self::api::{ActiveFault, FaultRequest, HealResponse, State, StateResponse, TopicRequest, TopicResponse, Verdict};
 use self::faults::{ActiveFaults, Fault};
 use self::http::{ControlRequest, ControlResponse, PendingRequest};
+pub use self::losses::Allow;
 pub(crate) use self::rules::ClusterRules;
+use self::verdict::ClusterChecks;
+pub use self::verdict::VerdictOptions;
 use crate::node::{find, nodes_in_group};
 use crate::profile::Profile;
 use crate::{Cluster, Node, ServeError};
@@ -47,8 +49,7 @@ pub struct Control {
     stopped: BTreeSet<Node>,
     paused: BTreeSet<Node>,
     state: ClusterState,
-    judge: Judge,
-    findings: Vec<Finding>,
+    checks: ClusterChecks,
     /// The threads that are creating topics, each with the channel for its response.
     creations: Vec<(JoinHandle<ControlResponse>, Sender<ControlResponse>)>,
 }
@@ -65,10 +66,11 @@ impl Control {
         token: Option<String>,
         nodes: Vec<Node>,
         recorder: SharedRecorder,
+        options: VerdictOptions,
     ) -> Result<Control, ServeError> {
         let (address, requests) = http::listen(address, token)?;
         let rules = (Profile::of(system).new_rules)();
-        let judge = rules.new_judge(&nodes);
+        let checks = ClusterChecks::new(system, &*rules, &nodes, options);
         Ok(Control {
             system,
             rules,
@@ -80,8 +82,7 @@ impl Control {
             stopped: BTreeSet::new(),
             paused: BTreeSet::new(),
             state: ClusterState::default(),
-            judge,
-            findings: Vec::new(),
+            checks,
             creations: Vec::new(),
         })
     }
@@ -96,7 +97,7 @@ impl Control {
         self.rules.observe(events);
         for event in events {
             self.state.apply(event);
-            self.judge.observe(event, &mut self.findings);
+            self.checks.observe(event, &self.state);
         }
     }
 
@@ -146,18 +147,7 @@ impl Control {
 
     /// The oracles' verdict on the events so far.
     pub fn verdict(&self) -> Verdict {
-        let facts = self.judge.report().iter().map(|report| report.facts).sum();
-        let violations: Vec<Violation> = self
-            .findings
-            .iter()
-            .map(|it| Violation { oracle: it.oracle.into(), summary: it.summary.clone(), at: it.at as f64 / 1e9 })
-            .collect();
-        let verdict = match (violations.is_empty(), facts) {
-            (false, _) => "fail",
-            (true, 0) => "nothing",
-            _ => "pass",
-        };
-        Verdict { verdict: verdict.into(), facts, violations }
+        self.checks.verdict(&self.state)
     }
 
     fn handle_request(&mut self, request: &ControlRequest, cluster: &mut Cluster) -> ControlResponse {
@@ -175,7 +165,13 @@ impl Control {
                 ControlResponse::ok(&HealResponse { ended: ended.into_iter().map(|fault| fault.name).collect() })
             }
             ("GET", api::STATE) => ControlResponse::ok(&self.state()),
-            ("GET", api::VERDICT) => ControlResponse::ok(&self.verdict()),
+            ("GET", api::VERDICT) => {
+                let allowed = request.values_of("allow");
+                match allowed.and_then(|signatures| self.checks.verdict_allowing(&self.state, &signatures)) {
+                    Ok(verdict) => ControlResponse::ok(&verdict),
+                    Err(problem) => ControlResponse::error(400, problem),
+                }
+            }
             (_, api::FAULTS | api::TOPICS | api::STATE | api::VERDICT) => {
                 ControlResponse::error(405, format!("{} takes no {}", request.path, request.method))
             }

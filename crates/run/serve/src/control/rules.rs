@@ -6,12 +6,16 @@ use state::ClusterState;
 use trace::Event;
 
 use super::api::StateResponse;
+use super::losses::LossCheck;
 use crate::Node;
 
 /// Judges a served cluster of one kind of broker, and decides when the cluster has recovered.
 pub(crate) trait ClusterRules: Send {
     /// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
     fn new_judge(&self, nodes: &[Node]) -> Judge;
+
+    /// Creates the check for lost records.
+    fn new_loss_check(&self) -> Box<dyn LossCheck>;
 
     /// Follows the cluster's events.
     fn observe(&mut self, _events: &[Event]) {}

@@ -7,8 +7,10 @@ use scenario::OracleId;
 use state::ClusterState;
 use trace::{Event, EventKind};
 
+use super::losses::KafkaLosses;
 use crate::Node;
 use crate::control::ClusterRules;
+use crate::control::losses::LossCheck;
 
 /// The oracles that need no client events. Clients are other programs, which record none.
 const ORACLES: [OracleId; 15] = [
@@ -40,6 +42,10 @@ impl ClusterRules for KafkaRules {
     fn new_judge(&self, nodes: &[Node]) -> Judge {
         let kraft = nodes.iter().any(|node| matches!(node, Node::Controller(_)));
         Judge::new(Context { kraft, ..Context::default() }, &ORACLES.map(OracleId::slug))
+    }
+
+    fn new_loss_check(&self) -> Box<dyn LossCheck> {
+        Box::<KafkaLosses>::default()
     }
 
     fn observe(&mut self, events: &[Event]) {

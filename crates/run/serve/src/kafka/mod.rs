@@ -5,6 +5,7 @@ mod directory;
 pub(crate) mod event_formatter;
 mod launch;
 mod layout;
+mod losses;
 mod probe;
 mod settings;
 mod setup;

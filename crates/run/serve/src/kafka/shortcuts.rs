@@ -21,7 +21,7 @@ impl Control {
         nodes: Vec<Node>,
         recorder: SharedRecorder,
     ) -> Result<Control, ServeError> {
-        Control::listen_for(System::Kafka, address, token, nodes, recorder)
+        Control::listen_for(System::Kafka, address, token, nodes, recorder, crate::control::VerdictOptions::default())
     }
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod control;
 pub(crate) mod directory;
 pub(crate) mod elections;
 pub(crate) mod layout;
+pub(crate) mod losses;
 
 use crate::profile::PortHelp;
 

@@ -7,7 +7,9 @@ use state::ClusterState;
 use crate::Node;
 use crate::control::ClusterRules;
 use crate::control::api::StateResponse;
+use crate::control::losses::LossCheck;
 use crate::queue::control::{new_judge, queue_states, queues};
+use crate::queue::losses::QueueLosses;
 
 /// The id of the metadata store's Raft group.
 const METADATA_GROUP: u64 = 0;
@@ -17,6 +19,10 @@ pub(super) struct RabbitMqRules;
 impl ClusterRules for RabbitMqRules {
     fn new_judge(&self, _: &[Node]) -> Judge {
         new_judge(System::RabbitMq)
+    }
+
+    fn new_loss_check(&self) -> Box<dyn LossCheck> {
+        Box::<QueueLosses>::default()
     }
 
     /// Whether the metadata store and all queues have a leader, all their members have caught up, and the brokers reach

@@ -88,6 +88,12 @@ pub enum Notice {
 /// The outputs of the destinations and of the connections share one queue, which keeps events and frames in order.
 pub enum Output {
     Event(EventKind),
+    /// A queue has become responsible for an entry.
+    Accepted {
+        queue: Name,
+        entry: u64,
+        is_persistent: bool,
+    },
     /// The broker has reached the limit with this name, of so many bytes.
     LimitReached(&'static str, u64),
     Notice(ConnectionId, Notice),

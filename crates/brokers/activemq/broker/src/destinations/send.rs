@@ -6,7 +6,8 @@ use flaws::activemq::Flaw;
 use trace::{EventKind, Name, RemovalReason};
 
 use super::{
-    Batch, ConnectionId, Declaration, Destination, Destinations, Entry, Notice, QueueId, Refusal, TransactionId, Waiter,
+    Batch, ConnectionId, Declaration, Destination, Destinations, Entry, Notice, Output, QueueId, Refusal,
+    TransactionId, Waiter,
 };
 use crate::journal::Record;
 use crate::message::{Message, QueueHeaders};
@@ -81,7 +82,7 @@ impl Destinations {
             self.batch.waiters.push(Waiter::Send(connection, entry));
             self.storing.insert(entry, (message, queues));
         } else {
-            queues.into_iter().for_each(|id| self.enqueue(id, entry, &message));
+            queues.into_iter().for_each(|id| self.accept(id, entry, &message));
             self.notify(connection, Notice::Completed(Ok(())));
         }
     }
@@ -137,7 +138,7 @@ impl Destinations {
                 assert!(entry > self.last_stored_entry, "the journal completes sends in the order of their arrival");
                 self.last_stored_entry = entry;
                 message.producer.iter().filter(|_| message.is_persistent).for_each(|id| self.audit.record(id));
-                queues.into_iter().for_each(|id| self.enqueue(id, entry, &message));
+                queues.into_iter().for_each(|id| self.accept(id, entry, &message));
             }
             if let Waiter::Send(connection, _) | Waiter::Response(connection) = waiter {
                 self.notify(connection, Notice::Completed(Ok(())));
@@ -165,6 +166,15 @@ impl Destinations {
         batch.records.append(&mut self.batch.records);
         batch.waiters.append(&mut self.batch.waiters);
         self.batch = batch;
+    }
+
+    /// Enqueues a message whose send is complete. A queue that is not durable ends with its connection, so it promises nothing.
+    pub(super) fn accept(&mut self, id: QueueId, entry: u64, message: &Rc<Message>) {
+        self.enqueue(id, entry, message);
+        if let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_durable) {
+            let accepted = Output::Accepted { queue: queue.name, entry, is_persistent: message.is_persistent };
+            self.outputs.push_back(accepted);
+        }
     }
 
     /// Does nothing if the queue was deleted while the message waited for the journal.

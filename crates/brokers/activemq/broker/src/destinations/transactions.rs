@@ -99,7 +99,7 @@ impl Destinations {
                 self.batch.waiters.push(Waiter::Committed(entry));
                 self.storing.insert(entry, (message, queues));
             } else {
-                queues.into_iter().for_each(|queue| self.enqueue(queue, entry, &message));
+                queues.into_iter().for_each(|queue| self.accept(queue, entry, &message));
             }
         }
         if waits {

@@ -7,6 +7,7 @@ use rabbitmq_queue::{ChannelId, Command, Effect, Queue, Reply};
 use sorted::Map;
 use trace::EventKind;
 
+use super::acceptance::PendingAcceptances;
 use super::mirroring::Mirroring;
 use super::respond;
 use super::store::Store;
@@ -22,6 +23,7 @@ pub struct ClassicQueue {
     pub(super) store: Option<Store>,
     pub(super) state: State,
     pub(super) mirroring: Option<Mirroring>,
+    pub(super) pending_acceptances: PendingAcceptances,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,7 +46,7 @@ impl ClassicQueue {
         if self.state == State::Running && self.mirroring.is_some() {
             self.apply_and_mirror(ctx, command);
         } else if self.state == State::Running {
-            for effect in self.queue.apply(ctx.wall(), command) {
+            for effect in self.effects_of(ctx, command) {
                 self.execute(ctx, effect);
             }
         }
@@ -107,7 +109,8 @@ impl ClassicQueues {
         ctx.emit(EventKind::QueueLeaderStarted { queue: info.name, term: 0 });
         ctx.set_queue_timer(info.id, queue.next_timer());
         let mirroring = info.is_mirrored().then(Mirroring::default);
-        let mut started = ClassicQueue { info, queue, store, state: State::Running, mirroring };
+        let pending_acceptances = PendingAcceptances::new();
+        let mut started = ClassicQueue { info, queue, store, state: State::Running, mirroring, pending_acceptances };
         started.update_mirrors(ctx);
         self.0.insert(started.info.id, started);
     }

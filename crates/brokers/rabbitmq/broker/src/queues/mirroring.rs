@@ -10,6 +10,7 @@ use rabbitmq_queue::{ChannelId, Command, Effect, Publisher, Queue, Reply, Stored
 use sorted::Map;
 use trace::EventKind;
 
+use super::acceptance::PendingAcceptances;
 use super::classic::{ClassicQueue, ClassicQueues, State};
 use super::mirror_message::{MirrorMessage, Progress, Update};
 use super::respond;
@@ -56,7 +57,7 @@ impl ClassicQueue {
                 update.publishers.push((channel, None));
                 self.queue.apply(ctx.wall(), command)
             }
-            command => self.queue.apply(ctx.wall(), command),
+            command => self.effects_of(ctx, command),
         };
         let mut local = Vec::new();
         for effect in effects {
@@ -121,7 +122,8 @@ impl ClassicQueue {
         let id = self.info.id;
         let Some(mirroring) = self.mirroring.as_mut().filter(|_| ctx.running.is_saved) else { return };
         let stored = mirroring.receipts.values().copied().min().unwrap_or(0);
-        while let Some((_, publisher)) = mirroring.confirms.pop_front_if(|(receipt, _)| *receipt <= stored) {
+        while let Some((_, publisher)) = self.mirroring().confirms.pop_front_if(|(receipt, _)| *receipt <= stored) {
+            self.record_acceptance(ctx, publisher.channel, publisher.sequence);
             respond(ctx, id, publisher.channel, Response::Reply(Reply::Confirm { sequence: publisher.sequence }));
         }
     }
@@ -197,7 +199,9 @@ impl ClassicQueues {
         let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), ctx.wall());
         let store = info.declaration.durable.then(|| Store::new(info.id));
         let mirroring = Some(Mirroring { copy: Some(StoredQueue::default()), ..Mirroring::default() });
-        self.0.insert(info.id, ClassicQueue { info, queue, store, state: State::Mirror, mirroring });
+        let pending_acceptances = PendingAcceptances::new();
+        self.0
+            .insert(info.id, ClassicQueue { info, queue, store, state: State::Mirror, mirroring, pending_acceptances });
     }
 
     pub fn on_mirror_message(&mut self, ctx: &mut Context, from: NodeId, id: QueueId, message: MirrorMessage) {

@@ -1,5 +1,6 @@
 //! The queues that run on this node.
 
+mod acceptance;
 mod classic;
 mod dead_letters;
 mod entry;

@@ -198,7 +198,12 @@ impl ClassicQueues {
             match channel.id {
                 // No channel has this id: the write is a mirrored queue's, and its master waits for the receipt.
                 0 => send_receipt(ctx, queue, channel.node, sequence),
-                _ => respond(ctx, queue, channel, Response::Reply(Reply::Confirm { sequence })),
+                _ => {
+                    if let Some(classic) = self.0.get_mut(&queue) {
+                        classic.record_acceptance(ctx, channel, sequence);
+                    }
+                    respond(ctx, queue, channel, Response::Reply(Reply::Confirm { sequence }));
+                }
             }
         }
         ctx.ensure_timer(Timer::StoreSync(queue), WRITEBACK_DELAY);
