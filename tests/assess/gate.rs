@@ -4,8 +4,8 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{assess, items, text, with_case};
-use crate::support::{assert_status, take};
+use super::{FILE, assess, items, text, with_case, with_one_broker};
+use crate::support::{assert_contains, assert_status, json_lines, odradek, take};
 
 fn rules(report: &Value) -> Vec<&str> {
     items(&report["findings"]).iter().map(|finding| text(&finding["rule"])).collect()
@@ -58,4 +58,18 @@ fn nodes_without_volumes_and_clients_without_acknowledgements_fail() {
         let report = assess(&with_case("assess-fails", &format!("traps/{case}")), "in");
         assert!(report["verdict"] == "fail" && rules(&report).contains(&rule), "{case}: {:?}", rules(&report));
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_assessment_that_ignores_a_setting_of_durability_is_incomplete() {
+    let folder = with_one_broker("assess-incomplete");
+    folder.write("server.properties", folder.read(FILE) + "vendor.fsync=never\n");
+    let failing = json_lines(&odradek(&folder.0, &["assess", "server.properties", "--json"]));
+    let ids = failing.last().unwrap()["failing"].as_array().unwrap().iter();
+    folder.write("accepted", ids.map(|id| format!("{}\n", id.as_str().unwrap())).collect::<String>());
+    let command = "assess server.properties --accept accepted";
+    let printed = assert_status(&folder, command, 1);
+    assert_contains(&printed, &["INCOMPLETE", "vendor.fsync"]);
+    assert_status(&folder, &format!("{command} --allow-incomplete"), 0);
 }

@@ -1,4 +1,4 @@
-//! Tests real-world properties files and topic descriptions: each setting is applied, rejected, or named in a warning.
+//! Tests real-world properties files and topic descriptions: each setting is applied, rejected, or named.
 
 use std::fs;
 
@@ -242,24 +242,23 @@ fn serve_warns_of_other_nodes_and_of_settings_that_it_does_not_apply() {
 
 #[test]
 #[ignore = "slow"]
-fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
+fn only_ignored_settings_of_durability_replication_or_timeouts_get_a_warning_and_an_entry() {
     let cases = Cases::new("harmless");
     let planned =
         cases.with_text("", "listeners=A://:1\nnum.replica.fetchers=1\nremote.log.storage.system.enable=false");
     assert_contains(&planned.messages, &["not simulated: listeners, num.replica.fetchers, remote."]);
     planned.assert_warnings(&[]);
-    for line in
-        ["socket.request.max.bytes=9", "remote.log.storage.system.enable=true", "log.dir=/a,/b", "vendor.replicas=2"]
-    {
+    for line in ["remote.log.storage.system.enable=true", "log.dir=/a,/b", "vendor.replicas=2"] {
         let planned = cases.with_text("", line);
         assert!(!planned.messages.contains("not simulated: "), "{}", planned.messages);
-        planned.assert_warnings(&["is not applied, and may change the result"]);
+        let plan = planned.assert_warnings(&["is not applied, and may change the result"]);
+        assert_eq!(plan.expect.ignored_settings.len(), 1, "{line}");
     }
     cases.with_text("", "# nothing").assert_warnings(&["no settings found"]);
     cases.with_text("", "KAFKA_MIN_INSYNC_REPLICAS=2").assert_warnings(&["did you mean `min.insync.replicas`?"]);
-    cases
-        .with_text("consumer.r=", "interceptor.classes=a.B")
-        .assert_warnings(&["`interceptor.classes` is not applied"]);
+    let planned = cases.with_text("consumer.r=", "interceptor.classes=a.B");
+    assert_contains(&planned.messages, &["not simulated: interceptor.classes"]);
+    assert_eq!(planned.assert_warnings(&[]).expect.ignored_settings, [""; 0]);
     cases
         .with_text("producer.w=", "\nacks=1\nenable.idempotence=true")
         .assert_refused("it:2: acks: enable.idempotence = true needs");

@@ -6,7 +6,7 @@ use std::process::Output;
 use sim::Verdict;
 use trace::EventKind;
 
-use crate::support::{Folder, assert_contains, assert_exit, file, odradek, parse_plan, run_traced};
+use crate::support::{Folder, assert_contains, assert_exit, assert_status, file, odradek, parse_plan, run_traced};
 
 /// The settings of Kafka's sample `server.properties`, and a few common additions.
 const BROKER: &str = "# Server Basics\nbroker.id=0\nnum.network.threads=3\nnum.io.threads=8\nsocket.request.max.bytes=104857600\n\
@@ -69,6 +69,43 @@ fn a_plan_applies_properties_files_and_lists_the_settings_that_it_ignores() {
     assert!(!output_text.contains("swordfish") && !plan.contains("swordfish"), "the password must not be printed");
 }
 
+const ZOOKEEPER: &str = r#"
+schema   = 1
+name     = "zk"
+intent   = "Everything survives a power loss of all ZooKeeper nodes."
+cluster  = { brokers = 3, zookeepers = 3 }
+topic    = [{ name = "orders", partitions = 1, replication = 3 }]
+producer = [{ name = "shop", topic = "orders", rate = "5/s" }]
+phases   = { chaos = "8s" }
+fault    = [{ at = "1s", kind = "power-loss", node = ["zk-1", "zk-2", "zk-3"], down = "5s", keep = "none" }]
+"#;
+
+#[test]
+fn an_ignored_setting_of_durability_makes_a_run_incomplete_until_it_is_accepted() {
+    let folder = Folder::with_file("force-sync", "zk.toml", ZOOKEEPER);
+    folder.write("zoo.cfg", "tickTime=2000\nforceSync=no\n");
+    let run = "run zk.toml --properties zoo.cfg --out r";
+    assert_contains(&assert_status(&folder, run, 1), &["INCOMPLETE", "forceSync (zoo.cfg:2)"]);
+    assert_contains(&assert_status(&folder, "run r/plan.toml --trace none", 1), &["INCOMPLETE", "forceSync"]);
+    assert_contains(&assert_status(&folder, &format!("{run} --set expect.ignored_settings=[]"), 0), &["PASS"]);
+}
+
+#[test]
+fn another_ignored_setting_is_listed_once_and_the_run_passes() {
+    let folder = Folder::with_file("listed-once", "zk.toml", ZOOKEEPER);
+    folder.write("server.properties", "vendor.banner=hello\n");
+    let printed = assert_status(&folder, "run zk.toml --properties server.properties --trace none", 0);
+    assert_contains(&printed, &["not simulated: vendor.banner", "PASS"]);
+    assert_eq!(printed.matches("vendor.banner").count(), 1, "{printed}");
+}
+
+#[test]
+fn a_served_cluster_with_a_verdict_refuses_an_ignored_setting_of_durability() {
+    let folder = Folder::with_file("serve-force-sync", "zoo.cfg", "forceSync=no\n");
+    let printed = assert_status(&folder, "serve --port 0 --control 127.0.0.1:0 --stop-on-eof --properties zoo.cfg", 2);
+    assert_contains(&printed, &["`serve` does not apply forceSync"]);
+}
+
 /// Topic descriptions in the format of Kafka 4, and one in that of Kafka 2.3.
 const TOPICS: &str = "\
 Topic: orders.v1\tTopicId: IzKxD9XvSfKQOtYNPSGVnQ\tPartitionCount: 2\tReplicationFactor: 3\tConfigs: cleanup.policy=compact,delete,min.insync.replicas=2
@@ -103,7 +140,9 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
         ],
     );
     let arguments = ["run", "scenarios/mine.toml", "--properties", "server.properties", "--trace", "none"];
-    assert_exit(&folder.0, &arguments, 0);
+    let output = assert_exit(&folder.0, &arguments, 1);
+    assert_contains(&text(&output.stdout), &["INCOMPLETE", "the run ignores min.insync.replica"]);
+    assert_exit(&folder.0, &[&arguments[..], &["--set", "expect.ignored_settings=[]"]].concat(), 0);
 
     folder.write("topics.txt", "Error: no such broker\n");
     let output = assert_exit(&folder.0, &["new", "none", "--topics", "topics.txt"], 2);
@@ -114,11 +153,11 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
 #[ignore = "slow"]
 fn a_run_with_files_can_be_repeated_as_printed() {
     let folder = Folder::new("properties-again");
-    let output = with_files(&folder, "run", &["--trace", "none"]);
+    let output = with_files(&folder, "run", &["--trace", "none", "--set", "expect.ignored_settings=[]"]);
     let output_text = text(&output.stdout);
     assert!(output.status.success(), "{output_text}{}", text(&output.stderr));
     let again = output_text.lines().find_map(|line| line.trim().strip_prefix("again:")).expect("a command");
-    let arguments: Vec<&str> = again.split_whitespace().skip(1).collect();
+    let arguments: Vec<&str> = again.split_whitespace().skip(1).map(|word| word.trim_matches('\'')).collect();
     assert_eq!(arguments.iter().filter(|word| **word == "--properties").count(), 3, "{again}");
     assert_exit(&folder.0, &arguments, 0);
 }

@@ -44,14 +44,17 @@ fn a_fault_of_a_disk_that_the_program_does_not_use_is_vacuous() {
 
 #[test]
 #[ignore = "slow"]
-fn a_power_loss_warns_of_the_mapped_files_on_the_disk_whose_data_it_keeps() {
+fn a_power_loss_that_keeps_the_data_of_a_mapped_file_on_the_disk_is_incomplete() {
     let script = "./client produce a; cat log 2>&-; echo old | tee log other /dev/shm/s >/dev/null; sync
         ./client map log; ./client map /dev/shm/s; exec sleep 100";
     let cases = [("none", &["mapped-file: log"][..]), ("all", &[])];
     for (keep, warnings) in cases {
         let loss = fault("1s", "power-loss", &format!("node = 'app'; keep = '{keep}'; down = '1s'"));
         let run = run("mapped-file", script, &(PRODUCER.to_owned() + &loss));
-        run.assert_ends(0, &["kept all unsynced data of the mapped file log"][..warnings.len()]);
+        match warnings {
+            [] => run.assert_ends(0, &["PASS"]),
+            _ => run.assert_ends(1, &["INCOMPLETE", "kept all unsynced data of the mapped file log"]),
+        }
         assert_eq!(run.lines(), ["Nld"]);
         assert_eq!(run.warnings(), warnings);
     }

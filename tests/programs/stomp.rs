@@ -63,3 +63,30 @@ fn the_verdict_of_a_service_without_heartbeats_names_the_connection_that_a_power
     let cause = "which succeeded. Queue orders: app-0 has not noticed the end of its connection";
     run("stomp-half-open", &service(&work), &scenario).assert_ends(1, &["flow/unfinished", cause]);
 }
+
+/// The scenario without its flow, and with these keys of `[expect]`.
+fn without_flow(keys: &str) -> String {
+    format!("{}[expect]\n{keys}", SCENARIO.split("expect.flows").next().unwrap())
+}
+
+const DROP: &str = r#"frame "ACK id:$ack""#;
+
+#[test]
+fn a_consuming_service_that_nothing_checks_is_incomplete_unless_the_scenario_lists_it() {
+    run("stomp-unchecked", &service(DROP), &without_flow(""))
+        .assert_ends(1, &["INCOMPLETE", "no flow or query covers its work", r#"unchecked_services = ["app"]"#]);
+    run("stomp-listed", &service(DROP), &without_flow("unchecked_services = ['app']"))
+        .assert_ends(0, &["PASS", "the work of app"]);
+    run("stomp-misspelt", "", &without_flow("unchecked_services = ['ap']")).assert_ends(2, &["`app`"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_flow_of_one_service_does_not_cover_the_service_that_consumes_its_outputs() {
+    let mailer = r#"{ name = "mailer", queues = ["invoices"], command = ["bash", "app.sh", "invoices"] }"#;
+    let scenario = SCENARIO.replace(r#""app.sh"] }"#, &format!(r#""app.sh"] }}, {mailer}"#));
+    let work = format!(r#"if [ "$1" ]; then {DROP}; else {BEGIN}; frame "COMMIT transaction:t receipt:$count"; fi"#);
+    let script = service(&work)
+        .replace("/queue/orders ack:client-individual'", "/queue/'\"${1:-orders}\"' ack:client-individual'");
+    run("stomp-second", &script, &scenario).assert_ends(1, &["INCOMPLETE", r#"unchecked_services = ["mailer"]"#]);
+}

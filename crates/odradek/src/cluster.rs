@@ -42,6 +42,8 @@ fn warn(warning: &Diagnostic) {
 struct PropertiesFile {
     file: String,
     path: String,
+    /// `[PATH=]FILE`.
+    argument: String,
     properties: Properties,
 }
 
@@ -108,14 +110,14 @@ impl Cluster {
     }
 
     /// Applies the settings of a Kafka properties file, like the `--properties` option: `server.properties` for the
-    /// cluster, or `producer.orders=producer.properties` for a service. Prints a warning on standard error for each
-    /// setting that is not applied but could change the result.
+    /// cluster, or `producer.orders=producer.properties` for a service. If a setting of durability,
+    /// replication or timeouts is not applied, runs are incomplete until you set `expect.ignored_settings=[]`.
     ///
     /// # Panics
     /// If the file cannot be read, or has a line that Kafka would reject.
     #[must_use]
-    pub fn properties(mut self, file: &str) -> Cluster {
-        let (destination, file) = Destination::split(file);
+    pub fn properties(mut self, argument: &str) -> Cluster {
+        let (destination, file) = Destination::split(argument);
         let properties = Properties::parse(&read_properties(Path::new(file)), destination.scope);
         let properties = properties.unwrap_or_else(|(line, problem)| {
             panic_with(&Diagnostic::of_file(&format!("{file}:{line}"), problem.message, problem.help.as_deref()))
@@ -125,7 +127,12 @@ impl Cluster {
         }
         properties.warnings(file).iter().for_each(warn);
         self.options.set.extend(properties.changes(destination.path));
-        self.properties.push(PropertiesFile { file: file.to_owned(), path: destination.path.to_owned(), properties });
+        self.properties.push(PropertiesFile {
+            file: file.to_owned(),
+            path: destination.path.to_owned(),
+            argument: argument.to_owned(),
+            properties,
+        });
         self
     }
 
@@ -226,7 +233,18 @@ impl Cluster {
     }
 
     fn scenario(&self) -> Scenario {
-        Scenario::parse_with(&self.file.display().to_string(), &self.text, &self.options).unwrap_or_else(|mut error| {
+        let scenario = self.parse(&self.options);
+        let ignored = self.properties.iter().flat_map(|PropertiesFile { file, argument, properties, .. }| {
+            properties.ignored_in(file, Destination::split(argument).0, &scenario)
+        });
+        let Some(change) = scenario.change_that_ignores(ignored.collect()) else { return scenario };
+        let mut options = self.options.clone();
+        options.set.insert(0, change);
+        self.parse(&options)
+    }
+
+    fn parse(&self, options: &Options) -> Scenario {
+        Scenario::parse_with(&self.file.display().to_string(), &self.text, options).unwrap_or_else(|mut error| {
             self.properties.iter().for_each(|it| it.properties.cite(&it.file, &it.path, &mut error));
             panic_with(&error)
         })
@@ -234,7 +252,7 @@ impl Cluster {
 
     /// Warns about settings in the properties files that conflict with the scenario.
     fn warn_of_conflicts(&self) {
-        for PropertiesFile { file, path, properties } in &self.properties {
+        for PropertiesFile { file, path, properties, .. } in &self.properties {
             properties.conflicts(file, path, &self.scenario()).iter().for_each(warn);
         }
     }

@@ -22,6 +22,8 @@ impl Observations {
                 self.labels.insert(what.as_str());
                 return;
             }
+            // The verdict names such a setting.
+            EventKind::ProgramWarned { problem, .. } if problem.as_str() == "ignored-setting" => return,
             EventKind::ProgramWarned { subject, .. } => format!("{service}: {subject}"),
             EventKind::ProgramExited { status, .. } => format!("{service} ended with {status}"),
             _ => return,

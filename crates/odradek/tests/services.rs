@@ -246,3 +246,22 @@ fn a_service_that_loops_without_awaiting_ends_the_test_with_its_seed() {
     assert_eq!(output.status.code(), Some(101), "{message}");
     assert!(message.contains("seed 0 hangs"), "{message}");
 }
+
+#[test]
+fn a_timeout_that_the_client_ignores_makes_a_run_incomplete_and_another_ignored_setting_does_not() {
+    let record_with = |name: &'static str| {
+        let service = move || async move {
+            let mut config = ClientConfig::new();
+            config.set("bootstrap.servers", "localhost:9092").set(name, "1000");
+            let producer: FutureProducer = config.create()?;
+            let record = FutureRecord::to("orders").key("a").payload("a");
+            producer.send(record, Duration::from_secs(5)).await.map_err(|(error, _)| error)?;
+            pending::<rdkafka::error::KafkaResult<()>>().await
+        };
+        Cluster::from_toml(CLUSTER).service("shop", service).run(0).record
+    };
+    let ignored = record_with("connections.max.idle.ms");
+    assert!(ignored.incomplete && ignored.reason.contains("`connections.max.idle.ms`"), "{}", ignored.reason);
+    let harmless = record_with("socket.max.fails");
+    assert!(harmless.reason.starts_with("PASS"), "{}", harmless.reason);
+}

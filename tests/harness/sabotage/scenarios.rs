@@ -62,7 +62,7 @@ impl Generator {
             let command = format!("['{path}', '{}', '{}']", self.system.name(), self.draw(&[1, 10, 1000]));
             let consumer =
                 format!("consumer = [{{ name = 'mailer', command = {command}, dir = 'harness/sabotage', {keys} }}]");
-            self.add("program", setup, producer, &consumer);
+            self.add("program", setup, producer, &format!("{consumer}\nexpect.unchecked_services = ['mailer']"));
         }
     }
 

@@ -16,6 +16,12 @@ fn assert_warnings(name: &str, more: &str, set: &[&str], phrases: &[&str]) {
     assert!(warnings.iter().zip(phrases).all(|(warning, phrase)| warning.message.contains(phrase)), "{warnings:?}");
 }
 
+/// Asserts that the run is incomplete, with `phrase` in its reason.
+#[track_caller]
+fn assert_incomplete(name: &str, more: &str, set: &[&str], phrase: &str) {
+    super::assert_verdict(&super::outcome(name, more, set), sim::Verdict::Fail, &["INCOMPLETE", phrase]);
+}
+
 /// A folder with the case as `s.toml`.
 fn with_case(name: &str) -> Folder {
     let folder = Folder::new(name);
@@ -27,8 +33,8 @@ fn with_case(name: &str) -> Folder {
 #[ignore = "slow"]
 fn a_rate_that_is_not_reached_gets_a_warning_unless_a_fault_explains_it() {
     let (case, crash) = ("rate-not-reached", "fault = [{ at = '0s', kind = 'crash', node = 'brokers' }]");
-    assert_warnings(case, "", &[], &["shop did not reach its rate of 1000/s"]);
-    assert_warnings(case, crash, &[], &["was behind before the first fault"]);
+    assert_warnings(case, "", &["expect.never=[]"], &["shop did not reach its rate of 1000/s"]);
+    assert_warnings(case, crash, &["expect.never=[]"], &["was behind before the first fault"]);
     assert_warnings(case, crash, &["producer.shop.rate=10/s"], &[]);
 }
 
@@ -36,17 +42,29 @@ fn a_rate_that_is_not_reached_gets_a_warning_unless_a_fault_explains_it() {
 #[ignore = "slow"]
 fn a_kafka_producer_that_waits_for_its_commits_gets_the_warning_about_its_rate() {
     let set = ["producer.shop.transaction=1", "producer.shop.rate=500/s", "phases.chaos=1s", "phases.settle=6s"];
-    assert_warnings("failing-record-never-sent", "", &set, &["record 500", "did not reach its rate of 500/s"]);
+    assert_warnings("failing-record-never-sent", "", &set, &["did not reach its rate of 500/s"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_failing_record_that_is_never_sent_gets_a_warning() {
+fn a_failing_record_that_is_never_sent_makes_the_run_incomplete() {
     let case = "failing-record-never-sent";
-    assert_warnings(case, "", &[], &["mailer never failed on record 500 of its `fails`: no node sent more than"]);
+    assert_incomplete(case, "", &[], "mailer never failed on record 500 of its `fails`: no node sent more than");
     assert_warnings(case, "", &["consumer.mailer.fails=[5]", "consumer.mailer.on_failure=skip"], &[]);
     let set = ["producer.shop.rate=1/s", "consumer.mailer.fails=[5, 500]"];
-    assert_warnings("rate-not-reached", "", &set, &["never failed on message 500 of"]);
+    assert_incomplete("rate-not-reached", "", &set, "never failed on message 500 of");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_limit_that_held_only_at_a_lower_rate_makes_the_run_incomplete() {
+    assert_incomplete("rate-not-reached", "", &[], "did not reach its rate");
+}
+
+#[test]
+fn a_fault_that_is_not_applied_as_written_makes_the_run_incomplete() {
+    let fault = "fault = [{ at = '0s', kind = 'clock', node = 'brokers', drift = '80%' }]";
+    assert_incomplete("rate-not-reached", fault, &["producer.shop.rate=1/s"], "is applied as 50%");
 }
 
 #[test]

@@ -39,9 +39,9 @@ fn burst_adds_its_records_once_on_every_broker_even_if_the_producer_restarts() {
 }
 
 #[test]
-fn burst_after_producers_stop_gets_a_warning() {
-    let (_, warnings) = run(SYSTEMS[1], "", &["producer.shop.bursts=[{ at = '1h', count = 10 }]"]);
-    assert_warning(&warnings, "burst/shop", &["0 of the 10"]);
+fn burst_after_producers_stop_makes_the_run_incomplete() {
+    let (outcome, _) = run(SYSTEMS[1], "", &["producer.shop.bursts=[{ at = '1h', count = 10 }]"]);
+    assert_verdict(&outcome, Verdict::Fail, &["INCOMPLETE", "0 of the 10"]);
 }
 
 #[test]

@@ -15,7 +15,7 @@ mod services;
 mod warning;
 
 pub use self::callers::CallerRecord;
-pub use self::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, declared_checks};
+pub use self::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, declared_checks, open_entries};
 pub use self::flows::{Behaviour, FlowHarm, FlowRecord, OutputShape};
 pub use self::measures::Measures;
 pub use self::run::{

@@ -1,8 +1,8 @@
-//! Defines a warning, which does not change a verdict.
+//! Defines a warning, on which no verdict depends. A doubt about the verdict is a check that was not made.
 
 use serde::{Deserialize, Serialize};
 
-/// A fact about a finished run that limits the meaning of its verdict.
+/// A fact about a finished run that is easy to miss.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Warning {
     /// `KIND/SUBJECT`, without figures that depend on the seed.

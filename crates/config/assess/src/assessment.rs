@@ -37,6 +37,21 @@ pub struct Assessment {
     pub patch: Option<ChangeSet>,
     /// The number of runs.
     pub runs: u64,
+    /// The number of reasons for which runs could not be judged. `simplifications` has them.
+    #[serde(skip)]
+    pub unjudged: usize,
+}
+
+impl Assessment {
+    /// The settings of durability, replication or timeouts that the runs ignore.
+    pub fn ignored_settings(&self) -> std::collections::BTreeSet<&str> {
+        self.warnings.iter().filter_map(|warning| warning.ignored_setting.as_deref()).collect()
+    }
+
+    /// Whether a finding may be missing, because a setting was ignored or a run could not be judged.
+    pub fn is_incomplete(&self) -> bool {
+        self.unjudged > 0 || !self.ignored_settings().is_empty()
+    }
 }
 
 /// The size and version of a cluster.

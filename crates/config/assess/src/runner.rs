@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim::{RunRecord, ServiceRow};
+use sim::{CheckKind, Conclusion, RunRecord, ServiceRow};
 
 /// A scenario that `odradek run` accepts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -60,4 +60,10 @@ pub enum Error {
     /// The runner chose to stop.
     #[error("the assessment was stopped")]
     Stopped,
+}
+
+/// Whether no check of a run has failed or is missing. An assessment reports what is not applied by itself.
+pub(crate) fn has_passed(record: &RunRecord) -> bool {
+    let checks = record.checks_or_verdict();
+    checks.iter().all(|check| check.kind == CheckKind::Applied || check.conclusion() == Conclusion::Pass)
 }

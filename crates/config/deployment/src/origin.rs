@@ -217,12 +217,33 @@ pub struct Message {
     pub text: String,
     /// The action that the user can take.
     pub help: Option<String>,
+    /// The setting of durability, replication or timeouts that a run ignores, if the remark is about one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ignored_setting: Option<Box<str>>,
 }
 
 impl Message {
+    /// The argument of [`Message::ignoring`] for a configuration that is not read, and so may have any setting.
+    pub(crate) const UNREAD_SETTINGS: &str = "an unread configuration";
+
     /// A message without help.
     pub fn new(location: Location, text: impl Into<String>) -> Message {
-        Message { location, text: text.into(), help: None }
+        Message { location, text: text.into(), help: None, ignored_setting: None }
+    }
+
+    /// Marks the remark as being about a setting without which no run passes.
+    pub fn ignoring(self, setting: &str) -> Message {
+        Message { ignored_setting: Some(setting.into()), ..self }
+    }
+
+    /// As [`Message::ignoring`], if the name shows that the setting affects durability, replication or timeouts.
+    pub fn about_setting(self, name: &str) -> Message {
+        if plan::settings::affects_guarantees(name) { self.ignoring(name) } else { self }
+    }
+
+    /// The remark's entry in `expect.ignored_settings`.
+    pub fn ignored_entry(&self) -> Option<String> {
+        Some(format!("{} ({})", self.ignored_setting.as_ref()?, self.location))
     }
 
     /// Adds the action that the user can take.

@@ -25,6 +25,8 @@ pub trait Reader {
     fn parse_plan(&self, file: &str, text: &str, options: &Options) -> Result<Plan, ScenarioError>;
     /// See [`Plan::warnings`].
     fn warnings(&self, plan: &Plan) -> Vec<Diagnostic>;
+    /// See [`Plan::unapplied`].
+    fn unapplied(&self, plan: &Plan) -> Vec<(String, Problem)>;
     /// See [`Plan::exceeds_memory`].
     fn exceeds_memory(&self, plan: &Plan, limit: u64, traced: bool) -> Option<String>;
     /// See [`Plan::exceeds_resident_memory`].
@@ -71,6 +73,13 @@ impl Plan {
     #[inline]
     pub fn warnings(&self) -> Vec<Diagnostic> {
         reader().warnings(self)
+    }
+
+    /// The parts of the plan that a run does not apply as they are written, each with its path. They make it incomplete.
+    #[inline]
+    #[doc(hidden)]
+    pub fn unapplied(&self) -> Vec<(String, Problem)> {
+        reader().unapplied(self)
     }
 
     /// Returns an error message if the run's estimated address space exceeds `limit` bytes, as `ulimit -v` counts them.

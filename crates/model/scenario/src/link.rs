@@ -26,7 +26,11 @@ impl Reader for ScenarioReader {
     }
 
     fn warnings(&self, plan: &Plan) -> Vec<Diagnostic> {
-        lint::find(systems::of_plan(plan), plan)
+        lint::find(systems::of_plan(plan), plan).diagnostics
+    }
+
+    fn unapplied(&self, plan: &Plan) -> Vec<(String, Problem)> {
+        lint::find(systems::of_plan(plan), plan).unapplied
     }
 
     fn exceeds_memory(&self, plan: &Plan, limit: u64, traced: bool) -> Option<String> {

@@ -61,6 +61,11 @@ impl Component for AllPrograms {
         let log = run.programs().log.borrow();
         (records.indirect_services, records.has_output) = (log.indirect.clone(), !log.lines.is_empty());
         records.likely_cause = Refusal::describe_first(&log);
+        let peers = run.state.steps.peers.borrow();
+        records.peers =
+            peers.iter().map(|(service, peer)| (service.as_str(), harness::topology::service_of(*peer))).collect();
+        records.unobserved_services = run.programs().originals.unobserved_ports.borrow().keys().cloned().collect();
+        records.unmade_checks.extend(log.warnings.iter().filter_map(|it| warnings::unmade_check(&run.plan, it)));
         records.warnings.extend(warnings::of_refused_requests(run));
         records.warnings.extend(warnings::of_unobserved_ports(run));
     }

@@ -1,8 +1,10 @@
-//! Finds the warnings that follow from the state of stubs and original brokers.
+//! Finds the warnings that follow from the state of stubs and original brokers, and the checks that a
+//! problem of a program rules out.
 
 use harness::context::RunContext;
-use outcome::Warning;
-use plan::{Flow, FlowEnd};
+use outcome::{CheckKind, CheckRecord, Warning};
+use plan::{Flow, FlowEnd, Plan};
+use processes::ProgramWarning;
 
 use crate::HasPrograms;
 
@@ -31,4 +33,23 @@ pub fn of_unobserved_ports(run: &RunContext) -> Vec<Warning> {
         Warning::new("unobserved-port", service, message)
     };
     run.programs().originals.unobserved_ports.borrow().iter().map(warning).collect()
+}
+
+/// The check that was not made because of a program's problem, if a verdict depends on that.
+pub fn unmade_check(
+    plan: &Plan,
+    ProgramWarning { node, problem, subject, .. }: &ProgramWarning,
+) -> Option<CheckRecord> {
+    let service = harness::topology::service_of(trace::Name::new(node));
+    let is_program = plan.program(service).is_some();
+    let check = match problem.as_str() {
+        "mapped-file" if is_program => format!("the power loss of {service}"),
+        "unchecked-compatibility" => format!("the compatibility of the schemas in {service}"),
+        // A built-in broker refuses the frames that their observer cannot read.
+        "bad-protocol" if is_program && plan.original.is_selected() => format!("the traffic of {service}"),
+        _ => return None,
+    };
+    let help = state::program_warning_help(problem).unwrap_or_default();
+    let reason = format!("{node} {}. {help}", state::describe_program_warning(problem, subject));
+    Some(CheckRecord::held(CheckKind::Applied, check).not_checked(reason))
 }

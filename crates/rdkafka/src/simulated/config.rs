@@ -30,7 +30,8 @@ pub enum RDKafkaLogLevel {
     Debug = 7,
 }
 
-/// A client's settings, under librdkafka's names. A setting that is not modelled gives a warning.
+/// A client's settings, under librdkafka's names. A setting that is not modelled gives a warning, and makes the run
+/// incomplete if it is a timeout or concerns commits.
 #[derive(Clone)]
 #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
 pub struct ClientConfig {

@@ -23,8 +23,20 @@ pub(super) fn brokers() -> Vec<Address> {
 
 /// Records a warning, which the test library prints once for each test.
 pub(super) fn warn(sentence: &str) {
+    emit("rdkafka", sentence);
+}
+
+/// Reports a setting that has no effect in a simulation. A timeout, or a setting of commits, makes the run incomplete.
+pub(super) fn report_ignored(name: &str) {
+    warn_not_modelled(name);
+    if name.ends_with(".ms") || ["auto.commit.enable", "offset.store.method"].contains(&name) {
+        emit("ignored-setting", name);
+    }
+}
+
+fn emit(problem: &str, subject: &str) {
     let Some(host) = host::current() else { return };
-    host.emit(host.started(), EventKind::ProgramWarned { problem: Name::new("rdkafka"), subject: Name::new(sentence) });
+    host.emit(host.started(), EventKind::ProgramWarned { problem: Name::new(problem), subject: Name::new(subject) });
 }
 
 /// Warns that the setting or call `name` has no effect in a simulation.

@@ -83,7 +83,6 @@ impl Search<'_> {
         }
         table.checks.merge(&plans::left_out(&self.runs.plan, &single));
         runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
-        table.checks.extend(plans::undecided(&single));
         table.obstacle = find_obstacle(&jobs, &runs, &repeated);
         if table.obstacle.is_some() {
             return Ok(None);

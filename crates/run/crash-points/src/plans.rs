@@ -43,7 +43,7 @@ pub fn check(plan: &Plan) -> Result<(), String> {
             plan.name
         ));
     }
-    if plan.flows.is_empty() {
+    if plan.flows.is_empty() && plan.expect.unchecked_services.is_empty() {
         return Err(format!(
             "{} has no flow, so nothing would notice a lost message\n\
              help: add flows = [{{ from = \"orders\", to = \"invoices\", by = \"id\" }}] to [expect]; \
@@ -58,6 +58,9 @@ pub fn check(plan: &Plan) -> Result<(), String> {
 pub fn without_faults(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     plan.remove_faults();
+    // These make the table incomplete, and must not keep it from finding failures; see `left_out`.
+    plan.expect.undecided.clear();
+    plan.expect.ignored_settings.clear();
     (plan.restart_grid, plan.ends_early) = (plan.restart_grid.or(Some(RESTART_GRID)), true);
     plan.restart_backoff = plan.restart_backoff.or(Some(RESTART_BACKOFF));
     plan.restart_limit = plan.restart_limit.or(Some(RESTART_LIMIT));
@@ -82,19 +85,12 @@ pub fn left_out(scenario: &Plan, plan: &Plan) -> Checks {
         _ => "it is written for the scenario's own faults and load; move it to a [[variant]]".into(),
     };
     let checks = Checks::left_out(scenario, plan, &reason);
-    checks.iter().cloned().map(|check| if check.kind == CheckKind::Fault { check.optional() } else { check }).collect()
-}
-
-/// The check that makes a table incomplete while the scenario has entries in `undecided`.
-pub fn undecided(plan: &Plan) -> Option<CheckRecord> {
-    if plan.expect.undecided.is_empty() {
-        return None;
-    }
-    let reason = format!(
-        "a loss could go unnoticed in {}. Write a check for each entry of `expect.undecided`, or move it to `unchecked`",
-        plan.expect.undecided.join("; ")
-    );
-    Some(CheckRecord::held(CheckKind::Sweep, "undecided effects").not_checked(reason))
+    let checks =
+        checks.iter().cloned().map(|check| if check.kind == CheckKind::Fault { check.optional() } else { check });
+    let open_entries = outcome::open_entries(scenario).into_iter();
+    let of_table =
+        open_entries.map(|check| CheckRecord::held(CheckKind::Sweep, check.subject).not_checked(check.reason));
+    checks.chain(of_table).collect()
 }
 
 /// Whether a condition of `never` limits an outage or a backlog, which no service can keep during an outage of minutes.

@@ -10,10 +10,10 @@ use harness::phases::{Setup, run_phases};
 use harness::services::user::UserServices;
 use host::sim::WorldOptions;
 use original::NewOriginal;
-use outcome::{Checks, Measures, Outcome, Warning};
+use outcome::{CheckKind, CheckRecord, Checks, Measures, Outcome, Warning};
 use program_harness::original::OriginalNodes;
 use program_harness::{Cache, Prepared, ProgramLog, ProgramResults};
-use scenario::Plan;
+use scenario::{Plan, Problem};
 use state::story::Story;
 use trace::{EventSink, Mode, Name};
 
@@ -271,7 +271,11 @@ fn provisional_queue_warning(queue: &str) -> Warning {
     Warning::new("provisional-queue", queue, message)
 }
 
-pub(crate) fn conclude(plan: &Plan, options: &RunOptions, recording: Recording) -> Concluded {
+pub(crate) fn conclude(plan: &Plan, options: &RunOptions, mut recording: Recording) -> Concluded {
+    for (path, Problem { message, help }) in plan.unapplied() {
+        let reason = help.map_or(message.clone(), |help| format!("{message}; {help}"));
+        recording.left_out.add(CheckRecord::held(CheckKind::Applied, path).not_checked(reason));
+    }
     let mut concluded = conclude::conclude(plan, components(plan).subject(), options, recording);
     hide_secrets(plan)(&mut concluded.outcome.events);
     concluded

@@ -3,6 +3,7 @@
 use harness::judge::flows::{End, Message, Side, Sources};
 use harness::judge::{Finding, Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
+use outcome::{CheckKind, CheckRecord};
 use plan::{Comparison, Flow, Function, Plan, Target};
 use sorted::Map;
 use state::{ClusterState, Obstacle};
@@ -33,6 +34,8 @@ pub(crate) struct KafkaFold {
     flows: Option<TopicHistory>,
     /// The greatest lag of a group at the beginning of the final read, if the plan has flows.
     backlog: Option<(i64, Name)>,
+    /// The settings of timeouts and commits that a service in Rust has given to a client that ignores them.
+    ignored_settings: sorted::Set<Name>,
 }
 
 impl KafkaFold {
@@ -84,6 +87,9 @@ impl Fold for KafkaFold {
             }
             EventKind::ProduceRefused { partition, error } => {
                 *self.refused.entry((*partition, *error)).or_default() += 1;
+            }
+            EventKind::ProgramWarned { problem, subject } if problem.as_str() == "ignored-setting" => {
+                self.ignored_settings.insert(*subject);
             }
             EventKind::PhaseBegan { phase: Phase::Verify } if self.flows.is_some() => {
                 self.backlog = self.greatest_lag(before);
@@ -143,5 +149,11 @@ impl Fold for KafkaFold {
             more => format!("{} (and {more} more)", first.describe(plan)),
         });
         results.read_blocked_seconds = self.open_transactions.outages(plan, state.at);
+        for name in self.ignored_settings.iter() {
+            let reason = "the simulated client ignores it. Leave the setting out under `cfg(madsim)`";
+            results
+                .unmade_checks
+                .push(CheckRecord::held(CheckKind::Applied, format!("the effect of `{name}`")).not_checked(reason));
+        }
     }
 }

@@ -3,6 +3,7 @@
 use harness::judge::flows::{End, Message, Side, Sources};
 use harness::judge::{Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
+use oracle::EXPIRATION;
 use plan::{Comparison, Flow, Function, Plan, Target};
 use state::{ClusterState, Obstacle};
 use trace::{Event, EventKind, Name};
@@ -22,6 +23,8 @@ pub struct QueueFold<D> {
     client_errors: QueueClientErrors,
     reached_limits: ReachedLimits,
     subscription_names: SubscriptionNames,
+    /// Whether a program has sent a message with a time to live to an original broker.
+    assumes_expiry: bool,
     /// `None` unless the plan has flows.
     flows: Option<QueueHistory>,
 }
@@ -31,13 +34,24 @@ impl<D> QueueFold<D> {
     pub fn new(plan: &Plan, detector: D) -> QueueFold<D> {
         let (takeovers, client_errors, reached_limits, subscription_names) = Default::default();
         let flows = plan.keeps_contents().then(|| QueueHistory::new(plan));
-        QueueFold { detector, takeovers, client_errors, reached_limits, subscription_names, flows }
+        QueueFold {
+            detector,
+            takeovers,
+            client_errors,
+            reached_limits,
+            subscription_names,
+            assumes_expiry: false,
+            flows,
+        }
     }
 }
 
 impl<D: MarkDetector> Fold for QueueFold<D> {
     fn observe(&mut self, event: &Event, before: &ClusterState, marks: &mut Marks) {
         if !matches!(event.kind, trace::queue_events!()) {
+            if let EventKind::ProgramWarned { problem, .. } = event.kind {
+                self.assumes_expiry |= problem.as_str() == EXPIRATION;
+            }
             if let (EventKind::PhaseBegan { .. } | EventKind::NodeStopped { .. }, Some(flows)) =
                 (&event.kind, &mut self.flows)
             {
@@ -94,6 +108,8 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
         let clients = nodes_of(plan, "clients");
         results.client_error = self.client_errors.unresolved(&clients, state, &plan.cluster).into_iter().next();
         results.reached_limits = self.reached_limits.describe();
-        results.warnings.extend(self.subscription_names.warnings().chain(self.reached_limits.warning()));
+        results.assumes_expiry = self.assumes_expiry;
+        results.unmade_checks.extend(self.subscription_names.unmade_check());
+        results.warnings.extend(self.reached_limits.warning());
     }
 }

@@ -1,6 +1,6 @@
-//! Warns about a name that a client of ActiveMQ gives both to a durable subscription and to one that is not durable.
+//! Finds a name that a client of ActiveMQ gives both to a durable subscription and to one that is not durable.
 
-use outcome::Warning;
+use outcome::{CheckKind, CheckRecord};
 use sorted::Set;
 use trace::{EventKind, Name, QueueType};
 
@@ -15,15 +15,13 @@ impl SubscriptionNames {
         }
     }
 
-    pub fn warnings(&self) -> impl Iterator<Item = Warning> {
-        let ambiguous = self.0.iter().filter(|(queue, durable)| *durable && self.0.contains(&(*queue, false)));
-        ambiguous.map(|(queue, _)| {
-            let message = format!(
-                "{queue} names both a durable subscription and one that is not durable, so the trace shows them as one queue, \
-                 and one-holder did not check it. Give them different names."
-            );
-            Warning::new("ambiguous-subscription", queue.as_str(), message)
-        })
+    pub fn unmade_check(&self) -> Option<CheckRecord> {
+        let (queue, _) = self.0.iter().find(|(queue, durable)| *durable && self.0.contains(&(*queue, false)))?;
+        let reason = format!(
+            "{queue} names both a durable subscription and one that is not durable, so the trace shows them as one queue. \
+             Give them different names"
+        );
+        Some(CheckRecord::held(CheckKind::Always, "one-holder").not_checked(reason))
     }
 }
 
@@ -34,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_name_with_both_kinds_of_subscription_has_a_warning() {
+    fn only_a_name_with_both_kinds_of_subscription_leaves_one_holder_unchecked() {
         let mut names = SubscriptionNames::default();
         for (name, durable) in
             [("a:both", true), ("a:both", false), ("a:kept", true), ("a:kept", true), ("a:live", false)]
@@ -42,6 +40,6 @@ mod tests {
             let (queue, queue_type, members) = (Name::new(name), QueueType::Shared, BrokerList::new([1]));
             names.observe(&EventKind::QueueDeclared { queue, queue_type, durable, members, index: 0 });
         }
-        assert_eq!(names.warnings().map(|it| it.signature).collect::<Vec<_>>(), ["ambiguous-subscription/a:both"]);
+        assert!(names.unmade_check().is_some_and(|check| check.reason.starts_with("a:both names")));
     }
 }

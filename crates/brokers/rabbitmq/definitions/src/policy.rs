@@ -144,18 +144,25 @@ impl Policy {
 
     /// One sentence for each setting that RabbitMQ applies and the built-in broker does not.
     pub fn warnings(&self) -> Vec<String> {
+        self.unapplied_keys().into_iter().map(|(_, text)| text).collect()
+    }
+
+    /// [`Policy::warnings`], each with its key.
+    pub fn unapplied_keys(&self) -> Vec<(&str, String)> {
         let subject = format!("the policy '{}' in vhost '{}'", self.name, self.vhost);
         let unapplied = self.definition.inner().keys().filter_map(|key| {
-            Some(format!("`{key}` of {subject} is not applied: {}", keys::reason_not_applied(key.as_str())?))
+            let reason = keys::reason_not_applied(key.as_str())?;
+            Some((key.as_str(), format!("`{key}` of {subject} is not applied: {reason}")))
         });
-        let mut warnings: Vec<String> = unapplied.collect();
+        let mut warnings: Vec<_> = unapplied.collect();
         let value = |key: &str| self.definition.inner().get(key).and_then(text);
         if is_mirroring(&self.definition)
             && (value("ha-mode"), value("ha-sync-mode")) != (Some("all"), Some("automatic"))
         {
-            warnings.push(format!(
+            let text = format!(
                 "{subject} is applied as `ha-mode` all with `ha-sync-mode` automatic, which is safer than its own values"
-            ));
+            );
+            warnings.push(("ha-mode", text));
         }
         warnings
     }

@@ -6,7 +6,7 @@ mod stored;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::of_plan::declared_checks;
+pub use self::of_plan::{declared_checks, open_entries};
 pub use self::record::{CheckKind, CheckRecord, CheckResult};
 use crate::Verdict;
 

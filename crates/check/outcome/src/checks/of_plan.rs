@@ -19,6 +19,8 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
         reference: _,
         allow: _,
         unchecked: _,
+        unchecked_services: _,
+        ignored_settings: _,
         undecided: _,
         odd_inputs: _,
         max_growth: _,
@@ -38,6 +40,28 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
     let faults = plan.faults.iter().filter(|fault| !fault.optional);
     checks.extend(faults.map(|fault| CheckRecord::held(CheckKind::Fault, &fault.id)));
     checks.extend(plan.programs.iter().map(|program| CheckRecord::held(CheckKind::Service, &program.service)));
+    checks
+}
+
+/// The checks that cannot be made while `expect.ignored_settings` or `expect.undecided` has an entry.
+pub fn open_entries(plan: &Plan) -> Vec<CheckRecord> {
+    let Expect { ignored_settings, undecided, .. } = &plan.expect;
+    let mut checks = Vec::new();
+    if !ignored_settings.is_empty() {
+        let reason = format!(
+            "the run ignores {}. To accept that, empty `expect.ignored_settings`, for example with --set \
+             'expect.ignored_settings=[]'",
+            ignored_settings.join(", ")
+        );
+        checks.push(CheckRecord::held(CheckKind::Applied, "the effect of all settings").not_checked(reason));
+    }
+    if !undecided.is_empty() {
+        let reason = format!(
+            "a loss could go unnoticed in {}. Write a check for each entry of `expect.undecided`, or move it to `unchecked`",
+            undecided.join("; ")
+        );
+        checks.push(CheckRecord::held(CheckKind::Run, "every effect").not_checked(reason));
+    }
     checks
 }
 

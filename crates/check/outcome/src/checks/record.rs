@@ -33,6 +33,8 @@ pub enum CheckKind {
     Service,
     /// A property of many runs, such as that none is missing.
     Sweep,
+    /// A setting, load or failure that the user asked for was applied.
+    Applied,
 }
 
 /// The result of one check.
@@ -110,6 +112,7 @@ impl CheckRecord {
         let prefix = match self.kind {
             CheckKind::Run | CheckKind::Always | CheckKind::Sweep if self.subject != super::of_plan::DEFAULT => "",
             CheckKind::Run | CheckKind::Always | CheckKind::Sweep => "always ",
+            CheckKind::Applied => "",
             CheckKind::Flow => "flow ",
             CheckKind::Query => "query ",
             CheckKind::Never => "never ",

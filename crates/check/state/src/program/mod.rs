@@ -85,6 +85,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unserved-request" => format!("was refused {subject}, which these brokers do not serve"),
         "not-persistent" => format!("sends messages that are not persistent to {subject}"),
         "expiration" => format!("sends messages with a time to live to {subject}"),
+        "ignored-setting" => format!("sets `{subject}`, which the simulated client ignores"),
         "selector" => format!("subscribes to {subject} with a selector"),
         "unchecked-compatibility" => {
             format!("accepted a new version of a schema without checking its compatibility: {subject}")

@@ -45,6 +45,9 @@ pub struct Assess {
     /// Also apply --fail-on to the cluster's limits, such as losing records when all nodes lose power.
     #[arg(long, help_heading = "Pipelines")]
     pub fail_on_limits: bool,
+    /// Exit with 0 although the runs ignore a setting of durability, replication or timeouts, or some could not be judged.
+    #[arg(long, help_heading = "Pipelines")]
+    pub allow_incomplete: bool,
     /// A file with the ids of accepted findings, one per line. They do not affect the exit status, and are left out of the patch.
     #[arg(long, value_name = "FILE", help_heading = "Pipelines")]
     pub accept: Option<PathBuf>,

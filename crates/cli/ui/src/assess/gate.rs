@@ -5,16 +5,19 @@ use std::path::Path;
 
 use assess::{Assessment, Effect, Evidence, Finding, Severity};
 use deployment::Location;
+use runner::Status;
 use runner::error::CliError;
 use runner::files::encoding;
+use sim::Conclusion;
 
 use crate::arguments::{Assess, FailOn};
 use crate::input;
 
-/// The options `--fail-on`, `--fail-on-limits` and `--accept`.
+/// The options `--fail-on`, `--fail-on-limits`, `--allow-incomplete` and `--accept`.
 pub struct Gate {
     pub fail_on: FailOn,
     pub includes_limits: bool,
+    allows_incomplete: bool,
     /// The accepted ids, each with its line.
     accepted: BTreeMap<String, Location>,
 }
@@ -23,7 +26,24 @@ impl Gate {
     /// Takes the options, and reads the file of accepted findings.
     pub fn read(arguments: &Assess) -> Result<Gate, CliError> {
         let accepted = arguments.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
-        Ok(Gate { fail_on: arguments.fail_on, includes_limits: arguments.fail_on_limits, accepted })
+        let allows_incomplete = arguments.allow_incomplete || matches!(arguments.fail_on, FailOn::Never);
+        Ok(Gate { fail_on: arguments.fail_on, includes_limits: arguments.fail_on_limits, allows_incomplete, accepted })
+    }
+
+    /// A failure if a finding fails, and otherwise incomplete if one may be missing.
+    pub fn conclusion(&self, assessment: &Assessment) -> Conclusion {
+        if !self.failing(assessment).is_empty() {
+            Conclusion::Fail
+        } else if assessment.is_incomplete() {
+            Conclusion::Incomplete
+        } else {
+            Conclusion::Pass
+        }
+    }
+
+    /// The exit status.
+    pub fn status(&self, assessment: &Assessment) -> Status {
+        Status::of(self.conclusion(assessment), self.allows_incomplete)
     }
 
     pub fn is_accepted(&self, finding: &Finding) -> bool {

@@ -15,7 +15,7 @@ pub fn render(report: &Report) -> String {
     let Report { assessment, gate, .. } = report;
     let paths: Vec<&str> = assessment.files.iter().map(|file| file.path.as_str()).collect();
     let title = format!("Assessment of {}", text::names(&paths, MAX_NAMES));
-    let class = match (gate.failing(assessment).is_empty(), assessment.findings.is_empty()) {
+    let class = match (gate.conclusion(assessment) == sim::Conclusion::Pass, assessment.findings.is_empty()) {
         (false, _) => "fail",
         (true, false) => "warn",
         (true, true) => "pass",
@@ -161,7 +161,7 @@ fn understood(assessment: &Assessment) -> Markup {
 
 fn messages(messages: &[Message]) -> Markup {
     html! {
-        ul { @for Message { location, text, help } in messages {
+        ul { @for Message { location, text, help, .. } in messages {
             li { (location) ": " (text) @if let Some(help) = help { div.quiet { (help) } } }
         } }
     }

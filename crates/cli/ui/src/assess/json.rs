@@ -16,7 +16,8 @@ pub fn assessment(report: &Report) -> Value {
     let mut object = json!(assessment);
     object["type"] = json!("assessment");
     object["schema"] = json!(SCHEMA);
-    object["verdict"] = json!(if failing.is_empty() { "pass" } else { "fail" });
+    object["verdict"] = json!(gate.conclusion(assessment).verdict());
+    object["incomplete"] = json!(gate.conclusion(assessment) == sim::Conclusion::Incomplete);
     object["failing"] = json!(failing);
     object["fail_on"] = json!(gate.fail_on);
     object["fail_on_limits"] = json!(gate.includes_limits);

@@ -196,11 +196,15 @@ pub fn verdict(Report { assessment, gate, .. }: &Report) -> String {
         0 => "no findings".to_owned(),
         count => format!("{} ({})", counted(count as u64, "finding"), counts.join(", ")),
     };
-    let word = if gate.failing(assessment).is_empty() { "PASS" } else { "FAIL" };
+    let word = gate.conclusion(assessment).label();
     let note = if gate.includes_limits { " (--fail-on-limits)" } else { "" };
     let limits = counted(assessment.limits.len() as u64, "limit");
     let warnings = (!assessment.warnings.is_empty()).then(|| counted(assessment.warnings.len() as u64, "warning"));
     let assumed = assumed(assessment).map(|parts| format!("assumed: {parts}"));
-    let doubts: String = warnings.into_iter().chain(assumed).map(|it| format!("; {it}")).collect();
+    let unjudged = (assessment.unjudged > 0).then(|| "some runs could not be judged".to_owned());
+    let ignored = assessment.ignored_settings();
+    let ignored = (!ignored.is_empty()).then(|| format!("not simulated: {}", Vec::from_iter(ignored).join(", ")));
+    let doubts: String =
+        warnings.into_iter().chain(ignored).chain(unjudged).chain(assumed).map(|it| format!("; {it}")).collect();
     format!("{word}: {findings} and {limits}{note} in {}{doubts}", counted(assessment.runs, "run"))
 }

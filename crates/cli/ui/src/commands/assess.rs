@@ -60,7 +60,7 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
     }
-    Ok(if report.gate.failing(&report.assessment).is_empty() { Status::Good } else { Status::Failed })
+    Ok(report.gate.status(&report.assessment))
 }
 
 fn change_options(arguments: &Assess, gate: &Gate) -> ChangeOptions {

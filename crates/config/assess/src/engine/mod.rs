@@ -97,6 +97,7 @@ fn assess<C: Subject>(
         changes,
         patch,
         runs: runs.count(),
+        unjudged: runs.unjudged.len(),
     })
 }
 

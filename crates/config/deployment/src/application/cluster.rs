@@ -133,7 +133,9 @@ fn activemq_tables(
 ) -> (Vec<Table>, Option<String>) {
     let settings = cluster.settings.iter().chain(cluster.destinations.iter().flat_map(|it| &it.policy));
     let origins = settings.map(|setting| &setting.origin).filter_map(Origin::location);
-    let warning = |location: &Location| Message::new(location.clone(), "this setting of ActiveMQ is not applied");
+    let warning = |location: &Location| {
+        Message::new(location.clone(), "this setting of ActiveMQ is not applied").ignoring("a setting of ActiveMQ")
+    };
     warnings.extend(origins.map(warning));
     (vec![head.value("brokers", cluster.brokers.value)], None)
 }

@@ -40,7 +40,12 @@ pub(super) fn scenario(application: &Application, name: &str, base: &Path, has_e
     );
     out += "settle = \"70s\"\n";
     out.extend(writer.faults().iter().map(Table::render));
-    out + &if has_examples { writer.flows() } else { "\n[expect]\n".to_owned() }
+    out += &if has_examples { writer.flows() } else { "\n[expect]\n".to_owned() };
+    let ignored: Vec<String> = application.warnings().iter().filter_map(crate::Message::ignored_entry).collect();
+    if !ignored.is_empty() {
+        out += &format!("ignored_settings = {}\n", string_array(&ignored));
+    }
+    out
 }
 
 fn comment(line: &str) -> String {

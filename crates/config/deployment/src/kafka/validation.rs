@@ -98,7 +98,10 @@ impl Validator {
             };
             let says_ignored = |help: &&String| help.contains("Kafka ignores") || help.starts_with("only librdkafka");
             let is_real = properties.is_librdkafka || NOT_IGNORED.contains(&(scope, name));
-            let warning = Message::new(location.clone(), &problem.message);
+            let mut warning = Message::new(location.clone(), &problem.message);
+            if let Some((setting, _)) = properties.ignored().find(|(_, ignored)| *ignored == index) {
+                warning = warning.ignoring(setting);
+            }
             match problem.help.as_ref().filter(says_ignored) {
                 Some(_) if is_real => self.warnings.insert(line, warning),
                 Some(help) => {
@@ -144,5 +147,5 @@ fn without_value(location: Location, name: &str, problem: Problem) -> Message {
         Some((statement, _)) => statement.to_owned(),
         None => problem.message,
     };
-    Message { location, text, help: problem.help }
+    Message { help: problem.help, ..Message::new(location, text) }
 }

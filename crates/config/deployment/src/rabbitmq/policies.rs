@@ -138,7 +138,7 @@ pub(super) fn report(index: &Index, queues: &[Queue], has_mirrors: bool, reader:
             Some(location) if !mirrors_everywhere(policy) => reader.warnings.push(Message::new(
                 location.clone(),
                 "mirrors are simulated on all nodes and with automatic synchronisation, which is safer than this policy",
-            )),
+            ).ignoring("ha-mode")),
             _ => {}
         }
     }

@@ -69,7 +69,7 @@ pub(super) fn simulated(all: &Settings, reader: &mut Reader<'_>) -> Result<Setti
                 "ignore" | "pause_minority" => {}
                 "autoheal" | "pause_if_all_down" => {
                     let text = format!("{} is simulated as ignore, with a restart of the minority", entry.value);
-                    reader.warnings.push(Message::new(location.clone(), text));
+                    reader.warnings.push(Message::new(location.clone(), text).ignoring(PARTITION_HANDLING));
                     entry.value = "ignore".into();
                 }
                 _ => return Err(invalid("ignore, pause_minority, pause_if_all_down or autoheal".into())),

@@ -37,7 +37,8 @@ pub(super) fn check(inputs: &[&Input], reader: &mut Reader<'_>) -> Result<(), Me
             reader.leftovers.harmless.push(Message::new(unread.message.location, text));
         } else if is_related || (is_chosen_by_name && chosen_kind.is_none()) {
             let text = format!("{}, and may change the result", unread.message.text);
-            reader.warnings.push(Message { text, ..unread.message });
+            let warning = Message { text, ..unread.message };
+            reader.warnings.push(if is_related { warning.ignoring(Message::UNREAD_SETTINGS) } else { warning });
         } else {
             errors.push(unread);
         }

@@ -2,6 +2,7 @@
 
 pub mod activemq;
 pub(crate) mod config;
+mod guarantees;
 pub(crate) mod kafka;
 pub(crate) mod lookup;
 pub(crate) mod rabbitmq;
@@ -9,6 +10,7 @@ mod setting;
 mod validate;
 pub(crate) mod value;
 
+pub use self::guarantees::affects_guarantees;
 pub use self::kafka::BROKER_DEFAULT_OF;
 pub use self::lookup::find_in_any;
 pub use self::setting::{Fallback, Kind, Scope, Setting};

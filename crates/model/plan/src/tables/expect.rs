@@ -52,7 +52,15 @@ declare_keys! {
         /// writes them.
         UNCHECKED("unchecked", example = r#"["a repeated mail"]"#):
             Vec<String> = Vec::new(), without_cluster => unchecked;
-        /// The effects that no check covers, although a loss there could matter. A table of crash points is incomplete
+        /// The programs that consume messages, and whose work no flow or query is meant to check. A run with any other
+        /// such program is incomplete.
+        UNCHECKED_SERVICES("unchecked_services", example = r#"["audit"]"#):
+            Vec<String> = Vec::new() => unchecked_services;
+        /// Settings of durability, replication or timeouts that your files have and a run does not apply. A run is
+        /// incomplete until each is removed from this list. `--properties` and `odradek new` add them.
+        IGNORED_SETTINGS("ignored_settings", example = r#"["forceSync (zoo.cfg:2)"]"#):
+            Vec<String> = Vec::new(), without_cluster => ignored_settings;
+        /// The effects that no check covers, although a loss there could matter. A run is incomplete
         /// until each has a check, or is moved to `unchecked`. `odradek new --learn` writes them.
         UNDECIDED("undecided", example = r#"["db.totals: no formula gives `sum`"]"#):
             Vec<String> = Vec::new(), without_cluster => undecided;

@@ -55,6 +55,6 @@ impl Overridable for Effective<'_> {
     }
 
     fn count_warnings(draft: &Plan) -> usize {
-        crate::lint::find(systems::of_plan(draft), draft).len()
+        crate::lint::find(systems::of_plan(draft), draft).diagnostics.len()
     }
 }

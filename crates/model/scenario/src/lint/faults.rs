@@ -1,12 +1,18 @@
 //! Examines faults in ways that do not depend on the kind of broker.
 
+use super::warnings::Warnings;
 use crate::{Duration, Fault, FaultKind, Plan, Problem, Trigger};
 
-/// Warns about a drift above 50%, the maximum of a simulated clock.
-pub(crate) fn excessive_drift(_: &Plan, fault: &Fault) -> Option<Problem> {
-    let FaultKind::Clock { drift, .. } = fault.kind else { return None };
-    (drift.0 > 500_000)
-        .then(|| Problem::with_help(format!("a drift of {drift} is applied as 50%"), "use `jump` for more"))
+/// Reports each drift above 50%, the maximum of a simulated clock.
+pub(super) fn check_drifts(plan: &Plan, warnings: &mut Warnings<'_>) {
+    for fault in plan.faults.iter().filter(|fault| !fault.optional) {
+        if let FaultKind::Clock { drift, .. } = fault.kind
+            && drift.0 > 500_000
+        {
+            let problem = Problem::with_help(format!("a drift of {drift} is applied as 50%"), "use `jump` for more");
+            warnings.add_unapplied(&[format!("fault.{}", fault.id)], problem);
+        }
+    }
 }
 
 /// The fault's maximum duration, and whether settle ends it. `None` if the duration is not known before the run.

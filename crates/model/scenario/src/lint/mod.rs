@@ -1,6 +1,7 @@
 //! Finds legal but probably unintended input, such as settings that cannot work and faults that have no effect.
 //!
-//! A warning predicts what the run does, so it must match the behaviour of the simulated brokers and clients.
+//! A warning predicts what the run does, so it must match the behaviour of the simulated brokers and clients. If the run
+//! will not do what the input says, so that a pass would mislead, use `Warnings::add_unapplied`.
 
 pub(crate) mod dialect;
 mod expectations;
@@ -12,12 +13,12 @@ mod security;
 mod servers;
 pub(crate) mod warnings;
 
+use crate::Plan;
 use crate::lint::dialect::Warning;
 use crate::lint::warnings::Warnings;
-use crate::{Diagnostic, Plan};
 
 /// Every warning, in the order of the file's sections.
-pub(crate) fn find(dialect: &dyn Warning, plan: &Plan) -> Vec<Diagnostic> {
+pub(crate) fn find<'p>(dialect: &'p dyn Warning, plan: &'p Plan) -> Warnings<'p> {
     let mut found = Warnings::new(dialect, plan);
     dialect.check_settings(plan, &mut found);
     original::check(plan, &mut found);
@@ -27,5 +28,6 @@ pub(crate) fn find(dialect: &dyn Warning, plan: &Plan) -> Vec<Diagnostic> {
     servers::warn(plan, &mut found);
     expectations::check(plan, &mut found);
     dialect.check_faults(plan, &mut found);
-    found.into_diagnostics()
+    faults::check_drifts(plan, &mut found);
+    found
 }

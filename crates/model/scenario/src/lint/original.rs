@@ -3,7 +3,7 @@
 //! A plan does not show in which table a setting was written, so the reader records that among the locations.
 
 use plan::find_setting;
-use plan::settings::Scope;
+use plan::settings::{Scope, affects_guarantees};
 
 use super::warnings::Warnings;
 use crate::read::original::{NOT_DRAWN, PASSED, TABLE};
@@ -18,7 +18,13 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         if !given.is_empty() {
             let message =
                 format!("the built-in brokers run, so they do not apply {} of [original]", given.join(" and "));
-            warnings.add(&[TABLE.into()], Problem::with_help(message, "add --original VERSION"));
+            let problem = Problem::with_help(message, "add --original VERSION");
+            let mut names = config.keys().chain(topic_configs.values().flat_map(|settings| settings.keys()));
+            if names.any(|name| affects_guarantees(name)) {
+                warnings.add_unapplied(&[TABLE.into()], problem);
+            } else {
+                warnings.add(&[TABLE.into()], problem);
+            }
         }
         return;
     }

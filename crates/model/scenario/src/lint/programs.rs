@@ -1,10 +1,10 @@
-//! Warns about programs whose work nothing checks, and about placeholders, stubs and facts that cannot work.
+//! Warns about placeholders, stubs and facts that cannot work.
 
 use plan::placeholders::{self, NAMES};
 
 use super::warnings::Warnings;
 use crate::names::program_faults::find_named;
-use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Program, Selector, Terms};
+use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Selector};
 
 /// Warns of each placeholder in the programs' commands and variables for which `problem_of` has a problem.
 pub(crate) fn check_placeholders(
@@ -28,11 +28,6 @@ pub(crate) fn check_placeholders(
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     check_placeholders(plan, warnings, unreplaced_placeholder);
-    if let Some(program) =
-        plan.programs.first().filter(|_| plan.flows.is_empty() && plan.servers.iter().all(|it| it.checks.is_empty()))
-    {
-        warnings.add(&[format!("program.{}.command", program.service)], no_flows(plan, program));
-    }
     for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty() && plan.callers.is_empty()) {
         let message = format!("nothing calls the stub `{}`: only a program can", stub.name);
         warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
@@ -54,12 +49,12 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for (path, condition) in never.chain(eventually.map(|(index, it)| (format!("expect.eventually.{index}"), &it.that)))
     {
         for problem in condition.comparisons().into_iter().filter_map(|it| dialect.uncounted_program(plan, it)) {
-            warnings.add(std::slice::from_ref(&path), problem);
+            warnings.add_unapplied(std::slice::from_ref(&path), problem);
         }
     }
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
         if let Some(problem) = unused_link(plan, fault) {
-            warnings.add(&[format!("fault.{}", fault.id)], problem);
+            warnings.add_unapplied(&[format!("fault.{}", fault.id)], problem);
         }
     }
 }
@@ -76,28 +71,6 @@ fn unreplaced_placeholder(plan: &Plan, name: &str) -> Option<Problem> {
     let message = format!("`{{{name}}}` is not a placeholder{with_system}, and stays as it is");
     let help = (plan.has_cluster() || meant != "bootstrap").then(|| format!("did you mean `{{{meant}}}`?"));
     Some(Problem { message, help })
-}
-
-fn no_flows(plan: &Plan, program: &Program) -> Problem {
-    let name = &program.service;
-    let consumer = plan.consumers.iter().find(|consumer| consumer.name == *name);
-    let producer = plan.producers.iter().find(|producer| producer.name == *name);
-    let fact = |default| format!("fact({})", program.facts.keys().next().map_or(default, String::as_str));
-    let from = consumer.and_then(|it| it.topics.first().cloned()).unwrap_or_else(|| fact("accepted"));
-    let output = consumer.and_then(|it| it.output.as_ref()).map(|output| &output.to);
-    let (to, item) = match plan.has_cluster() {
-        true => (output.or(producer.map(|it| &it.topic)).cloned(), Terms::of(plan.system).record),
-        false => (plan.stubs.iter().flat_map(|it| it.facts()).next().map(|it| format!("fact({it})")), "task"),
-    };
-    let to = to.unwrap_or_else(|| fact("handled"));
-    Problem::with_help(
-        format!(
-            "nothing checks the work of `{name}`: without `flows`, a run passes even if it drops a {item} or handles one twice"
-        ),
-        format!(
-            "write flows = [{{ from = \"{from}\", to = \"{to}\", by = \"id\" }}] in [expect]; see `odradek explain flows`"
-        ),
-    )
 }
 
 /// The reader accepts any fact in a scenario without programs, since a service in Rust may report it.

@@ -9,23 +9,27 @@ use crate::{Diagnostic, Plan, Problem};
 pub(crate) struct Warnings<'p> {
     plan: &'p Plan,
     pub(super) dialect: &'p dyn Warning,
-    warnings: Vec<Diagnostic>,
+    pub(crate) diagnostics: Vec<Diagnostic>,
+    /// The problems that also make a run incomplete, each with its path.
+    pub(crate) unapplied: Vec<(String, Problem)>,
 }
 
 impl<'p> Warnings<'p> {
     pub(super) fn new(dialect: &'p dyn Warning, plan: &'p Plan) -> Warnings<'p> {
-        Warnings { plan, dialect, warnings: Vec::new() }
+        Warnings { plan, dialect, diagnostics: Vec::new(), unapplied: Vec::new() }
     }
 
-    pub(super) fn into_diagnostics(self) -> Vec<Diagnostic> {
-        self.warnings
+    /// As [`Warnings::add`], for input that a run does not apply as it is written. Such a run is incomplete.
+    pub(crate) fn add_unapplied(&mut self, paths: &[String], problem: Problem) {
+        self.unapplied.push((paths[0].clone(), problem.clone()));
+        self.add(paths, problem);
     }
 
     /// Adds a warning at the first of `paths` that the file contains. Callers list the value to change, then its
     /// enclosing tables.
     pub(crate) fn add(&mut self, paths: &[String], problem: Problem) {
         let origin = &self.plan.origin;
-        self.warnings.push(match paths.iter().find_map(|path| origin.locations.get(path)) {
+        self.diagnostics.push(match paths.iter().find_map(|path| origin.locations.get(path)) {
             Some(location) => locate(&origin.file, Location::clone(location), problem),
             None => {
                 let message = format!("{}: {}", paths[0], problem.message);

@@ -154,7 +154,6 @@ fn a_fault_or_condition_that_cannot_reach_a_program_or_stub_is_an_error() {
 
 #[test]
 fn input_that_checks_or_does_nothing_gets_a_warning() {
-    assert_warning(&["expect.flows=[]"], "nothing checks the work of `billing`");
     assert_warning(&[r#"consumer.billing.env.A="{boostrap}""#], "did you mean `{bootstrap}`?");
     assert_warning(&[r#"consumer.billing.env.A="{url}""#], "is not a placeholder with Kafka");
     assert_warning(&["producer=[]"], "`billing` reads only `orders`");

@@ -213,7 +213,7 @@ pub(super) fn to_java_settings(
 ) -> KafkaResult<BTreeMap<String, String>> {
     let mut settings = Settings::new(user_settings)?;
     settings.finalize(role).map_err(KafkaError::ClientCreation)?;
-    settings.not_modelled(role).into_iter().for_each(simulation::warn_not_modelled);
+    settings.not_modelled(role).into_iter().for_each(simulation::report_ignored);
     Ok(settings.to_java(role))
 }
 

@@ -1,21 +1,24 @@
 //! Gives each check of a plan its result, from the violations and the vacuous checks of its run.
 
 use judge::{Finding, FindingSubject};
+use oracle::Summary;
 use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
 use plan::{Plan, Query};
 
-use super::Recording;
 use super::queries::{is_allowed, names};
 use super::vacuous_checks::Vacuity;
+use super::{Recording, Subject, unmade, verdict};
 
-/// Lists the checks of a run, whose `violations` are the records of its findings. Those that explain the verdict best come first. `error` says why the run was not carried out.
+/// Lists the checks of a run, whose `violations` are the records of its findings. Those that explain the verdict best come first.
 pub(crate) fn list(
     plan: &Plan,
+    subject: Subject<'_>,
     recording: &Recording,
-    error: Option<String>,
+    summary: &Summary,
     violations: &[ViolationRecord],
     vacuities: &[Vacuity],
 ) -> Checks {
+    let error = verdict::error(plan, subject, recording);
     let is_aborted = error.is_some() || recording.abort.is_some();
     let mut checks: Checks = error.map(CheckRecord::error).into_iter().collect();
     for (finding, violation) in recording.results.findings.iter().zip(violations) {
@@ -24,6 +27,9 @@ pub(crate) fn list(
     }
     checks.extend(vacuities.iter().map(|vacuity| vacuity.check.clone()));
     checks.extend(recording.left_out.iter().cloned());
+    if !is_aborted {
+        checks.extend(unmade::checks(plan, subject, recording, summary));
+    }
     let is_found = |entry: &str| violations.iter().any(|it| names(entry, &it.oracle, &it.signature));
     let is_reached = |mark: &str| recording.results.marks.iter().any(|(reached, _)| *reached == mark);
     checks.extend(declared_checks(plan).into_iter().map(|check| match check.kind {

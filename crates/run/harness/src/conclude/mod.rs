@@ -19,6 +19,7 @@ pub mod tables;
 mod tests;
 mod title;
 mod unacknowledged;
+mod unmade;
 mod vacuous_checks;
 pub mod verdict;
 pub mod warnings;
@@ -80,7 +81,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recordi
         (summary.total.lost, summary.total.unreadable) = (0, 0);
     }
     let vacuities = if is_aborted { Vec::new() } else { vacuous_checks::find(plan, cluster, &recording, &summary) };
-    let checks = checks::list(plan, &recording, verdict::error(plan, subject, &recording), &violations, &vacuities);
+    let checks = checks::list(plan, subject, &recording, &summary, &violations, &vacuities);
     let reason = verdict::describe(plan, subject, &recording, &checks, &violations, &vacuities, &summary);
     let idle_oracles =
         recording.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());

@@ -9,8 +9,8 @@ use trace::Name;
 use crate::topology::{Topology, service_of};
 
 /// The declared and the real activity of one program, over all its nodes.
-struct Usage<'a> {
-    service: &'a str,
+pub(super) struct Usage<'a> {
+    pub service: &'a str,
     declared_group: Option<&'a str>,
     declared_inputs: Set<&'a str>,
     declared_outputs: Set<&'a str>,
@@ -18,13 +18,13 @@ struct Usage<'a> {
     is_producer: bool,
     groups: Set<&'a str>,
     subscribed: Set<&'a str>,
-    read: Set<&'a str>,
+    pub read: Set<&'a str>,
     /// The topics or queues with an acknowledged record.
-    written: Set<&'a str>,
+    pub written: Set<&'a str>,
 }
 
 /// Empty without a cluster.
-fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary: &'a Summary) -> Vec<Usage<'a>> {
+pub(super) fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary: &'a Summary) -> Vec<Usage<'a>> {
     let Some(cluster) = cluster else { return Vec::new() };
     let usage = |program: &'a plan::Program| {
         let service = program.service.as_str();
@@ -132,15 +132,5 @@ pub(crate) fn describe_equal_messages(summary: &Summary, state: &ClusterState) -
     match list(&services) {
         services if services.is_empty() => services,
         services => format!("; equal messages of {services} count as one: give each its own message-id"),
-    }
-}
-
-/// Names the reading programs whose work nothing checks, as a suffix for a passing verdict.
-pub(crate) fn describe_unchecked_work(plan: &Plan, cluster: Option<&dyn Topology>, summary: &Summary) -> String {
-    let usages = usages(plan, cluster, summary);
-    let unchecked = usages.iter().filter(|usage| !usage.read.is_empty() && plan.flows.is_empty());
-    match list(unchecked.map(|usage| &usage.service)) {
-        readers if readers.is_empty() => readers,
-        readers => format!("; the work of {readers} is not checked: add `flows` to [expect]"),
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge::Finding;
-use outcome::{Checks, Measures, OriginalRecord, Warning};
+use outcome::{CheckRecord, Checks, Measures, OriginalRecord, Warning};
 use plan::{Fault, Program};
 use sorted::Map;
 use steps::StepKind;
@@ -30,7 +30,7 @@ pub struct Recording {
     pub abort: Option<Abort>,
     /// `None` unless the brokers are the original ones.
     pub original: Option<OriginalRecord>,
-    /// The checks of the scenario that this run's plan lacks.
+    /// The checks of the scenario that this run's plan lacks, or that its settings rule out.
     pub left_out: Checks,
     /// The services that are user code.
     pub user_services: Vec<String>,
@@ -97,6 +97,12 @@ pub struct ComponentRecords {
     pub has_output: bool,
     /// The beginning of the reason of a run that does not pass, if something may have caused any failure.
     pub likely_cause: String,
+    /// Each service with each service, server, stub or broker that it has exchanged bytes with, from the start of chaos on.
+    pub peers: Vec<(&'static str, &'static str)>,
+    /// The services that have used a port of a broker whose frames are not observed.
+    pub unobserved_services: BTreeSet<String>,
+    /// The checks that the components could not make.
+    pub unmade_checks: Vec<CheckRecord>,
     /// The components' own warnings.
     pub warnings: Vec<Warning>,
 }

@@ -51,8 +51,7 @@ pub(crate) fn describe(
     match checks.decisive() {
         Some(check) => format!("{label}: {cause}{}{errors}", failure(recording, check, violations, vacuities)),
         None if plan.expect.violation.is_empty() => {
-            let unchecked = program_usage::describe_equal_messages(summary, &recording.results.state)
-                + &program_usage::describe_unchecked_work(plan, cluster, summary);
+            let unchecked = program_usage::describe_equal_messages(summary, &recording.results.state);
             format!("{label}: {flows}{}{errors}{unchecked}", reporter.describe_counts(plan, recording, summary))
         }
         None => match reporter.describe_expected_loss(plan, summary) {

@@ -73,6 +73,10 @@ pub struct FoldResults {
     pub reached_limits: String,
     /// See [`RunRecord::read_blocked_seconds`](outcome::RunRecord::read_blocked_seconds).
     pub read_blocked_seconds: BTreeMap<String, f64>,
+    /// Whether a missing message of a program counts as expired without evidence.
+    pub assumes_expiry: bool,
+    /// The checks that the events do not allow.
+    pub unmade_checks: Vec<outcome::CheckRecord>,
     /// The warnings that follow from the events.
     pub warnings: Vec<Warning>,
 }

@@ -137,6 +137,14 @@ impl RabbitMqSetup {
         Ok(warnings)
     }
 
+    /// The keys of the loaded policies that affect durability, replication or timeouts, and are not applied.
+    pub fn ignored_policy_keys(&self) -> Vec<&str> {
+        let definitions = self.start_options.definitions.iter();
+        let policies = definitions.flat_map(|it| it.policies.iter().chain(&it.operator_policies));
+        let keys = policies.flat_map(|policy| policy.unapplied_keys()).map(|(key, _)| key);
+        keys.filter(|key| plan::settings::affects_guarantees(key)).collect()
+    }
+
     fn replace_default_user(&mut self, users: Vec<User>) {
         let given: Vec<&str> = self.given.iter().map(String::as_str).collect();
         self.start_options.replace_default_user(users, &self.settings, &given);

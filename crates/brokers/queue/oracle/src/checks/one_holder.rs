@@ -10,7 +10,7 @@
 //! recovers a message whose acknowledgement was not on disk; each side of a split brain has its own copy; a primary of
 //! ActiveMQ recovers a message whose removal was not stored yet.
 //! Not checked: a durable subscription of ActiveMQ and another one with the same name, which events do not tell apart.
-//! Such a run has the warning `ambiguous-subscription`.
+//! Such a run is incomplete.
 
 use judge::{Findings, ViolationDraft, Visibility};
 use plan::{Ack, QueueOracleId};

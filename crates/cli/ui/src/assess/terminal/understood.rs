@@ -41,7 +41,7 @@ pub fn screen(deployment: &Deployment, verbose: bool) -> Screen {
 /// Adds messages with their help, each after `prefix`.
 pub fn add_messages(screen: &mut Screen, prefix: &str, messages: &[Message], verbose: bool) {
     let (shown, more) = first_items(messages, MAX_LISTED, verbose);
-    for Message { location, text, help } in shown {
+    for Message { location, text, help, .. } in shown {
         screen.paragraph(AnsiColor::Yellow.on_default(), prefix, &format!("{location}: {text}"));
         help.iter().for_each(|help| screen.paragraph(PLAIN, &format!("{:>1$}", "help: ", prefix.len()), help));
     }

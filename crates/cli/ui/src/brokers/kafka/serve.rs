@@ -27,6 +27,9 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
     };
     let mut settings = Vec::new();
     for file in &arguments.properties {
+        if arguments.control.is_some() {
+            file.check_for_verdict()?;
+        }
         settings.extend(file.broker_settings(arguments.zookeepers(), arguments.controllers())?);
     }
     settings.extend(arguments.settings());

@@ -47,7 +47,12 @@ fn from_deployment(name: &str, path: &Path, deployment: &Deployment) -> Result<S
     // A comment of the scenario must stay on one line.
     let comments = remarks(deployment).map(|it| format!("{}: {}", it.location, it.text).replace(char::is_control, " "));
     let cluster = DescribedCluster::from_topics(name, &topics, comments.collect());
-    Ok(cluster.map_err(|problem| CliError::problem(path, &problem))?.scenario)
+    let mut scenario = cluster.map_err(|problem| CliError::problem(path, &problem))?.scenario;
+    let ignored: Vec<String> = remarks(deployment).filter_map(deployment::Message::ignored_entry).collect();
+    if !ignored.is_empty() {
+        scenario += &format!("ignored_settings = {}\n", plan::write::string_array(&ignored));
+    }
+    Ok(scenario)
 }
 
 /// `None` for an assumed topic.

@@ -41,6 +41,13 @@ pub(super) fn configure(arguments: &Serve) -> Result<ServedCluster, CliError> {
         for warning in setup.load_definitions(&runner::files::input::text(&path)?).map_err(refused)? {
             errln!("warning: {}: {warning}", path.display());
         }
+        let ignored = setup.ignored_policy_keys().join(", ");
+        if arguments.control.is_some() && !ignored.is_empty() {
+            return Err(refused(format!(
+                "`serve` does not apply {ignored}, so its verdict would not hold for this file\n\
+                 help: pass a copy without these keys, or leave out --control"
+            )));
+        }
     }
     let setup = setup.with_management(&nodes, arguments.management_port).map_err(to_cli_error)?;
     let (urls, management) = (setup.urls(), setup.management_urls());

@@ -92,12 +92,18 @@ fn choose<'a>(candidates: &'a [Candidate<'a>], destination: Destination<'_>) -> 
     }
 }
 
-/// A warning about the first setting in which another broker differs from the chosen one.
+/// A warning about the most important setting in which another broker differs from the chosen one.
 fn difference(chosen: &Candidate<'_>, other: &Candidate<'_>) -> Option<Message> {
-    let mut names = chosen.settings.entries.keys().chain(other.settings.entries.keys());
-    let name = names.find(|name| *name != "log.dirs" && chosen.settings.value(name) != other.settings.value(name))?;
+    let names = chosen.settings.entries.keys().chain(other.settings.entries.keys());
+    let differing =
+        names.filter(|name| *name != "log.dirs" && chosen.settings.value(name) != other.settings.value(name));
+    let name = differing.min_by_key(|name| !plan::settings::affects_guarantees(name))?;
     let text = format!("`{}` has another `{name}` than `{}`, whose settings all brokers get", other.name, chosen.name);
-    Some(Message::new(other.location.clone(), text).help("give it a [[cluster.broker]] in the scenario"))
+    Some(
+        Message::new(other.location.clone(), text)
+            .help("give it a [[cluster.broker]] in the scenario")
+            .about_setting(name),
+    )
 }
 
 /// The metadata nodes, unless they are assumed.

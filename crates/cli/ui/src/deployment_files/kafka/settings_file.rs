@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, Once};
 
 use deployment::{Deployment, Message, Syntax};
+use plan::settings::affects_guarantees;
 use runner::error::CliError;
 use runner::files::{encoding, input};
 use scenario::{Destination, Original, Properties, Scenario, ScenarioError, Scope};
@@ -84,6 +85,31 @@ impl SettingsFile {
         self.properties.pass_to(Destination::split(&self.argument).0, original)
     }
 
+    /// The entries of `expect.ignored_settings` that this file causes in a scenario.
+    pub fn ignored_in(&self, scenario: &Scenario) -> Vec<String> {
+        let mut entries = self.properties.ignored_in(&self.file, Destination::split(&self.argument).0, scenario);
+        entries.extend(self.warnings.iter().filter_map(Message::ignored_entry));
+        entries
+    }
+
+    /// Refuses the settings of durability, replication and timeouts that `serve` does not apply, since its verdict would not hold for them.
+    pub fn check_for_verdict(&self) -> Result<(), CliError> {
+        let simulated = self.properties.simulated.iter().map(|(name, _)| name.as_str());
+        let unserved = simulated.filter(|name| affects_guarantees(name) && !ClusterSettings::has(name));
+        let ignored = self.properties.ignored().map(|(name, _)| name).filter(|name| !is_serve_only(name));
+        let of_reader = self.warnings.iter().filter_map(|warning| warning.ignored_setting.as_deref());
+        let names: Vec<&str> = ignored.chain(unserved).chain(of_reader).collect();
+        if names.is_empty() {
+            return Ok(());
+        }
+        Err(CliError::input(format!(
+            "error: {}: `serve` does not apply {}, so its verdict would not hold for this file\n\
+             help: pass a copy without these settings, or leave out --control",
+            self.file,
+            names.join(", ")
+        )))
+    }
+
     /// Adds this file's name to the scenario errors that its settings caused.
     pub fn cite(&self, error: &mut ScenarioError) {
         let (path, file) = self.path_and_file();
@@ -111,11 +137,6 @@ impl SettingsFile {
         if path != Destination::CLUSTER.path {
             return Err(CliError::input(format!("error: --properties {}: only a scenario has {path}", self.argument)));
         }
-        // `serve` also has some settings that a scenario lacks, such as max.connections.
-        let is_serve_only = |name: &str| {
-            ClusterSettings::has(name)
-                && !scenario::setting(Scope::Cluster, name).is_some_and(scenario::Setting::implemented)
-        };
         self.print_not_simulated(properties.not_simulated.iter().filter(|name| !is_serve_only(name)));
         for warning in properties.warnings_except(file, is_serve_only) {
             errln!("warning: {warning}");
@@ -163,4 +184,9 @@ impl SettingsFile {
         }
         self.warnings.iter().for_each(|warning| errln!("warning: {warning}"));
     }
+}
+
+/// Whether `serve` has a setting that a scenario lacks, such as max.connections.
+fn is_serve_only(name: &str) -> bool {
+    ClusterSettings::has(name) && !scenario::setting(Scope::Cluster, name).is_some_and(scenario::Setting::implemented)
 }

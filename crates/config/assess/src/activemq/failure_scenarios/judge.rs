@@ -1,6 +1,6 @@
 //! Reads the effect of a failure on a destination from the result of a run.
 
-use sim::{Fate, Verdict};
+use sim::Fate;
 
 use super::faults::Script;
 use super::{Cause, Subject};
@@ -17,7 +17,7 @@ pub(super) fn judge(
 ) -> Result<Vec<(usize, Observation)>, String> {
     let observe = |subject: &Subject| Ok((subject.row, observe(failure, script, subject, result)?));
     let observed: Vec<(usize, Observation)> = subjects.iter().map(observe).collect::<Result<_, String>>()?;
-    if result.record.verdict != Verdict::Pass && observed.iter().all(|(_, it)| it.effect < Effect::Stops) {
+    if !crate::runner::has_passed(&result.record) && observed.iter().all(|(_, it)| it.effect < Effect::Stops) {
         return Err(result.record.reason.clone());
     }
     Ok(observed)

@@ -35,7 +35,7 @@ pub(super) fn judge(
             return Err(format!("a violation has no known effect: {}: {}", violation.signature, violation.summary));
         }
     }
-    if record.verdict != Verdict::Pass && !observed.iter().any(is_harmed) {
+    if !crate::runner::has_passed(record) && !observed.iter().any(is_harmed) {
         return Err(record.reason.clone());
     }
     let of_rows = observed.iter().flat_map(|(workload, seen)| workload.rows.iter().map(|row| (*row, seen.clone())));

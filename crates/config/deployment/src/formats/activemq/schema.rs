@@ -175,7 +175,7 @@ fn report(rule: &Rule, parent: &Element, name: &str, location: &Location, values
         (Some(known), None) => format!("write {known}"),
         (None, None) => {
             let text = format!("{name} in <{}> is not simulated, and may change a result", parent.name);
-            return values.warn(location, text);
+            return values.warnings.push(Message::new(location.clone(), text).about_setting(name));
         }
     };
     let text = format!("<{}> has no `{name}`, so it has no effect, and the broker may refuse to start", parent.name);

@@ -38,7 +38,7 @@ pub(super) fn read(
     for entry in unreadable.iter().flat_map(|key| entries(key)) {
         let text = format!("`{}` names a resource that cannot be read, so its settings are not simulated", entry.key);
         let help = "put its settings below `config` in a copy of the file, or add the output of `kafka-configs --describe --all`";
-        reader.warnings.push(Message::new(entry.location.clone(), text).help(help));
+        reader.warnings.push(Message::new(entry.location.clone(), text).help(help).ignoring(&entry.key));
     }
     let config_map = entries("existingConfigmap").last();
     let config = entries("config").last().filter(|_| config_map.is_none());

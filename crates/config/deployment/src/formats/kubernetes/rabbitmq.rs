@@ -84,9 +84,9 @@ impl Pod<'_> {
                 .filter(|_| path.ends_with("/rabbitmq.config") || path.ends_with("/advanced.config"))
             {
                 let text = format!("{} has Erlang terms, and is not read", path.escape_debug());
-                remarks
-                    .warnings
-                    .push(Message::new(mount.node.location.clone(), text).help("write its settings in rabbitmq.conf"));
+                let warning =
+                    Message::new(mount.node.location.clone(), text).help("write its settings in rabbitmq.conf");
+                remarks.warnings.push(warning.ignoring(Message::UNREAD_SETTINGS));
             }
         }
         let disks = Disks { container, process, directories: vec![self.directory()], needs_group: self.is_bitnami() };

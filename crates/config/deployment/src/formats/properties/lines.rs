@@ -10,11 +10,8 @@ use crate::{EditKind, EditSite, Input, Message, Settings, Sourced};
 /// The settings that take effect.
 pub(crate) fn settings(input: &Input) -> Result<Settings, Message> {
     let text = without_statements(&input.text);
-    let properties = Properties::lines(&text).map_err(|(line, problem)| Message {
-        location: input.at(line),
-        text: problem.message,
-        help: problem.help,
-    })?;
+    let properties = Properties::lines(&text)
+        .map_err(|(line, problem)| Message { help: problem.help, ..Message::new(input.at(line), problem.message) })?;
     check_statements(input, &text)?;
     // Embedded text begins with empty lines. A new line comes last, where no other line overrides it.
     let filled: Vec<usize> =

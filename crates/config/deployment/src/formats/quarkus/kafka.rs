@@ -63,7 +63,7 @@ pub(super) fn add(
         default("acks", "1");
         if let Some(entry) = attributes.entry("waitForWriteCompletion").filter(|entry| entry.value == "false") {
             let text = "a message is acknowledged before Kafka has stored its record, which is not simulated";
-            reader.warnings.push(Message::new(entry.location.clone(), text));
+            reader.warnings.push(Message::new(entry.location.clone(), text).ignoring("waitForWriteCompletion"));
         }
         part.producers.push(client);
         return Ok(());
@@ -153,7 +153,8 @@ fn apply_strategies(
     let environment = attributes.environment;
     let auto_commit = settings.entries.get_mut(AUTO_COMMIT).filter(|entry| entry.value.eq_ignore_ascii_case("true"));
     let mut warn = |key: &str, text: &str| {
-        reader.warnings.extend(attributes.entry(key).map(|entry| Message::new(entry.location.clone(), text)));
+        let warning = attributes.entry(key).map(|entry| Message::new(entry.location.clone(), text));
+        reader.warnings.extend(warning.map(|warning| warning.about_setting(key)));
     };
     let strategy = environment.value(&attributes.key("commit-strategy"))?;
     match (strategy.as_ref().map(|strategy| &*strategy.value), auto_commit) {

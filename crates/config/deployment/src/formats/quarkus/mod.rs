@@ -35,8 +35,11 @@ pub(super) fn read(application: &Application<'_>, reader: &mut Reader<'_>) -> Re
     let environment = Environment::new(Framework::Quarkus, documents.iter().collect(), reader.options);
     let name = environment.value("quarkus.application.name").ok().flatten();
     let name = name.map_or_else(|| application.fallback_name(), |name| name.value);
+    if let Some(entry) = environment.first(&["quarkus.config.locations"]) {
+        let text = "the other configuration files are not read, and may change the result";
+        reader.warnings.push(Message::new(entry.location.clone(), text).ignoring(Message::UNREAD_SETTINGS));
+    }
     for (keys, text) in [
-        (&["quarkus.config.locations"][..], "the other configuration files are not read, and may change the result"),
         (&["quarkus.kafka-streams", "kafka-streams"], "Kafka Streams is not simulated"),
         (&["quarkus.artemis", "quarkus.qpid-jms"], "the application's JMS clients are not read"),
     ] {

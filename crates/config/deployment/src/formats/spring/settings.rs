@@ -79,9 +79,8 @@ impl<'a, 'b> Keys<'a, 'b> {
         let properties = properties.filter(|property| !property.value.is_empty()).collect();
         let location = |index: usize| self.keys[index].0.location.clone();
         let message = |index, problem: &scenario::Problem| Message {
-            location: location(index),
-            text: problem.message.clone(),
             help: problem.help.clone(),
+            ..Message::new(location(index), &problem.message)
         };
         let parsed = Properties::from_list(properties, self.scope)
             .map_err(|(index, problem)| values[index].clone().err().unwrap_or_else(|| message(index, &problem)))?;

@@ -45,21 +45,17 @@ pub(super) fn report(environment: &Environment<'_>, reader: &mut Reader<'_>) -> 
 
 /// Reports the keys that are not read, whatever the broker is.
 pub(super) fn report_unread(environment: &Environment<'_>, reader: &mut Reader<'_>) {
-    let unread = [
-        (
-            &["spring.config.import"][..],
-            "the imported configuration is not read, and may change the result",
-            "copy its settings for the broker into this file",
-        ),
-        (
-            &["spring.activemq", "spring.artemis", "spring.jms"],
-            "the application's JMS clients are not read",
-            "check that they send persistent messages, and acknowledge each after processing it",
-        ),
-    ];
-    for (keys, text, help) in unread {
-        let message = |entry: &Entry| Message::new(entry.location.clone(), text).help(help);
-        reader.warnings.extend(environment.first(keys).map(message));
+    if let Some(entry) = environment.first(&["spring.config.import"]) {
+        let text = "the imported configuration is not read, and may change the result";
+        let warning =
+            Message::new(entry.location.clone(), text).help("copy its settings for the broker into this file");
+        reader.warnings.push(warning.ignoring(Message::UNREAD_SETTINGS));
+    }
+    if let Some(entry) = environment.first(&["spring.activemq", "spring.artemis", "spring.jms"]) {
+        let warning = Message::new(entry.location.clone(), "the application's JMS clients are not read");
+        reader
+            .warnings
+            .push(warning.help("check that they send persistent messages, and acknowledge each after processing it"));
     }
 }
 

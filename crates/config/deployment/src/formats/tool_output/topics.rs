@@ -20,12 +20,17 @@ pub(super) fn read(input: &Input, text: &str, warnings: &mut Vec<Message>) -> Re
     let mut remarks = Vec::new();
     let described = DescribedCluster::topics(text, &mut remarks).map_err(|problem| {
         let (line, text) = split_line(&problem.message);
-        Message { location: input.at(line.unwrap_or(1)), text: text.to_owned(), help: problem.help.clone() }
+        Message { help: problem.help.clone(), ..Message::new(input.at(line.unwrap_or(1)), text) }
     })?;
     for remark in remarks {
         let topic = remark.split('`').skip(1).step_by(2).find_map(|name| described.get(name));
         let line = topic.map(|topic| topic.line).or(split_line(&remark).0);
-        warnings.push(Message::new(input.at(line.unwrap_or(1)), remark));
+        let warning = Message::new(input.at(line.unwrap_or(1)), remark);
+        // The names are known only by topic, so each remark on a topic carries all of them.
+        match topic.filter(|topic| !topic.ignored.is_empty()) {
+            Some(topic) => warnings.push(warning.ignoring(&topic.ignored.join(", "))),
+            None => warnings.push(warning),
+        }
     }
     let mut topics: Vec<PartTopic> = described.into_iter().map(|(name, it)| topic(input, name, &it)).collect();
     topics.sort_by_key(|topic| topic.location.line);

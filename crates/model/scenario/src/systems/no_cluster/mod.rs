@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use crate::lint::dialect::Warning;
-use crate::lint::faults::excessive_drift;
 use crate::lint::memory::Estimate;
 use crate::lint::warnings::Warnings;
 use crate::syntax::document::Item;
@@ -35,13 +34,7 @@ fn needs_cluster(subject: impl Display, alternative: &str) -> Problem {
 impl Warning for NoCluster {
     fn check_settings(&self, _: &Plan, _: &mut Warnings<'_>) {}
 
-    fn check_faults(&self, plan: &Plan, warnings: &mut Warnings<'_>) {
-        for fault in plan.faults.iter().filter(|fault| !fault.optional) {
-            if let Some(problem) = excessive_drift(plan, fault) {
-                warnings.add(&[format!("fault.{}", fault.id)], problem);
-            }
-        }
-    }
+    fn check_faults(&self, _: &Plan, _: &mut Warnings<'_>) {}
 
     fn written<'p>(&self, _: &'p Plan) -> BTreeSet<&'p str> {
         BTreeSet::new()

@@ -1,15 +1,14 @@
-//! Finds the warnings of a finished run, on any kind of broker. A warning does not change the verdict.
+//! Finds the warnings of a finished run, on any kind of broker. No verdict depends on a warning: see `unmade`.
 
 pub(super) mod differences;
 mod faults;
-mod rate;
 mod services;
 
 use outcome::Warning;
 use plan::Plan;
 
 pub use self::faults::of_empty_chaos;
-use super::{Recording, Subject};
+use super::{Recording, Subject, unmade};
 
 /// Returns all warnings. A run that ended early has none, since they would only repeat its error.
 pub fn find(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<Warning> {
@@ -18,15 +17,13 @@ pub fn find(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<War
     }
     let warnings = [
         recording.settle.warnings(plan),
-        services::unsent_bursts(plan, recording),
+        unmade::warnings(plan, subject, recording),
         subject.reporter.warnings(plan, recording),
         services::skipped_requests(recording),
         recording.results.folds.warnings.clone(),
         services::retry_order(recording),
         services::shared_readers(plan, subject, recording),
-        services::missing_failures(plan, recording),
         faults::ineffective_chaos(plan, recording),
-        rate::check(plan, subject, recording),
         faults::unknown_steps(plan, recording),
         unchecked_effects(plan),
         differences::find(plan, subject.reporter, recording),
@@ -36,7 +33,8 @@ pub fn find(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<War
 }
 
 fn unchecked_effects(plan: &Plan) -> Vec<Warning> {
-    let effects = [&plan.expect.undecided[..], &plan.expect.unchecked].concat();
+    let services = plan.expect.unchecked_services.iter().map(|service| format!("the work of {service}"));
+    let effects: Vec<String> = plan.expect.unchecked.iter().cloned().chain(services).collect();
     if effects.is_empty() {
         return Vec::new();
     }

@@ -3,25 +3,9 @@
 use callers::MAX_OPEN_CALLS;
 use oracle::FateRow;
 use outcome::Warning;
-use plan::{Consumer, Failures, Plan, Producer, Terms};
-use state::MAX_LISTED;
+use plan::Plan;
 
-use crate::conclude::{Recording, ServiceRecords, Subject};
-use crate::topology::nodes_of;
-
-/// Warns of bursts that a producer did not send completely.
-pub(super) fn unsent_bursts(plan: &Plan, recording: &Recording) -> Vec<Warning> {
-    let warn = |Producer { name, count, .. }: &Producer| {
-        let planned = plan.burst_records(name) * u64::from(*count);
-        let sent: u64 = nodes_of(plan, name).iter().filter_map(|it| recording.services.sent_in_bursts.get(it)).sum();
-        let message = format!(
-            "{name} sent {sent} of the {planned} in its `bursts` before producers stopped, in the middle of settle. \
-             Choose an earlier `at`, a lower `count` or longer phases"
-        );
-        (sent < planned).then(|| Warning::new("burst", name, message))
-    };
-    plan.producers.iter().filter_map(warn).collect()
-}
+use crate::conclude::{Recording, Subject};
 
 /// Warns of a caller that left out requests, because it had too many open ones.
 pub(super) fn skipped_requests(recording: &Recording) -> Vec<Warning> {
@@ -65,36 +49,4 @@ pub(super) fn shared_readers(plan: &Plan, subject: Subject<'_>, recording: &Reco
         Some(Warning::new(&format!("shared-{kind}"), name, message))
     };
     recording.results.fates.iter().filter_map(warn).collect()
-}
-
-/// Warns of a consumer that did not fail on the records that its `fails` names.
-pub(super) fn missing_failures(plan: &Plan, recording: &Recording) -> Vec<Warning> {
-    let warning = |Consumer { name, .. }: &Consumer| {
-        Some(Warning::new("never-failed", name, describe_missing_failures(plan, name, &recording.services)?))
-    };
-    plan.consumers.iter().filter_map(warning).collect()
-}
-
-fn describe_missing_failures(plan: &Plan, consumer: &str, services: &ServiceRecords) -> Option<String> {
-    let record = Terms::of(plan.system).record;
-    let failed = services.failed_numbers.get(&trace::Name::new(consumer)).cloned().unwrap_or_default();
-    match plan.failure_policy(consumer).fails {
-        Failures::Never => None,
-        Failures::Share(share) => (share.0 > 0 && failed.is_empty()).then(|| {
-            format!("{consumer} failed on no {record}, although `fails` is {share}. Raise `fails` or `rate`.")
-        }),
-        Failures::Messages(mut numbers) => {
-            numbers.retain(|number| !failed.contains(&Some(*number)));
-            let (lowest, sent) = (*numbers.iter().min()?, services.most_records_of_a_node);
-            let listed: Vec<String> = numbers.iter().take(MAX_LISTED).map(u64::to_string).collect();
-            let listed = listed.join(", ") + if numbers.len() > MAX_LISTED { " and more" } else { "" };
-            // The records of the user's code are numbered elsewhere.
-            let reason = if lowest >= sent && sent > 0 && plan.programs.is_empty() {
-                format!("no node sent more than {sent}, numbered from 0. Choose a lower number, or raise `rate`.")
-            } else {
-                format!("it began to process no such {record}. Choose one that reaches it.")
-            };
-            Some(format!("{consumer} never failed on {record} {listed} of its `fails`: {reason}"))
-        }
-    }
 }

@@ -207,7 +207,9 @@ pub(super) fn read(
             _ if !is_name || !is_plain || name == "cluster-enabled" => {
                 let shown = if name.is_empty() { &value } else { &name };
                 let text = format!("the argument `{shown}` of `{}` is not applied", service.name);
-                warnings.push(Message::new(location.clone(), text).help("write what matters in `settings`"));
+                warnings.push(
+                    Message::new(location.clone(), text).help("write what matters in `settings`").about_setting(&name),
+                );
             }
             "port" => port = Some(value),
             // Redis adds the points of a repeated `save`.
@@ -262,7 +264,7 @@ impl Variables<'_> {
             let is_harmless = self.used.contains(&**name) || HARMLESS_VARIABLES.iter().any(|end| name.ends_with(end));
             if !is_harmless && prefixes.iter().any(|prefix| name.starts_with(prefix)) {
                 let text = format!("the variable {name} of `{}` is not applied", service.name);
-                self.warnings.push(Message::new(variable.text.location.clone(), text));
+                self.warnings.push(Message::new(variable.text.location.clone(), text).about_setting(name));
             }
         }
     }
@@ -321,7 +323,9 @@ fn configuration_files(service: &Service) -> impl Iterator<Item = Message> {
     let mounts = service.mounts.by_target.iter().filter(|(_, mount)| matches!(mount.source, Source::Bind(_)));
     mounts.filter(move |(target, _)| is_configuration(target)).map(|(target, mount)| {
         let text = format!("the configuration in {} is not read", target.display());
-        Message::new(mount.location.clone(), text).help("write what matters in `settings`")
+        Message::new(mount.location.clone(), text)
+            .help("write what matters in `settings`")
+            .ignoring(Message::UNREAD_SETTINGS)
     })
 }
 

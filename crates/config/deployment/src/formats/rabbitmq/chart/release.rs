@@ -30,7 +30,8 @@ pub(super) fn read(values: &Values<'_>, reader: &mut Reader<'_>) -> Result<Part,
     read_definitions(values, &mut part, reader)?;
     for entry in UNREAD.into_iter().filter_map(|key| values.find(key)) {
         let text = format!("{} is not read, and may change the settings", quote(&entry.key));
-        reader.warnings.push(Message::new(entry.location.clone(), text).help("pass the nodes' rabbitmq.conf too"));
+        let warning = Message::new(entry.location.clone(), text).help("pass the nodes' rabbitmq.conf too");
+        reader.warnings.push(warning.ignoring(&entry.key));
     }
     Ok(part)
 }

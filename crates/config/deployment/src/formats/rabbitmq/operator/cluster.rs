@@ -49,12 +49,16 @@ pub(super) fn read(object: &Node, files: &[File<'_>], part: &mut Part, reader: &
     part.settings.site = Some(sites::add_setting(object, &CONFIGURATION));
     let advanced = find(object, &["spec", "rabbitmq", "advancedConfig"]).filter(|it| it.node.text() != Some(""));
     let unread = [
-        (advanced.map(|entry| &entry.location), "`advancedConfig` is not read, and may change the settings"),
-        (named("volumes", "persistence").map(|it| &it.location), "this volume for the data is not read"),
+        (
+            advanced.map(|entry| &entry.location),
+            "advancedConfig",
+            "`advancedConfig` is not read, and may change the settings",
+        ),
+        (named("volumes", "persistence").map(|it| &it.location), "persistence", "this volume for the data is not read"),
     ];
-    reader
-        .warnings
-        .extend(unread.into_iter().filter_map(|(location, text)| Some(Message::new(location?.clone(), text))));
+    for (location, key, text) in unread {
+        reader.warnings.extend(location.map(|location| Message::new(location.clone(), text).ignoring(key)));
+    }
     Ok(())
 }
 

@@ -155,6 +155,13 @@ fn write(name: &str, topics: &BTreeMap<String, DescribedTopic>, warnings: &[Stri
         );
     }
     out.push_str(TAIL);
+    let mut ignored = Vec::new();
+    for (name, topic) in topics {
+        ignored.extend(topic.ignored.iter().map(|setting| format!("{setting} (topic {name})")));
+    }
+    if !ignored.is_empty() {
+        let _ = writeln!(out, "ignored_settings = {}", plan::write::string_array(&ignored));
+    }
     Ok(out)
 }
 

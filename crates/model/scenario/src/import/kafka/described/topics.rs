@@ -24,6 +24,8 @@ pub struct DescribedTopic {
     pub replicas: BTreeMap<u32, Vec<u32>>,
     /// The simulated settings.
     pub config: Config,
+    /// The names of the settings that affect durability, replication or timeouts, and are not simulated.
+    pub ignored: Vec<String>,
     has_summary: bool,
     /// Whether `cleanup.policy` is empty: then Kafka neither deletes nor compacts.
     keeps_everything: bool,
@@ -68,7 +70,16 @@ impl DescribedTopic {
     /// A topic without settings, whose replicas the controller assigns.
     pub fn new(line: usize, partitions: u32, replication: usize) -> DescribedTopic {
         let (replicas, config) = (BTreeMap::new(), Config::new(Scope::Topic));
-        DescribedTopic { line, partitions, replication, replicas, config, has_summary: false, keeps_everything: false }
+        DescribedTopic {
+            line,
+            partitions,
+            replication,
+            replicas,
+            config,
+            ignored: Vec::new(),
+            has_summary: false,
+            keeps_everything: false,
+        }
     }
 
     fn add(&mut self, name: &str, record: &Record, warnings: &mut Vec<String>) -> Result<(), Problem> {
@@ -116,11 +127,13 @@ impl DescribedTopic {
                 Some(value) => self.config.set(name, value),
                 None if is_harmless(Scope::Topic, name, &text) => {}
                 None if name == CLEANUP_POLICY && text.is_empty() => self.keeps_everything = true,
-                None => warnings.push(format!(
-                    "`{}` of `{}` is not applied, and may change the result",
-                    name.escape_debug(),
-                    topic.escape_debug()
-                )),
+                None => {
+                    if plan::settings::affects_guarantees(name) {
+                        self.ignored.push(name.to_owned());
+                    }
+                    let (name, topic) = (name.escape_debug(), topic.escape_debug());
+                    warnings.push(format!("`{name}` of `{topic}` is not applied, and may change the result"));
+                }
             }
         }
         Ok(())

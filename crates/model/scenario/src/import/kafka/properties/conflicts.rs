@@ -3,12 +3,35 @@
 use super::{AUTO_COMMIT, GROUP_ID, Properties, TRANSACTIONAL_ID};
 use crate::{Commit, Consumer, Diagnostic, OFFSETS_TOPIC, Problem, Producer, Scenario, TRANSACTIONS_TOPIC};
 
+/// A line of the file that the scenario contradicts.
+pub(super) struct Conflict {
+    pub line: usize,
+    problem: Problem,
+    /// The setting, if the run differs from the file in durability or replication.
+    pub ignored: Option<&'static str>,
+}
+
+impl Conflict {
+    fn new(line: usize, problem: Problem) -> Conflict {
+        Conflict { line, problem, ignored: None }
+    }
+
+    fn ignoring(setting: &'static str, line: usize, problem: Problem) -> Conflict {
+        Conflict { line, problem, ignored: Some(setting) }
+    }
+}
+
 impl Properties {
     /// Warnings about settings of the file that the scenario contradicts. `path` is the file's destination; `file` is
     /// used only in the messages.
     pub fn conflicts(&self, file: &str, path: &str, scenario: &Scenario) -> Vec<Diagnostic> {
+        let found = self.find_conflicts(path, scenario);
+        found.iter().map(|conflict| super::diagnostic(file, conflict.line, &conflict.problem)).collect()
+    }
+
+    pub(super) fn find_conflicts(&self, path: &str, scenario: &Scenario) -> Vec<Conflict> {
         let plan = &scenario.draft;
-        let found = match path.split_once('.') {
+        match path.split_once('.') {
             None => self.cluster_conflicts(scenario),
             Some(("producer", name)) => plan
                 .producers
@@ -23,11 +46,10 @@ impl Properties {
                 .filter_map(|it| self.consumer_conflict(path, it))
                 .collect(),
             Some(_) => Vec::new(),
-        };
-        found.iter().map(|(line, problem)| super::diagnostic(file, *line, problem)).collect()
+        }
     }
 
-    fn cluster_conflicts(&self, scenario: &Scenario) -> Vec<(usize, Problem)> {
+    fn cluster_conflicts(&self, scenario: &Scenario) -> Vec<Conflict> {
         let (plan, mut found) = (&scenario.draft, Vec::new());
         let cluster = &plan.cluster;
         if let Some(topology) = self.topology
@@ -38,7 +60,11 @@ impl Properties {
                 true => "a scenario has no combined mode with this number of brokers and voters".to_owned(),
                 false => format!("add --set cluster.{key}={value}, or write that in the scenario"),
             };
-            found.push((topology.line, Problem::with_help(message, help)));
+            found.push(Conflict::ignoring(
+                "the nodes that store the metadata",
+                topology.line,
+                Problem::with_help(message, help),
+            ));
         }
         for (name, topic, is_used) in [
             ("offsets.topic.replication.factor", OFFSETS_TOPIC, scenario.has_group()),
@@ -54,30 +80,39 @@ impl Properties {
                 let help = format!(
                     "declare `{topic}` as a [[topic]] with the replication that it has, as `odradek new --topics` does"
                 );
-                found.push((setting.line, Problem::with_help(message, help)));
+                found.push(Conflict::new(setting.line, Problem::with_help(message, help)));
             }
         }
         found
     }
 
-    fn producer_conflict(&self, path: &str, producer: &Producer) -> Option<(usize, Problem)> {
+    fn producer_conflict(&self, path: &str, producer: &Producer) -> Option<Conflict> {
         let id = self.setting(TRANSACTIONAL_ID).filter(|id| !id.value.is_empty() && producer.transactions.is_none())?;
         let message =
             format!("{TRANSACTIONAL_ID} is not applied: `{}` uses no transactions in the scenario", producer.name);
-        Some((id.line, Problem::with_help(message, format!("add --set {path}.transaction=10 for 10 records in each"))))
+        Some(Conflict::ignoring(
+            TRANSACTIONAL_ID,
+            id.line,
+            Problem::with_help(message, format!("add --set {path}.transaction=10 for 10 records in each")),
+        ))
     }
 
-    fn consumer_conflict(&self, path: &str, consumer: &Consumer) -> Option<(usize, Problem)> {
+    fn consumer_conflict(&self, path: &str, consumer: &Consumer) -> Option<Conflict> {
         let (name, commit_flag) = (&consumer.name, format!("add --set {path}.commit="));
         if let Some(id) = self.setting(GROUP_ID).filter(|id| !id.value.is_empty() && consumer.group.is_none()) {
             let message = format!("{GROUP_ID} is not applied: `{name}` has no group in the scenario");
-            return Some((id.line, Problem::with_help(message, format!("add --set {path}.group=NAME"))));
+            return Some(Conflict::ignoring(
+                GROUP_ID,
+                id.line,
+                Problem::with_help(message, format!("add --set {path}.group=NAME")),
+            ));
         }
         match (self.setting(AUTO_COMMIT), consumer.commit == Commit::Auto) {
             (Some(switch), true) if !self.commits_automatically() => {
                 let message =
                     format!("{AUTO_COMMIT}=false is not applied: `{name}` has commit = \"auto\" in the scenario");
-                Some((
+                Some(Conflict::ignoring(
+                    AUTO_COMMIT,
                     switch.line,
                     Problem::with_help(message, format!("{commit_flag}after-processing, or before-processing")),
                 ))
@@ -87,7 +122,7 @@ impl Properties {
                 let message = format!(
                     "auto.commit.interval.ms has no effect: `{name}` does not commit automatically in the scenario"
                 );
-                Some((
+                Some(Conflict::new(
                     interval.line,
                     Problem::with_help(message, format!("{commit_flag}auto, which is Kafka's default")),
                 ))

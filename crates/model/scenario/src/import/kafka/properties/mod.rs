@@ -1,6 +1,7 @@
 //! Imports settings from Kafka's properties files, such as a cluster's `server.properties`.
 
 mod conflicts;
+mod ignored;
 mod original;
 mod other_formats;
 mod spring;
@@ -62,8 +63,8 @@ pub struct Properties {
     pub given: Vec<(String, String)>,
     /// The settings that the simulation applies, under the names of Java's clients.
     pub simulated: Vec<(String, Value)>,
-    /// The names of settings that are not simulated and are known not to affect a result. [`Properties::warnings`]
-    /// reports the others.
+    /// The names of settings that are not simulated and do not affect durability, replication or timeouts.
+    /// [`Properties::warnings`] reports the others, and those that look like a mistake.
     pub not_simulated: Vec<String>,
     /// The metadata nodes, if the file describes them. They do not change the scenario: see [`Properties::conflicts`].
     pub topology: Option<Topology>,
@@ -73,6 +74,8 @@ pub struct Properties {
     recognised: Vec<Property>,
     /// The lines that are not applied and may change a result.
     unapplied: Vec<(Property, Problem)>,
+    /// Those of `unapplied` that affect durability, replication or timeouts.
+    ignored: Vec<Property>,
 }
 
 impl Properties {
@@ -213,12 +216,23 @@ impl Properties {
 
     fn add_unknown(&mut self, scope: Scope, property: Property) {
         let problem = unknown::warning(scope, &property);
-        self.unapplied.push((property, problem));
+        let is_plain = problem.help.is_none() && unknown::looks_like_setting(&property);
+        self.add_unapplied(property, problem, is_plain);
     }
 
     fn add_unsupported_value(&mut self, property: Property) {
         let message = format!("`{}` is not applied, and may change the result", property.name);
-        self.unapplied.push((property, Problem::with_help(message, "this value is not simulated")));
+        self.add_unapplied(property, Problem::with_help(message, "this value is not simulated"), true);
+    }
+
+    /// `is_plain` says that the line is a setting, and that `problem` has nothing to add to its name.
+    fn add_unapplied(&mut self, property: Property, problem: Problem, is_plain: bool) {
+        if ignored::is_decisive(&property) {
+            self.ignored.push(property.clone());
+        } else if is_plain {
+            self.not_simulated.push(property.name.clone());
+        }
+        self.unapplied.push((property, problem));
     }
 
     /// Warns once about continuation lines of a secret that parse as separate settings.
@@ -240,14 +254,15 @@ impl Properties {
         self.setting(AUTO_COMMIT).is_some_and(|switch| switch.value.eq_ignore_ascii_case("true"))
     }
 
-    /// Warnings about the lines that are not applied and may change a result. `file` is used only in the messages.
+    /// Warnings about the lines that are neither applied nor in [`Properties::not_simulated`]. `file` is used only in the messages.
     pub fn warnings(&self, file: &str) -> Vec<Diagnostic> {
         self.warnings_except(file, |_| false)
     }
 
     /// As [`Properties::warnings`], without the settings that the caller applies itself.
     pub fn warnings_except(&self, file: &str, is_applied: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
-        let unapplied = self.unapplied.iter().filter(|(property, _)| !is_applied(&property.name));
+        let needs_warning = |name: &String| !is_applied(name) && !self.not_simulated.contains(name);
+        let unapplied = self.unapplied.iter().filter(|(property, _)| needs_warning(&property.name));
         let mut warnings: Vec<Diagnostic> = unapplied.map(|(it, problem)| diagnostic(file, it.line, problem)).collect();
         if self.given.is_empty() {
             warnings.push(Diagnostic::of_file(file, "no settings found", None));

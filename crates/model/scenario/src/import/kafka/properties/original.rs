@@ -54,7 +54,7 @@ impl Properties {
     }
 
     /// A secret is left out, since a run's plan is stored and shared.
-    fn passed(&self, scope: Scope) -> impl Iterator<Item = &(String, String)> {
+    pub(super) fn passed(&self, scope: Scope) -> impl Iterator<Item = &(String, String)> {
         let is_passed = move |(name, value): &&(String, String)| {
             let is_unapplied = |(it, _): &(Property, _)| it.name == *name && unknown::looks_like_setting(it);
             let line = format!("{name}={value}");

@@ -2,17 +2,22 @@
 
 use plan::activemq::{STORE, lock_interval};
 
-use crate::lint::faults::excessive_drift;
 use crate::lint::warnings::Warnings;
 use crate::names::program_faults::find_named;
 use crate::{Fault, FaultGroup, FaultKind, FaultType, Plan, Problem, STORE_NODE, Selector};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let checks = [no_standby, disk_without_data, unused_link, no_takeover, excessive_drift];
     // An optional fault is allowed to have no effect, as drawn faults often do.
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
-        for problem in checks.iter().filter_map(|check| check(plan, fault)) {
-            warnings.add(&[format!("fault.{}", fault.id)], problem);
+        let paths = [format!("fault.{}", fault.id)];
+        for problem in [no_standby, no_takeover].iter().filter_map(|check| check(plan, fault)) {
+            warnings.add(&paths, problem);
+        }
+        // Programs and servers have disks and connections of their own.
+        if !plan.has_processes() {
+            for problem in [disk_without_data, unused_link].iter().filter_map(|check| check(plan, fault)) {
+                warnings.add_unapplied(&paths, problem);
+            }
         }
     }
 }

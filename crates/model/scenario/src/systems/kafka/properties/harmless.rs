@@ -1,4 +1,4 @@
-//! Settings that are not simulated and are known not to change a result. Any other setting that is not applied gets a warning.
+//! Settings that are not simulated and are known not to change a result.
 //!
 //! An entry is a name, a pattern with `*` at one end, or `NAME=VALUE` for a setting that is harmless only with that value.
 

@@ -1,7 +1,7 @@
 //! Warns about faults that cannot have their intended effect.
 
 use super::ensemble::session_timeouts;
-pub(super) use crate::lint::faults::{duration, excessive_drift};
+pub(super) use crate::lint::faults::duration;
 use crate::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
 
 /// The kinds of node that a selector can resolve to.
@@ -57,18 +57,23 @@ fn crashes_during(plan: &Plan, selector: &Selector, fault: &Fault, lasts: Durati
     })
 }
 
-/// Warns if a fault ends before any timeout reacts to it, or if settle cuts a rolling restart short.
+/// Warns if settle cuts a rolling restart short.
+pub(super) fn unfinished_roll(plan: &Plan, fault: &Fault) -> Option<Problem> {
+    let (FaultKind::RollingRestart { nodes, down, gap, .. }, Trigger::At(at)) = (&fault.kind, &fault.trigger) else {
+        return None;
+    };
+    let count = super::outages::static_nodes(plan, nodes).len() as u64;
+    let min = Duration::from_nanos(down.nanos().saturating_add(gap.nanos()).saturating_mul(count));
+    let chaos_remaining = Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()));
+    (min > chaos_remaining.plus(*gap)).then(|| {
+        Problem::new(format!(
+            "rolling-restart takes {min} in all, and settle begins after {chaos_remaining}: not every node restarts"
+        ))
+    })
+}
+
+/// Warns if a fault ends before any timeout reacts to it.
 pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
-    if let (FaultKind::RollingRestart { nodes, down, gap, .. }, Trigger::At(at)) = (&fault.kind, &fault.trigger) {
-        let count = super::outages::static_nodes(plan, nodes).len() as u64;
-        let min = Duration::from_nanos(down.nanos().saturating_add(gap.nanos()).saturating_mul(count));
-        let chaos_remaining = Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()));
-        return (min > chaos_remaining.plus(*gap)).then(|| {
-            format!(
-                "rolling-restart takes {min} in all, and settle begins after {chaos_remaining}: not every node restarts"
-            )
-        });
-    }
     let (lasts, until_settle) = duration(plan, fault)?;
     let (_, session) = session_timeouts(plan);
     let session_timeout =

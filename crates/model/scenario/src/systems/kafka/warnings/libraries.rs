@@ -17,8 +17,12 @@ const ONLY_JAVA: [(&str, &str); 3] = [
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let mut report = |owner: String, config: &Config, refusals: Vec<Finding>| {
         if config.library() == ClientLibrary::Librdkafka {
-            for (name, problem) in missing_settings(config).chain(refusals) {
-                warnings.add(&[format!("{owner}.config.{name}"), format!("{owner}.config"), owner.clone()], problem);
+            let paths = |name| [format!("{owner}.config.{name}"), format!("{owner}.config"), owner.clone()];
+            for (name, problem) in missing_settings(config) {
+                warnings.add(&paths(name), problem);
+            }
+            for (name, problem) in refusals {
+                warnings.add_unapplied(&paths(name), problem);
             }
         }
     };

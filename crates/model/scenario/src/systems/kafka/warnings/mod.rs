@@ -32,6 +32,9 @@ pub(crate) fn check_faults(plan: &Plan, warnings: &mut Warnings<'_>) {
         if let Some(message) = faults::too_short(plan, fault) {
             warnings.add(&[format!("fault.{}", fault.id)], Problem::new(message));
         }
+        if let Some(problem) = faults::unfinished_roll(plan, fault) {
+            warnings.add_unapplied(&[format!("fault.{}", fault.id)], problem);
+        }
         if let Some(problem) = problem(plan, fault) {
             warnings.add(&[format!("fault.{}", fault.id)], problem);
         }
@@ -43,7 +46,6 @@ pub(crate) fn check_faults(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn problem(plan: &Plan, fault: &Fault) -> Option<Problem> {
-    let problems =
-        [faults::topic_auto_created, faults::no_partitions_added, faults::missing_log_dir, faults::excessive_drift];
+    let problems = [faults::topic_auto_created, faults::no_partitions_added, faults::missing_log_dir];
     problems.iter().find_map(|problem| problem(plan, fault))
 }

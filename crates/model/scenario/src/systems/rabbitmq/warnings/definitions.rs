@@ -1,5 +1,6 @@
 //! Warns about policies without effect, and about the parts of a definitions file that are not applied.
 
+use plan::settings::affects_guarantees;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
 use rabbitmq_definitions::{Policy, PolicyKind, Target, unsupported_key};
 
@@ -15,10 +16,18 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for kind in PolicyKind::ALL {
         for policy in definitions.policies(kind) {
             // The original applies the keys that the built-in broker does not.
-            let unapplied = policy.warnings().into_iter().filter(|_| !plan.original.is_selected());
-            let unapplied = unapplied.map(|text| Problem::with_help(text, "`--original` runs RabbitMQ itself"));
-            for problem in unapplied.chain(without_effect(plan, kind, policy)) {
-                warnings.add(&[path(kind, policy), FILE.into()], problem);
+            let paths = [path(kind, policy), FILE.into()];
+            let unapplied = if plan.original.is_selected() { Vec::new() } else { policy.unapplied_keys() };
+            for (key, text) in unapplied {
+                let problem = Problem::with_help(text, "`--original` runs RabbitMQ itself");
+                if affects_guarantees(key) {
+                    warnings.add_unapplied(&paths, problem);
+                } else {
+                    warnings.add(&paths, problem);
+                }
+            }
+            if let Some(problem) = without_effect(plan, kind, policy) {
+                warnings.add(&paths, problem);
             }
         }
     }

@@ -1,13 +1,13 @@
 //! Warns about faults that hit nothing, or from which the cluster has too little time to recover.
 
-use crate::lint::faults::{duration, excessive_drift};
+use crate::lint::faults::duration;
 use crate::lint::warnings::Warnings;
 use crate::{Duration, Fault, FaultType, Plan, Problem, QueueType, Selector, Trigger};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // An optional fault is allowed to have no effect, as drawn faults often do.
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
-        for problem in [no_follower, short_settle, excessive_drift].iter().filter_map(|check| check(plan, fault)) {
+        for problem in [no_follower, short_settle].iter().filter_map(|check| check(plan, fault)) {
             warnings.add(&[format!("fault.{}", fault.id)], problem);
         }
     }

@@ -1,8 +1,9 @@
-//! Warns of a built-in producer that stayed below its `rate` although no fault had begun.
+//! Finds a built-in producer that stayed below its `rate` although no fault had begun.
 
 use plan::{Plan, Producer, Terms};
 
-use super::{Recording, Subject, Warning};
+use super::Shortfall;
+use crate::conclude::{Recording, Subject};
 use crate::topology::{Topology, nodes_of};
 
 /// The share of its rate that a producer must reach, in percent.
@@ -12,7 +13,7 @@ const START_NS: u64 = 1_000_000_000;
 /// The same for a transactional producer, which also waits for the creation of `__transaction_state`.
 const TRANSACTIONAL_START_NS: u64 = 3 * START_NS;
 
-pub(super) fn check(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<Warning> {
+pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<Shortfall> {
     let stop = recording.services.stopped_at.filter(|_| plan.ends_early).unwrap_or(plan.end_of_inputs().nanos());
     // The user's code sets its own rate, and a direct call never waits for an earlier one.
     let is_checked = |it: &&Producer| {
@@ -32,7 +33,7 @@ fn shortfall(
     producer: &Producer,
     stop: u64,
     Recording { results, .. }: &Recording,
-) -> Option<Warning> {
+) -> Option<Shortfall> {
     let Producer { name, rate, count, .. } = producer;
     let start =
         results.tally.first_sent_at()?.saturating_add(plan.producer_delays.get(name).map_or(0, |it| it.nanos()));
@@ -58,9 +59,22 @@ fn shortfall(
         let waits = cluster.wording().producer_waits;
         let rate = if plan.bursts_of(name).is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
         let message = format!(
-            "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. The verdict \
-             holds only for that lower load. A node can wait {waits}; `count` divides a load among more nodes."
+            "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. \
+             A node can wait {waits}; `count` divides a load among more nodes."
         );
-        Warning::new("rate-not-reached", name, message)
+        Shortfall {
+            kind: "rate-not-reached",
+            service: name.clone(),
+            key: "rate",
+            message,
+            is_required: has_limits(plan),
+        }
     })
+}
+
+/// Whether the scenario has a limit that a lower load meets more easily. The oracles judge each record at any load.
+fn has_limits(plan: &Plan) -> bool {
+    !plan.expect.never.is_empty()
+        || !plan.expect.eventually.is_empty()
+        || plan.flows.iter().any(|flow| flow.within.is_some())
 }
