@@ -98,14 +98,14 @@ fn seeds_share_their_warm_ups_and_still_differ_and_repeat_without_checkpoints() 
 
 #[test]
 #[ignore = "slow"]
-fn a_program_that_writes_outside_its_private_folders_switches_the_checkpoints_off() {
+fn a_program_that_writes_to_a_shared_folder_switches_the_checkpoints_off() {
     let scenario = SCENARIO.replace("facts =", "shared_folders = ['../shared'], facts =");
     let script = Script::new("checkpoints-shared", &service("echo $id > ../shared/last"), &scenario);
     fs::create_dir(script.path("shared")).unwrap();
     let run = sweep(&script, "--crash-points --failure kill-before");
     run.assert_ends(
         0,
-        &["checkpoints are off, so every run starts its programs itself", "outside its private folders", "PASS"],
+        &["checkpoints are off, so every run starts its programs itself", "is in a shared folder", "PASS"],
     );
 }
 

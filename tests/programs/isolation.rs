@@ -23,6 +23,22 @@ fn run(name: &str, text: &str, keys: &str) -> (Script, Run) {
 }
 
 #[test]
+fn a_service_without_shared_folders_changes_only_copies_anywhere() {
+    // Unlike the script's folder, this one is in no temporary folder.
+    let srv = Folder(format!("{}/srv-{}", env!("CARGO_TARGET_TMPDIR"), std::process::id()).into());
+    fs::create_dir_all(srv.0.join("spool")).unwrap();
+    let files = ["spool/1.job", "ledger.csv"].map(|name| srv.0.join(name));
+    files.iter().for_each(|file| fs::write(file, "real\n").unwrap());
+    let text = "rm SRV/spool/*.job; echo test >> SRV/ledger.csv; echo $(ls SRV/spool) $(cat SRV/ledger.csv)";
+    for keys in ["", "shared_folders = []"] {
+        let (_, run) = run("real-files", &text.replace("SRV", srv.0.to_str().unwrap()), keys);
+        assert_eq!(run.lines(), ["real test"], "{}", run.text);
+        assert_eq!(run.warnings(), [""; 0]);
+        assert_eq!(files.each_ref().map(|file| fs::read_to_string(file).unwrap()), ["real\n"; 2]);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn only_a_shared_folder_changes_and_links_do_not_lead_out_of_it() {
     let text = "echo new > ../out/a; cd ROOT/out; ln -s ../host/a link; echo new > link; ln ../host/a hard 2>&-
@@ -41,7 +57,6 @@ fn a_server_its_init_and_its_queries_change_only_copies() {
         command = ['sh', '-c', 'mkdir -p data; echo server >> ROOT/host/a; echo ready; exec sleep 99']
         init.command = ['rm', 'ROOT/host/a']
         queries.row = ['sh', '-c', 'mv ROOT/host/a ROOT/host/b; cat ROOT/host/b']";
-    // The temporary folder is private for any program.
     let outside = Folder(format!("{}/private-server-{}", env!("CARGO_TARGET_TMPDIR"), std::process::id()).into());
     fs::create_dir_all(&outside.0).unwrap();
     fs::write(outside.0.join("a"), "old\n").unwrap();
@@ -80,11 +95,9 @@ fn a_folder_that_cannot_be_shared_or_covered_is_refused() {
 #[ignore = "slow"]
 fn the_working_folder_has_its_parents_and_the_same_path_in_every_checkout() {
     let text = "pwd -P | cksum; up=$(dirname $(pwd -P)); echo $up/host; cat $up/host/a; rm $up/host/a";
-    for keys in ["", "shared_folders = []"] {
-        let [first, second] = ["checkout", "another-checkout"].map(|name| run(name, text, keys).1);
-        assert_eq!(first.lines()[1..], ["../host", "old"]);
-        assert_eq!(first.events, second.events);
-    }
+    let [first, second] = ["checkout", "another-checkout"].map(|name| run(name, text, "").1);
+    assert_eq!(first.lines()[1..], ["../host", "old"]);
+    assert_eq!(first.events, second.events);
 }
 
 #[test]

@@ -16,10 +16,7 @@ use crate::HasPrograms;
 pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
     let of_original = node.original().map(|original| original.program());
     let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
-    let argument = |text: &String| {
-        let text = node.expand(plan, text);
-        if program.shared_folders.is_some() { text.into() } else { locate(folder, text) }
-    };
+    let argument = |text: &String| OsString::from(node.expand(plan, text));
     if let Some(keys) = program.container.as_ref().filter(|_| node.name == host.name()) {
         let renewed =
             if keys.recreate { folder.overlay.replace_container() } else { folder.overlay.restart_container() };
@@ -77,12 +74,6 @@ fn default_variables(node: &Node) -> IndexMap<&str, OsString> {
 /// The variables of `INHERITED` that are set.
 pub fn inherited<'a>() -> impl Iterator<Item = (&'a str, OsString)> {
     INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)))
-}
-
-/// Makes a path that leaves `dir` absolute, so that a program without `shared_folders` changes the real files there.
-fn locate(folder: &Folder, text: String) -> OsString {
-    let path = folder.source.join(&text);
-    if text.starts_with("../") && path.exists() { path.into() } else { text.into() }
 }
 
 fn spin_limit(default: Duration) -> Result<Duration, Failure> {

@@ -1,5 +1,4 @@
-//! Gives each node private versions of all folders that it does not share, or else of its program's `dir`, the temporary
-//! folders and the home folder.
+//! Gives each node private versions of all folders that it does not share.
 
 // Programs use real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -116,7 +115,7 @@ impl Root {
             overlay.redirect(&base.working_tree, &base.root, &base.shared);
         }
         for folder in SHARED_TEMPORARY.map(Path::new) {
-            overlay.make_private(folder)?;
+            overlay.keep_private(folder)?;
             // Python finds the modules beside a script by listing its folder.
             let has_script =
                 program.command.iter().map(Path::new).any(|it| it.parent() == Some(folder) && it.is_file());
@@ -127,7 +126,7 @@ impl Root {
         let own_home = program.env.iter().find(|(name, _)| *name == "HOME").map(|(_, home)| source.join(home));
         // A JVM takes the home folder from the user's account, and ignores HOME.
         let homes = [own_home, std::env::var_os("HOME").map(|it| source.join(it)), system::home_of_owner(&storage)];
-        homes.iter().flatten().try_for_each(|home| overlay.make_private(home))?;
+        homes.iter().flatten().try_for_each(|home| overlay.keep_private(home))?;
         let path = overlay.working_directory()?;
         fs::create_dir(path.join(TEMPORARY))?;
         let mut shared_volumes = Vec::new();
@@ -136,15 +135,15 @@ impl Root {
             fs::create_dir_all(&folder)?;
             shared_volumes.push(folder.canonicalize()?);
         }
-        if let Some(shared) = &program.shared_folders {
-            // The roots of other runs come and go in this folder.
-            self.path
-                .parent()
-                .filter(|parent| !source.starts_with(parent) && !SHARED_TEMPORARY.map(Path::new).contains(parent))
-                .inspect(|it| overlay.omit_from_listings(it));
-            let folders = shared.iter().map(|name| shared_folder(&source, name)).collect::<io::Result<Vec<_>>>()?;
-            overlay.isolate(&[&folders[..], &shared_volumes].concat())?;
+        // The roots of other runs come and go in this folder.
+        if let Some(parent) = self.path.parent()
+            && !source.starts_with(parent)
+            && !SHARED_TEMPORARY.map(Path::new).contains(&parent)
+        {
+            overlay.omit_from_listings(parent);
         }
+        let shared = program.shared_folders.iter().map(|name| shared_folder(&source, name));
+        overlay.share(&[shared.collect::<io::Result<Vec<_>>>()?, shared_volumes.clone()].concat())?;
         for (target, from) in &program.volumes {
             let added = overlay.add_volume(target.as_ref(), from.as_deref().map(Path::new));
             added.map_err(|error| volume_error(target.as_ref(), from.as_deref(), &error))?;
@@ -297,13 +296,10 @@ impl Folder {
             && self.overlay.is_private(path)
     }
 
-    /// The warning that a change to this canonical path deserves, if any.
-    pub fn problem_of_change(&self, path: &Path) -> Option<&'static str> {
-        if !self.overlay.is_private(path) {
-            return (!path.starts_with("/dev") && !path.starts_with("/proc")).then_some("writes-outside");
-        }
+    /// Whether the node has copied a file that a temporary folder had at this canonical path before the run.
+    pub fn is_old_temporary_file(&self, path: &Path) -> bool {
         let is_temporary = SHARED_TEMPORARY.iter().any(|it| path.starts_with(it)) && !path.starts_with(&self.source);
-        (is_temporary && self.overlay.has_copied(path)).then_some("old-temporary-file")
+        is_temporary && self.overlay.has_copied(path)
     }
 }
 

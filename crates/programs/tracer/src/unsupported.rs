@@ -73,11 +73,11 @@ impl Overlay {
         match self.0 {}
     }
 
-    pub fn make_private(&self, _: &Path) -> io::Result<()> {
+    pub fn keep_private(&self, _: &Path) -> io::Result<()> {
         match self.0 {}
     }
 
-    pub fn isolate(&self, _: &[PathBuf]) -> io::Result<()> {
+    pub fn share(&self, _: &[PathBuf]) -> io::Result<()> {
         match self.0 {}
     }
 

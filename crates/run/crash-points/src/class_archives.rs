@@ -70,8 +70,7 @@ fn train(plan: &Plan, index: usize, folder: &Path, timeout: Duration) -> Result<
     (plan.phases.chaos, plan.expect.reference) = (TRAINING, None);
     let program = &mut plan.programs[index];
     program.command.insert(1, format!("-XX:ArchiveClassesAtExit={}", archive.display()));
-    // The cache is usually below the home folder, of which a program changes only a copy.
-    program.shared_folders.get_or_insert_default().push(folder.display().to_string());
+    program.shared_folders.push(folder.display().to_string());
     errln!("{}: making a class archive for {}", plan.name, plan.programs[index].service);
     let report =
         Worker::with_spin_limit(SPIN_LIMIT).run(&Job::new(&plan, timeout)).map_err(|error| error.to_string())?;

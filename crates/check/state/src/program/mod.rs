@@ -75,6 +75,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "mail-over-tls" => format!("refused TLS to {subject}"),
         "hidden-path" => format!("looked for {subject}, which is hidden from programs"),
         "old-temporary-file" => format!("continues from a temporary file that is older than the run: {subject}"),
+        // Only stored traces have this warning.
         "writes-outside" => format!("writes outside its working folder, to {subject}"),
         "mapped-file" => format!("lost power, but kept all unsynced data of the mapped file {subject}"),
         "output-omitted" => "printed too much, so its later lines are not kept".to_owned(),
@@ -147,10 +148,6 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
              path, keep a copy outside `dir`. A folder named `runs` is visible once it has a file of your own."
         }
         "old-temporary-file" => "Each node changes its own copy. If the file is left from an earlier start, delete it.",
-        "writes-outside" => {
-            "The change is real and outlives the run. Give the program `shared_folders = []`, so that it changes only \
-             copies, or list there the folders that it may change."
-        }
         "mail-over-tls" => {
             "Switch off STARTTLS and SSL in the mail client's settings, such as `mail.smtp.starttls.enable` or \
              `EMAIL_USE_TLS`."

@@ -61,7 +61,7 @@ impl Table {
 
     /// The text, after an empty line.
     pub fn render(&self) -> String {
-        let is_aligned = |key: &&String| !key.contains(['.', '#']) && *key != "shared_folders";
+        let is_aligned = |key: &&String| !key.contains(['.', '#']);
         let width = self.entries.iter().map(|(key, _)| key).filter(is_aligned).map(String::len).max().unwrap_or(0);
         let lines = self.entries.iter().map(|(key, value)| format!("{key:width$} = {value}\n"));
         format!("\n{}\n{}", self.header, lines.collect::<String>())

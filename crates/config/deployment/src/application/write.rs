@@ -15,7 +15,6 @@ const USAGE: &str = "\
 # Try many seeds:          odradek sweep THIS-FILE --seeds 50
 # Look up a key:           odradek explain WORD       (service, server, caller, flows, faults, ...)
 ";
-const NOTHING_SHARED: &str = "[]    # outside these folders, the service writes only to copies of your files";
 
 pub(super) fn scenario(application: &Application, name: &str, base: &Path, has_examples: bool) -> String {
     let writer = Writer { application, base, has_examples };
@@ -157,7 +156,7 @@ impl Writer<'_> {
             None => {
                 let table = table.list("command", process.command.as_deref().unwrap_or_default());
                 let table = table.text("dir", &self.path(&process.dir)).optional("port", port);
-                (table.value("shared_folders", NOTHING_SHARED).list("volumes", &process.volumes), &process.env)
+                (table.list("volumes", &process.volumes), &process.env)
             }
         };
         self.application.with_startup(table, component).list("aliases", aliases).map("env", &texts(env))
@@ -181,7 +180,6 @@ impl Writer<'_> {
             .text("name", "api")
             .value("command", r#"["python", "api.py"]"#)
             .text("dir", &self.path(Path::new("")))
-            .value("shared_folders", NOTHING_SHARED)
             .value("port", 8080);
         let called = self.services().min_by_key(|it| it.port.is_none());
         let help = match called {

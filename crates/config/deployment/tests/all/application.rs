@@ -398,7 +398,7 @@ fn each_mount_of_a_service_becomes_a_volume_or_a_warning_and_no_folder_is_shared
     tmpfs: /run/api
     volumes: [./api:/app, /app/node_modules, spool:/spool, /app/data, ./a.ini:/etc/a.ini:ro, ./absent:/in, /sys/a]";
     let text = text(&read(&[service], &[("api/a.js", ""), ("api/data/old", ""), ("a.ini", "")]));
-    assert_eq!(parse(&text).programs[0].shared_folders, Some(Vec::new()));
+    assert_eq!(parse(&text).programs[0].shared_folders, [""; 0]);
     for part in [
         r#"[".:/app", "/app/data", "../a.ini:/etc/a.ini", "/in", "/run/api", "/spool"]"#,
         "in place of the volume at /app/node_modules",

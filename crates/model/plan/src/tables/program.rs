@@ -29,9 +29,8 @@ declare_keys! {
         pub port: Option<u16>,
         /// The host names besides those of its service and its nodes.
         pub aliases: Vec<Alias>,
-        /// The only folders in which the program changes the host's files, absolute or relative to `dir`. With `None` it
-        /// changes all but those in `dir`, the temporary folders and the home folder.
-        pub shared_folders: Option<Vec<String>>,
+        /// The only folders in which the program changes the host's files, absolute or relative to `dir`.
+        pub shared_folders: Vec<String>,
         /// The paths at which the program does not see the host's files. Each leads to its source, or is an empty folder.
         /// Both are absolute or relative to `dir`.
         pub volumes: IndexMap<String, Option<String>>,
@@ -57,10 +56,9 @@ declare_keys! {
         ENV("env", example = r#"{ KAFKA_BOOTSTRAP = "{bootstrap}" }"#): IndexMap<String, String> = IndexMap::new();
         /// The folder with the program's files, relative to the scenario's file; default: the scenario's folder.
         DIR("dir", example = r#""../billing""#): String = ".".to_owned(), always;
-        /// The only folders in which the program changes your real files, absolute or relative to `dir`. Elsewhere each
-        /// node changes its own copies, so `[]` protects all files. Without this key and `volumes`, only `dir`, the
-        /// temporary folders and the home folder are private.
-        SHARED_FOLDERS("shared_folders", example = r#"["coverage"]"#): Vec<String>;
+        /// The only folders in which the program changes your real files, absolute or relative to `dir`; default: none.
+        /// Elsewhere each node changes its own copies.
+        SHARED_FOLDERS("shared_folders", example = r#"["coverage"]"#): Vec<String> = Vec::new();
         /// Paths at which the program does not see this machine's files. TARGET is a private folder that begins empty,
         /// and SOURCE:TARGET shows the file or folder SOURCE there. Both are absolute or relative to `dir`.
         VOLUMES("volumes", example = r#"["/data", "config:/etc/app"]"#): Vec<String> = Vec::new();

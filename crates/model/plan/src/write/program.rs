@@ -40,7 +40,7 @@ pub(super) fn write_start(out: &mut Writer, program: &Program) {
 /// Writes the keys that decide which files a program or a server sees and changes.
 pub(super) fn write_folders(out: &mut Writer, program: &Program) {
     out.key(process::DIR, &program.dir);
-    out.optional(process::SHARED_FOLDERS, program.shared_folders.as_ref());
+    out.key(process::SHARED_FOLDERS, &program.shared_folders);
     let volumes = program.volumes.iter().map(|(target, source)| match source {
         Some(source) => format!("{source}:{target}"),
         None => target.clone(),

@@ -135,7 +135,6 @@ impl ProgramTemplate {
             None => out.add(format!("command = {}", string_array(&self.command))),
         }
         out.commented(format!("dir     = {}", text(&self.dir)), "the service's folder, relative to this file");
-        out.commented("shared_folders = []", "outside these folders, the service writes only to copies of your files");
         let comment = format!("localhost:{} works too", self.system.client_port());
         out.commented(format!("env     = {{ {} }}", self.parts().variable), &comment);
         (self.parts().optional_keys)(self, out);

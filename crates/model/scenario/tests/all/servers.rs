@@ -91,5 +91,5 @@ fn a_setting_that_redirects_the_log_of_postgresql_gets_a_warning() {
 fn a_stored_plan_whose_preset_names_a_data_folder_opens_with_private_files() {
     let text = "schema = 1\nname = 's'\nintent = 'i'\nseed = 1\nserver = [{ name = 'db', preset = 'redis', settings.dir = '/a' }]";
     let plan = Plan::parse("plan.toml", text).unwrap();
-    assert_eq!(plan.servers[0].program.shared_folders, Some(Vec::new()));
+    assert_eq!(plan.servers[0].program.shared_folders, [""; 0]);
 }

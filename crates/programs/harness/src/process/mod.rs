@@ -355,12 +355,8 @@ impl Process<'_> {
             if let Some((name, _)) = self.folder.project.borrow().find(path) {
                 self.run.programs().log.borrow_mut().add_output(name.display().to_string());
             }
-            if self.node.program.shared_folders.is_some() {
-                return;
-            }
-        }
-        if let Some(problem) = self.folder.problem_of_change(path) {
-            self.warn(problem, path.display().to_string());
+        } else if self.folder.is_old_temporary_file(path) {
+            self.warn("old-temporary-file", path.display().to_string());
         }
     }
 

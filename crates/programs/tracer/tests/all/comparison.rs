@@ -24,7 +24,7 @@ fn trace_with(executable: Executable, function: &str, seed: u64, start: Start, s
     let dir = scratch.path().join("dir");
     std::fs::create_dir(&dir).unwrap();
     let overlay = Overlay::new(&dir, &scratch.path().join("storage"), |_, _| false).unwrap();
-    overlay.make_private("/dev/shm".as_ref()).unwrap();
+    overlay.keep_private("/dev/shm".as_ref()).unwrap();
     let options = Options { seed, ..options(&[executable().to_str().unwrap(), function], &dir) };
     let mut run = Run::of(start(&options, &overlay).unwrap(), scratch, guard);
     run.stepping = stepping;

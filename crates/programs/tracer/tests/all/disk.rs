@@ -28,7 +28,7 @@ impl Machine {
         let (dir, storage) = (tempfile::tempdir().unwrap(), tempfile::tempdir_in(folder).unwrap());
         fs::write(dir.path().join("original"), "original\n").unwrap();
         let overlay = Overlay::new(dir.path(), &storage.path().join("storage"), |_, _| false).unwrap();
-        overlay.make_private(Path::new("/dev/shm")).unwrap();
+        overlay.keep_private(Path::new("/dev/shm")).unwrap();
         overlay.omit_from_listings(Path::new("/dev/shm"));
         Machine { overlay, now: 0, dir, _storage: storage }
     }

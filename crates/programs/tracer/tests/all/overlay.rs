@@ -33,17 +33,13 @@ fn run(command: &[&str], prepare: impl FnOnce(&Path)) -> Run {
     run_with(command, prepare, |dir, storage| Overlay::new(dir, storage, |_, _| false).unwrap())
 }
 
-/// Like [`run`], but the overlay is isolated and has another working directory, from which the command enters `user/dir`.
-fn run_isolated(command: &[&str]) -> Run {
+/// Like [`run`], but the overlay has another working directory, from which the command enters `user/dir`.
+fn run_beside(command: &[&str]) -> Run {
     let command = [&["sh", "-ec", r#"for last; do :; done; cd "$last"; exec "$@""#, "sh"], command].concat();
     run_with(
         &command,
         |_| {},
-        |dir, storage| {
-            let overlay = Overlay::new(&dir.with_file_name("beside"), storage, |_, _| false).unwrap();
-            overlay.isolate(&[]).unwrap();
-            overlay
-        },
+        |dir, storage| Overlay::new(&dir.with_file_name("beside"), storage, |_, _| false).unwrap(),
     )
 }
 
@@ -77,8 +73,8 @@ fn run_with(command: &[&str], prepare: impl FnOnce(&Path), create: fn(&Path, &Pa
 fn random_calls_have_the_same_results_as_without_an_overlay() {
     let program = &compile("file_calls");
     let seeds = if std::env::var_os("ODRADEK_ALL_SEEDS").is_some() { 400 } else { 30 };
-    for (seed, is_isolated) in (1..=seeds).map(|seed| (seed.to_string(), seed % 2 == 0)) {
-        let run = if is_isolated { run_isolated(&[program, &seed]) } else { run(&[program, &seed], |_| {}) };
+    for (seed, is_beside) in (1..=seeds).map(|seed| (seed.to_string(), seed % 2 == 0)) {
+        let run = if is_beside { run_beside(&[program, &seed]) } else { run(&[program, &seed], |_| {}) };
         // A child would inherit the processor settings that this thread has while a program exists.
         drop(run.program);
         let dir = run.dir.path().canonicalize().unwrap().join("user/dir");
@@ -130,17 +126,22 @@ fn a_script_gets_its_own_path_and_an_interpreter_that_the_program_has_installed(
 }
 
 #[test]
-fn changes_outside_are_real_and_reported_but_cannot_move_or_link_an_original() {
+fn changes_in_a_shared_folder_are_real_and_reported_but_cannot_move_or_link_an_original() {
     let script = "cd $0/../..; mkdir made; : > made/file; ln $0/f link 2>&- || mv user moved 2>&- || echo refused";
-    let run = run(&["sh", "-ec", script], |_| {});
+    let create = |dir: &Path, storage: &Path| {
+        let overlay = Overlay::new(dir, storage, |_, _| false).unwrap();
+        overlay.share(&[dir.ancestors().nth(2).unwrap().to_owned()]).unwrap();
+        overlay
+    };
+    let run = run_with(&["sh", "-ec", script], |_| {}, create);
     assert_eq!(run.printed, "refused\n");
     assert_eq!(run.written, ["made", "made/file"].map(|name| run.dir.path().join(name).canonicalize().unwrap()));
 }
 
 #[test]
 #[ignore = "slow"]
-fn no_kind_of_change_reaches_the_host_from_an_isolated_overlay() {
-    assert_eq!(run_isolated(&[&compile("host_changes")]).printed, "done\n");
+fn no_kind_of_change_reaches_the_host_from_outside_the_working_directory() {
+    assert_eq!(run_beside(&[&compile("host_changes")]).printed, "done\n");
 }
 
 #[test]

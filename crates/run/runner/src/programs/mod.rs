@@ -19,7 +19,7 @@ use crate::error::CliError;
 /// The explanation for two runs of one plan with programs that differ.
 pub const CAUSES_OF_DIFFERENCE: &str = "\
 a program repeats its run only if all that it reads is the same. Likely causes:
-   - it writes outside its working folder, $HOME and /tmp, or reads a file that another process changes
+   - it writes to one of its `shared_folders`, or reads a file that another process changes
    - it reads something that differs between runs, such as a file's times or /proc
    - its files, its libraries or its runtime have changed, or PATH leads to others
    - the runs were on different kinds of processor";

@@ -40,7 +40,7 @@ pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Pro
         _ => words(reader, &entry.item, "entrypoint", true),
     });
     program.container = Some(container);
-    if !program.shared_folders.get_or_insert_default().is_empty() {
+    if !program.shared_folders.is_empty() {
         let problem = Problem::with_help(
             "a container changes none of your files",
             "remove `shared_folders`; `volumes` shows it copies",

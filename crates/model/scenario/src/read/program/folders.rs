@@ -1,4 +1,4 @@
-//! Reads `shared_folders` and `volumes`, either of which makes a program's whole file system private.
+//! Reads the keys that decide which files a program sees, changes and reports.
 
 use std::path::Path;
 
@@ -14,11 +14,8 @@ use crate::{Problem, Program};
 pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
     let report = &mut reader.report;
     let [shared, volumes] = [process::SHARED_FOLDERS, process::VOLUMES].map(|key| table.elements(key, report));
-    if shared.is_none() && volumes.is_none() {
-        return;
-    }
     let folder = |Spanned { value, span }: Spanned<String>| report.check(span, check_path(&value)).map(|()| value);
-    program.shared_folders = Some(shared.into_iter().flatten().filter_map(folder).collect());
+    program.shared_folders = shared.into_iter().flatten().filter_map(folder).collect();
     for Spanned { value, span } in volumes.into_iter().flatten() {
         if let Some((target, source)) = report.check(span, volume(&value))
             && program.volumes.insert(target.to_owned(), source.map(str::to_owned)).is_some()
@@ -33,11 +30,7 @@ pub(super) fn read_results(reader: &mut Reader, table: &mut Table<'_>, program: 
     program.files = texts(reader, table, keys::FILES, check_file);
     reader.names.facts.extend(program.files.keys().cloned());
     program.shared_volumes = texts(reader, table, keys::SHARED_VOLUMES, check_shared_volume);
-    if program.shared_volumes.is_empty() {
-        return;
-    }
-    program.shared_folders.get_or_insert_default();
-    if program.container.is_some() {
+    if !program.shared_volumes.is_empty() && program.container.is_some() {
         let help = "run the services that share it with a `command` of this machine";
         let problem = Problem::with_help("a program in an image cannot have `shared_volumes`", help);
         reader.report.error(table.key_span(keys::SHARED_VOLUMES), problem);

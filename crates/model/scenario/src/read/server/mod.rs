@@ -76,7 +76,6 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: boo
     }
     let port = port.or(preset.map(ServerPreset::port)).unwrap_or_default();
     let mut server = Server::new(process(reader, table, name, "server"), preset, port);
-    server.program.shared_folders.get_or_insert_default();
     server.aliases = endpoints::aliases(reader, table, process::ALIASES, &server.name);
     server.ready = table.entry(keys::READY).and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
     for (key, other) in

@@ -17,11 +17,8 @@ pub enum Question {
     IsFull,
     HasFailed,
     HasFailedAt(Option<PathBuf>),
-    /// Needs no answer. The folders that have become private, and the originals that were copied, which the watcher may ask about.
-    OverlayChanged {
-        roots: Vec<PathBuf>,
-        copied: Vec<PathBuf>,
-    },
+    /// Needs no answer. The originals that were copied, which the watcher may ask about.
+    Copied(Vec<PathBuf>),
 }
 
 impl Question {
@@ -33,7 +30,7 @@ impl Question {
             Question::IsFull => device.is_full().into(),
             Question::HasFailed => device.has_failed().into(),
             Question::HasFailedAt(path) => device.has_failed_at(&|| path.clone()).into(),
-            Question::OverlayChanged { .. } => 0,
+            Question::Copied(_) => 0,
         }
     }
 }

@@ -72,8 +72,7 @@ pub struct Player {
     overlay: Overlay,
     /// Whether new steps are added to the tape.
     pub is_recording: Cell<bool>,
-    /// The private folders and the copied originals that the skipped requests have added.
-    new_roots: RefCell<Vec<PathBuf>>,
+    /// The originals that the skipped requests have copied.
     new_copies: RefCell<Vec<PathBuf>>,
     state: RefCell<State>,
 }
@@ -84,13 +83,13 @@ fn differs() -> Error {
 
 impl Player {
     pub fn new(cache: Cache, overlay: Overlay) -> Player {
-        let (new_roots, new_copies, state) = Default::default();
-        Player { cache, overlay, is_recording: Cell::new(true), new_roots, new_copies, state }
-    }
-
-    pub fn is_private(&self, path: &Path) -> bool {
-        let tree = self.overlay.tree();
-        tree.is_private_with(&[&tree.roots[..], &self.new_roots.borrow()].concat(), path)
+        Player {
+            cache,
+            overlay,
+            is_recording: Cell::new(true),
+            new_copies: RefCell::default(),
+            state: RefCell::default(),
+        }
     }
 
     pub fn has_copied(&self, original: &Path) -> bool {
@@ -189,8 +188,7 @@ impl Player {
     ) -> Option<Record> {
         let (mut records, device) = (self.cache.records(position), self.overlay.tree().disk.device.clone());
         while let Some(Exchange { question, .. }) = records.first()?.exchanges.get(answered.len()) {
-            if let Question::OverlayChanged { roots, copied } = question {
-                self.new_roots.borrow_mut().extend_from_slice(roots);
+            if let Question::Copied(copied) = question {
                 self.new_copies.borrow_mut().extend_from_slice(copied);
             }
             let exchange = Exchange { answer: question.ask(&*device, watcher), question: question.clone() };
@@ -210,7 +208,7 @@ impl Player {
         let result = self.repeat(state, skipped);
         // The caller has got these paths from the tape.
         self.overlay.tree().accesses.untaken().truncate(accesses);
-        drop((self.new_roots.take(), self.new_copies.take()));
+        self.new_copies.take();
         result.inspect_err(|error| {
             self.cache.usage().mismatch.get_or_insert(error.to_string());
             state.tape = None;
@@ -256,16 +254,17 @@ impl Player {
         mut watcher: Option<Watcher<'_>>,
     ) -> Result<Record, Error> {
         let mut tree = self.overlay.tree();
-        let (device, accesses, mut counts) =
-            (tree.disk.device.clone(), tree.accesses.untaken().len(), (tree.roots.len(), tree.copied.len()));
+        let device = tree.disk.device.clone();
+        let accesses = tree.accesses.untaken().len();
+        let mut reported_copies = tree.copied.len();
         drop(tree);
         let dialogue = Rc::new(Dialogue::new(device.clone(), answered, is_complete));
         let mut report_changes = || {
             let tree = self.overlay.tree();
-            let (roots, copied) = (tree.roots[counts.0..].to_vec(), tree.copied[counts.1..].to_vec());
-            counts = (tree.roots.len(), tree.copied.len());
-            if !roots.is_empty() || !copied.is_empty() {
-                dialogue.ask(Question::OverlayChanged { roots, copied }, &mut None);
+            let copied = tree.copied[reported_copies..].to_vec();
+            reported_copies = tree.copied.len();
+            if !copied.is_empty() {
+                dialogue.ask(Question::Copied(copied), &mut None);
             }
         };
         let mut watch = |action| {
@@ -316,8 +315,7 @@ impl Player {
             Request::Step { clock, is_watched } => {
                 let step = program.run(*clock, watcher.filter(|_| *is_watched));
                 if let Some(path) = self.overlay.tree().changed_outside.take() {
-                    let reason =
-                        format!("a program has changed {}, which is outside its private folders", path.display());
+                    let reason = format!("a program has changed {}, which is in a shared folder", path.display());
                     self.cache.usage().mismatch.get_or_insert(reason);
                 }
                 return Ok(Response::Step(Box::new(StepResult {

@@ -19,10 +19,6 @@ struct Copied {
 
 impl LiveProgram {
     pub(super) fn change_paths(&mut self, call: Call, paths: &[Passed]) -> io::Result<Response> {
-        if let [_, second] = paths {
-            // Resolving the second path can make the first one private.
-            self.resolve(call, second)?;
-        }
         let mut entries = Vec::new();
         for passed in paths {
             if !passed.is_empty() {

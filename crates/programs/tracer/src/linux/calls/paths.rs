@@ -13,7 +13,7 @@ use super::{Call, Response, SUCCESS, failure};
 use crate::linux::arch::Sysno::*;
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
-use crate::linux::overlay::{Caller, Entry, Kind, errno, starts_at_parent};
+use crate::linux::overlay::{Caller, Entry, Kind, errno};
 use crate::linux::sys::tracee::Tracee;
 use crate::linux::thread::{INIT_ID, Id};
 use crate::linux::{LiveProgram, machine};
@@ -95,23 +95,7 @@ impl LiveProgram {
         if entry.path != *path && machine::is_hidden(&entry.path, &self.identity) {
             return errno(libc::ENOENT);
         }
-        let changes_parent = matches!(operand.effect, Effect::Move | Effect::Remove);
-        if !starts_at_parent(path) || tree.is_private(&entry.path) && !changes_parent {
-            return Ok(entry);
-        }
-        // As with `..`, no path that a program derives from its working directory may lead to a change of a user's file.
-        // `realpath` inspects all parents, so that alone makes none private.
-        match operand.effect {
-            Effect::Read if entry.kind == Kind::Directory && (call.is_open() || call.is(chdir)) => {
-                tree.make_private(&entry.path)?;
-            }
-            Effect::Read | Effect::Watch => return Ok(entry),
-            _ => match entry.path.parent().filter(|parent| !tree.is_private(parent)) {
-                Some(parent) => tree.make_private(parent)?,
-                None => return Ok(entry),
-            },
-        }
-        tree.resolve(self.caller(call.thread), base, path, operand.last_link)
+        Ok(entry)
     }
 
     /// Reports a path with its links unresolved, so that a linked file counts as one of the working directory.

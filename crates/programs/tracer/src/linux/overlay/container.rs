@@ -116,7 +116,7 @@ impl Overlay {
         let image = root.clone();
         let is_left_out = move |path: &Path, is_folder| !path.starts_with(&image) && is_left_out(path, is_folder);
         let mut tree = Tree::new(own.clone(), Some(storage.canonicalize()?), Box::new(is_left_out));
-        (tree.roots, tree.shared) = (vec!["/".into()], Some(Vec::new()));
+        tree.roots.push("/".into());
         tree.accesses.ignored = Some(root.clone());
         let (binds, volumes, folders) = (BTreeMap::new(), vec![own.clone()], vec![own]);
         tree.container = Some(Container { root, attributes, binds, volumes, folders });

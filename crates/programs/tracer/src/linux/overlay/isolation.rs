@@ -1,4 +1,4 @@
-//! Makes the whole file system private except for shared folders, and covers the host's files with volumes.
+//! Shares folders with the host, protects the files that cannot be copied, and covers the host's files with volumes.
 
 use std::fs;
 use std::io;
@@ -23,15 +23,14 @@ pub(super) struct Volume {
 }
 
 impl Overlay {
-    /// Makes all folders private except those with these canonical paths. A folder inside them that is private already
-    /// stays so. Programs can then change nothing in `/dev`, `/proc` and `/sys`, of which there are no copies.
+    /// Lets programs change the host's files in the folders with these canonical paths. The working directory and the folders of
+    /// [`Overlay::keep_private`] stay private inside them.
     ///
     /// # Errors
     /// If the storage folder cannot be written.
-    pub fn isolate(&self, shared: &[PathBuf]) -> io::Result<()> {
+    pub fn share(&self, shared: &[PathBuf]) -> io::Result<()> {
         let mut tree = self.current_tree();
-        tree.roots.push("/".into());
-        tree.shared = Some(shared.to_vec());
+        tree.shared = shared.to_vec();
         tree.directories.clear();
         shared.iter().try_for_each(|folder| tree.mirror_parents(folder))
     }
@@ -64,7 +63,7 @@ fn changes_machine(path: &Path, is_open: bool) -> bool {
 impl Tree {
     /// Whether programs must not change this canonical path, or with `is_open` open it for writing.
     pub fn is_protected(&self, path: &Path, is_open: bool) -> bool {
-        self.shared.is_some() && changes_machine(path, is_open)
+        self.storage.is_some() && changes_machine(path, is_open)
     }
 
     pub(super) fn create_volume(&mut self, Volume { target, source }: &Volume) -> io::Result<()> {
@@ -81,7 +80,7 @@ impl Tree {
             _ if !self.is_private(&path) => return refuse("it is not in a private folder"),
             None if path == self.dir => return refuse("it is the working folder"),
             None => _ = self.mirrors.remove(&path),
-            Some(source) if self.shared.iter().flatten().chain([&self.dir, source]).any(holds) => {
+            Some(source) if self.shared.iter().chain([&self.dir, source]).any(holds) => {
                 return refuse("it would hide its source, the working folder or a shared folder");
             }
             Some(source) => {

@@ -36,7 +36,7 @@ pub use self::saved::{Location, SavedTree};
 pub use self::tree::{Entry, Kind, Listed, Tree, is_virtual};
 use super::cache::{Cache, Player};
 
-/// The files of one machine. In its private folders, programs read the originals and change only copies. Clones share
+/// The files of one machine. Outside its shared folders, programs read the originals and change only copies. Clones share
 /// their state, so that the changes outlive a program.
 #[derive(Clone)]
 pub struct Overlay {
@@ -46,7 +46,7 @@ pub struct Overlay {
 }
 
 impl Overlay {
-    /// Creates an overlay in which the working directory `dir` is private. The copies are kept in the new folder
+    /// Creates an overlay with the working directory `dir`, in which all folders are private. The copies are kept in the new folder
     /// `storage`, which the caller removes. An original does not exist for programs if `is_left_out` returns true for
     /// its path and for whether it is a folder.
     ///
@@ -56,7 +56,8 @@ impl Overlay {
         std::fs::read_dir(dir)?;
         std::fs::create_dir(storage)?;
         let mut tree = Tree::new(dir.canonicalize()?, Some(storage.canonicalize()?), Box::new(is_left_out));
-        tree.make_private(dir)?;
+        tree.roots.push("/".into());
+        tree.keep_private(dir)?;
         Ok(Overlay::of_tree(tree))
     }
 
@@ -83,12 +84,12 @@ impl Overlay {
         self.player.iter().for_each(|player| player.is_recording.set(is_recording));
     }
 
-    /// Makes a folder private, which need not exist.
+    /// Keeps a folder private although a shared folder or `/dev` contains it. A folder that does not exist is ignored.
     ///
     /// # Errors
     /// If the storage folder cannot be written.
-    pub fn make_private(&self, folder: &Path) -> io::Result<()> {
-        self.current_tree().make_private(folder)
+    pub fn keep_private(&self, folder: &Path) -> io::Result<()> {
+        self.current_tree().keep_private(folder)
     }
 
     /// Omits the originals from listings of a private folder, which other processes change at any time. Programs still
@@ -99,7 +100,7 @@ impl Overlay {
 
     /// Whether a change to this canonical path reaches only a copy.
     pub fn is_private(&self, path: &Path) -> bool {
-        self.player.as_ref().map_or_else(|| self.tree().is_private(path), |player| player.is_private(path))
+        self.tree().is_private(path)
     }
 
     /// Whether the content of this original file has been copied.

@@ -90,11 +90,6 @@ impl Tree {
                 b"." => continue,
                 b".." => {
                     current.pop();
-                    // No relative path may lead from the working directory to a user's file.
-                    if starts_in_dir && links == 0 && self.shared.is_none() && !self.is_private(&current) {
-                        self.make_private(&current)?;
-                        names.extend(reversed_names(&std::mem::replace(&mut current, "/".into())));
-                    }
                     continue;
                 }
                 b"1" if caller.init.is_some() => current.push(name),

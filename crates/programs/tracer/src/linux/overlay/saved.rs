@@ -55,7 +55,6 @@ pub struct SavedTree {
     /// By the path in the storage folder. A folder precedes its entries.
     entries: BTreeMap<OsString, SavedEntry>,
     disk: SavedDisk,
-    roots: Vec<PathBuf>,
     mirrors: BTreeMap<PathBuf, Mirror>,
     copied: Vec<PathBuf>,
     hidden_files: u64,
@@ -135,8 +134,8 @@ impl Tree {
         }
         let mut saved = self.save_up_to(&mut PageWriter::new(output), max_bytes)?;
         saved.iter_mut().for_each(|saved| saved.disk.times = Default::default());
-        let Tree { dir, aliases, shared, volumes, unlisted, images, container, .. } = self;
-        output.write_all(&encode(&(saved, dir, aliases, shared, volumes, unlisted, images, container))?)
+        let Tree { dir, aliases, roots, shared, volumes, unlisted, images, container, .. } = self;
+        output.write_all(&encode(&(saved, dir, aliases, roots, shared, volumes, unlisted, images, container))?)
     }
 
     fn save_up_to(&self, writer: &mut PageWriter<'_>, max_bytes: u64) -> io::Result<Option<SavedTree>> {
@@ -168,21 +167,14 @@ impl Tree {
             entries.insert(name, SavedEntry { content, mode: status.mode() & 0o7777, owner, number });
             Ok(true)
         })?;
-        let (roots, mirrors, copied) = (self.roots.clone(), self.mirrors.clone(), self.copied.clone());
-        Ok(Some(SavedTree {
-            entries,
-            disk: self.disk.save(storage),
-            roots,
-            mirrors,
-            copied,
-            hidden_files: self.hidden_files,
-        }))
+        let (mirrors, copied) = (self.mirrors.clone(), self.copied.clone());
+        Ok(Some(SavedTree { entries, disk: self.disk.save(storage), mirrors, copied, hidden_files: self.hidden_files }))
     }
 
     /// Replaces the copies. Their owner may use them all, so that a program's descriptors can be opened again. Returns the modes
     /// that the caller must set after that.
     pub fn restore(&mut self, saved: SavedTree, checkpoint: &File) -> io::Result<Vec<(PathBuf, Permissions)>> {
-        let SavedTree { entries, disk, roots, mirrors, copied, hidden_files } = saved;
+        let SavedTree { entries, disk, mirrors, copied, hidden_files } = saved;
         let storage = self.storage.clone().ok_or_else(|| io::Error::other("the overlay has no private folders"))?;
         let mut kept = self.remove_others(&storage, &entries)?;
         let (mut numbers, mut modes) = (BTreeMap::new(), Vec::new());
@@ -209,7 +201,7 @@ impl Tree {
             }
         }
         self.disk.restore(disk, &storage, numbers);
-        (self.roots, self.mirrors, self.copied, self.hidden_files) = (roots, mirrors, copied, hidden_files);
+        (self.mirrors, self.copied, self.hidden_files) = (mirrors, copied, hidden_files);
         self.directories.clear();
         // A folder comes after its entries, since its mode may lock them.
         Ok(modes.into_iter().rev().collect())

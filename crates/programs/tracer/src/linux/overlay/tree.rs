@@ -80,10 +80,10 @@ pub struct Tree {
     pub container: Option<Container>,
     pub aliases: Aliases,
     pub accesses: Accesses,
-    /// The private folders.
+    /// The private folders: `/`, and those that stay private inside a shared one.
     pub roots: Vec<PathBuf>,
-    /// The folders that are not private although `/` is a root. `None` unless the overlay is isolated.
-    pub(super) shared: Option<Vec<PathBuf>>,
+    /// The folders in which programs change the host's files.
+    pub(super) shared: Vec<PathBuf>,
     pub(super) volumes: Vec<Volume>,
     /// The mirrors by canonical path, including those of the folders above the roots.
     pub(super) mirrors: BTreeMap<PathBuf, Mirror>,
@@ -141,7 +141,7 @@ impl Tree {
             aliases: Aliases::new(&dir),
             accesses: Accesses::default(),
             container: None,
-            shared: None,
+            shared: Vec::new(),
             volumes: Vec::new(),
             dir,
             storage,
@@ -168,41 +168,24 @@ impl Tree {
         self.directories.clear();
     }
 
-    pub fn is_private(&self, path: &Path) -> bool {
-        self.is_private_with(&self.roots, path)
-    }
-
     /// The innermost root or shared folder decides, and the latter if they are the same.
-    pub fn is_private_with(&self, roots: &[PathBuf], path: &Path) -> bool {
+    pub fn is_private(&self, path: &Path) -> bool {
         let innermost = |folders: &[PathBuf]| {
             folders.iter().filter(|folder| is_below(path, folder)).map(|folder| folder.as_os_str().len()).max()
         };
-        innermost(roots) > self.shared.as_deref().and_then(innermost) && !is_virtual(path)
+        innermost(&self.roots) > innermost(&self.shared) && !is_virtual(path)
     }
 
     /// Whether a folder is or holds the working directory, a root, a volume or a shared folder, which stay as mount points do.
     pub fn is_fixed(&self, path: &Path) -> bool {
         let outermost = self.roots.iter().filter(|root| root.parent().is_none_or(|parent| !self.is_private(parent)));
         let volumes = self.container.iter().flat_map(|container| &container.volumes);
-        outermost
-            .chain(self.shared.iter().flatten())
-            .chain(volumes)
-            .chain([&self.dir])
-            .any(|root| root.starts_with(path))
+        outermost.chain(&self.shared).chain(volumes).chain([&self.dir]).any(|root| root.starts_with(path))
     }
 
-    /// Makes a folder private. For a file it is the parent, because a database keeps its journal beside the file.
-    pub fn make_private(&mut self, path: &Path) -> io::Result<()> {
-        if self.shared.is_some() {
-            return Ok(());
-        }
-        let existing = path.ancestors().find_map(|it| Some((it.canonicalize().ok()?, path.strip_prefix(it).ok()?)));
-        let Some((mut root, missing)) = existing.filter(|_| !is_virtual(path)) else { return Ok(()) };
-        match root.is_dir() {
-            true => root.extend(missing.iter().next().filter(|name| *name != "..")),
-            false => _ = root.pop(),
-        }
-        if self.storage.is_none() || self.is_private(&root) || is_virtual(&root) {
+    pub(super) fn keep_private(&mut self, folder: &Path) -> io::Result<()> {
+        let Ok(root) = folder.canonicalize() else { return Ok(()) };
+        if !root.is_dir() || is_virtual(&root) || self.roots.contains(&root) {
             return Ok(());
         }
         self.mirror_parents(&root)?;
@@ -222,7 +205,7 @@ impl Tree {
         self.mirrors = BTreeMap::from([("/".into(), Mirror { original, ..Mirror::default() })]);
         self.directories.clear();
         self.create_container_folders()?;
-        let folders = [self.roots.clone(), self.shared.clone().unwrap_or_default()].concat();
+        let folders = [self.roots.clone(), self.shared.clone()].concat();
         folders.iter().try_for_each(|folder| self.mirror_parents(folder))?;
         self.volumes.clone().iter().try_for_each(|volume| self.create_volume(volume))
     }
@@ -316,10 +299,6 @@ impl Tree {
         let Some((original, kind)) = original else { return Ok(entry) };
         if kind == Kind::Directory {
             return self.add_mirror(&entry.path, original).map(|()| Entry { kind, ..entry });
-        }
-        if kind == Kind::Link && self.shared.is_none() {
-            // The target of a user's link counts as a part of the private folder.
-            self.make_private(&original.with_file_name(fs::read_link(&original)?))?;
         }
         Ok(Entry { real: original, kind, is_original: true, ..entry })
     }
