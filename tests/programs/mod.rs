@@ -22,6 +22,7 @@ mod isolation;
 mod journey;
 mod learning;
 mod listening;
+mod locations;
 mod management;
 mod messages;
 mod no_cluster;

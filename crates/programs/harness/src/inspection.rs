@@ -99,7 +99,9 @@ fn begin(run: &RunContext) {
 pub fn take_stacks(run: &RunContext, node: &Node, program: tracer::Program) {
     let inspector = &run.programs().inspector;
     let is_at_step = matches!(inspector.moment(), Some(Moment::Step(_)));
-    let processes = program.into_stacks(is_at_step).into_iter().map(|dump| Process::parse(dump.runtime, &dump.text));
+    let locations = &node.created_folder().expect("a node that runs a program has its folder").locations;
+    let dumps = program.into_stacks(is_at_step).into_iter();
+    let processes = dumps.map(|dump| Process::parse(dump.runtime, &locations.restore(&dump.text)));
     inspector
         .result
         .borrow_mut()

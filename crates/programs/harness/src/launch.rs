@@ -16,14 +16,13 @@ use crate::HasPrograms;
 pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Result<tracer::Program, Failure> {
     let of_original = node.original().map(|original| original.program());
     let (plan, program) = (&*run.plan, of_original.as_ref().unwrap_or(&node.program));
-    let argument = |text: &String| OsString::from(node.expand(plan, text));
     if let Some(keys) = program.container.as_ref().filter(|_| node.name == host.name()) {
         let renewed =
             if keys.recreate { folder.overlay.replace_container() } else { folder.overlay.restart_container() };
         renewed.map_err(|error| Failure::of_folder(program, &error))?;
     }
     let mut env = default_variables(node);
-    env.extend(program.env.iter().map(|(name, value)| (name.as_str(), argument(value))));
+    env.extend(program.env.iter().map(|(name, value)| (name.as_str(), node.expand(plan, value).into())));
     if plan.uses_tls() && node.original().is_none() {
         // A server's client finds the server's files.
         if node.name == host.name() {
@@ -32,10 +31,11 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         let trust = super::tls::trust_variables(|name| Some(env.get(name)?.to_string_lossy().into_owned()));
         env.extend(trust.into_iter().map(|(name, value)| (name, value.into())));
     }
-    let prefix = node.container.iter().flat_map(|container| &container.prefix).map(OsString::from);
+    let prefix = node.container.iter().flat_map(|container| &container.prefix).cloned();
+    let words = prefix.chain(program.words().map(|word| node.expand(plan, word)));
     let options = tracer::Options {
-        command: prefix.chain(program.words().map(argument)).collect(),
-        env: env.into_iter().map(|(name, value)| (name.into(), value)).collect(),
+        command: folder.locations.show_command(words),
+        env: env.into_iter().map(|(name, value)| (name.into(), folder.locations.show_variable(name, value))).collect(),
         dir: folder.source.clone(),
         host_name: node.name.to_string(),
         hosts: run.directory().hosts.clone(),
@@ -48,7 +48,6 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     }
     if node.original().is_none() {
         folder.project.borrow_mut().add_named(program);
-        folder.overlay.show_parents();
     }
     // The files in the working folder are listed when the program opens them.
     for word in node.program.command.iter().filter(|word| word.starts_with("../") || word.starts_with('/')) {

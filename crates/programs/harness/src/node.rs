@@ -192,6 +192,9 @@ impl Node {
             None => root.add_folder(self.name.as_str(), &self.program),
         });
         let mut folder = folder.map_err(|error| Failure::of_folder(&self.program, &error))?;
+        if self.container.is_none() && self.original().is_none() {
+            folder.fix_locations(&self.program).map_err(|error| Failure::of_folder(&self.program, &error))?;
+        }
         if let Some(cache) = programs.cache.get() {
             folder.overlay = folder.overlay.with_cache(cache.clone());
         }

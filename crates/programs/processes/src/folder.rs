@@ -15,6 +15,7 @@ use tracer::{AttributeTable, Overlay};
 
 use crate::base_checkout::BaseCheckout;
 use crate::inputs::Project;
+use crate::locations::Locations;
 use crate::outputs::{ROOT_PREFIX, is_output};
 
 /// The folder in a run's root that has the volumes which nodes share. No node can have this name.
@@ -153,7 +154,14 @@ impl Root {
                 .add_volume(target.as_ref(), Some(folder))
                 .map_err(|error| volume_error(target.as_ref(), None, &error))?;
         }
-        Ok(Folder { overlay, path, storage, project: Project::new(&source).into(), source })
+        Ok(Folder {
+            overlay,
+            path,
+            storage,
+            project: Project::new(&source).into(),
+            source,
+            locations: Locations::default(),
+        })
     }
 
     /// Creates the files of a node's container, without its volumes. `image` is the folder with the unpacked image.
@@ -172,7 +180,7 @@ impl Root {
         let (path, mut project) = (overlay.working_directory()?, Project::new(&source));
         fs::create_dir(path.join(TEMPORARY))?;
         program.volumes.values().flatten().for_each(|bound| project.add_part(bound.trim_start_matches("./").into()));
-        Ok(Folder { overlay, path, storage, project: project.into(), source })
+        Ok(Folder { overlay, path, storage, project: project.into(), source, locations: Locations::default() })
     }
 }
 
@@ -240,9 +248,18 @@ pub struct Folder {
     pub source: PathBuf,
     /// The program's own files, which are inputs of the run.
     pub project: RefCell<Project>,
+    /// The folders that the program sees at fixed paths.
+    pub locations: Locations,
 }
 
 impl Folder {
+    /// Lets the node's programs see their project and their environments at fixed paths.
+    pub fn fix_locations(&mut self, program: &Program) -> io::Result<()> {
+        self.locations = Locations::find(&self.source, program, BaseCheckout::of_folder(&self.source)?.as_ref());
+        self.locations.apply(&self.overlay);
+        Ok(())
+    }
+
     /// The temporary folder, as the program sees it.
     pub fn shown_temporary() -> PathBuf {
         Path::new(tracer::WORKING_DIRECTORY).join(TEMPORARY)
@@ -268,6 +285,7 @@ impl Folder {
         if !text.contains("/odradek-") {
             return text;
         }
+        let text = self.locations.shorten(text);
         let mut text = text.replace(&*self.path.to_string_lossy(), ".").replace(&*self.storage.to_string_lossy(), "");
         let shown = Path::new(tracer::NESTED_WORKING_DIRECTORY).ancestors().filter(|it| it.parent().is_some());
         for (distance, path) in shown.enumerate() {

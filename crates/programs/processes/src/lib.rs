@@ -12,9 +12,12 @@ mod folder;
 pub mod frames;
 mod growth;
 mod inputs;
+mod installed;
 pub mod lines;
+mod locations;
 mod log;
 mod outputs;
+mod path_replacement;
 mod repeats;
 mod short_reads;
 
@@ -28,6 +31,8 @@ pub use self::folder::{
 };
 pub use self::growth::{Growth, Usage};
 pub use self::inputs::{Input, hash, path_state, settled_version};
+pub use self::installed::InstalledPaths;
+pub use self::locations::Locations;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 pub use self::repeats::Repeats;
 pub use self::short_reads::ShortReads;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use crate::inputs::{STATUS, path_of};
+use crate::installed::InstalledPaths;
 
 /// The number of lines that [`NodeOutput::last_lines`] keeps.
 const LAST_LINES: usize = 20;
@@ -92,14 +93,10 @@ pub struct ProgramLog {
     /// up, as `PATH?`.
     #[serde(default)]
     pub paths: BTreeMap<String, BTreeMap<String, String>>,
-    /// The other paths that programs have read or looked up, such as those of their runtimes and libraries.
+    /// The other paths that programs have read, listed or looked up, such as those of their runtimes and libraries.
     #[serde(skip)]
     #[doc(hidden)]
-    pub installed: BTreeSet<std::path::PathBuf>,
-    /// The folders of installed software that programs have listed.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub listed: BTreeSet<std::path::PathBuf>,
+    pub installed: InstalledPaths,
     /// The real files that programs have changed, which are no inputs.
     #[serde(skip)]
     outputs: BTreeSet<String>,

@@ -33,8 +33,8 @@ pub use unsupported::{Cache, Overlay, Program};
 /// The path at which a program sees [`Options::dir`].
 pub const WORKING_DIRECTORY: &str = "/odradek-work";
 
-/// The path at which a program sees [`Options::dir`] after [`Overlay::show_parents`]. Each of its parents leads to the
-/// real folder's parent at the same distance.
+/// A path for [`Options::dir`] with parents, for [`Overlay::show_at`]. The entries that a program reaches through those are reported as
+/// [`Access::Neighbour`].
 pub const NESTED_WORKING_DIRECTORY: &str = "/odradek-parents/_5/_4/_3/_2/_1/odradek-work";
 
 /// Whether this build can run programs, which needs Linux on x86-64 or arm64.

@@ -85,7 +85,11 @@ impl Overlay {
         match self.0 {}
     }
 
-    pub fn show_parents(&self) {
+    pub fn translate_files(&self, _: impl Fn(&Path) -> Option<Vec<u8>> + 'static) {
+        match self.0 {}
+    }
+
+    pub fn show_at(&self, _: &Path, _: &Path) {
         match self.0 {}
     }
 

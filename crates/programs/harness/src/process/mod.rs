@@ -138,8 +138,7 @@ pub fn record_inputs(programs: &Programs, node: &Node, folder: &Folder) {
         }
         let Some(input) = project.input(&path, access, of_init.is_some()) else {
             if project.is_to_installed(&path, access) {
-                let mut log = programs.log.borrow_mut();
-                if access == tracer::Access::Listing { &mut log.listed } else { &mut log.installed }.insert(path);
+                programs.log.borrow_mut().installed.add(path, access);
             }
             continue;
         };
@@ -350,6 +349,9 @@ impl Process<'_> {
         if self.run.plan.learning.is_some() && self.node.written_files.borrow().len() < crate::files::MAX_WRITTEN_FILES
         {
             self.node.written_files.borrow_mut().insert(self.folder.relative(path).display().to_string());
+        }
+        if self.node.container.is_none() {
+            self.run.programs().log.borrow_mut().installed.add_change(path);
         }
         if !self.folder.overlay.is_private(path) {
             if let Some((name, _)) = self.folder.project.borrow().find(path) {

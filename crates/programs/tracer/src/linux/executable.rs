@@ -26,14 +26,17 @@ pub struct Executable {
     pub mapped: Option<(Elf, PathBuf)>,
     /// The attributes of a container's program, which may set the user.
     pub attributes: Option<Attributes>,
-    /// The interpreters with their options, and then the path that the program passed.
+    /// The path that the program passed.
+    passed: PathBuf,
+    /// The interpreters with their options, and then that path, all as programs see them.
     words: Vec<PathBuf>,
 }
 
 impl Executable {
     /// `base` is the canonical path of the caller's current directory.
-    pub fn find(tree: &mut Tree, caller: Caller<'_>, base: &Path, path: &Path) -> io::Result<Executable> {
-        let mut words = vec![path.to_owned()];
+    pub fn find(tree: &mut Tree, caller: Caller<'_>, base: &Path, passed: &Path) -> io::Result<Executable> {
+        let passed = passed.to_owned();
+        let mut words = vec![tree.with_alias(passed.clone())];
         for _ in 0..=MAX_SCRIPTS {
             let Entry { real, path, .. } = tree.resolve_executable(caller, base, &words[0])?;
             let mut start = Vec::new();
@@ -45,16 +48,20 @@ impl Executable {
                 }
             }
             match interpreter(&start) {
-                found if !found.is_empty() => words = [found, words].concat(),
-                _ if tree.container.is_none() => return Ok(Executable { real, mapped: None, attributes: None, words }),
+                found if !found.is_empty() => {
+                    words = found.into_iter().map(|word| tree.with_alias(word)).chain(words).collect()
+                }
+                _ if tree.container.is_none() => {
+                    return Ok(Executable { real, mapped: None, attributes: None, passed, words });
+                }
                 _ => {
                     let (elf, attributes) = (read_program(&real)?, tree.attributes_at(&real).map(|it| it.0));
                     let Some(loader) = &elf.interpreter else {
-                        return Ok(Executable { real, mapped: None, attributes, words });
+                        return Ok(Executable { real, mapped: None, attributes, passed, words });
                     };
                     let real = tree.resolve_executable(caller, base, loader)?.real;
                     return match read_program(&real)?.interpreter {
-                        None => Ok(Executable { real, mapped: Some((elf, path)), attributes, words }),
+                        None => Ok(Executable { real, mapped: Some((elf, path)), attributes, passed, words }),
                         Some(_) => errno(libc::ELIBBAD),
                     };
                 }
@@ -68,11 +75,15 @@ impl Executable {
         self.words[self.words.len() - 1].file_name().unwrap_or_default().as_ref()
     }
 
-    /// Gives the new program the arguments that it would have without an overlay.
+    /// Gives the new program the arguments that it would have without an overlay, with the shown paths of the executables.
     pub fn restore_arguments(&self, stack: &mut InitialStack) {
         let words: Vec<Vec<u8>> = self.words.iter().map(|word| [word.as_os_str().as_bytes(), &[0]].concat()).collect();
         stack.set(libc::AT_EXECFN, Value::Bytes(words[words.len() - 1].clone()));
-        if words.len() > 1 {
+        let is_named_by_path = stack
+            .arguments
+            .first()
+            .is_some_and(|name| name.strip_suffix(&[0]) == Some(self.passed.as_os_str().as_bytes()));
+        if words.len() > 1 || is_named_by_path {
             stack.arguments.splice(..stack.arguments.len().min(1), words);
         }
     }

@@ -20,6 +20,8 @@ pub const EXECUTABLE: u64 = 0x1100_0000_0000;
 pub const HEAP: u64 = 0x1200_0000_0000;
 /// The address of the dynamic loader.
 pub const INTERPRETER: u64 = 0x1300_0000_0000;
+/// The address of the loader's list of libraries, whose size must not move the other mappings.
+pub const LOADER_CACHE_ADDRESS: u64 = 0x1380_0000_0000;
 /// The end of the first thread's stack.
 pub const STACK_TOP: u64 = 0x1400_0000_0000;
 pub const STACK_SIZE: u64 = 8 << 20;

@@ -13,6 +13,8 @@ pub const PROCESSORS: u32 = 2;
 pub const USER_ID: u32 = 1000;
 /// The folders with the descriptors of the caller, and of a container's first process.
 pub const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc/self/fd", "/proc/1/fd"];
+/// The dynamic loader's list of the machine's libraries. It changes when any library is installed, which changes no run that loads the same ones.
+pub const LOADER_CACHE: &str = "/etc/ld.so.cache";
 const MEMORY_KIB: u64 = 4 << 20;
 const FREE_MEMORY_KIB: u64 = 3 << 20;
 
@@ -26,7 +28,7 @@ pub enum Replacement {
     AuxiliaryVector,
     /// The process's ids and capabilities.
     Status,
-    /// The process's mappings, with the paths of its container.
+    /// The process's mappings, with the shown paths.
     Mappings,
     HostName,
     Missing,
@@ -41,6 +43,7 @@ pub fn replacement(path: &str, identity: &Identity) -> Option<Replacement> {
     let for_each_processor = |line: fn(u32) -> String| (0..PROCESSORS).map(line).collect::<String>();
     let content = match path {
         "/etc/hosts" => return Some(Replacement::Hosts),
+        "/proc/self/maps" => return Some(Replacement::Mappings),
         "/proc/self/auxv" => return Some(Replacement::AuxiliaryVector),
         "/etc/passwd" if has_ordinary_user => {
             format!("root:x:0:0::/root:/bin/sh\nodradek:x:{USER_ID}:{USER_ID}::{WORKING_DIRECTORY}:/bin/sh\n")
@@ -65,7 +68,7 @@ pub fn replacement(path: &str, identity: &Identity) -> Option<Replacement> {
         "/proc/self/stat" => format!("1 (program) R{}\n", " 1".repeat(49)),
         "/proc/self/statm" => "1 1 1 1 0 1 0\n".to_owned(),
         "/sys/devices/system/cpu/online" | "/sys/devices/system/cpu/possible" => format!("0-{}\n", PROCESSORS - 1),
-        "/proc/self/maps" | "/proc/self/exe" => return None,
+        "/proc/self/exe" => return None,
         _ if DESCRIPTOR_FOLDERS.iter().any(|folder| path.starts_with(folder)) => return None,
         // All JVMs of a user share the folder of performance counters, and name their files by process id.
         _ if ["/proc/", "/sys/", "/tmp/hsperfdata_"].iter().any(|prefix| path.starts_with(prefix)) => {
@@ -83,7 +86,6 @@ fn in_container(path: &str) -> Option<Replacement> {
     let content = match path {
         "/etc/hostname" | "/proc/sys/kernel/hostname" => return Some(Replacement::HostName),
         "/proc/self/status" => return Some(Replacement::Status),
-        "/proc/self/maps" => return Some(Replacement::Mappings),
         "/proc/sys/kernel/cap_last_cap" => &format!("{LAST_CAPABILITY}\n"),
         "/proc/self/cgroup" => "0::/\n",
         "/sys/fs/cgroup/memory.max" => "max\n",

@@ -152,7 +152,11 @@ fn paths_that_are_derived_from_the_working_directory_lead_to_copies_of_its_neigh
         let run = run_with(
             &["sh", "-ec", &script],
             |_| {},
-            |dir, storage| Overlay::new(dir, storage, |_, _| false).inspect(Overlay::show_parents).unwrap(),
+            |dir, storage| {
+                let overlay = Overlay::new(dir, storage, |_, _| false).unwrap();
+                overlay.show_at(dir, tracer::NESTED_WORKING_DIRECTORY.as_ref());
+                overlay
+            },
         );
         assert_eq!(run.printed, "f2\nnew\ng2\n");
     }

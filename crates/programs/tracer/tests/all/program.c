@@ -223,7 +223,7 @@ static void spin(void) {
 
 /* The file is outside the working directory, so its lock could be a real process's. */
 static void lock_twice(void) {
-    for (int i = 0; i < 2; i++) flock(open("/proc/self/maps", O_RDONLY), LOCK_EX);
+    for (int i = 0; i < 2; i++) flock(open("/proc/self/fd", O_RDONLY), LOCK_EX);
 }
 
 int main(int count, char **arguments) {

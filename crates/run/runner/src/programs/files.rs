@@ -56,7 +56,7 @@ pub fn installed(log: &ProgramLog, started: SystemTime) -> Hashes {
         let is_own = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"odradek"));
         !path.exists() && (is_own || path.parent().is_none_or(|parent| !parent.exists()))
     };
-    let paths = log.installed.iter().map(|path| (path, "")).chain(log.listed.iter().map(|folder| (folder, "/")));
+    let paths = log.installed.of_program().map(|(path, is_listed)| (path, if is_listed { "/" } else { "" }));
     let names = paths.filter(|(path, _)| !is_temporary(path)).map(|(path, end)| format!("{}{end}", path.display()));
     names.map(|name| (name.clone(), stamp(&name, started))).collect()
 }

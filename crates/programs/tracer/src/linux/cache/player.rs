@@ -168,8 +168,7 @@ impl Player {
         }
         let record =
             self.record(state, program, &request, (answered, false), watcher).inspect_err(|_| self.end_tape(state))?;
-        let bytes = encode(&record).ok().filter(|_| !self.overlay.tree().is_unrepeatable);
-        match position.zip(bytes) {
+        match position.zip(encode(&record).ok()) {
             Some((position, bytes)) => {
                 state.records.extend((!request.is_silent()).then_some((position, bytes)));
                 state.tape = state.tape.map(|(root, _)| (root, position.after_answers(&record.exchanges)));

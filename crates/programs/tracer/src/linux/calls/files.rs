@@ -11,6 +11,7 @@ use crate::linux::arch::Sysno;
 use crate::linux::descriptors::Descriptor;
 use crate::linux::layout::{MAX_FDS, SCRATCH};
 use crate::linux::machine::{self, Replacement};
+use crate::linux::overlay::{Entry, Kind};
 
 /// The requests of `ioctl` that concern network interfaces.
 const INTERFACE_REQUESTS: std::ops::RangeInclusive<u32> = 0x8910..=0x89ff;
@@ -30,11 +31,6 @@ impl LiveProgram {
         let path = passed.base.join(&passed.path);
         if let Some(response) = self.open_replacement(call, passed.operand, &path)? {
             return Ok(response);
-        }
-        if path == Path::new("/proc/self/maps") {
-            // A mapped copy has its real path there, which the program may keep.
-            let (maps, mut tree) = (std::fs::read(format!("/proc/{}/maps", call.tracee.0))?, self.overlay.tree());
-            tree.is_unrepeatable |= tree.has_storage_path(&maps);
         }
         self.report_read(path);
         self.use_passed(call, &[passed])
@@ -59,6 +55,22 @@ impl LiveProgram {
         };
         let closes_on_exec = !call.is(Sysno::creat) && call.has_flag(operand.index + 1, libc::O_CLOEXEC);
         self.open_in_memory(call, &content, closes_on_exec).map(Some)
+    }
+
+    /// Returns `None` unless the overlay translates the content of the file that a call opens for reading.
+    pub(super) fn open_translation(
+        &mut self,
+        call: Call,
+        operand: Operand,
+        entry: &Entry,
+    ) -> io::Result<Option<Response>> {
+        let flags = operand.index + 1;
+        if !entry.is_original || entry.kind != Kind::File || call.has_flag(flags, libc::O_PATH | libc::O_DIRECTORY) {
+            return Ok(None);
+        }
+        let translation = self.overlay.tree().aliases.translation.clone();
+        let Some(content) = translation.and_then(|translate| translate(&entry.real)) else { return Ok(None) };
+        self.open_in_memory(call, &content, call.has_flag(flags, libc::O_CLOEXEC)).map(Some)
     }
 
     fn open_in_memory(&mut self, call: Call, content: &[u8], closes_on_exec: bool) -> io::Result<Response> {

@@ -5,7 +5,8 @@ use std::io;
 use super::{Call, Response, failure};
 use crate::linux::LiveProgram;
 use crate::linux::arch::{MAP_32BIT, Sysno};
-use crate::linux::layout::{HEAP, MAPPINGS, PAGE_SIZE};
+use crate::linux::layout::{HEAP, LOADER_CACHE_ADDRESS, MAPPINGS, PAGE_SIZE};
+use crate::linux::machine::LOADER_CACHE;
 use crate::linux::thread::Id;
 
 /// The distance to skip when an address is in use because the program has chosen it itself.
@@ -32,7 +33,10 @@ impl LiveProgram {
         if call.int(3) & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE | MAP_32BIT) != 0 {
             return Ok(Response::Execute);
         }
-        let hint = hint - hint % PAGE_SIZE;
+        let is_loader_cache = call.int(2) == libc::PROT_READ
+            && call.int(3) == libc::MAP_PRIVATE
+            && call.tracee.path_of(call.int(4)).is_ok_and(|path| path == *LOADER_CACHE);
+        let hint = if is_loader_cache { LOADER_CACHE_ADDRESS } else { hint - hint % PAGE_SIZE };
         if hint > 0 && hint.saturating_add(length) <= MAPPINGS.end {
             let result = self.map_at(call.thread, hint, call.arguments)?;
             if result >= 0 {

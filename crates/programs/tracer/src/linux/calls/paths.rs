@@ -8,12 +8,12 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
 use super::operands::{Effect, Operand, operands};
-use super::status::reads_status;
+use super::status::{reads_status, set_size};
 use super::{Call, Response, SUCCESS, failure};
 use crate::linux::arch::Sysno::*;
 use crate::linux::inject::checked;
 use crate::linux::layout::{PAGE_SIZE, SCRATCH};
-use crate::linux::overlay::{Caller, Entry, Kind, errno};
+use crate::linux::overlay::{Caller, Entry, Kind, errno, in_dir, is_virtual};
 use crate::linux::sys::tracee::Tracee;
 use crate::linux::thread::{INIT_ID, Id};
 use crate::linux::{LiveProgram, machine};
@@ -100,10 +100,8 @@ impl LiveProgram {
 
     /// Reports a path with its links unresolved, so that a linked file counts as one of the working directory.
     pub(in crate::linux) fn report_read(&mut self, path: PathBuf) {
-        let tree = self.overlay.tree();
-        let in_dir = tree.aliases.in_dir(&path, &tree.dir);
-        drop(tree);
-        self.report_opened(in_dir.unwrap_or(path), false);
+        let real = in_dir(&path, &self.overlay.tree().dir);
+        self.report_opened(real.unwrap_or(path), false);
     }
 
     /// Runs a call on the real paths.
@@ -131,13 +129,21 @@ impl LiveProgram {
                 return Ok(response);
             }
             self.overlay.tree().on_read(&entry);
+            if let Some(response) = self.open_translation(call, passed.operand, &entry)? {
+                return Ok(response);
+            }
         }
         self.check_permissions(call, passed, &entry)?;
         if let Some(response) = self.open_named_pipe(call, passed, &entry)? {
             return Ok(response);
         }
         let is_private = self.overlay.is_private(&entry.path);
-        match entry {
+        // A program may take the size of its buffer for `readlink` from the link's status.
+        let mut link_size = None;
+        if entry.kind == Kind::Link && reads_status(call) && !is_virtual(&entry.path) {
+            link_size = Some(self.overlay.tree().shown_target(&entry.path, &entry.real.read_link()?).as_os_str().len());
+        }
+        let response = match entry {
             Entry { kind: Kind::Missing, .. } => errno(libc::ENOENT),
             Entry { path, .. } if is_private && call.is(statfs) => self.describe_file_system(call, &path),
             _ if tests_model => Ok(SUCCESS),
@@ -153,9 +159,12 @@ impl LiveProgram {
                     &if kind == Kind::Link { own.symlink_metadata() } else { own.metadata() }?,
                 )
             }
-            Entry { real, .. } if real.as_os_str() == passed.path.as_os_str() => Ok(Response::Execute),
+            Entry { real, .. } if real.as_os_str() == passed.path.as_os_str() && link_size.is_none() => {
+                Ok(Response::Execute)
+            }
             entry => self.inject_on(call, &[(passed, entry)]).map(Response::Return),
-        }
+        }?;
+        link_size.map_or(Ok(()), |size| set_size(call, size as u64)).map(|()| response)
     }
 
     /// Runs a call with the real paths of these entries in place of the passed ones.

@@ -39,7 +39,7 @@ impl LiveProgram {
         Ok(text)
     }
 
-    /// The text of `/proc/self/maps` in a container. The kernel's unused stack and vDSO have random addresses, and are left out.
+    /// The text of `/proc/self/maps`. The kernel's unused stack and vDSO have random addresses, and are left out.
     pub(super) fn describe_mappings(&self, call: Call) -> io::Result<String> {
         let (maps, tree) = (std::fs::read(format!("/proc/{}/maps", call.tracee.0))?, self.overlay.tree());
         let describe = |line: &str| {
@@ -49,7 +49,7 @@ impl LiveProgram {
             let path = match u64::from_str_radix(range.split_once('-')?.1, 16).ok()? {
                 end if end > MAPPINGS.end && path.ends_with(']') => return None,
                 STACK_TOP => "[stack]".into(),
-                _ => tree.canonical(path.trim_start().as_ref()),
+                _ => tree.shown(path.trim_start().as_ref()),
             };
             Some(format!("{range} {mode} {offset} 00:00 {} {}\n", u8::from(inode != "0"), path.display()))
         };

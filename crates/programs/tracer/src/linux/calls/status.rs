@@ -2,6 +2,7 @@
 
 use std::fs::Metadata;
 use std::io;
+use std::mem::offset_of;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
@@ -40,6 +41,12 @@ fn status_buffer(call: Call) -> Option<u64> {
 
 pub fn reads_status(call: Call) -> bool {
     status_buffer(call).is_some()
+}
+
+/// Replaces the size in the status that a call has returned.
+pub fn set_size(call: Call, size: u64) -> io::Result<()> {
+    let offset = if call.is(statx) { offset_of!(libc::statx, stx_size) } else { offset_of!(libc::stat, st_size) };
+    call.tracee.write(status_buffer(call).expect("the call returns a status") + offset as u64, &size.to_le_bytes())
 }
 
 /// The fields that `stat` and `statx` return.

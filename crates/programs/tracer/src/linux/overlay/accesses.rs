@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use super::Overlay;
 use super::tree::{Entry, Kind, Tree, is_below, is_virtual};
 use crate::Access;
+use crate::linux::machine::LOADER_CACHE;
 
 #[derive(Default)]
 pub struct Accesses {
@@ -18,7 +19,8 @@ pub struct Accesses {
 
 impl Accesses {
     pub fn add(&mut self, path: &Path, access: Access) {
-        let is_ignored = self.ignored.as_ref().is_some_and(|folder| is_below(path, folder));
+        let is_ignored =
+            path.as_os_str() == LOADER_CACHE || self.ignored.as_ref().is_some_and(|folder| is_below(path, folder));
         if !is_ignored && self.known.insert((path.into(), access)) && !is_virtual(path) {
             self.new.push((path.to_owned(), access));
         }

@@ -2,7 +2,7 @@
 //!
 //! A file has up to three paths. The *canonical* path has no links, and is the one that the file has without an
 //! overlay. The *real* path is passed to the kernel: the original's, or one in the storage folder. The *shown* path is
-//! the canonical one with a fixed alias in place of the working directory.
+//! the canonical one with a fixed alias in place of the working directory, or of another folder of [`Overlay::show_at`].
 
 mod accesses;
 mod aliases;
@@ -26,7 +26,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-pub use self::aliases::starts_at_parent;
+pub use self::aliases::in_dir;
 pub use self::container::DEVICES;
 pub use self::copy::Content;
 pub use self::mount::Mount;

@@ -5,10 +5,11 @@ use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
+use super::aliases::{in_dir, starts_at_parent};
 use super::tree::{Entry, Kind, Tree, is_below};
-use super::{errno, rebase, starts_at_parent};
+use super::{errno, rebase};
 use crate::Access;
 use crate::linux::credentials::Credentials;
 use crate::linux::sys::tracee::Tracee;
@@ -77,13 +78,10 @@ impl Tree {
         let ends_with_slash = |path: &Path| path.as_os_str().as_bytes().ends_with(b"/");
         let mut has_slash = ends_with_slash(path);
         let follows_last = last == LastLink::Follow || last == LastLink::Inspect && has_slash;
-        let starts_in_dir =
-            self.aliases.in_dir(path, &self.dir).is_some() || path.is_relative() && base.starts_with(&self.dir);
+        let starts_in_dir = in_dir(path, &self.dir).is_some() || path.is_relative() && base.starts_with(&self.dir);
         let may_reach_neighbour = starts_in_dir || starts_at_parent(path) || path.is_relative() && base != "/";
         let own_names = if may_reach_neighbour && self.container.is_none() { reversed_names(path).count() } else { 0 };
-        // A program can read real paths in /proc/self/maps.
-        let whole = self.strip_storage(path).unwrap_or_else(|| base.join(path));
-        let mut names: Vec<OsString> = reversed_names(&whole).collect();
+        let mut names: Vec<OsString> = reversed_names(&base.join(path)).collect();
         let (mut current, mut links) = (PathBuf::from("/"), 0);
         while let Some(name) = names.pop() {
             match name.as_bytes() {
@@ -109,6 +107,12 @@ impl Tree {
                 continue;
             }
             if let Some(target) = self.aliases.target(&current) {
+                // Only the working directory's parents are sure to be the folders that they were at the start.
+                if !self.directories.contains(target.as_os_str()) && !is_below(&self.dir, target) {
+                    names.extend(reversed_names(target));
+                    current = "/".into();
+                    continue;
+                }
                 current.clone_from(target);
             } else if links == 0 && names.len() < own_names && self.is_neighbour(&current) {
                 self.accesses.add(&current, Access::Neighbour);
@@ -175,17 +179,8 @@ impl Tree {
         Ok(real.with_file_name(&target).symlink_metadata().is_ok().then(|| self.canonical(&target)))
     }
 
-    /// The target that `readlink` returns. One that leaves the working directory becomes absolute, because the shown
-    /// path may have other parents.
+    /// The target that `readlink` returns for the link at a canonical path.
     pub fn shown_target(&self, link: &Path, target: &Path) -> PathBuf {
-        if link.starts_with("/proc") {
-            return self.shown(target);
-        }
-        let steps_up = target.components().filter(|it| *it != Component::CurDir);
-        let steps_up = steps_up.take_while(|it| *it == Component::ParentDir).count();
-        match link.strip_prefix(&self.dir) {
-            Ok(inside) if steps_up >= inside.components().count() => link.with_file_name(target),
-            _ => target.to_owned(),
-        }
+        if link.starts_with("/proc") { self.shown(target) } else { self.aliases.shown_target(link, target) }
     }
 }

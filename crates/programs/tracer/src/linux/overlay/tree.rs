@@ -105,8 +105,6 @@ pub struct Tree {
     pub mount: Option<Mount>,
     /// The first state that a program has left in the kernel, and that no checkpoint can have.
     pub unsaved: Option<String>,
-    /// Whether a program has seen the path of the storage folder, so that its steps would differ with another.
-    pub is_unrepeatable: bool,
     /// The latest path outside the private folders that a program has changed.
     pub changed_outside: Option<PathBuf>,
 }
@@ -157,7 +155,6 @@ impl Tree {
             mount,
             imported: BTreeMap::new(),
             unsaved: None,
-            is_unrepeatable: false,
             changed_outside: None,
         }
     }
@@ -242,11 +239,6 @@ impl Tree {
         self.storage.as_ref().map_or(Ok(()), |storage| super::space::check(storage, bytes))
     }
 
-    /// Whether a text contains a path in the storage folder.
-    pub fn has_storage_path(&self, text: &[u8]) -> bool {
-        self.storage.as_ref().is_some_and(|it| memchr::memmem::find(text, it.as_os_str().as_encoded_bytes()).is_some())
-    }
-
     /// The canonical path for one in the storage folder.
     pub fn strip_storage(&self, real: &Path) -> Option<PathBuf> {
         rebase(real, self.storage.as_ref()?, "/")
@@ -275,7 +267,7 @@ impl Tree {
 
     /// The shown path for a canonical one.
     pub fn with_alias(&self, path: PathBuf) -> PathBuf {
-        rebase(&path, &self.dir, self.aliases.shown_dir).unwrap_or(path)
+        self.aliases.shown(&path).unwrap_or(path)
     }
 
     /// Looks up a canonical path whose parent has been looked up.
