@@ -82,8 +82,8 @@ fn the_trials_of_a_table_have_the_same_fingerprints_with_and_without_checkpoints
 fn seeds_share_their_warm_ups_and_still_differ_and_repeat_without_checkpoints() {
     let scenario = SCENARIO.replace("warmup =", "warmups = 2, warmup =");
     let script = Script::new("checkpoints-seeds", &service(":"), &scenario);
-    sweep(&script, "--seeds 1..6 --out ../with").assert_ends(0, &["PASS"]);
-    sweep(&script, "--seeds 1..6 --out ../without --no-checkpoints").assert_ends(0, &["PASS"]);
+    sweep(&script, "--seeds 1..6 --out ../with --allow-incomplete").assert_ends(0, &["5 passed"]);
+    sweep(&script, "--seeds 1..6 --out ../without --no-checkpoints --allow-incomplete").assert_ends(0, &["5 passed"]);
     let [with, without] =
         ["with", "without"].map(|it| by_key(&script, &format!("{it}/results.jsonl"), "/record/fingerprint"));
     assert_eq!(with, without);

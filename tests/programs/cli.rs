@@ -72,7 +72,7 @@ fn a_run_replays_from_another_folder_and_names_a_changed_file() {
 #[test]
 #[ignore = "slow"]
 fn a_sweep_resumes_only_over_results_of_the_same_program() {
-    let script = Script::new("cli-resume", WORKS, PRODUCER);
+    let script = Script::new("cli-resume", WORKS, &format!("{PRODUCER}{PAUSE}"));
     let sweep = |status| assert_status(&script, "sweep service/s.toml --seeds 1..3 --jobs 1", status);
     assert_in_order(&sweep(0), &["2 passed", "warning: app was refused a connection to db:5432"]);
     sweep(0);

@@ -78,8 +78,11 @@ fn outputs_in_the_working_folder_change_no_run_and_a_lookup_of_one_gets_a_warnin
         serde_json::from_slice::<serde_json::Value>(&verdict).unwrap()["fingerprint"].as_str().unwrap().to_owned()
     };
     let (first, first_fingerprint) = (script.run(), fingerprint());
-    let commands =
-        ["report runs/s/1 --out page.html", "sweep s.toml --seeds 1 --out out --junit j.xml", "test s.toml --accept"];
+    let commands = [
+        "report runs/s/1 --out page.html",
+        "sweep s.toml --seeds 1 --out out --junit j.xml --allow-incomplete",
+        "test s.toml --accept",
+    ];
     for arguments in commands {
         script.run_with(&Vec::from_iter(arguments.split(' '))).assert_ends(0, &[]);
     }

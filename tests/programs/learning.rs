@@ -65,6 +65,29 @@ fn a_slow_service_gets_inputs_at_half_its_speed() {
 
 #[test]
 #[ignore = "slow"]
+fn the_whole_table_is_learned_unless_the_service_has_many_steps_or_a_server() {
+    let calls = r"for step in a b c d e f g; do
+      printf 'POST /charges/%s/%s HTTP/1.1\r\nConnection: close\r\n\r\n' $BASH_REMATCH $step | ./client send payments 80
+    done";
+    let many_steps = SERVICE.replace("|| continue", &format!("|| continue; {calls}"));
+    let any_path =
+        SCENARIO.replace(r#"{ path = "/charges/*" }"#, r#"{ path = "/charges/*" }, { path = "/charges/*/*" }"#);
+    let server =
+        "server = [{ name = 'db', port = 1, ready = 'ready', command = ['sh', '-c', 'echo ready; exec sleep 999'] }]";
+    let with_server = format!("{SCENARIO}{server}");
+    let cases =
+        [(SERVICE, SCENARIO, "true"), (&*many_steps, &*any_path, "\"quick\""), (SERVICE, &*with_server, "\"quick\"")];
+    for (service, scenario, value) in cases {
+        let script = project("table", service, scenario);
+        odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["-> request to payments"]);
+        let text = fs::read_to_string(script.path("service/scenarios/s.toml")).unwrap();
+        let learned: toml::Table = text.parse().unwrap();
+        assert_eq!(learned["expect"]["crash_points"].to_string(), value, "{text}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_sample_in_plain_protobuf_is_followed_by_its_field() {
     let script = project("protobuf", SERVICE, SCENARIO);
     fs::write(script.path("service/a.proto"), "syntax = 'proto3'; message Other {} message Order { string id = 1; }")

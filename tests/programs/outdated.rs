@@ -27,6 +27,8 @@ fn assert_new_files_are_noticed(name: &str, keys: &str) {
         let add_and_sweep = |file: &str| {
             fs::write(script.path(file), "row\n").unwrap();
             let mut sweep = command(&script.path("service"), &["sweep", "s.toml", "--seeds", "1", "--jobs", "1"]);
+            // The scenario has no fault.
+            sweep.arg("--allow-incomplete");
             let status = sweep.env("XDG_CACHE_HOME", script.path("cache")).output().unwrap().status.code().unwrap();
             (status, fs::read_to_string(script.path("service/runs/sweep/results.jsonl")).unwrap().lines().count())
         };

@@ -36,21 +36,26 @@ fn a_scenario_that_an_earlier_release_learned_fails_only_the_broken_service() {
 
 #[test]
 #[ignore = "slow"]
-fn a_finding_that_1e5bd1d0_accepted_stays_known_and_another_one_fails() {
+fn a_finding_that_1e5bd1d0_accepted_is_incomplete_until_it_is_accepted_again_and_another_one_fails() {
     let script = project("findings", "1e5bd1d0", &["scenarios/s.toml", "scenarios/s.findings"]);
     edit(&script, ACKNOWLEDGES_FIRST);
-    sweep(&script, "kill-before").assert_ends(0, &["known: app/acknowledging-first", "ticket 7", "To make it exact"]);
+    sweep(&script, "kill-before").assert_ends(1, &["INCOMPLETE: the earlier acceptance of app/acknowledging-first"]);
+    script.run_with(&["accept", "--all", "--reason", "ticket 8"]).assert_ends(0, &["s.findings"]);
+    sweep(&script, "kill-before").assert_ends(0, &["known: app/acknowledging-first", "ticket 8"]);
     edit(&script, IGNORES_ERRORS);
     sweep(&script, "error").assert_ends(1, &["name: app/ignored-send-errors", "1 new finding"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_still_match() {
+fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_match_and_are_incomplete() {
     let files = ["scenarios/s.toml", "scenarios/s.findings", "snapshots/s.snap", "snapshots/s@crash-points.snap"];
     let script = project("snapshots", "1e5bd1d0", &files);
     edit(&script, ACKNOWLEDGES_FIRST);
-    script.run_with(&["test", "scenarios"]).assert_ends(0, &["2 tests: 2 passed", "--accept adds them"]);
+    script.run_with(&["test", "scenarios"]).assert_ends(1, &["2 incomplete", "--accept adds them"]);
+    let allowed = script.run_with(&["test", "scenarios", "--allow-incomplete"]);
+    allowed.assert_ends(0, &["INCOMPLETE"]);
+    assert!(!allowed.text.contains("CHANGED"), "{}", allowed.text);
 }
 
 #[test]

@@ -139,7 +139,7 @@ pub struct Changes {
 /// The choice among a scenario's variants.
 #[derive(Args)]
 pub struct Variants {
-    /// Run only this variant; default: the scenario's default variant, or all variants if it has no default.
+    /// Run only this variant; default: all for a sweep of seeds, and otherwise the scenario's default variant if it has one.
     #[arg(long)]
     pub variant: Option<String>,
     /// Run all variants, even if the scenario has a default one.
