@@ -102,7 +102,8 @@ fn a_scenario_that_the_base_branch_has_gained_is_not_missed() {
 #[test]
 #[ignore = "slow"]
 fn a_sweep_takes_all_variants_and_is_incomplete_if_no_run_has_a_fault() {
-    let search = "{ name = 'search', set = { chaos = { weights = { pause = 1 }, gap = '100ms' } } }";
+    let search =
+        "{ name = 'search', set = { 'phases.chaos' = '10s', chaos = { weights = { pause = 1 }, gap = '1s' } } }";
     let variants = format!("variant = [{{ name = 'written', default = true }}, {search}]\n");
     let folder = Folder::with_file("review-undrawn", SCENARIO, format!("{variants}{TINY}"));
     let written = assert_status(&folder, "sweep scenarios --seeds 1 --variant written", 1);

@@ -91,7 +91,7 @@ fn chaos_without_a_fault_is_reported_by_run_sweep_and_merge() {
 fn a_merge_counts_only_the_version_of_a_file_that_was_swept_last() {
     let folder = with_case("merge-after-fix");
     assert_status(&folder, "sweep s.toml --seeds 6 --out o", 1);
-    assert_status(&folder, "sweep s.toml --seeds 1 --out o --set producer.p.persistent=true", 0);
+    assert_status(&folder, "sweep s.toml --seeds 1 --out o --set producer.p.persistent=true --allow-incomplete", 0);
     assert!(!assert_status(&folder, "merge o", 1).contains("versions of"), "--set makes another sweep");
     let path = folder.0.join("s.toml");
     let before = fs::read_to_string(&path).unwrap();
