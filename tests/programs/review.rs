@@ -130,7 +130,8 @@ fn a_program_that_is_installed_outside_the_repository_is_not_compared_with_a_com
         let (folder, _outer) = built_project(&format!("review-outside-{name}"), command, install);
         let review = |status, text: &str| {
             for base in ["main", "../base"] {
-                assert_contains(&assert_status(&folder, &format!("test --accept --against {base}"), status), &[text]);
+                let printed = assert_status(&folder, &format!("test --accept --against {base}"), status);
+                assert_contains(&Vec::from_iter(printed.split_whitespace()).join(" "), &[text]);
             }
         };
         shell(&folder, "mkdir docs && touch README.md LICENSE docs/conf.py docs/requirements.txt");
