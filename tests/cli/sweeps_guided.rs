@@ -124,7 +124,7 @@ fn a_failing_continuation_has_a_folder_and_a_command_and_runs_again_until_it_pas
 #[ignore = "slow"]
 fn files_of_a_corpus_that_are_no_entries_are_reported_and_kept() {
     let folder = with_small("guided-corrupt");
-    let sweep = || run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus");
+    let sweep = || run(&folder, "sweep small.toml --guided --seeds 1 --corpus corpus --allow-incomplete");
     sweep();
     let entry = folder.0.join("corpus").join(&names(&folder, "corpus")[0]);
     fs::rename(&entry, folder.0.join("corpus/renamed.json")).unwrap();
