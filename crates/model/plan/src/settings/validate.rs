@@ -31,7 +31,7 @@ impl Setting {
             Kind::Decimal => Value::Decimal(text.parse().map_err(|_| type_error())?),
             Kind::Text => Value::Text(text.to_owned()),
             Kind::Choice(choices) => {
-                let text = normalize(self.name, text);
+                let text = normalize(self.name, &self.spelling_of(text));
                 match choices.iter().find(|choice| choice.eq_ignore_ascii_case(&text)) {
                     Some(choice) => Value::Text((*choice).to_owned()),
                     None if text.contains(['.', ':']) || (text.is_empty() && self.name.ends_with("cleanup.policy")) => {
@@ -42,6 +42,19 @@ impl Setting {
             }
         };
         self.check(&value).map(|()| Some(value))
+    }
+
+    /// The spelling that plans use for one of the setting's choices, such as `compact,delete` for `delete, compact`.
+    #[doc(hidden)]
+    pub fn spelling_of(&self, choice: &str) -> String {
+        match self.name {
+            "acks" if choice == "-1" => "all".to_owned(),
+            "cleanup.policy" | "log.cleanup.policy" => {
+                let policies: std::collections::BTreeSet<&str> = choice.split(',').map(str::trim).collect();
+                Vec::from_iter(policies).join(",")
+            }
+            _ => choice.to_owned(),
+        }
     }
 
     /// Validates the value's type and range.
@@ -81,15 +94,9 @@ fn is_list_of(text: &str, choices: &[&str]) -> bool {
     names.iter().enumerate().all(|(index, name)| choices.contains(name) && !names[..index].contains(name))
 }
 
-/// Normalizes a value that has several spellings in Kafka to the one that scenarios use.
+/// Replaces a version or a class of Kafka by the name that scenarios use.
 fn normalize(setting: &str, text: &str) -> String {
     match setting {
-        "acks" if text == "-1" => "all".to_owned(),
-        "cleanup.policy" | "log.cleanup.policy" if text.contains(',') => {
-            let mut policies: Vec<&str> = text.split(',').map(str::trim).collect();
-            policies.sort_unstable();
-            policies.join(",")
-        }
         "inter.broker.protocol.version" => modelled_version(text).unwrap_or(text).to_owned(),
         ASSIGNMENT_STRATEGY => text.split(',').map(|name| assignor_name(name.trim())).collect::<Vec<_>>().join(","),
         _ => text.to_owned(),

@@ -100,13 +100,12 @@ pub(crate) fn parse_value(setting: &Setting, item: &Item) -> Result<Value, Probl
         (Kind::Boolean, Node::Boolean(value)) => Value::Boolean(*value),
         (Kind::Decimal, Node::Decimal(value)) => Value::Decimal(*value),
         (Kind::Decimal, Node::Integer(value)) => Value::Decimal(*value as f64),
-        // `acks = 1` and `acks = -1` need no quotes. -1 is Kafka's alias for "all".
-        (Kind::Choice(_), Node::Integer(-1)) if setting.name == "acks" => Value::Text("all".into()),
-        (Kind::Choice(_), Node::Text(text)) if setting.name == "acks" && text == "-1" => Value::Text("all".into()),
-        (Kind::Choice(_), Node::Integer(value)) => Value::Text(value.to_string()),
+        // `acks = 1` and `acks = -1` need no quotes.
+        (Kind::Choice(_), Node::Integer(value)) => Value::Text(setting.spelling_of(&value.to_string())),
+        (Kind::Choice(_), Node::Text(text)) => Value::Text(setting.spelling_of(text)),
         // A version without quotes, such as 2.7 or 4.0.
         (Kind::Choice(_), Node::Decimal(value)) => Value::Text(format!("{value:?}")),
-        (Kind::Choice(_) | Kind::Text, Node::Text(text)) => Value::Text(text.clone()),
+        (Kind::Text, Node::Text(text)) => Value::Text(text.clone()),
         (kind, _) => return Err(Problem::new(format!("`{}` must be {kind}, not {}", setting.name, item.type_name()))),
     };
     setting.check(&value)?;

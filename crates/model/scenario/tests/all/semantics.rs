@@ -117,6 +117,23 @@ fn settings_that_are_not_given_have_kafkas_defaults() {
 }
 
 #[test]
+fn each_spelling_of_a_cleanup_policy_and_a_flush_interval_of_zero_are_accepted() {
+    let config = |policy: &str| {
+        let text = format!(
+            "schema = 1\nname = 'a'\nintent = 'b'\ncluster = {{ brokers = 3, controllers = 1, config.log.flush.interval.ms = 0 }}
+            topic = [{{ name = 't', config = {{ cleanup.policy = '{policy}', flush.ms = 0 }} }}]"
+        );
+        scenario::Scenario::parse("a.toml", &text).map(|it| it.resolve(1, None).unwrap().topics[0].config.clone())
+    };
+    for policy in ["delete,compact", "compact, delete", "delete,compact,delete"] {
+        let config = config(policy).unwrap();
+        assert_eq!(config.text("cleanup.policy").as_deref(), Some("compact,delete"));
+        assert_eq!(config.duration("flush.ms"), Duration::ZERO);
+    }
+    assert!(config("delete,keep").is_err());
+}
+
+#[test]
 fn every_default_is_valid_and_no_setting_name_is_a_prefix_of_another() {
     let all: Vec<_> = scenario::settings().collect();
     for setting in &all {

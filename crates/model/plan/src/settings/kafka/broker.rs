@@ -51,7 +51,7 @@ pub(crate) static BROKER: &[Setting] = &[
     bytes(B, "log.index.interval.bytes", 4096, 0, "The bytes of records between two index entries."),
     bytes(B, "log.index.size.max.bytes", 10 * MIB, 4, "A segment is rolled when its index has this size."),
     count(B, "log.flush.interval.messages", i64::MAX, 1, "A log is synced after this many records; by default never."),
-    millis(B, "log.flush.interval.ms", i64::MAX, 1, "A log is synced after this long; by default never."),
+    millis(B, "log.flush.interval.ms", i64::MAX, 0, "A log is synced after this long; by default never."),
     millis(B, "log.flush.scheduler.interval.ms", i64::MAX, 1, "How often logs are checked for a time-based sync."),
     millis(B, "log.flush.offset.checkpoint.interval.ms", MINUTE, 1, "How often recovery points are written to disk."),
     millis(B, "log.flush.start.offset.checkpoint.interval.ms", MINUTE, 1, "How often log start offsets are written to disk."),

@@ -20,7 +20,7 @@ pub(crate) static TOPIC: &[Setting] = &[
     bytes(T, "segment.index.bytes", 10 * MIB, 4, "A segment is rolled when its index has this size."),
     bytes(T, "index.interval.bytes", 4096, 0, "The bytes of records between two index entries."),
     count(T, "flush.messages", i64::MAX, 1, "The log is synced after this many records; by default never."),
-    millis(T, "flush.ms", i64::MAX, 1, "The log is synced after this long; by default never."),
+    millis(T, "flush.ms", i64::MAX, 0, "The log is synced after this long; by default never."),
     millis(T, "retention.ms", 7 * DAY, -1, "Segments older than this are deleted."),
     bytes(T, "retention.bytes", -1, -1, "The oldest segments are deleted above this size."),
     millis(T, "file.delete.delay.ms", MINUTE, 0, "The delay before a deleted segment's files are removed."),
