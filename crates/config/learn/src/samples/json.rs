@@ -6,6 +6,7 @@ use plan::input::Field;
 use serde_json::Value;
 
 use super::template::is_placeholder;
+use crate::ids::regex;
 
 /// A value in a text.
 pub enum Json {
@@ -43,6 +44,27 @@ fn tokens(text: &str) -> Vec<Range<usize>> {
         start = tokens[tokens.len() - 1].end;
     }
     tokens
+}
+
+/// Refuses a body that begins as JSON does, and is neither one value nor one on each line.
+pub fn check(body: &str) -> Result<(), String> {
+    if !regex(r#"^\s*(\[\s*)*\{\s*(["']|\w+\s*:\s)|^\s*\[\s*""#).is_match(body) {
+        return Ok(());
+    }
+    // Each placeholder keeps its length, so that an error has the right column.
+    let mut plain = body.to_owned();
+    for token in tokens(body) {
+        let text = &body[token.clone()];
+        if text.len() > 1 && text.contains('{') && !text.starts_with('"') {
+            plain.replace_range(token, &format!("{:1$}", "0", text.len()));
+        }
+    }
+    match serde_json::Deserializer::from_str(&plain).into_iter::<Value>().find_map(Result::err) {
+        Some(error) => {
+            Err(format!("the sample's body is not valid JSON: {error}\nhelp: correct the body at that position"))
+        }
+        None => Ok(()),
+    }
 }
 
 impl Json {

@@ -28,6 +28,7 @@ impl Message {
         let (destination, body) =
             parts.ok_or("expected DESTINATION=BODY\nhelp: write 'orders={\"id\": \"o-1\"}', or orders=@order.json")?;
         let body = body.strip_prefix('@').map_or(Ok(body.to_owned()), |path| read(path.as_ref()))?.trim().to_owned();
+        super::json::check(&body)?;
         let schema = |proto: &str| {
             proto
                 .split_once('#')

@@ -68,6 +68,7 @@ impl Sample {
         }
         let mut setup: Vec<Request> =
             requests.into_iter().enumerate().map(|(index, it)| it.finish(index > 0)).collect::<Result<_, _>>()?;
+        setup.iter().try_for_each(|request| json::check(&request.body))?;
         Ok(Sample::Requests { input: setup.pop().ok_or("there is no request")?, setup })
     }
 

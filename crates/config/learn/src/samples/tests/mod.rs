@@ -210,3 +210,26 @@ proptest! {
         _ = keys(&[name], &text, Uniqueness::Most);
     }
 }
+
+#[test]
+fn a_sample_with_invalid_json_is_refused_with_the_position_of_the_mistake() {
+    let error = |body: &str| super::Message::parse(&format!("orders={body}"), None, &|_| Err(String::new())).err();
+    for (body, expected) in [
+        (r#"{"id": {n}, "amount": 1,}"#, "trailing comma at line 1 column 25"),
+        ("{'id': 'o-1'}", "key must be a string at line 1 column 2"),
+        ("{id: 1}", "key must be a string"),
+        ("[{\"id\": 1}\n {\"id\": 2}]", "at line 2 column 2"),
+        (r#"{"id": "o-1""#, "EOF"),
+    ] {
+        assert!(
+            error(body).is_some_and(|it| it.contains("not valid JSON") && it.contains(expected)),
+            "{:?}",
+            error(body)
+        );
+    }
+    for body in [r#"{"id": {n}}"#, "{\"id\": 1}\n{\"id\": 2}", "{uuid};100", "[INFO] order {n}"] {
+        assert_eq!(error(body), None);
+    }
+    let request = keys(&[r#"curl localhost/orders --json '{"id": 1,}'"#], "", Uniqueness::None);
+    assert!(request.unwrap_err().contains("trailing comma"));
+}
