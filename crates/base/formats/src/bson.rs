@@ -62,7 +62,7 @@ impl Value {
     }
 }
 
-/// Encodes a document. Of Extended JSON it reads `$oid`, `$numberLong`, and `$date` with milliseconds.
+/// Encodes a document. Of Extended JSON it reads `$oid`, `$uuid`, `$numberLong`, and `$date` with milliseconds.
 pub fn encode(document: &Value) -> Result<Vec<u8>, String> {
     typed(document).map(|(_, bytes)| bytes)
 }
@@ -81,7 +81,9 @@ fn typed(value: &Value) -> Result<(u8, Vec<u8>), String> {
         Value::Array(elements) => (0x04, fields(&mut (0..).map(|index: usize| index.to_string()).zip(elements))?),
         Value::Document(entries) => match entries.first().filter(|(key, _)| is_extended(key)) {
             Some((key, value)) => extended(key, value).ok_or_else(|| {
-                format!("this `{key}` is not supported; write `$oid`, `$numberLong`, or `$date` with milliseconds")
+                format!(
+                    "this `{key}` is not supported; write `$oid`, `$uuid`, `$numberLong`, or `$date` with milliseconds"
+                )
             })?,
             None => (0x03, fields(&mut entries.iter().map(|(key, value)| (key.clone(), value)))?),
         },
@@ -97,6 +99,9 @@ fn extended(key: &str, value: &Value) -> Option<(u8, Vec<u8>)> {
     match (key, value) {
         ("$oid", Value::Text(hex)) if hex.len() == 24 => {
             Some((0x07, u128::from_str_radix(hex, 16).ok()?.to_be_bytes()[4..].into()))
+        }
+        ("$uuid", Value::Text(text)) => {
+            Some((0x05, [&[16, 0, 0, 0, 4][..], uuid::Uuid::parse_str(text).ok()?.as_bytes()].concat()))
         }
         ("$numberLong", Value::Text(number)) => Some((0x12, number.parse::<i64>().ok()?.to_le_bytes().into())),
         ("$date", Value::Integer(millis)) => Some((0x09, millis.to_le_bytes().into())),

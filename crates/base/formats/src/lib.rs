@@ -4,6 +4,7 @@
 
 mod avro;
 pub mod bson;
+mod decoded;
 mod generator;
 mod odd;
 mod plain;
@@ -12,6 +13,7 @@ mod registry;
 #[cfg(test)]
 mod tests;
 
+pub use decoded::Decoded;
 pub use generator::{Generator, Record};
 pub use odd::{INPUTS_WITH_ODD_ONES, OddInput};
 pub use plain::PlainDecoder;

@@ -3,10 +3,9 @@
 use plan::Plan;
 use plan::input::{Format, Schema};
 use prost_reflect::MessageDescriptor;
-use serde_json::Value;
 
 use crate::avro::Avro;
-use crate::protobuf;
+use crate::{Decoded, protobuf};
 
 /// The decoder of one topic, queue or fact.
 pub struct PlainDecoder(Encoding);
@@ -39,9 +38,9 @@ impl PlainDecoder {
     }
 
     /// The JSON form of a body. `None` if it does not fit the schema.
-    pub fn decode(&self, body: &[u8]) -> Option<Value> {
+    pub fn decode(&self, body: &[u8]) -> Option<Decoded> {
         match &self.0 {
-            Encoding::Avro(avro) => avro.decode(body),
+            Encoding::Avro(avro) => avro.decode_body(body),
             Encoding::Protobuf(message) => protobuf::decode_plain(message.clone(), body),
         }
     }

@@ -91,6 +91,8 @@ pub struct Envelope {
     pub headers: Headers,
     /// The URL or the path of an HTTP request.
     pub url: Option<String>,
+    /// The numbers that the value's schema has stored in 32 bits.
+    pub float_bits: Vec<u32>,
 }
 
 impl Location {

@@ -2,16 +2,21 @@
 //!
 //! Such schemas have names with hyphens, or defaults that fit no type. The original names and defaults move to attributes.
 
-use apache_avro::schema::{EnumSchema, RecordField};
+use apache_avro::schema::{EnumSchema, FixedSchema, RecordField};
 use serde_json::Value;
 
 /// The logical types whose JSON form differs from that of their base type.
 const CONVERTED_TYPES: [&str; 3] = ["decimal", "big-decimal", "duration"];
+/// The attribute that replaces the logical type `uuid`, with which the library would refuse a string that is no UUID.
+const IS_UUID: &str = "is-uuid";
 
 pub fn prepare(schema: &mut Value) {
     match schema {
         Value::String(_) => replace_characters(schema, "."),
         Value::Object(object) => {
+            if object.get("logicalType").is_some_and(|it| it == "uuid") {
+                object.insert(IS_UUID.to_owned(), true.into());
+            }
             object.retain(|key, value| match key.as_str() {
                 "logicalType" => CONVERTED_TYPES.iter().any(|it| value == it),
                 key => !matches!(key, "doc" | "aliases" | "order"),
@@ -68,4 +73,8 @@ pub fn default(field: &RecordField) -> Option<&Value> {
 pub fn symbols(schema: &EnumSchema) -> Vec<&str> {
     let symbols = schema.attributes.get("original-symbols").and_then(Value::as_array);
     symbols.into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+pub fn is_uuid(schema: &FixedSchema) -> bool {
+    schema.size == 16 && schema.attributes.contains_key(IS_UUID)
 }

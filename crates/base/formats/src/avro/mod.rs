@@ -2,6 +2,7 @@
 
 mod decode;
 mod encode;
+pub(crate) mod framing;
 mod lenient;
 mod scalar;
 
@@ -16,6 +17,8 @@ pub(crate) struct Avro {
     schemas: Vec<Schema>,
     /// The records, enums and fixed types by their full names.
     named: BTreeMap<String, Schema>,
+    /// The number by which the single-object encoding names the schema.
+    pub crc: u64,
 }
 
 impl Avro {
@@ -34,7 +37,8 @@ impl Avro {
             ResolvedSchema::new_with_schemata(schemas.iter().collect()).map_err(|error| error.to_string())?;
         let named =
             resolved.get_names().iter().map(|(name, schema)| (name.fullname(None), (*schema).clone())).collect();
-        Ok(Avro { schemas, named })
+        let crc = framing::fingerprint(&serde_json::from_str(text).map_err(|error| error.to_string())?);
+        Ok(Avro { schemas, named, crc })
     }
 
     /// The parsing canonical forms, which have no documentation or defaults.

@@ -38,6 +38,9 @@ pub fn encode(schema: &Schema, value: &Value, notation: Notation) -> Option<Vec<
         Schema::String => Datum::String(value.as_str()?.into()),
         Schema::Bytes => Datum::Bytes(bytes()?),
         Schema::Enum(it) => return lenient::symbols(it).iter().position(|symbol| value == symbol).map(long),
+        Schema::Fixed(fixed) if lenient::is_uuid(fixed) && value.as_str()?.chars().count() != fixed.size => {
+            return Some(uuid::Uuid::parse_str(value.as_str()?).ok()?.as_bytes().to_vec());
+        }
         Schema::Fixed(fixed) => return bytes().filter(|bytes| bytes.len() == fixed.size),
         Schema::Decimal(decimal) => return pad(decimal, if is_raw { bytes()? } else { unscaled(decimal, value)? }),
         Schema::BigDecimal if is_raw => return bytes().map(with_length),

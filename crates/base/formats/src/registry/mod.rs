@@ -9,7 +9,8 @@ use plan::{Plan, Producer};
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::avro::Avro;
+use crate::Decoded;
+use crate::avro::{Avro, framing};
 use crate::protobuf::Protobuf;
 pub use api::{Response, Unsupported};
 
@@ -92,17 +93,24 @@ impl Registry {
         registry
     }
 
-    /// The JSON form of a value in Confluent's wire format. `None` for any other value, and if the schema is unknown.
-    pub fn to_json(&self, value: &[u8]) -> Option<Value> {
+    /// Decodes a value that names its schema: in Confluent's wire format, in Avro's single-object encoding, or as a container file of
+    /// Avro. `None` for any other value, and if the schema is unknown.
+    pub fn decode(&self, value: &[u8]) -> Option<Decoded> {
+        if let Some((fingerprint, datum)) = framing::split_single_object(value) {
+            return self.schemas.iter().find_map(|schema| match &schema.decoder {
+                Ok(Decoder::Avro(avro)) if avro.crc == fingerprint => avro.decode(datum),
+                _ => None,
+            });
+        }
         let (schema, datum) = match value.split_first()? {
             (&MAGIC_BYTE, rest) => (self.schema(u32::from_be_bytes(*rest.first_chunk()?))?, &rest[4..]),
             (&GUID_MAGIC_BYTE, rest) => (self.schema_with_guid(Uuid::from_bytes(*rest.first_chunk()?))?, &rest[16..]),
-            _ => return None,
+            _ => return framing::decode_container(value),
         };
         match schema.decoder.as_ref().ok()? {
             Decoder::Avro(avro) => avro.decode(datum),
             Decoder::Protobuf(protobuf) => protobuf.decode(datum),
-            Decoder::Json => serde_json::from_slice(datum).ok(),
+            Decoder::Json => Decoded::with(|_| serde_json::from_slice(datum).ok()),
         }
     }
 

@@ -149,7 +149,7 @@ fn item_of(partition: Partition, record: &StoredRecord, stored: Stamp) -> Item {
     Item {
         key: record.key.clone(),
         value: record.value.clone(),
-        envelope: Envelope { headers: record.headers.clone(), url: None },
+        envelope: Envelope { headers: record.headers.clone(), ..Envelope::default() },
         location: Location::Record(partition, record.offset),
         stored,
         progress: Progress::Optional,

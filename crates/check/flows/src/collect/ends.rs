@@ -48,12 +48,13 @@ pub(super) fn decode_values(run: &FinishedRun<'_>, place: &FlowEnd, items: &mut 
     let plain_decoder = formats::PlainDecoder::of(run.plan, &place.to_string());
     for item in items {
         let Some(value) = value_with_schema_id(item) else { continue };
-        let json = match &plain_decoder {
+        let decoded = match &plain_decoder {
             Some(decoder) => decoder.decode(&value),
-            None => run.contents.schemas.borrow().to_json(&value),
+            None => run.contents.schemas.borrow().decode(&value),
         };
-        if let Some(json) = json {
+        if let Some(formats::Decoded { json, floats }) = decoded {
             item.value = Some(json.to_string().into());
+            item.envelope.float_bits = floats.into_iter().map(f32::to_bits).collect();
         }
     }
 }

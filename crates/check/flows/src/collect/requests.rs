@@ -17,7 +17,7 @@ pub fn items(run: &FinishedRun<'_>, fact: &str) -> Vec<Item> {
         items.push(Item {
             key: Some(id.clone()),
             value: Some(id.clone()),
-            envelope: Envelope { headers: Vec::new(), url: Some(call.url.to_string()) },
+            envelope: Envelope { url: Some(call.url.to_string()), ..Envelope::default() },
             location: Location::Request(call.caller),
             stored: call.sent,
             progress: if call.is_done { Progress::Unknown } else { Progress::Optional },

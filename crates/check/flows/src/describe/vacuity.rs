@@ -91,6 +91,9 @@ pub fn no_id(description: &Description<'_>, items: &[(Entry<'_>, NoId)], total: 
         NoId::NoKey if matches!(item.location, Location::Message(_)) => "has no correlation-id or message-id".into(),
         NoId::NoKey => "has no key".to_owned(),
         NoId::NoValue => "has no value".to_owned(),
+        NoId::NotJson if item.value.as_deref().and_then(crate::ids::plain_text).is_none() => {
+            format!("is not JSON, and fits no schema of the registry or of `expect.schemas`: {value}")
+        }
         NoId::NotJson => format!("is not JSON: {value}"),
         NoId::NoField => format!("has no field `{field}`: {value}"),
         NoId::NoResponse | NoId::NoHeader | NoId::NoSegment => format!("has no {field}"),

@@ -50,6 +50,7 @@ fn item_of(entry: &Entry, location: Location, event: u64) -> Item {
         envelope: Envelope {
             headers: entry.fields.keys().filter_map(header).collect(),
             url: if path.is_empty() { None } else { Some(path) },
+            ..Envelope::default()
         },
         location,
         stored: Stamp { event: EventId(event), at: entry.at },

@@ -60,10 +60,14 @@ fn test(check: &ValueCheck, output: &Item, group: &Group<'_>, initial_rows: &[&I
             let holds = Selection::new(std::slice::from_ref(filter)).selects(output) == Ok(true);
             Tested { holds, expected: None }
         }
-        ValueCheck::Copy(_, source) => test_against_inputs(group, source, |sent| sent == found),
+        ValueCheck::Copy(_, source) => test_against_inputs(group, source, |input, sent| {
+            let is_copy =
+                |(sent, found)| sent == found || is_stored_as(input, sent, found) || is_stored_as(output, found, sent);
+            sent.len() == found.len() && sent.iter().zip(&found).all(is_copy)
+        }),
         ValueCheck::Contains(_, source) => {
             let is_found = |part: &Bytes| found.iter().any(|text| has_word(text, part));
-            test_against_inputs(group, source, |sent| sent.iter().all(is_found))
+            test_against_inputs(group, source, |_, sent| sent.iter().all(is_found))
         }
         ValueCheck::Change(field, amount) => {
             let start = initial_rows.first().and_then(|row| first_number(&values(row, field)));
@@ -84,9 +88,16 @@ fn test(check: &ValueCheck, output: &Item, group: &Group<'_>, initial_rows: &[&I
 }
 
 /// Any input of the group may be the output's own.
-fn test_against_inputs(group: &Group<'_>, source: &Field, agrees: impl Fn(&[Bytes]) -> bool) -> Tested {
-    let sent = || group.inputs.iter().chain(&group.repeats).map(|input| values(input, source));
-    Tested { holds: sent().any(|texts| agrees(&texts)), expected: sent().flatten().next() }
+fn test_against_inputs(group: &Group<'_>, source: &Field, agrees: impl Fn(&Item, &[Bytes]) -> bool) -> Tested {
+    let inputs = || group.inputs.iter().chain(&group.repeats);
+    let holds = inputs().any(|input| agrees(input, &values(input, source)));
+    Tested { holds, expected: inputs().flat_map(|input| values(input, source)).next() }
+}
+
+/// Whether `own` is a number that the item has in 32 bits, and that is the nearest such number to `other`.
+fn is_stored_as(item: &Item, own: &Bytes, other: &Bytes) -> bool {
+    let bits = |text: &Bytes| Some((first_number(std::slice::from_ref(text))? as f32).to_bits());
+    bits(own).is_some_and(|own| item.envelope.float_bits.contains(&own) && bits(other) == Some(own))
 }
 
 /// Each required input must have added `amount`, and each optional one may have.

@@ -97,8 +97,11 @@ fn each_test_of_where_selects_by_its_rule() {
 #[test]
 fn by_reaches_into_arrays_texts_headers_and_paths() {
     let value = r#"[["o-1"],{"lines":[{"id":1},{"id":"2"}],"subject":"Order o-3 shipped","payload":"{\"id\":4}"}]"#;
-    let envelope =
-        Envelope { headers: vec![("Order-Id".into(), "o-5".into())], url: Some("http://a/b/o%206/c?d/e".into()) };
+    let envelope = Envelope {
+        headers: vec![("Order-Id".into(), "o-5".into())],
+        url: Some("http://a/b/o%206/c?d/e".into()),
+        ..Envelope::default()
+    };
     let item = Item { envelope, ..with_value(done("", 1), value) };
     for (by, expected) in [
         ("'0.0'", "o-1"),
@@ -119,7 +122,7 @@ fn by_reaches_into_arrays_texts_headers_and_paths() {
 #[test]
 fn a_field_of_a_request_is_found_in_its_form_or_query() {
     let request = |id| {
-        let envelope = Envelope { headers: Vec::new(), url: Some("http://api/orders".into()) };
+        let envelope = Envelope { url: Some("http://api/orders".into()), ..Envelope::default() };
         Item { envelope, location: Location::Request(Name::new("browser-0")), ..with_value(done("", 1), id) }
     };
     for id in [

@@ -116,3 +116,18 @@ fn a_path_reads_xml_and_names_with_dots_and_prefers_a_nested_field() {
         flow_with("values = { 'v.w' = 1 }", &[message(body)]).assert_holds();
     }
 }
+
+#[test]
+fn a_copy_may_have_more_digits_only_if_the_schema_of_its_source_has_32_bits() {
+    let anomalies = |float_bits: &[u32], copy| {
+        let mut it = flow_with("values = { paid = { copy = 'amount' } }", &[message(copy)]);
+        it.inputs.items[0].value = Some(r#"{"amount":19.99}"#.into());
+        it.inputs.items[0].envelope.float_bits = float_bits.to_vec();
+        it.anomalies().concat()
+    };
+    let (float, widened) = ([19.99_f32.to_bits()], r#"{"paid":19.989999771118164}"#);
+    assert_eq!(
+        [anomalies(&float, widened), anomalies(&[], widened), anomalies(&float, r#"{"paid":19.98}"#)],
+        ["", "wrong", "wrong"]
+    );
+}

@@ -147,7 +147,7 @@ impl Server {
             None if request.body.is_empty() => request.target.as_str().into(),
             None => {
                 match formats::PlainDecoder::of(&self.run.plan, &route.fact).and_then(|it| it.decode(&request.body)) {
-                    Some(json) => json.to_string().into(),
+                    Some(decoded) => decoded.json.to_string().into(),
                     None => String::from_utf8_lossy(&request.body),
                 }
             }
@@ -159,7 +159,7 @@ impl Server {
             .contents
             .requests
             .borrow_mut()
-            .insert(did, Envelope { headers, url: Some(request.target.clone()) });
+            .insert(did, Envelope { headers, url: Some(request.target.clone()), ..Envelope::default() });
         if error.is_some() || !route.accepts() {
             self.run.state.contents.refused.borrow_mut().insert(did, status);
         }

@@ -254,7 +254,7 @@ fn item_of(publish: &Publish, queue: Name, entry: &Entry, progress: Progress) ->
     Item {
         key: publish.correlation_id.clone().or(publish.message_id.clone()),
         value: Some(publish.body.clone()),
-        envelope: Envelope { headers: publish.headers.clone(), url: None },
+        envelope: Envelope { headers: publish.headers.clone(), ..Envelope::default() },
         location: Location::Message(queue),
         stored: entry.enqueued,
         progress,

@@ -1,22 +1,29 @@
 //! Converts between JSON and Protobuf, with the message indexes that precede a message in Confluent's wire format.
 
+mod editions;
+mod json;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use prost_reflect::prost::Message;
 use prost_reflect::prost::encoding::{WireType, decode_varint, encode_key, encode_varint};
 use prost_reflect::prost_types::FileDescriptorProto;
-use prost_reflect::{DynamicMessage, FileDescriptor, MessageDescriptor, ReflectMessage, SerializeOptions};
+use prost_reflect::{Cardinality, DynamicMessage, FileDescriptor, Kind, MessageDescriptor, ReflectMessage};
 use protox::file::{File, FileResolver, GoogleFileResolver};
 use serde_json::Value;
 
-use crate::{EncodeError, Part};
+use crate::{Decoded, EncodeError, Part};
 
 /// The name under which a schema is compiled.
 const MAIN: &str = "schema.proto";
 /// The deepest nesting of braces in a schema. The parser is recursive.
 const MAX_DEPTH: usize = 32;
 
-pub(crate) struct Protobuf(FileDescriptor);
+pub(crate) struct Protobuf {
+    file: FileDescriptor,
+    /// The descriptor in Base64 as it was registered, if `file` is a rewritten one.
+    of_edition: Option<String>,
+}
 
 /// The files that the compiler may open, by name. It opens none on disk.
 struct Files(Vec<(String, String)>);
@@ -28,17 +35,27 @@ impl FileResolver for Files {
             let built_in = built_in_files().find(|it| it.0 == name);
             return built_in.map_or(known, |(_, text)| File::from_source(name, &format!("syntax = 'proto3'; {text}")));
         };
-        // Java's serializer registers the text of a `.proto` file, and others a descriptor in Base64.
-        match BASE64.decode(text).ok().and_then(|bytes| FileDescriptorProto::decode(&*bytes).ok()) {
-            Some(file) => Ok(File::from_file_descriptor_proto(FileDescriptorProto { name: Some(name.into()), ..file })),
-            None => File::from_source(name, text),
-        }
+        let file = match (descriptor_in(text), editions::with_proto3_syntax(text)) {
+            (Some((file, encoded)), _) if file.syntax() == editions::SYNTAX => editions::to_proto3(file, &encoded),
+            (Some((file, _)), _) if matches!(file.syntax.as_deref(), None | Some("proto2" | "proto3")) => file,
+            // The library would panic.
+            (Some((file, _)), _) => return Err(protox::Error::new(format!("unknown syntax `{}`", file.syntax()))),
+            (None, Some(text)) => editions::to_proto3(File::from_source(name, &text)?.into(), &[]),
+            (None, None) => return File::from_source(name, text),
+        };
+        Ok(File::from_file_descriptor_proto(FileDescriptorProto { name: Some(name.into()), ..file }))
     }
+}
+
+/// The descriptor and its bytes. Java's serializer registers the text of a `.proto` file, and others a descriptor in Base64.
+fn descriptor_in(text: &str) -> Option<(FileDescriptorProto, Vec<u8>)> {
+    let encoded = BASE64.decode(text).ok()?;
+    Some((FileDescriptorProto::decode(&*encoded).ok()?, encoded))
 }
 
 /// The names and declarations of the files that a registry knows besides Protobuf's own.
 pub(crate) fn built_in_files() -> impl Iterator<Item = (&'static str, &'static str)> {
-    include_str!("built_in_types.txt")
+    include_str!("../built_in_types.txt")
         .split("\n// file ")
         .skip(1)
         .filter_map(|file| file.split_once(char::is_whitespace))
@@ -55,18 +72,26 @@ impl Protobuf {
         let mut compiler = protox::Compiler::with_file_resolver(files);
         // The debug form of an error has its line and column.
         compiler.open_file(MAIN).map_err(|error| format!("{error:?}").replace(&format!("{MAIN}:"), "line "))?;
-        Ok(Protobuf(compiler.descriptor_pool().get_file_by_name(MAIN).expect("the file was compiled")))
+        let file = compiler.descriptor_pool().get_file_by_name(MAIN).expect("the file was compiled");
+        if let Some(entry) = file.parent_pool().all_messages().find(|it| it.is_map_entry() && !is_valid_entry(it)) {
+            return Err(format!("`{}` is no valid entry of a map", entry.full_name()));
+        }
+        let is_of_edition = descriptor_in(text).is_some_and(|(file, _)| file.syntax() == editions::SYNTAX);
+        Ok(Protobuf { file, of_edition: if is_of_edition { Some(text.to_owned()) } else { None } })
     }
 
     /// The file's descriptor in Base64, which the registry calls the serialized format.
     pub fn serialized(&self) -> String {
-        let file = FileDescriptorProto { source_code_info: None, ..self.0.file_descriptor_proto().clone() };
+        if let Some(text) = &self.of_edition {
+            return text.clone();
+        }
+        let file = FileDescriptorProto { source_code_info: None, ..self.file.file_descriptor_proto().clone() };
         BASE64.encode(file.encode_to_vec())
     }
 
     /// The names, numbers and types of all fields, which are the same for a text and for its descriptor.
     pub fn fingerprint(&self) -> Vec<u8> {
-        let messages = self.0.parent_pool().all_messages().filter(|message| message.parent_file() == self.0);
+        let messages = self.file.parent_pool().all_messages().filter(|message| message.parent_file() == self.file);
         let describe = |message: MessageDescriptor| {
             let fields =
                 message.fields().map(|it| format!("{} {} {:?} {}", it.name(), it.number(), it.kind(), it.is_list()));
@@ -77,19 +102,20 @@ impl Protobuf {
 
     /// The message of this name, with or without its package, or else the file's first one.
     pub fn message(&self, name: Option<&str>) -> Result<MessageDescriptor, String> {
-        let Some(name) = name else { return self.0.messages().next().ok_or_else(|| "it has no message".to_owned()) };
-        let all = || self.0.parent_pool().all_messages().filter(|it| it.parent_file() == self.0 && !it.is_map_entry());
-        let qualified = format!("{}.{name}", self.0.package_name());
+        let Some(name) = name else { return self.file.messages().next().ok_or_else(|| "it has no message".to_owned()) };
+        let all =
+            || self.file.parent_pool().all_messages().filter(|it| it.parent_file() == self.file && !it.is_map_entry());
+        let qualified = format!("{}.{name}", self.file.package_name());
         all().find(|it| it.full_name() == name || it.full_name() == qualified).ok_or_else(|| {
             let names: Vec<String> = all().map(|it| it.full_name().to_owned()).collect();
             format!("it has no message `{name}`, only {}", names.join(", "))
         })
     }
 
-    pub fn decode(&self, mut bytes: &[u8]) -> Option<Value> {
+    pub fn decode(&self, mut bytes: &[u8]) -> Option<Decoded> {
         let mut index = || decode_varint(&mut bytes).ok().map(|zigzag| (zigzag / 2) as usize);
         let count = index()?;
-        let mut descriptor = self.0.messages().nth(if count == 0 { 0 } else { index()? })?;
+        let mut descriptor = self.file.messages().nth(if count == 0 { 0 } else { index()? })?;
         for _ in 1..count {
             let child = descriptor.child_messages().nth(index()?)?;
             descriptor = child;
@@ -99,15 +125,21 @@ impl Protobuf {
 }
 
 /// Decodes a message that has no indexes before it.
-pub(crate) fn decode_plain(descriptor: MessageDescriptor, bytes: &[u8]) -> Option<Value> {
-    let options = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
+pub(crate) fn decode_plain(descriptor: MessageDescriptor, bytes: &[u8]) -> Option<Decoded> {
     let message = DynamicMessage::decode(descriptor, bytes).ok()?;
-    message.serialize_with_options(serde_json::value::Serializer, &options.stringify_64_bit_integers(false)).ok()
+    Decoded::with(|floats| Some(json::Converter { floats, depth: 0 }.message(&message)))
 }
 
 /// The message that a producer writes.
 pub(crate) fn message_of(schema: &plan::input::Schema) -> Result<MessageDescriptor, String> {
     Protobuf::parse(&schema.text, &[])?.message(schema.message.as_deref())
+}
+
+/// The library checks this only in a text, and panics when it decodes a map of a descriptor without it.
+fn is_valid_entry(entry: &MessageDescriptor) -> bool {
+    let (Some(key), Some(value)) = (entry.get_field(1), entry.get_field(2)) else { return false };
+    let is_key = !matches!(key.kind(), Kind::Double | Kind::Float | Kind::Bytes | Kind::Message(_) | Kind::Enum(_));
+    is_key && [key, value].iter().all(|field| field.cardinality() != Cardinality::Repeated)
 }
 
 fn is_too_deep(text: &str) -> bool {

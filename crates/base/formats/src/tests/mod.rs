@@ -1,5 +1,7 @@
 //! Tests the formats and the registry's API. tests/external/formats compares them with Confluent's serializers.
 
+mod decoding;
+
 use plan::random::Stream;
 use serde_json::{Value, json};
 
@@ -35,7 +37,7 @@ fn avro_fills_in_defaults_and_chooses_the_branch_that_fits() {
     let bytes = avro.encode(&json!({"id": -2, "payment": {"currency": "CZK"}})).unwrap();
     assert_eq!(bytes, [3, 0, 0, 0, 0, 0, 0, 0, 0x40, 0, 4, 2, 1]);
     let whole = json!({"id": -2, "price": 2.0, "tags": {}, "payment": {"currency": "CZK", "exact": true}});
-    assert_eq!(avro.decode(&bytes), Some(whole));
+    assert_eq!(avro.decode(&bytes).unwrap().json, whole);
 }
 
 #[test]
@@ -57,7 +59,7 @@ fn protobuf_has_the_message_indexes_and_sorted_maps() {
     assert_eq!(encode(Some("Order.Line"), json!({"count": 5})).unwrap(), [4, 2, 2, 8, 5]);
     let bytes = encode(Some("Order"), json!({"tags": {"c": 3, "a": 1, "b": 2, "d": 4}})).unwrap();
     assert_eq!(bytes.iter().filter(|byte| byte.is_ascii_lowercase()).copied().collect::<Vec<_>>(), b"abcd");
-    assert_eq!(file.decode(&bytes).unwrap()["order_id"], 0);
+    assert_eq!(file.decode(&bytes).unwrap().json["order_id"], 0);
     assert_eq!(encode(Some("shop.Order"), json!({"line": {"count": -1}})).unwrap_err().path, ["line", "count"]);
 }
 
@@ -77,7 +79,7 @@ fn a_schema_has_one_id_in_all_subjects_and_a_second_version_is_reported() {
     assert_eq!(post(registry, "/subjects/a", &json!({"schema": "\"int\""})).1["error_code"], 40403);
     assert_eq!(get(registry, "/subjects/a/versions/3")["error_code"], 40402);
     assert_eq!(post(registry, "/exporters", &json!({})).2, Some(Unsupported::Route));
-    assert_eq!(registry.to_json(b"\0\0\0\0\x02\x04ok"), Some(json!("ok")));
+    assert_eq!(registry.decode(b"\0\0\0\0\x02\x04ok").unwrap().json, json!("ok"));
 }
 
 #[test]
@@ -87,7 +89,7 @@ fn a_value_is_decoded_with_the_schemas_that_its_schema_references() {
     let schema = r#"{"type": "record", "name": "R", "fields": [{"name": "id", "type": "Id"}]}"#;
     let references = json!([{"name": "Id", "subject": "id", "version": 1}]);
     post(registry, "/subjects/r/versions", &json!({"schema": schema, "references": references}));
-    assert_eq!(registry.to_json(&[0, 0, 0, 0, 2, 0]), Some(json!({"id": "A"})));
+    assert_eq!(registry.decode(&[0, 0, 0, 0, 2, 0]).unwrap().json, json!({"id": "A"}));
 }
 
 #[test]
@@ -105,7 +107,7 @@ fn random_values_and_damaged_schemas_cause_no_panic() {
         value.extend((0..random.below(16)).map(|_| *random.pick(&[0, 0, 1, 2, 4, 8, 18, 0x80, 0xff])));
         value
     });
-    assert!(values.filter_map(|value| registry.to_json(&value)).count() > 0);
+    assert!(values.filter_map(|value| registry.decode(&value)).count() > 0);
 }
 
 /// Encodes and decodes a record with the one field `a`, which has these further keys.
@@ -113,7 +115,7 @@ fn round_trip(keys: &str, value: Value) -> (Vec<u8>, Value) {
     let avro = Avro::parse(&format!(r#"{{"type": "record", "name": "R", "fields": [{{"name": "a", {keys}}}]}}"#), &[])
         .unwrap();
     let bytes = avro.encode(&value).unwrap();
-    let decoded = avro.decode(&bytes).unwrap()["a"].take();
+    let decoded = avro.decode(&bytes).unwrap().json["a"].take();
     (bytes, decoded)
 }
 
@@ -122,9 +124,9 @@ const DECIMAL: &str = r#""logicalType": "decimal", "precision": 6, "scale": 2"#;
 #[test]
 fn a_default_of_bytes_has_one_code_point_for_each_byte() {
     for (field, default, bytes, decoded) in [
-        (r#""bytes""#, r#""\u00ff""#, &[2, 0xff][..], json!([255])),
-        (r#"{"type": "fixed", "name": "F", "size": 1}"#, r#""\u00ff""#, &[0xff], json!([255])),
-        (r#"{"type": "array", "items": "bytes"}"#, r#"["\u00ff"]"#, &[2, 2, 0xff, 0], json!([[255]])),
+        (r#""bytes""#, r#""\u00ff""#, &[2, 0xff][..], json!("ff")),
+        (r#"{"type": "fixed", "name": "F", "size": 1}"#, r#""\u00ff""#, &[0xff], json!("ff")),
+        (r#"{"type": "array", "items": "bytes"}"#, r#"["\u00ff"]"#, &[2, 2, 0xff, 0], json!(["ff"])),
         (&format!(r#"{{"type": "bytes", {DECIMAL}}}"#), r#""2""#, &[2, 50], json!("0.50")),
         (&format!(r#"{{"type": "bytes", {DECIMAL}}}"#), r#""\u0000""#, &[2, 0], json!("0.00")),
     ] {
@@ -153,7 +155,7 @@ fn a_schema_with_invalid_names_and_unused_invalid_defaults_is_accepted() {
     let value =
         json!({"order.id": "o-1", "state": "in-stock", "next": {"order.id": "", "state": "new", "next": "new"}});
     let avro = Avro::parse(schema, &[]).unwrap();
-    assert_eq!(avro.decode(&avro.encode(&value).unwrap()), Some(value));
+    assert_eq!(avro.decode(&avro.encode(&value).unwrap()).unwrap().json, value);
 }
 
 #[test]
@@ -162,7 +164,7 @@ fn protobuf_imports_each_built_in_file_without_a_reference() {
     let message =
         "message P { google.type.Money fee = 1 [(confluent.field_meta).doc = 'a']; confluent.type.Decimal d = 2; }";
     let file = Protobuf::parse(&format!("syntax = 'proto3'; {imports} {message}"), &[]).unwrap();
-    assert_eq!(file.decode(&[0, 10, 2, 16, 7]).unwrap()["fee"]["units"], 7);
+    assert_eq!(file.decode(&[0, 10, 2, 16, 7]).unwrap().json["fee"]["units"], 7);
 }
 
 #[test]
@@ -179,7 +181,7 @@ fn a_guid_finds_its_schema_and_decodes_a_value() {
     let response = post(registry, "/subjects/a/versions", &json!({"schema": "\"string\""})).1;
     let guid: uuid::Uuid = response["guid"].as_str().unwrap().parse().unwrap();
     assert_eq!(get(registry, &format!("/schemas/guids/{guid}"))["schema"], "\"string\"");
-    assert_eq!(registry.to_json(&[&[1], &guid.as_bytes()[..], b"\x04ok"].concat()), Some(json!("ok")));
+    assert_eq!(registry.decode(&[&[1], &guid.as_bytes()[..], b"\x04ok"].concat()).unwrap().json, json!("ok"));
 }
 
 #[test]
