@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::mpsc::SyncSender;
 
-use crate::{Event, Mode, Recorder};
+use crate::{Event, EventKind, Mode, Recorder};
 
 /// Receives the kept events of a run in order, in chunks that are never empty. The run waits while the channel is
 /// full, and discards its events once the receiver is gone.
@@ -11,6 +11,8 @@ pub type EventSink = SyncSender<Vec<Event>>;
 
 /// The number of events that [`Mode::Full`] collects before it sends them to a sink.
 const CHUNK: usize = 2048;
+/// The bytes of records' values at which fewer events are sent.
+const CHUNK_VALUE_BYTES: usize = 4 << 20;
 
 /// The events that a world keeps for its trace.
 #[doc(hidden)]
@@ -18,6 +20,8 @@ const CHUNK: usize = 2048;
 pub struct KeptEvents {
     mode: Mode,
     events: VecDeque<Event>,
+    /// The bytes of the records' values since the last chunk.
+    value_bytes: usize,
     sink: Option<EventSink>,
 }
 
@@ -38,16 +42,25 @@ impl KeptEvents {
         match self.mode {
             Mode::None => return,
             Mode::Ring if self.events.len() == Recorder::RING => drop(self.events.pop_front()),
-            Mode::Full if self.sink.is_some() && self.events.len() >= CHUNK => self.send(),
+            Mode::Full if self.sink.is_some() && self.is_chunk_full() => self.send(),
             Mode::Ring | Mode::Full => {}
         }
+        if let EventKind::RecordSent { text, .. } | EventKind::MessagePublished { text, .. } = &event.kind {
+            self.value_bytes += text.0.as_ref().map_or(0, |text| text.value.len());
+        }
         self.events.push_back(event.clone());
+    }
+
+    #[inline]
+    fn is_chunk_full(&self) -> bool {
+        self.events.len() >= CHUNK || self.value_bytes >= CHUNK_VALUE_BYTES
     }
 
     #[cold]
     fn send(&mut self) {
         if let Some(sink) = self.sink.as_ref().filter(|_| !self.events.is_empty()) {
             let chunk = std::mem::replace(&mut self.events, VecDeque::with_capacity(CHUNK));
+            self.value_bytes = 0;
             // A receiver that has failed reports its own error.
             let _ = sink.send(chunk.into());
         }
@@ -65,7 +78,7 @@ mod tests {
     use std::sync::mpsc::sync_channel;
 
     use super::*;
-    use crate::{EventId, EventKind, Name};
+    use crate::{EventId, Name, Partition, RecordText, Text};
 
     fn keep(mut kept: KeptEvents, count: usize) -> Vec<Event> {
         let (node, cause) = (Name::new("world"), EventId::ROOT);
@@ -88,6 +101,22 @@ mod tests {
                 assert_eq!(chunks.concat(), keep(KeptEvents::new(mode), count));
             }
         }
+    }
+
+    #[test]
+    fn events_with_large_values_are_sent_in_smaller_chunks() {
+        let (sink, receiver) = sync_channel(100);
+        let mut kept = KeptEvents::new(Mode::Full);
+        kept.stream_to(sink);
+        let text = RecordText { key: String::new(), value: "x".repeat(CHUNK_VALUE_BYTES / 2), timestamp: 0 };
+        let partition = Partition { topic: Name::new("t"), index: 0 };
+        let kind = EventKind::RecordSent { partition, sequence: 0, key: 0, text: Text(Some(Box::new(text))) };
+        let event = Event { id: EventId(1), at: 0, node: Name::new("p-0"), cause: EventId::ROOT, kind };
+        for _ in 0..5 {
+            kept.push(&event);
+        }
+        kept.finish();
+        assert_eq!(receiver.iter().map(|chunk| chunk.len()).collect::<Vec<_>>(), [2, 2, 1]);
     }
 
     #[test]
