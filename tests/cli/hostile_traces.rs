@@ -7,7 +7,7 @@ use scenario::Options;
 use state::{Causes, ClusterState, describe};
 use trace::{Header, SCHEMA_VERSION, TraceReader, TraceWriter};
 
-use crate::support::{plan, run_traced};
+use crate::support::{Folder, assert_contains, assert_status, plan, run_traced};
 
 /// A valid trace file with the first events of a run.
 static VALID_TRACE: LazyLock<Vec<u8>> = LazyLock::new(|| {
@@ -45,6 +45,42 @@ fn read_all(bytes: &[u8]) -> usize {
 #[ignore = "slow"]
 fn a_valid_trace_is_read_completely() {
     assert_eq!(read_all(&VALID_TRACE), 2500);
+}
+
+/// A folder with a short run in `r`, and that run's trace.
+fn stored_run(name: &str) -> (Folder, Vec<u8>) {
+    let scenario = "schema = 1\nname = 's'\nintent = 'A test.'\ncluster = { brokers = 1, controllers = 'combined' }
+        topic = [{ name = 't', partitions = 1, replication = 1 }]
+        producer = [{ name = 'p', topic = 't', rate = '50/s', value = '10B' }]
+        phases = { warmup = '3s', chaos = '2s', settle = '4s' }";
+    let folder = Folder::with_file(name, "s.toml", scenario);
+    assert_status(&folder, "run s.toml --trace full --out r", 0);
+    let trace = std::fs::read(folder.0.join("r/trace.jsonl.zst")).unwrap();
+    (folder, trace)
+}
+
+#[test]
+fn show_refuses_a_time_after_the_end_of_a_truncated_trace_and_not_of_a_whole_one() {
+    let (folder, trace) = stored_run("truncated-trace");
+    assert_status(&folder, "show r --at 100s", 0);
+    folder.write("cut.jsonl.zst", &trace[..trace.len() * 3 / 4]);
+    let plain = std::io::read_to_string(trace::decompress(trace.as_slice()).unwrap()).unwrap();
+    folder.write("cut.jsonl", plain.split_inclusive('\n').take(500).collect::<String>());
+    for file in ["cut.jsonl.zst", "cut.jsonl"] {
+        assert_contains(&assert_status(&folder, &format!("show {file} --at 100s"), 2), &["is truncated at"]);
+        assert_status(&folder, &format!("show {file} --at 1ms"), 0);
+    }
+}
+
+#[test]
+fn a_trace_whose_checksum_differs_is_neither_shown_nor_exported() {
+    let (folder, mut trace) = stored_run("damaged-trace");
+    *trace.last_mut().unwrap() ^= 1;
+    folder.write("r/trace.jsonl.zst", trace);
+    for command in ["show r --at 1s", "export r --format csv --to 1s --out a.csv"] {
+        assert_contains(&assert_status(&folder, command, 2), &["the file is damaged"]);
+    }
+    assert!(!folder.0.join("a.csv").exists());
 }
 
 proptest! {

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 
 use serde::{Deserialize, Serialize};
 
-use crate::compression::{Encoder, decompress, is_compressed};
+use crate::compression::{Encoder, decompress, encoder, is_compressed};
 use crate::{Event, EventId};
 
 /// The schema version that this build writes. Older versions stay readable.
@@ -152,7 +152,7 @@ impl<W: Write> TraceWriter<W> {
     /// If writing to `out` fails.
     pub fn new(out: W, header: &Header, compressed: bool) -> io::Result<TraceWriter<W>> {
         let out = if compressed {
-            Sink::Zstd(Box::new(io::BufWriter::with_capacity(1 << 16, Encoder::new(out, 1)?)))
+            Sink::Zstd(Box::new(io::BufWriter::with_capacity(1 << 16, encoder(out)?)))
         } else {
             Sink::Plain(io::BufWriter::new(out))
         };
@@ -415,6 +415,33 @@ mod tests {
         let bytes = file(true);
         let error = read(&bytes[..bytes.len() - 5]).unwrap_err().to_string();
         assert!(error.starts_with("line "), "{error}");
+    }
+
+    #[test]
+    fn no_flipped_bit_of_a_compressed_trace_is_misread() {
+        let original = file(true);
+        for bit in 0..original.len() * 8 {
+            let mut bytes = original.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            let Ok(reader) = TraceReader::new(bytes.as_slice()) else { continue };
+            let read_header = reader.header().clone();
+            if let Ok(read_events) = reader.collect::<Result<Vec<_>, _>>() {
+                assert_eq!((read_header, read_events), (header(), events()), "bit {bit}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_wrong_checksum_is_reported_as_damage() {
+        let mut bytes = file(true);
+        *bytes.last_mut().unwrap() ^= 1;
+        let error = read(&bytes).unwrap_err().to_string();
+        assert!(error.contains("the file is damaged"), "{error}");
+    }
+
+    #[test]
+    fn a_compressed_trace_without_a_checksum_is_read() {
+        assert_eq!(read(&zstd::encode_all(file(false).as_slice(), 1).unwrap()).unwrap(), events());
     }
 
     #[test]

@@ -19,7 +19,10 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
     if arguments.output {
         return super::show_output::show_output(arguments);
     }
-    let (header, events) = input::partial_trace(&arguments.trace)?;
+    let (header, events) = match arguments.at {
+        Some(at) => input::trace_until(&arguments.trace, at)?,
+        None => input::partial_trace(&arguments.trace)?,
+    };
     let system = input::system_of(&header, &events);
     let mut out = crate::output::listing();
     let has_event_filter =

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 pub use runner::files::input::{self as file, text};
 use scenario::{Options, Plan, Scenario};
-use trace::{Event, Header, TraceError, TraceReader};
+use trace::{Event, EventKind, Header, TraceError, TraceReader};
 
 pub use folders::{is_folder, scenario_files, scenarios_below};
 
@@ -137,6 +137,23 @@ pub fn partial_trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
     Events::open(path, true)?.read_all()
 }
 
+/// Like [`partial_trace`] for a view of the time `at`, in nanoseconds, which the trace must reach.
+pub fn trace_until(path: &Path, at: u64) -> Result<(Header, Vec<Event>), CliError> {
+    let mut reader = Events::open(path, true)?;
+    let events: Vec<Event> = reader.by_ref().collect::<Result<_, _>>()?;
+    // A file may also be cut between two lines. Only the trace of a served cluster has no event at its end.
+    let lacks_end = !reader.header().plan.is_empty() && events.iter().all(|event| event.kind != EventKind::RunEnded);
+    let end = events.last().map_or(0, |event| event.at);
+    if (reader.is_truncated || lacks_end) && at >= end {
+        return Err(CliError::input(format!(
+            "error: --at: the trace is truncated at {:.6}s, so the state from then on is unknown\n\
+             help: choose an earlier time, or record the run again",
+            end as f64 / 1e9
+        )));
+    }
+    Ok((reader.header().clone(), events))
+}
+
 /// A complete trace, with its plan and the verdict beside it.
 pub struct StoredRun {
     pub header: Header,
@@ -172,6 +189,8 @@ pub struct Events {
     reader: TraceReader<'static>,
     /// Whether a truncated trace gives a warning instead of an error.
     allow_truncated: bool,
+    /// Whether that warning has been given.
+    is_truncated: bool,
 }
 
 impl Events {
@@ -179,7 +198,7 @@ impl Events {
     pub fn open(path: &Path, allow_truncated: bool) -> Result<Events, CliError> {
         let path = trace_file(path)?;
         let reader = TraceReader::new(file::open(&path)?).map_err(|error| CliError::invalid(&path, error))?;
-        Ok(Events { path, reader, allow_truncated })
+        Ok(Events { path, reader, allow_truncated, is_truncated: false })
     }
 
     pub fn header(&self) -> &Header {
@@ -198,6 +217,7 @@ impl Iterator for Events {
         match self.reader.next()? {
             Err(cut @ TraceError::Truncated { .. }) if self.allow_truncated => {
                 errln!("warning: {}: {cut}", self.path.display());
+                self.is_truncated = true;
                 None
             }
             event => Some(event.map_err(|error| CliError::invalid(&self.path, error))),

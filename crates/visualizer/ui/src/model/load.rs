@@ -253,7 +253,7 @@ impl LineError {
 fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<ReadPosition>), LoadError> {
     let OpenTrace { header, header_bytes, is_compressed, mut chunks } =
         open(CountingReader { inner: input, counters })?;
-    let (model, mut end) = thread::scope(|scope| {
+    let (mut model, mut end, problem) = thread::scope(|scope| {
         let (to_parsers, unparsed) = sync_channel::<Chunk>(QUEUE_CAPACITY);
         let unparsed = Arc::new(Mutex::new(unparsed));
         let (to_index, parsed) = sync_channel::<(usize, ParsedChunk)>(QUEUE_CAPACITY);
@@ -274,8 +274,20 @@ fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<R
         });
         build_model(header, &parsed, counters)
     });
+    model.set_problem(describe_problem(problem, is_compressed)?);
     end.byte += header_bytes;
     Ok((model, if is_compressed { None } else { Some(end) }))
+}
+
+/// Describes the error after which the earlier events are shown. The checksum of a compressed file is at its end, so any error but a
+/// truncation means that those events may be wrong too.
+fn describe_problem(problem: Option<TraceError>, is_compressed: bool) -> Result<Option<String>, LoadError> {
+    match problem {
+        Some(error) if is_compressed && !matches!(error, TraceError::Truncated { .. }) => {
+            Err(LoadError(error.to_string()))
+        }
+        problem => Ok(problem.map(|error| error.to_string())),
+    }
 }
 
 /// A trace whose first line has been read.
@@ -394,7 +406,11 @@ fn parse_lines(bytes: &[u8], at_end: bool) -> ParsedChunk {
 }
 
 /// Puts the parsed chunks in order, checks ids and causes, and builds the model.
-fn build_model(header: Header, parsed: &Receiver<(usize, ParsedChunk)>, counters: &Counters) -> (Model, ReadPosition) {
+fn build_model(
+    header: Header,
+    parsed: &Receiver<(usize, ParsedChunk)>,
+    counters: &Counters,
+) -> (Model, ReadPosition, Option<TraceError>) {
     let mut model = Model::empty(header);
     let mut end = ReadPosition::AFTER_HEADER;
     let mut out_of_order = BTreeMap::new();
@@ -407,12 +423,11 @@ fn build_model(header: Header, parsed: &Receiver<(usize, ParsedChunk)>, counters
             counters.events.store(model.len() as u64, Ordering::Relaxed);
             reserve(&mut model, counters, next_chunk);
             if problem.is_some() {
-                model.set_problem(problem);
-                return (model, end);
+                return (model, end, problem);
             }
         }
     }
-    (model, end)
+    (model, end, None)
 }
 
 /// After a few chunks, estimates the number of events from the file's size and allocates once, to avoid repeated
@@ -427,7 +442,7 @@ fn reserve(model: &mut Model, counters: &Counters, chunks: usize) {
 
 /// Appends a chunk's valid events to the model, and returns the error that follows them, if any. All earlier lines must
 /// have been events or the header.
-fn append_chunk(model: &mut Model, chunk: ParsedChunk, end: &mut ReadPosition) -> Option<String> {
+fn append_chunk(model: &mut Model, chunk: ParsedChunk, end: &mut ReadPosition) -> Option<TraceError> {
     let ParsedChunk { mut events, bytes, problem } = chunk;
     let (valid, failure) = check_order(&events, end.line + 1, end.last, model.is_empty());
     if valid == events.len() {
@@ -437,8 +452,7 @@ fn append_chunk(model: &mut Model, chunk: ParsedChunk, end: &mut ReadPosition) -
     end.last = events.last().map_or(end.last, |event| event.id);
     end.line += valid as u64;
     model.append(events);
-    let failure = failure.or(problem.map(|problem| problem.at(end.line + 1, model.len() as u64)));
-    failure.map(|error| error.to_string())
+    failure.or(problem.map(|problem| problem.at(end.line + 1, model.len() as u64)))
 }
 
 /// Returns how many leading events have consecutive ids and earlier causes, and the error of the next one.
@@ -469,7 +483,7 @@ pub(crate) fn append_lines(model: &mut Model, bytes: &[u8], end: &mut ReadPositi
         _ => bytes,
     };
     let parsed = parse_lines(bytes, false);
-    let problem = append_chunk(model, parsed, end);
+    let problem = append_chunk(model, parsed, end).map(|error| error.to_string());
     model.set_problem(problem);
     model.len() - before
 }

@@ -161,6 +161,13 @@ fn a_truncated_file_loads_its_valid_prefix_and_reports_the_line() {
 }
 
 #[test]
+fn a_file_with_a_wrong_checksum_is_not_loaded() {
+    let mut bytes = encode(&append_events(30_000), true);
+    *bytes.last_mut().unwrap() ^= 1;
+    assert!(parse_bytes(&bytes).is_err_and(|error| error.to_string().contains("the file is damaged")));
+}
+
+#[test]
 fn an_invalid_line_ends_loading_and_is_reported() {
     let text = String::from_utf8(encode(&append_events(20_000), false)).unwrap();
     let broken = text.replace("\"id\":15000,", "\"id\":\"x\",");

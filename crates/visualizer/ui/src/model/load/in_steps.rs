@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use web_time::Instant;
 
-use super::{ChunkReader, Counters, CountingReader, LoadError, Loaded, ReadPosition, append_chunk, open, parse_chunk};
+use super::{
+    ChunkReader, Counters, CountingReader, LoadError, Loaded, ReadPosition, append_chunk, describe_problem, open,
+    parse_chunk,
+};
 use crate::layout::grouped;
 use crate::model::Model;
 
@@ -18,6 +21,7 @@ const STEP: Duration = Duration::from_millis(80);
 
 pub(super) struct StepLoader {
     chunks: ChunkReader<'static>,
+    is_compressed: bool,
     counters: Arc<Counters>,
     /// `None` once it was returned.
     model: Option<Model>,
@@ -32,6 +36,7 @@ impl StepLoader {
         let trace = open(CountingReader { inner: Cursor::new(trace), counters: Arc::clone(&counters) })?;
         Ok(StepLoader {
             chunks: trace.chunks,
+            is_compressed: trace.is_compressed,
             counters,
             model: Some(Model::empty(trace.header)),
             position: ReadPosition::AFTER_HEADER,
@@ -56,7 +61,10 @@ impl StepLoader {
                 ))));
             }
             if is_last || problem.is_some() {
-                model.set_problem(problem);
+                match describe_problem(problem, self.is_compressed) {
+                    Ok(problem) => model.set_problem(problem),
+                    Err(error) => return Some(Err(error)),
+                }
                 if let Some(verdict) = &self.verdict {
                     model.set_verdict(verdict);
                 }
