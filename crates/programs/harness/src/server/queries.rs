@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use harness::context::RunContext;
 use harness::judge::Finding;
-use plan::{InputError, Query, Server};
+use plan::{InputError, Query, Server, ServerPreset};
 use processes::Severity;
 use processes::lines::truncate;
 use servers::Client as _;
@@ -25,7 +25,9 @@ pub async fn run_all(run: &RunContext, node: &Rc<ServerNode>) {
         let advice = database_advice(&node.server, query);
         let (name, query) = (Name::new(name), query.clone());
         let work = node.with_client(run, TIMEOUT, move |client| {
-            Box::pin(async move { rows(client, &query).await.map(|rows| record(client, name, &rows, is_check)) })
+            Box::pin(
+                async move { rows(client, &query, is_check).await.map(|rows| record(client, name, &rows, is_check)) },
+            )
         });
         if let Err(error) = work.await {
             let noun = if is_check { "check" } else { "query" };
@@ -37,21 +39,27 @@ pub async fn run_all(run: &RunContext, node: &Rc<ServerNode>) {
 
 /// Names the database of a statement that has none of its own, since its tables may be in another.
 fn database_advice(server: &Server, query: &Query) -> String {
-    let Query::Text(_) = query else { return String::new() };
+    let is_search_engine = matches!(server.preset, Some(ServerPreset::OpenSearch | ServerPreset::Elasticsearch));
+    if is_search_engine || !matches!(query, Query::Text(_)) {
+        return String::new();
+    }
     let form = r#"{ database = "NAME", query = "..." }"#;
     format!(". It ran in the database `{}`; for another, write {form}", server.database)
 }
 
 /// Runs a query beside the server's process.
 pub async fn read(run: &RunContext, node: &Rc<ServerNode>, query: Query) -> Result<Vec<String>, InputError> {
-    node.with_client(run, TIMEOUT, |client| Box::pin(async move { rows(client, &query).await })).await
+    node.with_client(run, TIMEOUT, |client| Box::pin(async move { rows(client, &query, false).await })).await
 }
 
-async fn rows(client: &Client, query: &Query) -> Result<Vec<String>, InputError> {
-    let preset = || client.server.preset.as_ref().expect("only a preset has a query language");
+async fn rows(client: &Client, query: &Query, is_check: bool) -> Result<Vec<String>, InputError> {
+    let run = |database, text| {
+        let preset = client.server.preset.as_ref().expect("only a preset has a query language");
+        if is_check { preset.check(client, database, text) } else { preset.query(client, database, text) }
+    };
     match query {
-        Query::Text(text) => Ok(preset().query(client, &client.server.server.database, text).await?),
-        Query::InDatabase { database, text } => Ok(preset().query(client, database, text).await?),
+        Query::Text(text) => Ok(run(&client.server.server.database, text).await?),
+        Query::InDatabase { database, text } => Ok(run(database, text).await?),
         Query::Command(command) => {
             let command =
                 Vec::from_iter(command.iter().map(|it| client.run.plan.expand(it, &client.server.server.name)));

@@ -7,6 +7,7 @@ mod postgres;
 mod redis;
 mod redis_keys;
 mod search;
+mod search_query;
 
 use host::BoxFuture;
 use indexmap::IndexMap;
@@ -53,6 +54,11 @@ pub trait Preset {
 
     /// Returns the rows of a query, each as the id of a fact.
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>>;
+
+    /// Like [`Preset::query`] for a check, which holds without rows. So it must not take a table that is missing for an empty one.
+    fn check<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
+        self.query(client, database, text)
+    }
 
     /// Returns the rows of each query. A preset that starts a client for a query starts only one for all.
     fn query_all<'a>(

@@ -155,6 +155,27 @@ impl Preset for MongoDb {
         })
     }
 
+    fn check<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
+        Box::pin(async move {
+            let rows = self.query(client, database, text).await?;
+            let command = check_command(serde_json::from_str(text))?;
+            let ((Value::Text(collection), _) | (_, Value::Text(collection))) =
+                (command.get("find"), command.get("aggregate"))
+            else {
+                return Ok(rows);
+            };
+            let list = Value::of("listCollections", Value::Integer(1))
+                .with("filter", Value::of("name", collection.as_str().into()));
+            let reply = Session(client.connect().await?).send(client, database, list).await?;
+            if reply.get("cursor").get("firstBatch").elements().is_empty() {
+                return Err(format!(
+                    "there is no collection `{collection}`; correct the name, or create the collection in `init`"
+                ));
+            }
+            Ok(rows)
+        })
+    }
+
     fn query<'a>(&'a self, client: &'a dyn Client, database: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
         Box::pin(async move {
             let (mut command, mut rows) = (check_command(serde_json::from_str(text))?, Vec::new());

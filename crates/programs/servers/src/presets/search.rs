@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use plan::{Server, ServerPreset, StoredTable};
-use serde_json::{Value, json};
-use strings::percent_encode;
+use serde_json::Value;
 
+use super::search_query::SearchQuery;
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, settings};
 
 /// The differences between the two products.
@@ -57,10 +57,6 @@ const LOG_CONFIG: &str = "appender.console.type = Console\nappender.console.name
     rootLogger.level = info\nrootLogger.appenderRef.console.ref = console\n";
 /// The beginnings of the names of the indexes that the server creates for itself.
 const OWN_INDEXES: [&str; 3] = [".", "top_queries-", "security-auditlog-"];
-/// The number of documents in one response.
-const PAGE_SIZE: usize = 1000;
-const QUERY_HELP: &str =
-    r#"write an index, and optionally the body of a search, as in orders {"query": {"term": {"paid": true}}}"#;
 
 pub struct Search {
     pub server: Server,
@@ -78,13 +74,13 @@ pub fn container_variables(preset: ServerPreset, server: &Server) -> Vec<(&str, 
     settings(&DEFAULTS, server).into_iter().chain([security]).collect()
 }
 
-async fn call(client: &dyn Client, method: &str, target: &str, body: &str) -> Result<Value, String> {
+pub(super) async fn call(client: &dyn Client, method: &str, target: &str, body: &str) -> Result<Value, String> {
     let text = crate::http::send(client, method, target, "Content-Type: application/json\r\n", body).await?;
     Ok(serde_json::from_str(&text).unwrap_or_default())
 }
 
 /// The server listens before it has loaded its indexes.
-async fn wait_for_shards(client: &dyn Client) -> Result<(), String> {
+pub(super) async fn wait_for_shards(client: &dyn Client) -> Result<(), String> {
     let target = "/_cluster/health?wait_for_status=yellow&wait_for_no_initializing_shards=true&timeout=50s";
     call(client, "GET", target, "").await.map(drop)
 }
@@ -189,34 +185,16 @@ impl Preset for Search {
         })
     }
 
+    /// The first write creates an index, so one that is missing has no documents.
     fn query<'a>(&'a self, client: &'a dyn Client, _: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
+        Box::pin(async move { SearchQuery::parse(text)?.rows(client).await })
+    }
+
+    fn check<'a>(&'a self, client: &'a dyn Client, _: &'a str, text: &'a str) -> Step<'a, Vec<String>> {
         Box::pin(async move {
-            let (index, body) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), "{}"));
-            let body: serde_json::Map<String, Value> =
-                serde_json::from_str(body).map_err(|error| format!("{error}; {QUERY_HELP}"))?;
-            let index = percent_encode(index);
-            wait_for_shards(client).await?;
-            // A search sees a write only after a refresh.
-            call(client, "POST", &format!("/{index}/_refresh?ignore_unavailable=true"), "").await?;
-            let target = format!("/{index}/_search?ignore_unavailable=true&scroll=1m&size={PAGE_SIZE}");
-            let mut page = call(client, "POST", &target, &Value::from(body).to_string()).await?;
-            let mut rows = Vec::new();
-            loop {
-                if page["_shards"]["failed"] != 0 {
-                    return Err(format!("not all shards could be read: {}", page["_shards"]));
-                }
-                let hits = page["hits"]["hits"].as_array().map_or(&[][..], Vec::as_slice);
-                for hit in hits {
-                    let mut row = hit["_source"].as_object().cloned().unwrap_or_default();
-                    row.insert("_id".to_owned(), hit["_id"].clone());
-                    rows.push(Value::from(row).to_string());
-                }
-                if hits.len() < PAGE_SIZE {
-                    return Ok(rows);
-                }
-                let next = json!({ "scroll": "1m", "scroll_id": page["_scroll_id"] });
-                page = call(client, "POST", "/_search/scroll", &next.to_string()).await?;
-            }
+            let query = SearchQuery::parse(text)?;
+            query.require_indexes(client).await?;
+            query.rows(client).await
         })
     }
 
