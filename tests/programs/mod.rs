@@ -39,6 +39,7 @@ mod results;
 mod review;
 mod sasl;
 mod script;
+mod search;
 mod servers;
 mod signals;
 mod snapshots;

@@ -1,8 +1,9 @@
-"""Stores the orders of a topic in batches, and commits their offsets after that. STORE names the kind of database, which is `db`.
+"""Stores the orders of a topic in batches, and commits their offsets after that. STORE names the function that writes to the database `db`.
 
 After a temporary error it stores the batch again. With BUG set, it takes the batch for stored.
 """
 
+import gzip
 import json
 import os
 import time
@@ -23,9 +24,33 @@ def opensearch(orders: list[Order]) -> None:
         raise RuntimeError([item["index"]["error"] for item in response["items"] if "error" in item["index"]])
 
 
+def opensearch_upsert(orders: list[Order]) -> None:
+    lines = [line for it in orders for line in ({"update": {"_id": it["id"]}}, {"doc": it, "doc_as_upsert": True})]
+    response = import_module("opensearchpy").OpenSearch("http://db:9200", http_compress=True).bulk(body=lines, index="orders")
+    if response["errors"]:
+        raise RuntimeError([item["update"]["error"] for item in response["items"] if "error" in item["update"]])
+
+
 def clickhouse(orders: list[Order]) -> None:
     rows = "\n".join(json.dumps(order) for order in orders).encode()
     urllib.request.urlopen("http://db:8123/?query=INSERT+INTO+orders+FORMAT+JSONEachRow", rows, timeout=10).close()
+
+
+def clickhouse_csv(orders: list[Order]) -> None:
+    rows = "".join(f"{order['id']},{order['amount']}\n" for order in orders)
+    body = gzip.compress(f"INSERT INTO orders FORMAT CSV\n{rows}".encode(), mtime=0)
+    urllib.request.urlopen(urllib.request.Request("http://db:8123/", body, {"Content-Encoding": "gzip"}), timeout=10).close()
+
+
+def clickhouse_native(orders: list[Order]) -> None:
+    with import_module("clickhouse_driver").Client("db", compression=True, send_receive_timeout=10) as client:
+        client.execute("INSERT INTO orders (id, amount) VALUES", orders)
+
+
+def mongodb(orders: list[Order]) -> None:
+    with import_module("pymongo").MongoClient("db", timeoutMS=10_000) as client:
+        for order in orders:
+            client.test.orders.replace_one({"id": order["id"]}, order, upsert=True)
 
 
 def postgres(orders: list[Order]) -> None:
@@ -62,7 +87,7 @@ def insist(store: Callable[[list[Order]], None], orders: list[Order]) -> None:
 
 
 def main() -> None:
-    store = {it.__name__: it for it in [opensearch, clickhouse, postgres, mysql, redis]}[os.environ["STORE"]]
+    store = globals()[os.environ["STORE"]]
     settings = {"group.id": "sink", "auto.offset.reset": "earliest", "enable.auto.offset.store": False}
     consumer = Consumer(settings | {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP"]})
     consumer.subscribe(["orders"])

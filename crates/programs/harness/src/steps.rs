@@ -5,7 +5,7 @@ use harness::conclude::is_allowed;
 use harness::context::RunContext;
 use harness::topology::service_of;
 use host::Host;
-use plan::{AtStep, Program};
+use plan::{AtStep, FaultType, Program};
 use processes::frames::FrameBuffer;
 use processes::{Connections, Failure, Peer};
 use sorted::Map;
@@ -31,6 +31,8 @@ struct ConnectionSteps {
     frames: Option<FrameBuffer>,
     /// Whether a step of the latest write can be refused.
     is_refusable: bool,
+    /// The start of a request that the server gets only when it is complete, so that a fault can still refuse it.
+    withheld: Vec<u8>,
     /// The request that a server has got a substitute for, until its response is complete.
     refusal: Option<Refusal>,
 }
@@ -61,7 +63,9 @@ impl<'a> ProcessSteps<'a> {
             if let Some(client) = reader.client() {
                 self.run.state.steps.log.borrow_mut().add_client(self.node.name, self.host.started(), client);
             }
-            self.readers.insert(id, ConnectionSteps { peer, reader, frames, is_refusable: false, refusal: None });
+            let steps =
+                ConnectionSteps { peer, reader, frames, is_refusable: false, withheld: Vec::new(), refusal: None };
+            self.readers.insert(id, steps);
         }
         self.readers.get_mut(&id)
     }
@@ -84,14 +88,27 @@ impl<'a> ProcessSteps<'a> {
 
     /// Lets the fault `error-response` act on the write that [`ProcessSteps::in_write`] has just read. Returns the bytes that replace it.
     pub fn intercept_write(&mut self, id: ConnectionId, bytes: &[u8]) -> Option<Vec<u8>> {
-        let faults = &self.run.state.request_faults;
+        let RunContext { plan, state, .. } = self.run;
         let connection = self.readers.get_mut(&id)?;
-        if faults.is_empty() || !connection.is_refusable || connection.refusal.is_some() {
+        let may_refuse = (!state.request_faults.is_empty() || state.steps.triggers.is_waiting())
+            && plan.faults.iter().any(|fault| fault.kind.fault_type() == FaultType::ErrorResponse)
+            && plan.server(connection.peer.as_str()).is_some();
+        if !may_refuse && connection.withheld.is_empty() {
             return None;
         }
-        let refusal = connection.reader.refusal(bytes)?;
-        faults.refuse((self.host.name(), connection.peer), "statement", &[0])?;
-        Some(connection.refusal.insert(refusal).request.clone())
+        let mut unsent = std::mem::take(&mut connection.withheld);
+        unsent.extend_from_slice(bytes);
+        if may_refuse {
+            connection.withheld = unsent.split_off(unsent.len().saturating_sub(connection.reader.unfinished_bytes()));
+        }
+        if !connection.is_refusable || connection.refusal.is_some() {
+            return Some(unsent);
+        }
+        let refusals = connection.reader.refusals(&unsent);
+        let codes: Vec<u16> = refusals.iter().map(|refusal| refusal.code).collect();
+        let code = state.request_faults.refuse((self.host.name(), connection.peer), "statement", &codes);
+        connection.refusal = refusals.into_iter().find(|refusal| Some(refusal.code) == code);
+        Some(connection.refusal.as_ref().map_or(unsent, |refusal| refusal.request.clone()))
     }
 
     /// Holds back the response to a replaced write until it is complete, and then puts the temporary error into it.

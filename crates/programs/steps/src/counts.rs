@@ -28,6 +28,12 @@ pub struct StepKind {
     /// See [`Step::is_refusable`].
     #[serde(default)]
     pub is_refusable: bool,
+    /// See [`Step::second_code`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second_code: Option<u16>,
+    /// See [`Step::cannot_fail`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cannot_fail: bool,
     /// See [`Step::close_code`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub close_code: Option<u16>,
@@ -91,6 +97,8 @@ impl Counts {
                 role: step.role,
                 is_received,
                 is_refusable: step.is_refusable,
+                second_code: step.second_code,
+                cannot_fail: step.cannot_fail,
                 close_code: step.close_code,
                 is_unconfirmed: step.mode == Mode::WithoutConfirms,
                 timeout_ms,

@@ -99,6 +99,10 @@ pub struct Step {
     pub covers: Vec<Cover>,
     /// Whether the fault `error-response` can make a broker or a server refuse this request.
     pub is_refusable: bool,
+    /// The `code` with which that fault gives another error than the usual one, if the request can get two.
+    pub second_code: Option<u16>,
+    /// Whether a write to a server has no error of its own: it continues an earlier request, gets no response, or only subscribes.
+    pub cannot_fail: bool,
     /// The `code` with which that fault closes the step's connection as an operator does, if the protocol has one.
     pub close_code: Option<u16>,
 }
@@ -114,6 +118,8 @@ impl Step {
             items: Vec::new(),
             covers: Vec::new(),
             is_refusable: false,
+            second_code: None,
+            cannot_fail: false,
             close_code: None,
         }
     }
@@ -135,9 +141,15 @@ pub trait StepReader {
     /// Reads bytes that the program is about to get, and returns the steps that they complete.
     fn on_received(&mut self, bytes: &Bytes) -> Vec<Step>;
 
-    /// The way to make a server refuse a step of the write that [`StepReader::on_sent`] has just read, if there is one.
-    fn refusal(&self, _write: &[u8]) -> Option<Refusal> {
-        None
+    /// The number of the last written bytes that begin a request to a server. That can be refused only if the server has not got them.
+    fn unfinished_bytes(&self) -> usize {
+        0
+    }
+
+    /// The ways to make a server refuse a step of the write that [`StepReader::on_sent`] has just read, the usual one first. `unsent` has
+    /// the bytes that the server has not got, up to the unfinished ones.
+    fn refusals(&self, _unsent: &[u8]) -> Vec<Refusal> {
+        Vec::new()
     }
 
     /// The client library of the connection, if the protocol shows it.

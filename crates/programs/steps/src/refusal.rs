@@ -1,11 +1,14 @@
 //! Defines how the fault `error-response` makes a real server refuse a request.
 //!
-//! The server gets a substitute that it rejects, so its own state is that after the real error. The program gets the text of the real error.
+//! The server never gets the request. It gets a substitute that leaves it in the same state as the real error, and the program gets that error
+//! in place of the substitute's response.
 
 /// The refusal of one request.
 pub struct Refusal {
-    /// The bytes that the server gets in place of the program's write.
+    /// The bytes that the server gets in place of the program's.
     pub request: Vec<u8>,
+    /// The `code` by which a fault selects this error. 0 if it has none.
+    pub code: u16,
     rewrite: Box<RewriteResponse>,
     /// The arrivals that the program has not got yet.
     held: Vec<u8>,
@@ -16,7 +19,11 @@ type RewriteResponse = dyn Fn(&[u8]) -> Option<Vec<u8>>;
 
 impl Refusal {
     pub(crate) fn new(request: Vec<u8>, rewrite: impl Fn(&[u8]) -> Option<Vec<u8>> + 'static) -> Refusal {
-        Refusal { request, rewrite: Box::new(rewrite), held: Vec::new() }
+        Refusal { request, code: 0, rewrite: Box::new(rewrite), held: Vec::new() }
+    }
+
+    pub(crate) fn with_code(self, code: u16) -> Refusal {
+        Refusal { code, ..self }
     }
 
     /// Takes an arrival. Returns the bytes that the program gets, once the response is complete.

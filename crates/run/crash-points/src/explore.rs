@@ -119,7 +119,9 @@ impl<'a> Search<'a> {
             };
             trials
                 .extend(Failure::ALL.into_iter().filter(is_wanted).filter_map(|it| Trials::new(index, row, it, bases)));
-            self.table.rows.push(row.clone());
+            let mut row = row.clone();
+            crate::unrefusable::mark(&mut row, bases, &self.runs.options.filter);
+            self.table.rows.push(row);
         }
         self.fill(executor, journal, Stage::Recoveries, &trials).map(drop)
     }

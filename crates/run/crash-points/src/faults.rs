@@ -204,12 +204,15 @@ impl<'a> Point<'a> {
             // If a library writes a publish in pieces, only the next one can be refused.
             _ => (1, LATENESS, stub.filter(|stub| stub.preset.is_none()).map(|_| TOO_MANY_REQUESTS)),
         };
-        let (from, to) = (Selector::emitter(), self.peers());
-        let fault = FaultKind::ErrorResponse { from, to, api: None, code, times: Some(times), lasts: Some(lasts) };
         if stub.is_none() && !self.kind.is_refusable {
             return Vec::new();
         }
-        std::iter::once(self.with(fault)).chain(self.lasting_error()).collect()
+        let refuse = |code| {
+            let (from, to) = (Selector::emitter(), self.peers());
+            self.with(FaultKind::ErrorResponse { from, to, api: None, code, times: Some(times), lasts: Some(lasts) })
+        };
+        let second = self.kind.second_code.map(|code| refuse(Some(code.into())));
+        std::iter::once(refuse(code)).chain(second).chain(self.lasting_error()).collect()
     }
 
     /// Refuses a write until the client's timeout has passed, if its library retries any number of errors before that.

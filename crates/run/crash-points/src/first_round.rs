@@ -161,6 +161,9 @@ impl Search<'_> {
         for cell in &cells {
             rows[cell.row].cells.insert(cell.failure, Cell::NOT_TRIED);
         }
+        for row in &mut rows {
+            crate::unrefusable::mark(row, &base_runs.as_written, filter);
+        }
         self.table.rows = rows;
         cells
     }

@@ -30,6 +30,7 @@ mod schedule;
 mod selection;
 pub mod store;
 mod trial;
+mod unrefusable;
 
 pub use self::explore::Search;
 pub use self::filter::Filter;

@@ -184,7 +184,7 @@ declare_faults! {
             from: Selector => "from", Selector, "The program's nodes.";
             to: Selector => "to", Selector, "The stubs, brokers or servers.";
             api: Option<String> => "api", Api, "The API of a broker that fails; default: all that can, and with `step` that of the first refused request.";
-            code: Option<u32> => "code", Count, "The HTTP status, SMTP reply or Kafka error code, or 320 to close a connection to RabbitMQ. A request that cannot get it succeeds; default: 503, 451, or a retriable error.";
+            code: Option<u32> => "code", Count, "The HTTP status, SMTP reply or Kafka error code, 40001 for PostgreSQL, or 320 to close a connection to RabbitMQ. A request that cannot get it succeeds; default: 503, 451, or a retriable error.";
             times: Option<u32> => "times", Count, "The number of requests that are refused; default: all.";
             lasts: Option<Duration> => "for", Duration, "How long the fault lasts; default: until settle.";
         }

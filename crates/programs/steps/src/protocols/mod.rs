@@ -17,7 +17,9 @@ mod unknown;
 use bytes::{Buf, Bytes, BytesMut};
 use plan::{Plan, ServerPreset, StubPreset};
 
+use self::postgres::Level;
 use self::stores::Store;
+use self::stores::clickhouse::native;
 use self::unknown::Unknown;
 use crate::labels::is_among;
 use crate::{Refusal, Step, StepReader};
@@ -31,6 +33,8 @@ enum Parsed {
     Bytes(usize),
     /// The bytes are of another protocol, such as TLS.
     Unknown,
+    /// The bytes begin a subscription, which is not decoded, and which stores nothing.
+    Subscription,
 }
 
 /// One protocol on one connection. Each method reads one message and adds its steps, or returns `None` if it needs more bytes.
@@ -39,19 +43,26 @@ trait Protocol {
 
     fn on_received(&mut self, bytes: &[u8], steps: &mut Vec<Step>) -> Option<Parsed>;
 
-    /// See [`StepReader::refusal`].
-    fn refusal(&self, _write: &[u8]) -> Option<Refusal> {
-        None
+    /// Whether the messages so far are only the first parts of a request that may be refused.
+    fn is_within_request(&self) -> bool {
+        false
+    }
+
+    /// The ways to refuse one of the whole requests that the latest write has completed, the usual one first.
+    fn refusals(&self, _requests: &[u8]) -> Vec<Refusal> {
+        Vec::new()
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Kind {
+    ClickHouseNative,
     Http,
     Http2,
     MongoDb,
     MySql,
-    Postgres { is_serializable: bool },
+    /// With the server's default level of isolation.
+    Postgres(Level),
     Redis,
     Smtp,
     Store(Store),
@@ -66,12 +77,11 @@ impl Kind {
         match server.preset? {
             ServerPreset::Postgres => {
                 let isolation = server.settings.get("default_transaction_isolation");
-                Some(Kind::Postgres {
-                    is_serializable: isolation.is_some_and(|it| it.eq_ignore_ascii_case("serializable")),
-                })
+                Some(Kind::Postgres(isolation.and_then(|name| Level::named_in(name)).unwrap_or_default()))
             }
-            ServerPreset::OpenSearch | ServerPreset::Elasticsearch => Some(Kind::Store(Store::Search)),
-            ServerPreset::ClickHouse => Some(Kind::Store(Store::clickhouse(server))),
+            ServerPreset::OpenSearch => Some(Kind::Store(Store::OpenSearch)),
+            ServerPreset::Elasticsearch => Some(Kind::Store(Store::Elasticsearch)),
+            ServerPreset::ClickHouse => Some(Kind::Store(Store::ClickHouse)),
             ServerPreset::MySql => Some(Kind::MySql),
             ServerPreset::Redis => Some(Kind::Redis),
             ServerPreset::MongoDb => Some(Kind::MongoDb),
@@ -89,7 +99,7 @@ impl Kind {
             _ if is_accepted => None,
             (true, [b'*', b'1'..=b'9', ..]) => Some(Kind::Redis),
             (true, [0, 0, _, _, 0, 3, 0, _, ..] | [0, 0, 0, 8, 4, 0xd2, 0x16, _]) => {
-                Some(Kind::Postgres { is_serializable: false })
+                Some(Kind::Postgres(Level::default()))
             }
             // OP_QUERY or OP_MSG.
             (true, _) if matches!(bytes.get(8..16), Some([0, 0, 0, 0, 0xd4 | 0xdd, 7, 0, 0])) => Some(Kind::MongoDb),
@@ -101,11 +111,12 @@ impl Kind {
 
     fn protocol(self, peer: &str, is_accepted: bool) -> Box<dyn Protocol> {
         match self {
+            Kind::ClickHouseNative => Box::new(native::Native::new(peer)),
             Kind::Http => Box::new(http::Http::new(peer, is_accepted)),
             Kind::Http2 => Box::new(http2::Http2::new(peer, is_accepted)),
             Kind::MongoDb => Box::new(mongodb::MongoDb::new(peer)),
             Kind::MySql => Box::new(mysql::MySql::new(peer)),
-            Kind::Postgres { is_serializable } => Box::new(postgres::Postgres::new(peer, is_serializable)),
+            Kind::Postgres(level) => Box::new(postgres::Postgres::new(peer, level)),
             Kind::Redis => Box::new(redis::Redis::new(peer)),
             Kind::Smtp => Box::new(smtp::Smtp::new(peer)),
             Kind::Store(store) => Box::new(stores::HttpStore::new(peer, store)),
@@ -116,27 +127,53 @@ impl Kind {
 /// Creates the reader of a connection with the service, server, stub or caller `peer`. `is_accepted` means that the peer opened it.
 pub fn reader(plan: &Plan, peer: &str, is_accepted: bool) -> Box<dyn StepReader> {
     let reader = Reader::new(Kind::of_peer(plan, peer).filter(|_| !is_accepted), peer, is_accepted);
-    let reads_http2 = !plan.fault_steps.values().any(|step| reader.unknown.has_step(&step.name));
-    Box::new(Reader { reads_http2, ..reader })
+    let has_fault_at_data = plan.fault_steps.values().any(|step| reader.unknown.has_step(&step.name));
+    Box::new(Reader { has_fault_at_data, ..reader })
 }
 
 /// Gathers the bytes of a connection into messages.
 struct Reader {
+    /// The protocol of the peer's preset.
+    of_preset: Option<Kind>,
     /// Whether the first bytes have yet to select the protocol.
     is_undecided: bool,
-    /// False if a fault names the steps of `unknown`, as scenarios may for HTTP/2.
-    reads_http2: bool,
+    /// Whether a fault names the steps of `unknown`, as scenarios may for HTTP/2 and for ClickHouse's native protocol.
+    has_fault_at_data: bool,
     /// `None` leaves all bytes to `unknown`.
     protocol: Option<Box<dyn Protocol>>,
     unknown: Unknown,
     /// The unread bytes: the received, then the sent ones.
     unread: [BytesMut; 2],
+    /// The whole requests that the latest write has completed, and then the start of the next one.
+    requests: BytesMut,
+    /// The length of those whole requests.
+    whole_bytes: usize,
 }
 
 impl Reader {
-    fn new(kind: Option<Kind>, peer: &str, is_accepted: bool) -> Reader {
-        let (protocol, unknown) = (kind.map(|kind| kind.protocol(peer, is_accepted)), Unknown::new(peer, is_accepted));
-        Reader { is_undecided: kind.is_none(), reads_http2: true, protocol, unknown, unread: Default::default() }
+    fn new(of_preset: Option<Kind>, peer: &str, is_accepted: bool) -> Reader {
+        Reader {
+            of_preset,
+            is_undecided: true,
+            has_fault_at_data: false,
+            protocol: None,
+            unknown: Unknown::new(peer, is_accepted),
+            unread: Default::default(),
+            requests: BytesMut::new(),
+            whole_bytes: 0,
+        }
+    }
+
+    fn select_protocol(&mut self, bytes: &[u8], is_sent: bool) {
+        let Unknown { peer, is_accepted, .. } = &self.unknown;
+        let kind = match self.of_preset {
+            Some(Kind::Store(Store::ClickHouse)) if bytes[0] == native::HELLO => Some(Kind::ClickHouseNative),
+            Some(kind) => Some(kind),
+            None => Kind::of_first_bytes(bytes, is_sent, *is_accepted),
+        };
+        if !(self.has_fault_at_data && matches!(kind, Some(Kind::Http2 | Kind::ClickHouseNative))) {
+            self.protocol = kind.map(|kind| kind.protocol(peer, *is_accepted));
+        }
     }
 
     fn read(&mut self, bytes: &[u8], is_sent: bool) -> Vec<Step> {
@@ -144,12 +181,13 @@ impl Reader {
             return Vec::new();
         }
         if std::mem::take(&mut self.is_undecided) {
-            let Unknown { peer, is_accepted, .. } = &self.unknown;
-            self.protocol = Kind::of_first_bytes(bytes, is_sent, *is_accepted)
-                .filter(|it| self.reads_http2 || *it != Kind::Http2)
-                .map(|it| it.protocol(peer, *is_accepted));
+            self.select_protocol(bytes, is_sent);
         }
         let Some(protocol) = &mut self.protocol else { return vec![self.unknown.step(bytes, is_sent)] };
+        if is_sent {
+            self.requests.advance(std::mem::take(&mut self.whole_bytes));
+            self.requests.extend_from_slice(bytes);
+        }
         let (unread, mut steps) = (&mut self.unread[usize::from(is_sent)], Vec::new());
         unread.extend_from_slice(bytes);
         while !unread.is_empty() {
@@ -157,11 +195,15 @@ impl Reader {
             {
                 Some(Parsed::Bytes(length)) => unread.advance(length),
                 None if unread.len() <= MAX_MESSAGE_BYTES => break,
-                None | Some(Parsed::Unknown) => {
+                end @ (None | Some(Parsed::Unknown | Parsed::Subscription)) => {
+                    self.unknown.is_subscription = matches!(end, Some(Parsed::Subscription));
                     steps.push(self.unknown.step(unread, is_sent));
-                    (self.protocol, self.unread) = Default::default();
+                    (self.protocol, self.unread, self.requests, self.whole_bytes) = Default::default();
                     break;
                 }
+            }
+            if is_sent && !protocol.is_within_request() {
+                self.whole_bytes = self.requests.len() - unread.len();
             }
         }
         steps
@@ -171,9 +213,12 @@ impl Reader {
 impl StepReader for Reader {
     fn on_sent(&mut self, bytes: &Bytes) -> Vec<Step> {
         let mut steps = self.read(bytes, true);
-        // A table would have a cell without a result for a request that cannot be replaced, such as one that is written in pieces.
-        if steps.iter().any(|step| step.is_refusable) && self.refusal(bytes).is_none() {
-            steps.iter_mut().for_each(|step| step.is_refusable = false);
+        if steps.iter().any(|step| step.is_refusable) {
+            let refusals = self.refusals(&self.requests[..self.whole_bytes]);
+            for step in steps.iter_mut().filter(|step| step.is_refusable) {
+                step.is_refusable = !refusals.is_empty();
+                step.second_code = refusals.get(1).map(|refusal| refusal.code);
+            }
         }
         steps
     }
@@ -182,8 +227,16 @@ impl StepReader for Reader {
         self.read(bytes, false)
     }
 
-    fn refusal(&self, write: &[u8]) -> Option<Refusal> {
-        self.protocol.as_ref()?.refusal(write)
+    fn unfinished_bytes(&self) -> usize {
+        self.requests.len() - self.whole_bytes
+    }
+
+    fn refusals(&self, unsent: &[u8]) -> Vec<Refusal> {
+        match &self.protocol {
+            Some(protocol) if unsent.len() == self.whole_bytes => protocol.refusals(unsent),
+            // The server has the first part of a request already.
+            _ => Vec::new(),
+        }
     }
 }
 

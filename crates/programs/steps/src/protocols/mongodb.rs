@@ -7,11 +7,13 @@ use formats::bson::{self, Value};
 use super::requests::{Requests, remember};
 use super::{Parsed, Protocol};
 use crate::labels::{MAX_CONTENT_BYTES, stable_name};
-use crate::{Role, Step, StepName};
+use crate::{Refusal, Role, Step, StepName};
 
 const HEADER_LENGTH: usize = 16;
 const OP_MSG: u32 = 2013;
 const OP_COMPRESSED: u32 = 2012;
+/// The flag of a request to which the server sends no reply.
+const MORE_TO_COME: u32 = 2;
 /// The size from which a reply is taken for a success without decoding it, in bytes.
 const MAX_DECODED_REPLY: usize = 64 << 10;
 const ROUTINE: &str =
@@ -62,6 +64,41 @@ fn error(reply: &Value) -> Option<&str> {
     [reply, reply.get("writeConcernError")].into_iter().chain(write_errors).find_map(|it| text(it.get("errmsg")))
 }
 
+/// An OP_MSG with this body, and with the ids of another message.
+fn with_body(message: &[u8], body: &Value) -> Option<Vec<u8>> {
+    let body = bson::encode(body).ok()?;
+    let length = (HEADER_LENGTH + 5 + body.len()) as u32;
+    Some([&length.to_le_bytes(), &message[4..HEADER_LENGTH], &[0; 5], &body].concat())
+}
+
+/// In a transaction, a conflict with another one, which aborts it. Otherwise the error of a server that is shutting down.
+fn refusal(request: &[u8]) -> Option<Refusal> {
+    let (command, _) = sections(message(request).filter(|first| first.len() == request.len())?)?;
+    let error = |code, name: &str, text: &str| {
+        let reply = Value::of("ok", Value::Double(0.0)).with("errmsg", text.into());
+        reply.with("code", Value::Integer(code)).with("codeName", name.into())
+    };
+    let labelled = |error: Value, label: &str| error.with("errorLabels", Value::Array(vec![label.into()]));
+    let shutdown = error(91, "ShutdownInProgress", "The server is in quiesce mode and will shut down");
+    let ping = Value::of("ping", Value::Integer(1));
+    let (substitute, reply) = match (command.get("txnNumber"), command.get("autocommit")) {
+        (Value::Integer(number), Value::Boolean(false)) => {
+            let abort = Value::of("abortTransaction", Value::Integer(1))
+                .with("lsid", Value::of("id", Value::of("$uuid", command.get("lsid").get("id").clone())))
+                .with("txnNumber", Value::of("$numberLong", Value::Text(number.to_string())))
+                .with("autocommit", Value::Boolean(false));
+            let conflict = error(112, "WriteConflict", "Write conflict during plan execution");
+            (abort, labelled(conflict, "TransientTransactionError"))
+        }
+        (Value::Integer(_), _) => (ping, labelled(shutdown, "RetryableWriteError")),
+        _ => (ping, shutdown),
+    };
+    Some(Refusal::new(with_body(request, &substitute.with("$db", "admin".into()))?, move |response| {
+        let of_server = message(response)?;
+        Some([&with_body(of_server, &reply)?, &response[of_server.len()..]].concat())
+    }))
+}
+
 impl MongoDb {
     pub fn new(peer: &str) -> MongoDb {
         MongoDb { requests: Requests::new(peer), ..MongoDb::default() }
@@ -100,7 +137,9 @@ impl Protocol for MongoDb {
         if number(message, 12) == Some(OP_COMPRESSED) {
             return Some(Parsed::Unknown);
         }
-        if let Some(step) = self.step(message) {
+        if let Some(mut step) = self.step(message) {
+            step.cannot_fail = number(message, HEADER_LENGTH).is_some_and(|flags| flags & MORE_TO_COME != 0);
+            step.is_refusable = step.role == Role::Write && !step.cannot_fail;
             remember(&mut self.expected, number(message, 4)?, step.response());
             steps.push(step);
         }
@@ -114,5 +153,9 @@ impl Protocol for MongoDb {
             steps.push(response.or_error(reply.as_ref().and_then(|(body, _)| error(body))));
         }
         Some(Parsed::Bytes(message.len()))
+    }
+
+    fn refusals(&self, requests: &[u8]) -> Vec<Refusal> {
+        Vec::from_iter(refusal(requests))
     }
 }

@@ -108,6 +108,20 @@ impl MySql {
         Some(steps)
     }
 
+    /// InnoDB rolls back the whole transaction of a deadlock's victim, so the server gets a ROLLBACK.
+    fn deadlock(&self, write: &[u8]) -> Option<Refusal> {
+        let (sequence, payload) = packet(write)?;
+        if sequence != 0 || write.len() != 4 + payload.len() || self.expected.len() != 1 {
+            return None;
+        }
+        let attributes: &[u8] = if self.capabilities? & QUERY_ATTRIBUTES == 0 { &[] } else { &[0, 1] };
+        let request = encode(0, &[&[COM_QUERY], attributes, b"ROLLBACK"].concat());
+        Some(Refusal::new(request, |response| {
+            let (sequence, payload) = packet(response)?;
+            Some([&encode(sequence, DEADLOCK), &response[4 + payload.len()..]].concat())
+        }))
+    }
+
     /// Reads the first packet of a response.
     fn on_response(&mut self, payload: &[u8]) -> Option<Vec<Step>> {
         let responses = match self.expected.pop_front()? {
@@ -146,7 +160,7 @@ impl Protocol for MySql {
             let of_client = payload.first_chunk().map(|flags| u32::from_le_bytes(*flags));
             self.capabilities = self.capabilities.zip(of_client).map(|(server, client)| server & client);
         } else if sequence == 0 && matches!(payload, [COM_BINLOG_DUMP | COM_BINLOG_DUMP_GTID, ..]) {
-            return Some(Parsed::Unknown);
+            return Some(Parsed::Subscription);
         } else if sequence == 0 {
             steps.extend(self.on_command(payload).unwrap_or_default());
         }
@@ -165,17 +179,7 @@ impl Protocol for MySql {
         Some(Parsed::Bytes(4 + payload.len()))
     }
 
-    /// InnoDB rolls back the whole transaction of a deadlock's victim, so the server gets a ROLLBACK.
-    fn refusal(&self, write: &[u8]) -> Option<Refusal> {
-        let (sequence, payload) = packet(write)?;
-        if sequence != 0 || write.len() != 4 + payload.len() || self.expected.len() != 1 {
-            return None;
-        }
-        let attributes: &[u8] = if self.capabilities? & QUERY_ATTRIBUTES == 0 { &[] } else { &[0, 1] };
-        let request = encode(0, &[&[COM_QUERY], attributes, b"ROLLBACK"].concat());
-        Some(Refusal::new(request, |response| {
-            let (sequence, payload) = packet(response)?;
-            Some([&encode(sequence, DEADLOCK), &response[4 + payload.len()..]].concat())
-        }))
+    fn refusals(&self, requests: &[u8]) -> Vec<Refusal> {
+        Vec::from_iter(self.deadlock(requests))
     }
 }

@@ -135,7 +135,7 @@ impl Protocol for Redis {
         if self.missing_arguments == 0 {
             let command = printable(&self.arguments[0].to_ascii_uppercase());
             if is_among(&command, STREAMING) {
-                return Some(Parsed::Unknown);
+                return Some(Parsed::Subscription);
             }
             let step = self.step(&command);
             expect(&mut self.expected, step.as_ref().map(Step::response));
@@ -162,11 +162,15 @@ impl Protocol for Redis {
         Some(Parsed::Bytes(length))
     }
 
-    fn refusal(&self, write: &[u8]) -> Option<Refusal> {
-        let (command, range) = first_write(write)?;
+    fn is_within_request(&self) -> bool {
+        self.missing_arguments > 0
+    }
+
+    fn refusals(&self, write: &[u8]) -> Vec<Refusal> {
+        let Some((command, range)) = first_write(write) else { return Vec::new() };
         let substitute = format!("*1\r\n${}\r\n{UNKNOWN_COMMAND}\r\n", UNKNOWN_COMMAND.len());
         let error = if is_among(&command, GROWING) { OUT_OF_MEMORY } else { BUSY };
-        Some(Refusal::new(
+        vec![Refusal::new(
             [&write[..range.start], substitute.as_bytes(), &write[range.end..]].concat(),
             move |response| {
                 let quote = find(response, UNKNOWN_COMMAND.as_bytes())?;
@@ -174,6 +178,6 @@ impl Protocol for Redis {
                 let end = start + first_line(&response[start..])?.len();
                 Some([&response[..start], error.as_bytes(), &response[end..]].concat())
             },
-        ))
+        )]
     }
 }

@@ -1,5 +1,6 @@
 //! Labels SQL statements by their first words, for PostgreSQL, MySQL and ClickHouse.
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use super::is_among;
@@ -9,6 +10,8 @@ use crate::{Role, Step, StepName};
 
 /// The number of a statement's tokens that decide its label.
 const MAX_TOKENS: usize = 2000;
+/// The number of words that include all options of a transaction.
+const FIRST_WORDS: usize = 14;
 const ROUTINE: &str = "set show reset discard deallocate prepare use savepoint release listen unlisten close describe desc exists \
      explain identify_system read_replication_slot timeline_history";
 /// The commands of PostgreSQL's replication protocol that subscribe.
@@ -49,19 +52,25 @@ pub struct Statement(Rc<Labelled>);
 struct Labelled {
     meaning: Meaning,
     text: Vec<u8>,
+    range: Range<usize>,
+    first_words: Vec<String>,
     locks_rows: bool,
-    selects_serializable: bool,
+    changes_existing_rows: bool,
 }
 
 impl Statement {
-    fn new(tokens: &[Token], text: Vec<u8>) -> Statement {
+    fn new(tokens: &[Token], all: &[u8], range: Range<usize>) -> Statement {
         let has_pair =
             |first: &str, second: &str| tokens.windows(2).any(|it| it[0].0 == first && is_among(&it[1].0, second));
         // A statement that skips locked rows, or does not wait for them, is no part of a deadlock.
         let waits = !has_pair("skip", "locked") && tokens.iter().all(|(word, _)| word != "nowait");
         let locks_rows = has_pair("for", "update share no key") && waits;
-        let selects_serializable = has_pair("level", "serializable");
-        Statement(Rc::new(Labelled { meaning: meaning(tokens), text, locks_rows, selects_serializable }))
+        let meaning = meaning(tokens);
+        let is_change = matches!(&meaning, Meaning::Request(name, _) if is_among(name.verb(), "UPDATE DELETE MERGE"));
+        let changes_existing_rows = is_change || has_pair("on", "conflict");
+        let text = all[range.start..range.end.min(range.start + MAX_CONTENT_BYTES)].to_vec();
+        let first_words = tokens.iter().take(FIRST_WORDS).map(|(word, _)| word.clone()).collect();
+        Statement(Rc::new(Labelled { meaning, text, range, first_words, locks_rows, changes_existing_rows }))
     }
 
     /// Whether the statement may wait for the locks of rows that it reads, as `SELECT ... FOR UPDATE` does.
@@ -69,9 +78,24 @@ impl Statement {
         self.0.locks_rows
     }
 
-    /// Whether the statement sets the isolation level SERIALIZABLE.
-    pub fn selects_serializable(&self) -> bool {
-        self.0.selects_serializable
+    /// Whether the statement writes to rows that another transaction may have written.
+    pub fn changes_existing_rows(&self) -> bool {
+        self.0.changes_existing_rows
+    }
+
+    /// The beginning of the statement, with its comments and strings.
+    pub fn text(&self) -> &[u8] {
+        &self.0.text
+    }
+
+    /// The position of the statement in the text that was split, without its semicolon.
+    pub fn range(&self) -> Range<usize> {
+        self.0.range.clone()
+    }
+
+    /// The first words in lower case, without comments and strings.
+    pub fn first_words(&self) -> Vec<&str> {
+        self.0.first_words.iter().map(String::as_str).collect()
     }
 
     /// The step of one execution.
@@ -106,8 +130,7 @@ pub fn statements(text: &[u8], dialect: Dialect) -> Vec<Statement> {
         match rest.first() {
             None | Some(b';') => {
                 if !tokens.is_empty() {
-                    let text = text[start..at.min(start + MAX_CONTENT_BYTES)].to_vec();
-                    statements.push(Statement::new(&tokens, text));
+                    statements.push(Statement::new(&tokens, text, start..at));
                 }
                 (start, depth, tokens) = (at + 1, 0, Vec::new());
             }

@@ -7,6 +7,8 @@ const STREAM: Stream = Stream::Connection(u64::MAX);
 pub struct Unknown {
     pub peer: String,
     pub is_accepted: bool,
+    /// Whether the program's writes only keep a subscription going.
+    pub is_subscription: bool,
     last_index: i64,
     /// The index of the first write since the last arrival, on a connection that the program has opened.
     unanswered: Option<i64>,
@@ -14,7 +16,7 @@ pub struct Unknown {
 
 impl Unknown {
     pub fn new(peer: &str, is_accepted: bool) -> Unknown {
-        Unknown { peer: peer.to_owned(), is_accepted, last_index: 0, unanswered: None }
+        Unknown { peer: peer.to_owned(), is_accepted, is_subscription: false, last_index: 0, unanswered: None }
     }
 
     /// Whether this reader's steps can have the name.
@@ -40,6 +42,7 @@ impl Unknown {
             self.unanswered.get_or_insert(self.last_index);
         }
         let (name, role) = if is_sent { (self.write_name(), Role::Write) } else { (self.arrival_name(), Role::Input) };
-        Step::new(name, role).with_item(Item::new(STREAM, self.last_index, &[bytes]))
+        let step = Step::new(name, role).with_item(Item::new(STREAM, self.last_index, &[bytes]));
+        Step { cannot_fail: self.is_subscription, ..step }
     }
 }

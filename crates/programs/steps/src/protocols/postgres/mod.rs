@@ -1,21 +1,25 @@
 //! Reads the simple and the extended query protocol of PostgreSQL, version 3.
 
 mod abort;
+mod isolation;
 mod replication;
 
 use std::collections::{BTreeMap, VecDeque};
 
+use self::abort::Hazards;
+use self::isolation::Isolation;
+pub use self::isolation::Level;
 use self::replication::Replication;
 use super::requests::{Requests, expect, remember};
 use super::sql::{Dialect, Statement, statements};
-use super::{Parsed, Protocol, find};
+use super::{Parsed, Protocol};
 use crate::labels::append;
 use crate::{Item, Refusal, Role, Step, StepName, Stream};
 
 #[expect(clippy::large_enum_variant, reason = "a connection has only a few at a time")]
 enum Expected {
     /// The end of a statement, with its response unless it is routine.
-    Completion { response: Option<Step>, is_commit: bool },
+    Completion { response: Option<Step>, is_commit: bool, hazards: Hazards },
     /// ReadyForQuery.
     Ready,
 }
@@ -33,10 +37,7 @@ pub struct Postgres {
     /// The statement and the parameters of each portal.
     portals: BTreeMap<Vec<u8>, (Option<Statement>, Vec<u8>)>,
     expected: VecDeque<Expected>,
-    /// Whether the connection has asked for the isolation level at which a commit can fail.
-    is_serializable: bool,
-    /// Whether the latest statement can be aborted.
-    is_refusable: bool,
+    isolation: Isolation,
     /// `Some` from a CopyBothResponse on.
     replication: Option<Replication>,
 }
@@ -80,19 +81,24 @@ fn parameters(mut bytes: &[u8]) -> Option<Vec<u8>> {
 }
 
 impl Postgres {
-    pub fn new(peer: &str, is_serializable: bool) -> Postgres {
-        Postgres { requests: Requests::new(peer), is_serializable, ..Postgres::default() }
+    /// `level` is the server's default.
+    pub fn new(peer: &str, level: Level) -> Postgres {
+        Postgres { requests: Requests::new(peer), isolation: Isolation::new(level), ..Postgres::default() }
     }
 
     fn execute(&mut self, statement: Option<&Statement>, parameters: &[u8], steps: &mut Vec<Step>) {
         let step = statement.and_then(|it| it.step(&mut self.requests, parameters));
         let is_commit = step.as_ref().is_some_and(|step| step.role == Role::Commit);
-        expect(&mut self.expected, Expected::Completion { response: step.as_ref().map(Step::response), is_commit });
-        self.is_serializable |= statement.is_some_and(Statement::selects_serializable);
-        let takes_locks = statement.is_some_and(Statement::locks_rows);
-        let is_write = step.as_ref().is_some_and(|step| step.role == Role::Write);
-        self.is_refusable = step.is_some() && (is_write || takes_locks || (is_commit && self.is_serializable));
-        steps.extend(step.map(|step| Step { is_refusable: self.is_refusable, ..step }));
+        let mut hazards = Hazards::default();
+        if let Some(statement) = statement {
+            if let Some(step) = &step {
+                hazards = Hazards::of(statement, step.role, self.isolation.level());
+            }
+            self.isolation.on_statement(statement);
+        }
+        let response = step.as_ref().map(Step::response);
+        expect(&mut self.expected, Expected::Completion { response, is_commit, hazards });
+        steps.extend(step.map(|step| Step { is_refusable: hazards != Hazards::default(), ..step }));
     }
 
     fn on_request(&mut self, kind: u8, mut body: &[u8], steps: &mut Vec<Step>) -> Option<()> {
@@ -135,7 +141,7 @@ impl Postgres {
 
     /// Removes the next statement before ReadyForQuery.
     fn next_completion(&mut self) -> Option<(Option<Step>, bool)> {
-        let Expected::Completion { response, is_commit } = self.expected.front_mut()? else { return None };
+        let Expected::Completion { response, is_commit, .. } = self.expected.front_mut()? else { return None };
         let completion = (response.take(), *is_commit);
         self.expected.pop_front();
         Some(completion)
@@ -169,6 +175,9 @@ impl Postgres {
                 while matches!(self.expected.pop_front(), Some(Expected::Completion { .. })) {}
                 if self.expected.is_empty() {
                     self.requests.set_in_transaction(body != b"I");
+                    if body == b"I" {
+                        self.isolation.on_idle();
+                    }
                 }
                 None
             }
@@ -191,7 +200,7 @@ impl Protocol for Postgres {
         // The codes of requests other than the StartupMessage begin with 1234.
         self.is_negotiating = bytes.get(4..length)?.starts_with(&1234_u16.to_be_bytes());
         self.has_started = !self.is_negotiating;
-        self.is_serializable |= find(&bytes[..length], b"serializable").is_some();
+        self.isolation.on_startup(&bytes[8..length]);
         Some(Parsed::Bytes(length))
     }
 
@@ -204,14 +213,11 @@ impl Protocol for Postgres {
         Some(Parsed::Bytes(length))
     }
 
-    fn refusal(&self, write: &[u8]) -> Option<Refusal> {
-        if !self.is_refusable {
-            return None;
-        }
-        let is_commit = self.expected.iter().rev().find_map(|expected| match expected {
-            Expected::Completion { is_commit, .. } => Some(*is_commit),
+    fn refusals(&self, requests: &[u8]) -> Vec<Refusal> {
+        let latest_first = self.expected.iter().rev().filter_map(|expected| match expected {
+            Expected::Completion { hazards, .. } => Some(*hazards),
             Expected::Ready => None,
         });
-        if is_commit? { abort::of_commit(write) } else { abort::of_statement(write) }
+        abort::refusals(requests, latest_first)
     }
 }

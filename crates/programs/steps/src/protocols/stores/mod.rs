@@ -1,13 +1,13 @@
 //! Reads the HTTP of a store whose requests carry many documents or rows. Unlike `http.rs`, it keeps each body until it is complete.
 
-mod clickhouse;
+pub mod clickhouse;
+mod compression;
 mod search;
 
 use std::collections::VecDeque;
-use std::io::Read;
+use std::rc::Rc;
 
 use http1::{Body, RequestHead, ResponseHead, tokens};
-use plan::Server;
 
 use super::requests::expect;
 use super::{MAX_MESSAGE_BYTES, Parsed, Protocol};
@@ -20,22 +20,24 @@ const MAX_ITEMS: usize = 10_000;
 /// The API that a server has over HTTP.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Store {
-    /// OpenSearch or Elasticsearch.
-    Search,
-    /// `hides_errors` says that a setting of the server may accept an insert that it cannot parse.
-    ClickHouse { hides_errors: bool },
+    OpenSearch,
+    Elasticsearch,
+    ClickHouse,
 }
 
-impl Store {
-    pub fn clickhouse(server: &Server) -> Store {
-        Store::ClickHouse { hides_errors: server.settings.keys().any(|name| clickhouse::hides_errors(name)) }
-    }
-}
-
-/// A whole request, with its body decompressed if possible.
+/// A whole request.
 struct Request {
     head: RequestHead,
-    body: Vec<u8>,
+    /// Without compression. `None` if that cannot be undone.
+    body: Option<Vec<u8>>,
+}
+
+/// A store's response to a write that it has not carried out.
+struct Rejection {
+    status: &'static str,
+    /// Whole lines.
+    headers: String,
+    body: String,
 }
 
 /// The meaning of a request that is not routine.
@@ -45,8 +47,6 @@ struct Operation {
     role: Role,
     /// The content of each document or row.
     items: Vec<Vec<u8>>,
-    /// Whether the server rejects the request's last item if its end is damaged.
-    is_refusable: bool,
 }
 
 /// A request without a response.
@@ -60,8 +60,10 @@ pub struct HttpStore {
     peer: String,
     store: Store,
     last_index: i64,
-    /// The request whose body is incomplete.
-    request: Option<(Request, Body)>,
+    /// The head and the content of the request whose body is incomplete.
+    request: Option<(RequestHead, Vec<u8>, Body)>,
+    /// The latest request with its verb, if it can be refused.
+    refusable: Option<(Rc<Request>, String)>,
     /// The status and the content of the response whose body is incomplete.
     response: Option<(u16, Vec<u8>, Body)>,
     pending: VecDeque<Pending>,
@@ -81,17 +83,26 @@ fn lines(body: &[u8]) -> impl Iterator<Item = &[u8]> {
     body.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty())
 }
 
+/// Whether the client sends the body only after the server has seen the head, so that the request cannot be withheld.
+fn expects_continue(head: &RequestHead) -> bool {
+    !tokens(&head.headers, "expect").is_empty()
+}
+
 impl Request {
-    fn is_compressed(&self) -> bool {
-        tokens(&self.head.headers, "content-encoding").iter().any(|coding| coding != "identity")
+    fn new(head: RequestHead, content: Vec<u8>) -> Request {
+        let codings = tokens(&head.headers, "content-encoding");
+        let body = codings.iter().rev().try_fold(content, |body, coding| compression::decode(coding, &body));
+        let mut request = Request { head, body };
+        if matches!(request.parameter("decompress"), Some("1" | "true")) {
+            request.body = request.body.and_then(|body| compression::decode_blocks(&body));
+        }
+        request
     }
 
-    fn decompress(&mut self) {
-        let mut plain = Vec::new();
-        let mut decoder = flate2::read::MultiGzDecoder::new(&self.body[..]).take(MAX_MESSAGE_BYTES as u64);
-        if self.is_compressed() && decoder.read_to_end(&mut plain).is_ok() {
-            self.body = plain;
-        }
+    /// The value of a parameter of the URL, still encoded.
+    fn parameter(&self, name: &str) -> Option<&str> {
+        let (_, parameters) = self.head.target.split_once('?')?;
+        parameters.split('&').find_map(|parameter| parameter.strip_prefix(name)?.strip_prefix('='))
     }
 }
 
@@ -102,19 +113,23 @@ impl HttpStore {
             store,
             last_index: 0,
             request: None,
+            refusable: None,
             response: None,
             pending: VecDeque::new(),
         }
     }
 
-    fn step(&mut self, mut request: Request) -> Option<Step> {
-        request.decompress();
+    fn step(&mut self, request: Request) -> Option<Step> {
+        self.refusable = None;
         let operation = match self.store {
-            Store::Search => search::operation(&request)?,
-            Store::ClickHouse { hides_errors } => clickhouse::operation(&request, hides_errors)?,
+            Store::OpenSearch | Store::Elasticsearch => search::operation(&request)?,
+            Store::ClickHouse => clickhouse::operation(&request)?,
         };
         let mut step = Step::new(operation.label.with_destination(&self.peer), operation.role);
-        step.is_refusable = operation.is_refusable && !request.is_compressed();
+        step.is_refusable = step.role == Role::Write && !expects_continue(&request.head);
+        if step.is_refusable {
+            self.refusable = Some((Rc::new(request), step.name.verb().to_owned()));
+        }
         for content in operation.items.iter().take(MAX_ITEMS) {
             self.last_index += 1;
             step.items.push(Item::new(STREAM, self.last_index, &[content]));
@@ -127,7 +142,7 @@ impl HttpStore {
         if status >= 400 {
             return vec![step.response().or_error(Some(&format!("status {status}")))];
         }
-        let failures = if self.store == Store::Search { search::failed_items(body) } else { Vec::new() };
+        let failures = if self.store == Store::ClickHouse { Vec::new() } else { search::failed_items(body) };
         let Some((_, reason)) = failures.first() else { return vec![step.response()] };
         let mut success = Step::new(step.name.response(), Role::Response);
         let mut error = success.clone().or_error(Some(reason));
@@ -142,19 +157,19 @@ impl HttpStore {
 
 impl Protocol for HttpStore {
     fn on_sent(&mut self, bytes: &[u8], steps: &mut Vec<Step>) -> Option<Parsed> {
-        let parsed = if let Some((request, body)) = &mut self.request {
-            read_body(body, bytes, &mut request.body)?
+        let parsed = if let Some((_, content, body)) = &mut self.request {
+            read_body(body, bytes, content)?
         } else {
             let Ok(head) = RequestHead::parse(bytes).transpose()? else { return Some(Parsed::Unknown) };
             let Ok(body) = Body::of_request(&head) else { return Some(Parsed::Unknown) };
             let length = head.length;
             // A server may respond before the body is complete.
             expect(&mut self.pending, Pending { step: None, is_head: head.method == "HEAD" });
-            self.request = Some((Request { head, body: Vec::new() }, body));
+            self.request = Some((head, Vec::new(), body));
             Parsed::Bytes(length)
         };
-        if let Some((request, _)) = self.request.take_if(|(_, body)| *body == Body::Complete) {
-            let step = self.step(request);
+        if let Some((head, content, _)) = self.request.take_if(|(.., body)| *body == Body::Complete) {
+            let step = self.step(Request::new(head, content));
             steps.extend(step.clone());
             if let Some(pending) = self.pending.back_mut() {
                 pending.step = step;
@@ -186,42 +201,50 @@ impl Protocol for HttpStore {
         Some(parsed)
     }
 
-    /// The head with the body's length may have been sent, so the substitute has the same length.
-    fn refusal(&self, write: &[u8]) -> Option<Refusal> {
-        let body_end = write.strip_suffix(b"\r\n0\r\n\r\n").unwrap_or(write).trim_ascii_end();
-        if self.pending.len() != 1 || self.request.is_some() || !matches!(body_end.last(), Some(b'}' | b')')) {
-            return None;
-        }
-        let mut request = write.to_vec();
-        request[body_end.len() - 1] = b'!';
+    fn is_within_request(&self) -> bool {
+        self.request.as_ref().is_some_and(|(head, ..)| !expects_continue(head))
+    }
+
+    /// The server gets a ping in place of the request. So the error takes the network's time, and a server that is down gives none.
+    fn refusals(&self, _requests: &[u8]) -> Vec<Refusal> {
+        let Some((request, verb)) = self.refusable.clone().filter(|_| self.pending.len() == 1) else {
+            return Vec::new();
+        };
         let store = self.store;
-        Some(Refusal::new(request, move |response| replace_response(store, response)))
+        let target = if store == Store::ClickHouse { "/ping" } else { "/" };
+        let connection = if request.head.keeps_alive { "keep-alive" } else { "close" };
+        let ping = format!("GET {target} HTTP/1.1\r\nHost: {}\r\nConnection: {connection}\r\n\r\n", self.peer);
+        let rejection = move || match store {
+            Store::OpenSearch | Store::Elasticsearch => search::rejection(store, &verb, &request),
+            Store::ClickHouse => clickhouse::rejection(&verb),
+        };
+        vec![Refusal::new(ping.into_bytes(), move |response| Some(rejection().encode(&complete_head(response)?)))]
     }
 }
 
-/// Replaces the server's complaint about the damage. `None` until the response is complete.
-fn replace_response(store: Store, bytes: &[u8]) -> Option<Vec<u8>> {
-    let Ok(head) = ResponseHead::parse(bytes).transpose()? else { return Some(bytes.to_vec()) };
-    let Ok(mut body) = Body::of_response(&head, false) else { return Some(bytes.to_vec()) };
-    let mut content = Vec::new();
+/// The head of a response, once all of its body has arrived.
+fn complete_head(bytes: &[u8]) -> Option<ResponseHead> {
+    let head = ResponseHead::parse(bytes).ok()??;
+    let mut body = Body::of_response(&head, false).ok()?;
     let mut rest = &bytes[head.length..];
     while !matches!(body, Body::Complete | Body::UntilClose) {
-        let Parsed::Bytes(length) = read_body(&mut body, rest, &mut content)? else { return Some(bytes.to_vec()) };
+        let (length, _) = body.read(rest).ok()??;
         rest = &rest[length..];
     }
-    let replaced = match store {
-        Store::Search => search::rejection(head.status, &content),
-        Store::ClickHouse { .. } => clickhouse::rejection(head.status),
-    };
-    let Some((status, content)) = replaced else { return Some(bytes.to_vec()) };
-    let mut response = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\n", content.len()).into_bytes();
-    for (name, value) in &head.headers {
-        let value = match name.to_ascii_lowercase().as_str() {
-            "content-length" | "transfer-encoding" | "content-encoding" => continue,
-            "x-clickhouse-exception-code" => clickhouse::TOO_MANY_PARTS.as_bytes(),
-            _ => value,
-        };
-        response.extend([name.as_bytes(), b": ", value, b"\r\n"].concat());
+    Some(head)
+}
+
+impl Rejection {
+    /// Keeps the headers with which the server names itself and its connection. Elasticsearch's clients require one of them.
+    fn encode(&self, of_ping: &ResponseHead) -> Vec<u8> {
+        let Rejection { status, headers, body } = self;
+        let mut response = format!("HTTP/1.1 {status}\r\n{headers}Content-Length: {}\r\n", body.len()).into_bytes();
+        for (name, value) in &of_ping.headers {
+            let lower = name.to_ascii_lowercase();
+            if !lower.starts_with("content-") && lower != "transfer-encoding" {
+                response.extend([name.as_bytes(), b": ", value, b"\r\n"].concat());
+            }
+        }
+        [&response, &b"\r\n"[..], body.as_bytes()].concat()
     }
-    Some([&response, &b"\r\n"[..], &content].concat())
 }

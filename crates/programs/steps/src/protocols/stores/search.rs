@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use strings::percent_decode;
 
-use super::{Operation, Request, lines};
+use super::{Operation, Rejection, Request, Store, lines};
 use crate::labels::{is_among, printable, stable_name};
 use crate::{Role, StepName};
 
@@ -11,13 +11,20 @@ use crate::{Role, StepName};
 const ROUTINE: &str = "_cluster _nodes _cat _xpack _license _stats";
 /// The APIs that only read, although they take a POST.
 const READS: &str = "_search _msearch _count _mget _field_caps _explain _termvectors";
-/// The status line and the error with which a node whose queue of writes is full refuses one.
-const TOO_MANY_REQUESTS: &str = "429 Too Many Requests";
+/// The verbs of the requests that wait in a node's queue of writes.
+const QUEUED: &str = "bulk index update delete";
+
+/// The decoded segments of a request's path.
+fn segments(request: &Request) -> Vec<String> {
+    let path = request.head.target.split('?').next().unwrap_or_default();
+    path.split('/').filter(|it| !it.is_empty()).map(percent_decode).collect()
+}
 
 /// `None` for a routine request.
-pub(super) fn operation(Request { head, body }: &Request) -> Option<Operation> {
-    let path = head.target.split('?').next().unwrap_or_default();
-    let segments: Vec<String> = path.split('/').filter(|it| !it.is_empty()).map(percent_decode).collect();
+pub(super) fn operation(request: &Request) -> Option<Operation> {
+    let head = &request.head;
+    let body = request.body.as_deref().unwrap_or_default();
+    let segments = segments(request);
     let first = segments.first()?;
     if is_among(first, ROUTINE) {
         return None;
@@ -34,26 +41,24 @@ pub(super) fn operation(Request { head, body }: &Request) -> Option<Operation> {
         label = label.with_object(&stable_name(first));
     }
     let role = if is_read { Role::Read } else { Role::Write };
-    if api == "_bulk" {
-        let (items, ends_with_document) = bulk_items(body);
-        return Some(Operation { label, role, items, is_refusable: ends_with_document });
-    }
-    let items = vec![[segments.join("\n").as_bytes(), b"\n", body].concat()];
-    Some(Operation { label, role, items, is_refusable: !is_read && is_among(&verb, "index update") })
+    let items = if api == "_bulk" {
+        bulk_actions(body).into_iter().map(|(action, document)| [action, b"\n", document].concat()).collect()
+    } else {
+        vec![[segments.join("\n").as_bytes(), b"\n", body].concat()]
+    };
+    Some(Operation { label, role, items })
 }
 
-/// Each action with its document, and whether the last stores one. The server reads such a document only when it executes the action.
-fn bulk_items(body: &[u8]) -> (Vec<Vec<u8>>, bool) {
+/// The line of each action, with that of its document. A deletion has an empty one.
+fn bulk_actions(body: &[u8]) -> Vec<(&[u8], &[u8])> {
     let mut lines = lines(body);
-    let mut items = Vec::new();
-    let mut ends_with_document = false;
+    let mut actions = Vec::new();
     while let Some(line) = lines.next() {
         let action: Value = serde_json::from_slice(line).unwrap_or_default();
         let document = if action.get("delete").is_some() { None } else { lines.next() };
-        ends_with_document = action.get("index").or(action.get("create")).is_some();
-        items.push([line, b"\n", document.unwrap_or_default()].concat());
+        actions.push((line, document.unwrap_or_default()));
     }
-    (items, ends_with_document)
+    actions
 }
 
 /// The position and the type of error of each action that has failed, in the response to a bulk request.
@@ -64,20 +69,42 @@ pub(super) fn failed_items(body: &[u8]) -> Vec<(usize, String)> {
     items.filter_map(|(position, item)| Some((position, error_of(item)?))).collect()
 }
 
-/// Turns the error about a damaged document into that of a full queue. A bulk request still succeeds for its other actions.
-pub(super) fn rejection(status: u16, body: &[u8]) -> Option<(&'static str, Vec<u8>)> {
-    let mut response: Value = serde_json::from_slice(body).ok()?;
-    let error =
-        json!({ "type": "rejected_execution_exception", "reason": "rejected execution of a write: the queue is full" });
-    if status >= 400 {
-        let mut with_cause = error.clone();
-        with_cause["root_cause"] = json!([error]);
-        return Some((TOO_MANY_REQUESTS, json!({ "error": with_cause, "status": 429 }).to_string().into_bytes()));
+/// The response with which an overloaded node refuses a write.
+pub(super) fn rejection(store: Store, verb: &str, request: &Request) -> Rejection {
+    let error = if is_among(verb, QUEUED) {
+        let prefix = if store == Store::Elasticsearch { "es_" } else { "" };
+        json!({ "type": format!("{prefix}rejected_execution_exception"), "reason": "rejected execution of a write: the queue is full" })
+    } else {
+        json!({ "type": "circuit_breaking_exception", "reason": "[parent] Data too large", "durability": "TRANSIENT" })
+    };
+    let headers = "Content-Type: application/json; charset=UTF-8\r\n".to_owned();
+    if verb == "bulk"
+        && let Some(items) = rejected_items(request, &error)
+    {
+        let body = json!({ "took": 0, "errors": true, "items": items }).to_string();
+        return Rejection { status: "200 OK", headers, body };
     }
-    let result = response.get_mut("items")?.as_array_mut()?.last_mut()?.as_object_mut()?.values_mut().next()?;
-    *result.get_mut("error")? = error;
-    if let Some(status) = result.get_mut("status") {
-        *status = 429.into();
+    let mut with_cause = error.clone();
+    with_cause["root_cause"] = json!([error]);
+    let body = json!({ "error": with_cause, "status": 429 }).to_string();
+    Rejection { status: "429 Too Many Requests", headers, body }
+}
+
+/// The result of each action of a bulk request. `None` unless the actions are JSON. A node can refuse the request as a whole too.
+fn rejected_items(request: &Request, error: &Value) -> Option<Vec<Value>> {
+    let index_of_path = segments(request).into_iter().next().filter(|first| !first.starts_with('_'));
+    let mut items = Vec::new();
+    for (position, (line, _)) in bulk_actions(request.body.as_deref()?).into_iter().enumerate() {
+        let action: Value = serde_json::from_slice(line).ok()?;
+        let (verb, target) = action.as_object()?.iter().next()?;
+        let index = target["_index"].as_str().or(index_of_path.as_deref());
+        // A node generates the missing ids before it queues the actions.
+        let id = match &target["_id"] {
+            Value::String(id) => id.clone(),
+            Value::Null => format!("odradek-refused-{position}"),
+            number => number.to_string(),
+        };
+        items.push(json!({ verb: { "_index": index, "_id": id, "status": 429, "error": error } }));
     }
-    Some(("200 OK", response.to_string().into_bytes()))
+    Some(items)
 }

@@ -1,8 +1,10 @@
+mod refusals;
+
 use formats::bson;
 use host::Entropy;
 
 use super::sql::{Dialect, statements};
-use super::{Kind, Reader, Step, StepReader, Store, requests};
+use super::{Kind, Level, Reader, Step, StepReader, Store, requests};
 
 /// The bytes of one direction, and whether the program sends them.
 type Turn = (bool, Vec<u8>);
@@ -134,7 +136,7 @@ fn conversations() -> Vec<Conversation> {
     let smtp: &[&[u8]] = &[b"DATA\r\n", b"354 go\r\n", b"a\r\n..\r\n.\r\n", b"250 OK\r\n"];
     vec![
         Conversation::new(
-            Kind::Postgres { is_serializable: false },
+            Kind::Postgres(Level::default()),
             false,
             postgres,
             &[
@@ -223,7 +225,7 @@ fn conversations() -> Vec<Conversation> {
             ],
         ),
         Conversation::new(
-            Kind::Store(Store::Search),
+            Kind::Store(Store::OpenSearch),
             false,
             &[&with_body("GET / HTTP/1.1", ""), &with_body("HTTP/1.1 200 OK", "{}"), &bulk(), &bulk_response()],
             &[
@@ -233,7 +235,7 @@ fn conversations() -> Vec<Conversation> {
             ],
         ),
         Conversation::new(
-            Kind::Store(Store::ClickHouse { hides_errors: false }),
+            Kind::Store(Store::ClickHouse),
             false,
             &[
                 &with_body("POST / HTTP/1.1", "select name from system.columns"),
@@ -311,62 +313,4 @@ fn a_function_that_may_write_gives_its_transaction_a_commit() {
         let steps: Vec<Step> = all.iter().filter_map(|it| it.step(&mut requests, &[])).collect();
         assert_eq!(steps.last().unwrap().name.as_str(), last);
     }
-}
-
-/// Sends a request, and refuses it if that is possible. Returns what the server gets, and what the program gets for the server's `response`.
-fn refuse(kind: Kind, earlier: &[Turn], request: &[u8], response: &[u8]) -> Option<[String; 2]> {
-    let mut reader = Reader::new(Some(kind), "p", false);
-    for (is_sent, bytes) in earlier {
-        reader.read(bytes, *is_sent);
-    }
-    reader.on_sent(&request.to_vec().into()).iter().find(|step| step.is_refusable)?;
-    let mut refusal = reader.refusal(request).unwrap();
-    let (first, last) = response.split_at(response.len() / 2);
-    let rewritten = refusal.on_arrival(first).map(|done| [&done, last].concat()).or_else(|| refusal.on_arrival(last));
-    Some([refusal.request, rewritten.unwrap()].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
-}
-
-#[test]
-fn a_refused_bulk_request_keeps_its_length_and_fails_only_in_its_last_document() {
-    let [request, response] = refuse(Kind::Store(Store::Search), &[], &bulk(), &bulk_response()).unwrap();
-    assert_eq!(request, String::from_utf8(bulk()).unwrap().replace("2}", "2!"));
-    assert!(response.starts_with("HTTP/1.1 200") && response.matches("429").count() == 1, "{response}");
-}
-
-#[test]
-fn an_insert_is_not_refused_if_clickhouse_may_accept_its_damaged_row() {
-    let insert = |settings: &str, hides_errors| {
-        let request = with_body(&format!("POST /?query=INSERT+INTO+a+FORMAT+JSONEachRow{settings} HTTP/1.1"), "{}");
-        refuse(
-            Kind::Store(Store::ClickHouse { hides_errors }),
-            &[],
-            &request,
-            &with_body("HTTP/1.1 400 Bad", "Code: 27"),
-        )
-    };
-    assert!(insert("", false).unwrap()[1].contains("TOO_MANY_PARTS"));
-    assert_eq!([insert("&wait_for_async_insert=0", false), insert("", true)], [None, None]);
-}
-
-#[test]
-fn the_first_write_in_a_transaction_of_redis_is_refused() {
-    let request = b"*1\r\n$5\r\nMULTI\r\n*2\r\n$4\r\nINCR\r\n$1\r\na\r\n*1\r\n$4\r\nEXEC\r\n";
-    let response = b"+OK\r\n-ERR unknown command 'odradek-refused'\r\n-EXECABORT\r\n";
-    let [request, response] = refuse(Kind::Redis, &[], request, response).unwrap();
-    assert!(!request.contains("INCR") && request.ends_with("EXEC\r\n"), "{request}");
-    assert_eq!(response, "+OK\r\n-OOM command not allowed when used memory > 'maxmemory'.\r\n-EXECABORT\r\n");
-}
-
-#[test]
-fn postgres_aborts_a_read_only_if_it_waits_for_locks_and_a_commit_only_if_it_is_serializable() {
-    let is_refused = |earlier: &str, statement: &str| {
-        let turns = [(true, b"\0\0\0\x08\0\x03\0\0".to_vec()), (true, postgres(&[&format!("Q{earlier}\0")]))];
-        let response = postgres(&["ESERROR\0Modradek-deadlock\0\0", "ZE", "CROLLBACK\0", "ZI"]);
-        refuse(Kind::Postgres { is_serializable: false }, &turns, &postgres(&[&format!("Q{statement}\0")]), &response)
-            .is_some()
-    };
-    let reads = ["select * from a", "select * from a for update", "select * from a for update skip locked"];
-    assert_eq!(reads.map(|read| is_refused("begin", read)), [false, true, false]);
-    let transactions = ["begin; delete from a", "begin isolation level serializable; delete from a"];
-    assert_eq!(transactions.map(|earlier| is_refused(earlier, "commit")), [false, true]);
 }
