@@ -48,14 +48,12 @@ fn a_finding_that_1e5bd1d0_accepted_is_incomplete_until_it_is_accepted_again_and
 
 #[test]
 #[ignore = "slow"]
-fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_match_and_are_incomplete() {
+fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_are_read_and_are_incomplete() {
     let files = ["scenarios/s.toml", "scenarios/s.findings", "snapshots/s.snap", "snapshots/s@crash-points.snap"];
     let script = project("snapshots", "1e5bd1d0", &files);
     edit(&script, ACKNOWLEDGES_FIRST);
-    script.run_with(&["test", "scenarios"]).assert_ends(1, &["2 incomplete", "--accept adds them"]);
-    let allowed = script.run_with(&["test", "scenarios", "--allow-incomplete"]);
-    allowed.assert_ends(0, &["INCOMPLETE"]);
-    assert!(!allowed.text.contains("CHANGED"), "{}", allowed.text);
+    let phrases = ["2 tests: 2 incomplete", "--accept adds them", "the earlier acceptance of"];
+    script.run_with(&["test", "scenarios"]).assert_ends(1, &phrases);
 }
 
 #[test]

@@ -62,7 +62,8 @@ PASS
 #[test]
 #[ignore = "slow"]
 fn a_snapshot_leaves_out_each_part_of_the_digest_that_depends_on_the_machine_or_the_release() {
-    let script = "./client produce a; ./client ping db 5432; echo a 1; echo a 2; echo b 1; sleep 100";
+    // The third input shows that the flow has recovered from the fault.
+    let script = "./client produce a; ./client ping db 5432; echo a 1; echo a 2; echo b 1; sleep 9; echo a 3; echo b 3; sleep 100";
     let script = Script::new("snapshot", script, &format!("{PRODUCER}{KEYS}"));
     script.run().assert_ends(0, &["PASS"]);
     let digest = fs::read_to_string(script.path("service/runs/s/1/digest.txt")).unwrap();
