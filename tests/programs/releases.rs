@@ -48,11 +48,13 @@ fn a_finding_that_1e5bd1d0_accepted_is_incomplete_until_it_is_accepted_again_and
 
 #[test]
 #[ignore = "slow"]
-fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_are_read_and_are_incomplete() {
+fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_are_read_and_must_be_accepted_again() {
     let files = ["scenarios/s.toml", "scenarios/s.findings", "snapshots/s.snap", "snapshots/s@crash-points.snap"];
     let script = project("snapshots", "1e5bd1d0", &files);
     edit(&script, ACKNOWLEDGES_FIRST);
-    let phrases = ["2 tests: 2 incomplete", "--accept adds them", "the earlier acceptance of"];
+    // That release did not check the recovery of a flow with another violation, so it has not accepted `flow/stalled`.
+    let phrases =
+        ["2 tests: 1 failed, 1 incomplete", "--accept adds them", "the earlier acceptance of", "flow/stalled"];
     script.run_with(&["test", "scenarios"]).assert_ends(1, &phrases);
 }
 
