@@ -184,6 +184,6 @@ def test_a_dropped_trace_opens_and_a_damaged_one_says_what_to_do(page: Page, sit
     open_page(page, site)
     page.evaluate(drop, base64.b64encode(trace).decode())
     wait_for(page, "it.scenario === 'acks-one-loses' && it.violation === 0")
-    for length, advice in [(len(trace) // 2, "events are shown. Get the file again"), (100, "cut off. Get the file again")]:
+    for length, advice in [(len(trace) // 2, "events are shown. Get the file again"), (100, "end of file. Get the file again")]:
         page.evaluate(drop, base64.b64encode(trace[:length]).decode())
         wait_for(page, f"it.message?.includes('{advice}')")
