@@ -51,9 +51,12 @@ const VENV: &str = "mkdir service/.venv && touch service/.venv/pyvenv.cfg";
 #[test]
 #[ignore = "slow"]
 fn the_base_of_an_editable_install_runs_its_own_sources() {
-    let layout = format!("{VENV} && echo $PWD/src > service/.venv/project.pth");
-    let folder = project("review-editable", "$(cat .venv/project.pth)/lib.sh", &layout);
-    assert_contains(&review_change(&folder, "", 1), &[&WORSE[..], &["file      src/lib.sh"]].concat());
+    // The path in an environment's file is translated, so the program reaches the sources from its `dir`. Any other file has the real path.
+    for (file, changed) in [(".venv/project.pth", "file      ../src/lib.sh"), ("project.pth", "file      src/lib.sh")] {
+        let layout = format!("{VENV} && echo $PWD/src > service/{file}");
+        let folder = project("review-editable", &format!("$(cat {file})/lib.sh"), &layout);
+        assert_contains(&review_change(&folder, "", 1), &[&WORSE[..], &[changed]].concat());
+    }
 }
 
 #[test]
