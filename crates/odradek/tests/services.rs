@@ -258,7 +258,8 @@ fn a_timeout_that_the_client_ignores_makes_a_run_incomplete_and_another_ignored_
             producer.send(record, Duration::from_secs(5)).await.map_err(|(error, _)| error)?;
             pending::<rdkafka::error::KafkaResult<()>>().await
         };
-        Cluster::from_toml(CLUSTER).service("shop", service).run(0).record
+        let from_start = CLUSTER.replace("[phases]", "config = { auto.offset.reset = \"earliest\" }\n[phases]");
+        Cluster::from_toml(&from_start).service("shop", service).run(0).record
     };
     let ignored = record_with("connections.max.idle.ms");
     assert!(ignored.incomplete && ignored.reason.contains("`connections.max.idle.ms`"), "{}", ignored.reason);

@@ -125,10 +125,10 @@ fn a_misspelt_node_gets_the_nearest_program_or_stub() {
 }
 
 #[test]
-fn warnings_name_facts_and_no_broker() {
-    let plan = plan(SERVICES, &["expect.flows = []", "producer.job.env = { A = '{instanse}' }"], 1);
+fn warnings_name_no_broker() {
+    let plan = plan(SERVICES, &["producer.job.env = { A = '{instanse}' }"], 1);
     let text: String = plan.warnings().iter().map(|it| format!("{} {:?}\n", it.message, it.suggestion)).collect();
-    assert!(text.contains("fact(payments)") && text.contains("did you mean `{instance}`?"), "{text}");
+    assert!(text.contains("did you mean `{instance}`?"), "{text}");
     assert!(!text.contains("Kafka") && !text.contains("record"), "{text}");
 }
 

@@ -145,7 +145,7 @@ fn a_properties_file_passes_its_other_settings_but_no_addresses_secrets_or_mista
     let config = plan(KAFKA, &[&change, RELEASE]).original.config;
     assert_eq!(Vec::from_iter(config.keys()), ["max.connections", "max.connections.per.ip", "num.network.threads"]);
     let warnings = format!("{:?}", properties.warnings_on_original("f", Scope::Cluster));
-    for part in ["ignored: listeners, ssl.keystore.location", "`audit.password` is not", "did you mean `min.insync"] {
+    for part in ["ignored: listeners, ssl.keystore.location, audit.password", "did you mean `min.insync"] {
         assert!(warnings.contains(part) && !warnings.contains("hunter2"), "{warnings}");
     }
 }

@@ -210,7 +210,7 @@ fn a_generated_scenario_for_requests_has_a_service_with_a_caller_and_a_flow_to_i
 }
 
 #[test]
-fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_a_warning() {
+fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_says_that_it_has_none() {
     let lists: [&[&str]; 3] = [&[], &["orders"], &["orders", "in.voices-1"]];
     for (system, reads, writes) in
         System::ALL.iter().flat_map(|it| lists.map(|reads| lists.map(|writes| (*it, reads, writes)))).flatten()
@@ -222,9 +222,8 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_a_wa
         let text = template.render();
         let generated = resolve(&text, &[]);
         assert_eq!((&generated.programs[0].command, generated.flows.len()), (&template.command, has_flow.into()));
-        let warnings: Vec<String> = generated.warnings().into_iter().map(|warning| warning.message).collect();
-        assert!(warnings.iter().all(|it| it.starts_with("nothing checks")), "{warnings:?}\n{text}");
-        assert_eq!(warnings.is_empty(), has_flow, "{text}");
+        assert_eq!(generated.warnings(), [], "{text}");
+        assert_eq!(text.contains("# Nothing checks the service's work yet"), !has_flow, "{text}");
         // A kill would repair a client that the restart of a broker has left stuck.
         let kinds = generated.faults.iter().map(|fault| fault.kind.name());
         assert!(kinds.skip_while(|kind| *kind != "shutdown").all(|kind| kind != "kill-client"), "{text}");
