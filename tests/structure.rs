@@ -196,7 +196,7 @@ fn plan_scenario_and_flows_have_no_large_cycle_of_files() {
 
 #[test]
 fn each_module_of_plan_uses_only_earlier_ones() {
-    let modules = "diagnostics values settings checks expressions fault keys tables plan write link systems";
+    let modules = "diagnostics values settings checks expressions fault keys tables plan write secrets link systems";
     assert_layers("crates/model/plan/src", modules);
 }
 

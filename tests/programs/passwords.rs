@@ -1,4 +1,4 @@
-//! Checks that only the plan of a run has its passwords.
+//! Checks that the output of a run shows asterisks for its passwords.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use crate::support::{assert_exit, odradek};
 
 #[test]
 #[ignore = "slow"]
-fn a_password_is_in_no_output_of_a_run_except_its_plan() {
+fn a_password_is_in_no_output_of_a_run() {
     let scenario = "[cluster]\nsystem = 'rabbitmq'\nbrokers = 1\n[phases]\nwarmup = '2s'\nchaos = '1s'\nsettle = '2s'\n\
         [[user]]\nname = 'app'\npassword = 'to-be-replaced'\n[[user]]\nname = 'other'\npassword = 'hunter/2 two'\n\
         [[user]]\nname = 'short'\npassword = 'hunt'\n\
@@ -24,9 +24,9 @@ fn a_password_is_in_no_output_of_a_run_except_its_plan() {
     assert!(!run.text.contains("hunt") && !header.plan.contains("hunt"), "{}{}", run.text, header.plan);
     for file in fs::read_dir(&folder).unwrap().map(Result::unwrap) {
         let has_password = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunt");
-        assert_eq!(has_password, file.file_name() == "plan.toml", "{file:?}");
+        assert!(!has_password, "{file:?}");
     }
-    assert!(odradek(&folder, &["replay", "."]).status.success());
+    assert_exit(&folder, &["replay", ".", "--set", "user.app.password=hunter@1"], 0);
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn the_secrets_of_servers_variables_and_headers_are_in_no_result_and_the_run_can
     assert!(odradek(&folder, &["report", "."]).status.success());
     for file in fs::read_dir(&folder).unwrap().map(Result::unwrap) {
         let has_secret = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunter");
-        assert_eq!(has_secret, file.file_name() == "plan.toml", "{file:?}");
+        assert!(!has_secret, "{file:?}");
     }
     assert_exit(&folder, &["replay", "."], 0);
 }

@@ -69,8 +69,10 @@ pub fn write_run(folder: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<Pa
         writer.finish().map(drop)
     })?;
     let verdict = serde_json::to_string(&outcome.record)? + "\n";
-    let digest = outcome.digest.render(false);
-    for (name, text) in [("plan.toml", &plan.to_toml()), ("digest.txt", &digest), ("verdict.json", &verdict)] {
+    let digest = plan.masker().hide(outcome.digest.render(false));
+    for (name, text) in
+        [("plan.toml", &plan.to_stored_toml(&|_, _| ())), ("digest.txt", &digest), ("verdict.json", &verdict)]
+    {
         write_atomically(&folder.join(name), |mut file| file.write_all(text.as_bytes()))?;
     }
     trace.canonicalize()

@@ -245,13 +245,4 @@ impl Cause {
     pub fn is_identified(&self) -> bool {
         self.mistake.is_some() || self.library_bug.is_some()
     }
-
-    /// All texts that quote the program or its data.
-    pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        let Difference { failed, succeeded, rows, .. } = &mut self.difference;
-        let of_rows = rows.iter_mut().flat_map(|row| [&mut row.label, &mut row.remark, &mut row.request]);
-        let results = self.marks.iter_mut().map(|mark| &mut mark.result);
-        let sentences = self.mistake.as_mut().map(|it| &mut it.text).into_iter().chain(&mut self.diagnosis);
-        of_rows.chain([failed]).chain(succeeded).chain(results).chain(sentences)
-    }
 }

@@ -350,7 +350,7 @@ pub struct Outcome {
 impl Outcome {
     /// The header of the run's trace file. `commit` is that of the program that writes it.
     pub fn trace_header(&self, plan: &plan::Plan, commit: &str) -> trace::Header {
-        let header = trace::Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), commit);
+        let header = trace::Header::new(&plan.name, plan.seed, plan.document().masked(), commit);
         trace::Header { dropped: self.record.events - self.events.len() as u64, ..header }
     }
 

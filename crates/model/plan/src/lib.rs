@@ -11,6 +11,7 @@ pub mod fault;
 pub mod keys;
 pub mod link;
 mod plan;
+pub mod secrets;
 pub mod settings;
 mod systems;
 pub mod tables;
@@ -26,9 +27,7 @@ pub use compat::Keepers;
 pub use diagnostics::diagnostic::{self, Diagnostic, ScenarioError};
 pub use diagnostics::location;
 pub use diagnostics::problem::{InputError, Problem};
-#[doc(hidden)]
-pub use diagnostics::secrets::hide_url_passwords;
-pub use diagnostics::secrets::{self, hide_secrets};
+pub use diagnostics::secrets::hide_secrets;
 pub use expressions::comparison::{Comparison, Metrics, Operator, Target};
 pub use expressions::condition::Condition;
 pub use expressions::function::{Argument, Function, Unit};
@@ -97,6 +96,7 @@ pub use tables::queue::topology::{Binding, Exchange, ExchangeType, Queue, QueueT
 pub use tables::reference::Reference;
 pub use tables::render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use tables::reseed::Reseed;
+pub use tables::secret::Secret;
 pub use tables::security::{Security, User};
 pub use tables::server::{Query, Server, ServerInit, ServerPreset, ServerReady};
 pub use tables::service::Service;

@@ -1,6 +1,7 @@
 //! Parses and validates scenario files, and resolves them to the [`Plan`] that the simulator runs.
 //!
-//! This crate reads no files and no clock. [`Scenario::parse`] reports all errors at once, each with its location.
+//! This crate reads no files and no clock, and of the environment only the variables that a scenario names as secrets.
+//! [`Scenario::parse`] reports all errors at once, each with its location.
 //! [`Scenario::resolve`] turns a scenario and a seed into a plan.
 //!
 //! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`], [`APIS`] and [`TABLES`] are Kafka's, and so
@@ -22,8 +23,6 @@ mod templates;
 #[allow(deprecated)]
 pub use plan::Keepers;
 pub use plan::all_settings as settings;
-#[doc(hidden)]
-pub use plan::hide_url_passwords;
 #[doc(hidden)]
 pub use plan::secrets::is_secret_name;
 pub use plan::{
@@ -58,6 +57,8 @@ pub use self::help::templates::ProgramTemplate;
 pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, scenario_of};
 pub use self::import::kafka::properties::{Destination, Properties, Topology};
 pub use self::read::variants::Variant;
+#[cfg(not(target_arch = "wasm32"))]
+pub use self::syntax::secret_files::Place as SecretPlace;
 pub use self::syntax::words::split_command;
 pub use self::systems::kafka::properties::format::{Property, parse as parse_properties};
 pub use self::systems::kafka::properties::harmless::is_harmless;

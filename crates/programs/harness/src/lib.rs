@@ -76,7 +76,7 @@ pub(crate) struct Programs {
     directory: OnceCell<Directory>,
     tls: OnceCell<::tls::SimulatedServer>,
     pub disks: disk::Disks,
-    secrets: OnceCell<plan::secrets::Secrets>,
+    masker: OnceCell<plan::secrets::Masker>,
     pub log: RefCell<ProgramLog>,
     inspector: inspection::Inspector,
     /// The provisional queue whose declaration by a program has ended the run.
@@ -107,8 +107,8 @@ impl Programs {
         self.nodes.borrow().get(&name).cloned()
     }
 
-    fn secrets(&self) -> &plan::secrets::Secrets {
-        self.secrets.get().expect("`Prepared::install` has set the secrets")
+    fn masker(&self) -> &plan::secrets::Masker {
+        self.masker.get().expect("`Prepared::install` has set the masker")
     }
 
     fn all_nodes(&self) -> Vec<Rc<Node>> {
@@ -142,7 +142,7 @@ impl Programs {
             || problem == "address-refused" && subject.ends_with(OPENWIRE_PORT);
         let problem = if is_openwire { "openwire" } else { problem };
         let (node, subject) =
-            (host.name().to_string(), lines::truncate(&self.secrets().hide(subject.into()), MAX_SUBJECT_BYTES));
+            (host.name().to_string(), lines::truncate(&self.masker().hide(subject.into()), MAX_SUBJECT_BYTES));
         let warnings = &mut self.log.borrow_mut().warnings;
         let mut similar = warnings.iter().filter(|it| it.node == node && it.problem == problem);
         if similar.clone().count() >= MAX_WARNINGS || similar.any(|it| it.subject == subject) {

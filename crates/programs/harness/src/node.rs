@@ -356,7 +356,10 @@ impl Node {
         if run.state.abort.initialized() {
             return;
         }
-        run.programs().secrets().hide_all(failure.texts_mut());
+        // A failure may end the command without a report.
+        for text in failure.texts_mut() {
+            *text = run.programs().masker().hide(std::mem::take(text));
+        }
         if run.plan.learning.is_some() && self.owner.is_none() && run.programs().conflicting_queue.borrow().is_none() {
             return self.give_up(run, cause, failure.message());
         }

@@ -35,7 +35,7 @@ impl Prepared {
     /// Passes everything to a run of the same plan, with the cache that its programs may use.
     pub fn install(self, run: &RunContext, cache: Option<super::Cache>, inspection: Option<stacks::Inspection>) {
         let programs = run.programs();
-        _ = programs.secrets.set(run.plan.secrets());
+        _ = programs.masker.set(run.plan.masker());
         cache.into_iter().for_each(|cache| _ = programs.cache.set(cache));
         inspection.into_iter().for_each(|it| _ = programs.inspector.request.set(it));
         crate::inspection::watch_events(run);

@@ -13,6 +13,7 @@ use steps::{ErrorSeries, Item, LoggedStep, Refusal, Role, Step, StepName, StepRe
 use trace::{Name, Protocol};
 use tracer::ConnectionId;
 
+use crate::HasPrograms;
 use crate::node::Node;
 
 /// The steps that one write, arrival, output or sync completes. No fault can come between them.
@@ -83,7 +84,8 @@ impl<'a> ProcessSteps<'a> {
             None => reader.on_sent(&Bytes::copy_from_slice(bytes)),
         };
         *is_refusable = steps.iter().any(|step| step.is_refusable);
-        Found { steps, connection: Some((id, *peer)), is_received: false }
+        let connection = Some((id, *peer));
+        self.without_secrets(Found { steps, connection, is_received: false })
     }
 
     /// Lets the fault `error-response` act on the write that [`ProcessSteps::in_write`] has just read. Returns the bytes that replace it.
@@ -133,11 +135,23 @@ impl<'a> ProcessSteps<'a> {
 
     pub fn in_arrival(&mut self, id: ConnectionId, bytes: &[u8], connections: &Connections) -> Found {
         self.note_traffic(id, connections);
-        self.connection(id, connections).map_or_else(Found::default, |ConnectionSteps { peer, reader, .. }| Found {
-            steps: reader.on_received(&Bytes::copy_from_slice(bytes)),
-            connection: Some((id, *peer)),
-            is_received: true,
-        })
+        let Some(ConnectionSteps { peer, reader, .. }) = self.connection(id, connections) else {
+            return Found::default();
+        };
+        let steps = reader.on_received(&Bytes::copy_from_slice(bytes));
+        let connection = Some((id, *peer));
+        self.without_secrets(Found { steps, connection, is_received: true })
+    }
+
+    /// Hides the secrets in the names of the steps, which plans, tables and the names of folders store.
+    fn without_secrets(&self, mut found: Found) -> Found {
+        let masker = self.run.programs().masker();
+        for step in &mut found.steps {
+            if let Some(hidden) = masker.hide_in_name(step.name.as_str()) {
+                step.name = StepName::parse(&hidden);
+            }
+        }
+        found
     }
 
     pub fn in_lines(&self, lines: &[String]) -> Found {
@@ -156,8 +170,9 @@ impl<'a> ProcessSteps<'a> {
         }
     }
 
-    pub fn in_sync(file: &str) -> Found {
-        Found { steps: vec![Step::new(StepName::of_sync(&without_ids(file)), Role::Sync)], ..Found::default() }
+    pub fn in_sync(&self, file: &str) -> Found {
+        let step = Step::new(StepName::of_sync(&without_ids(file)), Role::Sync);
+        self.without_secrets(Found { steps: vec![step], ..Found::default() })
     }
 
     pub fn on_closed(&mut self, id: ConnectionId) {

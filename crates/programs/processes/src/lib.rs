@@ -34,5 +34,6 @@ pub use self::inputs::{Input, hash, path_state, settled_version};
 pub use self::installed::InstalledPaths;
 pub use self::locations::Locations;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
+pub use self::outputs::{IGNORE_ALL, is_output};
 pub use self::repeats::Repeats;
 pub use self::short_reads::ShortReads;

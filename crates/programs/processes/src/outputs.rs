@@ -14,6 +14,8 @@ const TEMPORARY_PREFIX: &str = ".odradek-";
 pub const ROOT_PREFIX: &str = "odradek-work-";
 /// The default folder of all results. A command may create it before it has any.
 const RUNS: &str = "runs";
+/// The content of the `.gitignore` in that folder.
+pub const IGNORE_ALL: &str = "# Odradek's results, which git ignores.\n*\n";
 /// The default folders whose files have no marks.
 const UNMARKED_FOLDERS: [&str; 2] = ["runs/pytest", "runs/flaw-bench"];
 /// The files to which a sweep appends. They are empty during its first runs.
@@ -114,6 +116,7 @@ fn is_output_file(path: &Path) -> bool {
         _ if name.starts_with(TEMPORARY_PREFIX) => true,
         _ if is_snapshot_name(name) => has(&|text| text.starts_with("---\nsource: odradek test\n")),
         _ if JOURNALS.contains(&name) => has(&|text| text.is_empty() || after_key(text).is_some()),
+        _ if name == ".gitignore" => has(&|text| text == IGNORE_ALL),
         _ if name == TABLES => has(&|text| text.starts_with("{\"type\":\"crash-points\"")),
         "jsonl" => has(&|text| {
             name == LEDGER && text.is_empty()

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use outcome::causes::SourceLine;
-use plan::secrets::{Secrets, hide_secrets};
+use plan::secrets::{Masker, hide_secrets};
 use plan::{Plan, Program};
 use tracer::{Runtime, WORKING_DIRECTORY};
 
@@ -35,15 +35,15 @@ pub struct Project {
     settings_files: Vec<PathBuf>,
     /// Whether the absolute paths of frames are this machine's.
     is_on_host: bool,
-    secrets: Secrets,
+    masker: Masker,
 }
 
 impl Project {
     pub fn of(plan: &Plan, program: &Program) -> Project {
-        Project::new(program.dir.clone().into(), program.container.is_none(), plan.secrets())
+        Project::new(program.dir.clone().into(), program.container.is_none(), plan.masker())
     }
 
-    pub(crate) fn new(dir: PathBuf, is_on_host: bool, secrets: Secrets) -> Project {
+    pub(crate) fn new(dir: PathBuf, is_on_host: bool, masker: Masker) -> Project {
         let mut files = Vec::new();
         let mut folders = vec![PathBuf::new()];
         let mut budget = 0..MAX_ENTRIES;
@@ -67,7 +67,7 @@ impl Project {
             files: with_extension(EXTENSIONS),
             settings_files: with_extension(SETTINGS_EXTENSIONS),
             is_on_host,
-            secrets,
+            masker,
         }
     }
 
@@ -171,7 +171,7 @@ impl Project {
     fn line(&self, file: &Path, number: u32, text: &str) -> SourceLine {
         let (current, mut line) = (std::env::current_dir().unwrap_or_default(), SourceLine::default());
         (line.file, line.line) = (file.strip_prefix(current).unwrap_or(file).display().to_string(), number);
-        line.text = hide_secrets(&self.secrets.hide(text.trim().to_owned())).chars().take(MAX_LINE_CHARS).collect();
+        line.text = hide_secrets(&self.masker.hide(text.trim().to_owned())).chars().take(MAX_LINE_CHARS).collect();
         line
     }
 

@@ -32,6 +32,7 @@ pub mod progress;
 mod repeat;
 pub mod report;
 pub mod resume;
+pub mod secrets;
 mod status;
 pub mod trace_spool;
 pub mod warnings;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use outcome::Warning;
 use outcome::guarantees::{Guarantees, Requests};
+use plan::secrets::Masker;
 use results::explanation::Explanation;
 use results::system::stored_name;
 use scenario::{Plan, System};
@@ -133,6 +134,18 @@ impl Report {
             tables: outcome.tables.clone(),
             guarantees: Guarantees::of(plan, &Requests::guarantees_in(plan, &outcome.events)),
             ..Report::new(plan, outcome.record.clone())
+        }
+    }
+
+    /// Hides the secrets in every text. The plan and the paths of the programs' files stay, since further runs depend on them.
+    pub(crate) fn hide_secrets(&mut self, masker: &Masker) {
+        if masker.is_empty() && self.programs.is_none() {
+            return;
+        }
+        let unmasked = self.programs.as_mut().map(ProgramReport::take_unmasked);
+        masker.hide_in(self);
+        if let Some((programs, unmasked)) = self.programs.as_mut().zip(unmasked) {
+            programs.restore(unmasked);
         }
     }
 

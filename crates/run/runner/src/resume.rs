@@ -34,6 +34,7 @@ pub fn key_of_scenario(first_plan: Plan, variant: Option<&str>) -> Key {
 fn relocatable_toml(mut plan: Plan) -> String {
     plan.all_programs_mut().for_each(|program| program.dir = files::shorten(Path::new(&program.dir)));
     scenario::original_paths(&mut plan).for_each(|path| *path = files::shorten(Path::new(path)));
+    plan.secrets.iter_mut().for_each(|secret| secret.file = None);
     plan.to_toml()
 }
 

@@ -32,7 +32,7 @@ impl SpoolWriter {
     }
 
     fn with_file(file: File, plan: &Plan) -> io::Result<SpoolWriter> {
-        let header = Header::new(&plan.name, plan.seed, plan.to_toml_without_passwords(), build::commit());
+        let header = Header::new(&plan.name, plan.seed, plan.document().masked(), build::commit());
         let (sink, chunks) = sync_channel(MAX_WAITING_CHUNKS);
         let hide_secrets = sim::hide_secrets(plan);
         let chunks = chunks.into_iter().map(move |mut chunk: Vec<Event>| {

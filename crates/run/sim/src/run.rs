@@ -282,10 +282,17 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, mut recording: Recordi
 }
 
 /// Returns a function that hides the plan's secrets in events. Those of an [`Outcome`] have none, but a sink gets them unchanged.
+/// During the run they keep their secrets, since an id that is changed would not match.
 #[doc(hidden)]
 pub fn hide_secrets(plan: &Plan) -> impl Fn(&mut [trace::Event]) + Send + use<> {
-    let secrets = plan.secrets();
-    move |events| conclude::secrets::hide_in_events(&secrets, events)
+    let masker = plan.masker();
+    // A program may have a URL with a password that the plan does not.
+    let may_have_secrets = !masker.is_empty() || plan.has_processes();
+    move |events| {
+        if may_have_secrets {
+            events.iter_mut().for_each(|event| masker.hide_in(event));
+        }
+    }
 }
 
 /// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a

@@ -61,7 +61,7 @@ impl Entry {
 
 /// Creates the folder of a corpus, unless it exists.
 pub fn create(folder: &Path) -> Result<(), CliError> {
-    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create the folder", &error))
+    output::create_folder(folder).map_err(|error| CliError::file(folder, "create the folder", &error))
 }
 
 /// Reads the entries in the order of their names. Warns of each `.json` file that is no entry, and ignores other files.

@@ -60,7 +60,7 @@ fn files(side: &Side) -> BTreeMap<String, String> {
 }
 
 fn settings(plan: &Plan) -> BTreeMap<String, String> {
-    let (mut settings, text) = (BTreeMap::new(), plan.to_toml_without_passwords());
+    let (mut settings, text) = (BTreeMap::new(), plan.document().anonymous());
     add(&mut settings, "", &Value::Table(text.parse().expect("a plan is written as valid TOML")));
     settings
 }

@@ -156,7 +156,7 @@ fn request_text(run: &Evidence<'_>, hop: &Hop<'_>) -> String {
         lines.drain(..body.unwrap_or(lines.len()));
     }
     let words: Vec<&str> = lines.iter().flat_map(|line| line.split(is_gap)).filter(|word| !word.is_empty()).collect();
-    let text = run.secrets.hide(words.join(" "));
+    let text = run.masker.hide(words.join(" "));
     shorten(&plan::secrets::hide_secrets(&text))
 }
 

@@ -1,7 +1,7 @@
 //! Gathers what a run with programs knows about the work on one flow.
 
 use plan::matching::{Field, Part};
-use plan::secrets::Secrets;
+use plan::secrets::Masker;
 use plan::{Flow, FlowEnd, FlowKey, Plan, Times};
 use sorted::Set;
 use steps::Log;
@@ -26,7 +26,7 @@ pub struct Evidence<'a> {
     pub faults: &'a [FaultSpan],
     pub calls: &'a Calls,
     pub connections: &'a Connections,
-    pub secrets: Secrets,
+    pub masker: Masker,
     /// The beginning of the final read.
     pub verify: Stamp,
     pub brokers: Set<Name>,
@@ -53,7 +53,7 @@ impl<'a> Evidence<'a> {
             log,
             readers,
             connections: &history.connections,
-            secrets: plan.secrets(),
+            masker: plan.masker(),
             id_fields: (0..flow.ends().count()).filter_map(|end| id_field(flow.part(end))).collect(),
             activity: &history.activity,
             faults: &history.faults,

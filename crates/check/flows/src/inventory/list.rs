@@ -153,7 +153,7 @@ impl ProgramStep {
 
 fn describe_exits(run: &FinishedRun<'_>) -> Vec<String> {
     let activity = &run.history.activity;
-    let secrets = run.plan.secrets();
+    let masker = run.plan.masker();
     let mut nodes = BTreeSet::new();
     let mut exits = Vec::new();
     for exit in &activity.changes {
@@ -161,7 +161,7 @@ fn describe_exits(run: &FinishedRun<'_>) -> Vec<String> {
         if status.as_str() != "exit status 0" && nodes.insert(exit.node) {
             let output = last_lines(activity, exit);
             let remark = if output.is_empty() { "without any output" } else { "after these lines:" };
-            exits.push(secrets.hide(format!("{} ended with {status} at {} {remark}{output}", exit.node, exit.stamp)));
+            exits.push(masker.hide(format!("{} ended with {status} at {} {remark}{output}", exit.node, exit.stamp)));
         }
     }
     exits

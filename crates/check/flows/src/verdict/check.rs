@@ -39,10 +39,6 @@ pub fn check(run: &FinishedRun<'_>, runs: Option<ComparedRuns<'_>>) -> Vec<FlowR
         results.push(result);
     }
     behaviour::record(&mut results, compared.as_ref());
-    let secrets = run.plan.secrets();
-    for result in &mut results {
-        result.hide_secrets(&secrets);
-    }
     results
 }
 

@@ -1,9 +1,8 @@
 //! Defines the result of one flow.
 
 use judge::Finding;
+use outcome::FlowRecord;
 use outcome::causes::Cause;
-use outcome::{Behaviour, FlowRecord};
-use plan::secrets::Secrets;
 use trace::{Journey, Name};
 
 use super::held::HeldInput;
@@ -81,36 +80,5 @@ impl FlowResult {
     pub fn add_vacuity(&mut self, reason: String) {
         self.vacuity.get_or_insert(reason);
         self.success = None;
-    }
-
-    /// Hides the secrets in the texts that quote items and steps.
-    pub(super) fn hide_secrets(&mut self, secrets: &Secrets) {
-        secrets.hide_all(self.findings.iter_mut().map(|finding| &mut finding.summary));
-        secrets.hide_all(self.vacuity.as_mut());
-        secrets.hide_all(self.standstill.as_mut());
-        if let Some(record) = &mut self.record {
-            secrets.hide_all(record.mistakes.values_mut().map(|mistake| &mut mistake.text));
-            secrets.hide_all(record.causes.values_mut().flatten().flat_map(|cause| cause.texts_mut()));
-            secrets.hide_all(record.harms.values_mut().flat_map(|harm| [&mut harm.headline, &mut harm.detail]));
-            for behaviours in record.behaviours.values_mut() {
-                let hide = |behaviour: Behaviour| behaviour.into_iter().map(|text| secrets.hide(text)).collect();
-                *behaviours = std::mem::take(behaviours).into_iter().map(hide).collect();
-            }
-        }
-        if let Some(held) = &mut self.held_input {
-            secrets.hide_all(held.cause.texts_mut());
-            hide_in_journey(secrets, &mut held.journey);
-        }
-        for (_, journey) in &mut self.journeys {
-            hide_in_journey(secrets, journey);
-        }
-    }
-}
-
-fn hide_in_journey(secrets: &Secrets, journey: &mut Journey) {
-    secrets.hide_all(journey.mistake.as_mut().map(|mistake| &mut mistake.text));
-    for message in &mut journey.messages {
-        secrets.hide_all(message.rows.iter_mut().map(|row| &mut row.text));
-        secrets.hide_all([&mut message.id, &mut message.result]);
     }
 }

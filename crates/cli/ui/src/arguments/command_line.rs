@@ -84,11 +84,6 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
 /// Hides the value of a `--set` that gives a secret, since commands are printed and stored.
 fn without_password(set: &str) -> String {
     let (path, value) = set.split_once('=').map_or((set, ""), |(path, value)| (path.trim(), value));
-    // A value may be a table of variables or headers, or a command with options.
-    let is_compound = value.trim_start().starts_with(['{', '[']);
-    let is_break = |it: char| !it.is_alphanumeric() && !"._-".contains(it);
-    let keys = value.rsplit('=').skip(1).filter_map(|before| before.rsplit(is_break).find(|word| !word.is_empty()));
-    let inner = keys.chain(value.split(is_break).filter(|word| word.starts_with("--"))).filter(|_| is_compound);
-    let is_secret = path == "user" || path.rsplit('.').take(1).chain(inner).any(scenario::is_secret_name);
-    if is_secret { format!("{path}=(hidden)") } else { scenario::hide_url_passwords(set.to_owned()) }
+    let has_secret = plan::secrets::Document::of_value(path, value.trim()).values().next().is_some();
+    if has_secret || path.starts_with("secret.") { format!("{path}=(hidden)") } else { set.to_owned() }
 }

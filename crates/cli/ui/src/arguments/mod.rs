@@ -66,7 +66,7 @@ pub enum Command {
     Merge(Merge),
     /// Accept known findings of a crash-point test, so that only new findings fail.
     Accept(Accept),
-    /// Hide the secrets in the plans of stored runs before you share them.
+    /// Remove the secrets from runs that release 0.5.0 or an earlier one stored.
     Redact(Redact),
     /// Reduce a failing run to the smallest one that fails the same way.
     Shrink(Shrink),
@@ -271,7 +271,7 @@ pub struct Replay {
     /// A run directory, or a plan file.
     #[arg(value_name = "DIR|PLAN")]
     pub what: PathBuf,
-    /// Supply a secret that `odradek redact` hid, if the scenario file does not contain it (repeatable).
+    /// Supply a secret that is in no file and in no variable, as the run got it (repeatable).
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
 }

@@ -20,6 +20,7 @@ mod new_from;
 mod new_images;
 mod new_layout;
 mod new_learn;
+mod new_secrets;
 pub mod plan;
 pub mod redact;
 pub mod replay;

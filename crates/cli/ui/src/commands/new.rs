@@ -10,6 +10,7 @@ use runner::error::CliError;
 use scenario::{ProgramTemplate, Scenario};
 
 use super::new_learn;
+use super::new_secrets::Referring;
 use crate::arguments::New;
 use crate::arguments::command_line::program;
 use crate::input::source::on_disk;
@@ -48,7 +49,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     if arguments.learn {
         return new_learn::complete(arguments, &path, Some(&whole), sample.as_ref());
     }
-    create(&path, &learn::layout::with_short_lines(&whole))?;
+    create_scenario(arguments, &path, &whole)?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     if arguments.command.is_empty() {
@@ -110,10 +111,23 @@ pub(super) fn search_variant(system: scenario::System, text: &str, keeps_cluster
     }
 }
 
+/// Writes a new scenario, with references in place of its secrets.
+pub(super) fn create_scenario(arguments: &New, path: &Path, text: &str) -> Result<(), CliError> {
+    create_folder_of(path)?;
+    let scenario = Referring::new(text.to_owned(), path, &arguments.var);
+    create(path, &learn::layout::with_short_lines(&scenario.text))?;
+    scenario.print_note();
+    Ok(())
+}
+
+fn create_folder_of(file: &Path) -> Result<(), CliError> {
+    let folder = file.parent().unwrap_or(Path::new(FOLDER));
+    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))
+}
+
 /// Writes a file that does not exist yet. A failure leaves no file.
 pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
-    let folder = path.parent().unwrap_or(Path::new(FOLDER));
-    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
+    create_folder_of(path)?;
     crate::output::create_new(path, text)
 }
 

@@ -4,9 +4,10 @@ use std::io::{BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use deployment::application::{Application, EntryKind, Machine, MissingCommand, listed_files};
+use deployment::application::{Application, EntryKind, Machine, MissingCommand, SECRETS_FOLDER, listed_files};
 use deployment::{Input, Options};
 use learn::samples::Sample;
+use plan::secrets::Document;
 use runner::Status;
 use runner::error::CliError;
 use scenario::{Problem, ProgramTemplate, Scenario};
@@ -59,24 +60,38 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
     }
     let text = learn::add_runtime_options(&text, ProgramTemplate::with_runtime_options).map_err(CliError::input)?;
     let text = super::new::with_stubs(arguments, &text)?;
-    let is_used = |file: &Path| file.file_name().is_some_and(|name| text.contains(&*name.to_string_lossy()));
-    for (file, content) in application.files().iter().filter(|(file, _)| is_used(file)) {
-        if fs::read_to_string(file).ok().as_ref() != Some(content) {
-            create(file, content)?;
-            errln!(
-                "note: wrote {}, which has a config or a secret of the compose file",
-                state::one_line(&file.display().to_string())
-            );
-        }
-    }
+    write_configs(&application, &text)?;
     application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     if arguments.learn {
         print_parts(&application)?;
         return super::new_learn::complete(arguments, path, Some(&text), sample);
     }
-    create(path, &learn::layout::with_short_lines(&text))?;
+    super::new::create_scenario(arguments, path, &text)?;
     print_summary(&application, path)?;
     Ok(Status::Good)
+}
+
+/// Writes the configs whose text is in the compose file, and names those with a secret, which the user must write.
+fn write_configs(application: &Application, scenario: &str) -> Result<(), CliError> {
+    let is_used = |file: &Path| file.file_name().is_some_and(|name| scenario.contains(&*name.to_string_lossy()));
+    let masker = Document::new(scenario.to_owned(), &[]).into_masker();
+    for (file, content) in application.files().iter().filter(|(file, _)| is_used(file)) {
+        if fs::read_to_string(file).ok().as_ref() == Some(content) {
+            continue;
+        }
+        let name = file.display().to_string();
+        let name = state::one_line(&name);
+        let has_secret = masker.hide(content.clone()) != *content || plan::hide_secrets(content) != **content;
+        if has_secret || file.starts_with(SECRETS_FOLDER) {
+            errln!(
+                "note: a config or a secret of the compose file is not copied, so write it to {name}, and let git ignore that"
+            );
+        } else {
+            create(file, content)?;
+            errln!("note: wrote {name}, which has a config of the compose file");
+        }
+    }
+    Ok(())
 }
 
 /// Reads the named files. As for `docker compose`, a folder stands for those of `COMPOSE_FILE`, or for its compose file and that
@@ -167,7 +182,7 @@ fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
     let (mut out, path) = (io::stdout().lock(), path.display());
     writeln!(out, "wrote {path}")?;
     print_parts(application)?;
-    writeln!(out, "note:  the file has the values of all variables, so look for secrets before you commit it")?;
+    writeln!(out, "note:  the file has the value of each variable whose name does not look secret")?;
     match application.has_services() {
         true if !application.has_host_services() => writeln!(out, "next:  complete the parts marked \"to fill in\"")?,
         true => writeln!(out, "next:  install the services' libraries, and complete the parts marked \"to fill in\"")?,

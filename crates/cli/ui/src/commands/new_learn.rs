@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use learn::layout::{has_wide_line, with_input_and_checks_first, with_short_lines};
 use learn::samples::{Message, Sample};
@@ -14,6 +14,7 @@ use scenario::{Options, Plan, Scenario};
 use sim::{CheckResult, Conclusion};
 
 use super::new_layout::Layout;
+use super::new_secrets::Referring;
 use crate::arguments::New;
 use crate::arguments::command_line::program;
 use crate::input::containers;
@@ -46,8 +47,7 @@ fn current_folder_from(scenario: &Path) -> PathBuf {
         // Only the folder of new scenarios may be missing.
         return "..".into();
     };
-    let shared = folder.iter().zip(&current).take_while(|(left, right)| left == right).count();
-    folder.iter().skip(shared).map(|_| "..".as_ref()).chain(current.iter().skip(shared)).collect()
+    files::relative(&current, &folder).components().filter(|part| *part != Component::CurDir).collect()
 }
 
 /// Completes the text of a new scenario and writes it, or without a text completes the file.
@@ -86,11 +86,14 @@ pub(super) fn complete(
             })),
         }
     })?;
-    match text {
-        Some(_) => files::create_new(path, &with_short_lines(&with_input_and_checks_first(&learned.text)))?,
+    if text.is_some() {
+        super::new::create_scenario(arguments, path, &with_input_and_checks_first(&learned.text))?;
+    } else {
+        let scenario = Referring::completed(&original, learned.text.clone(), path);
         // The user's own file keeps its order, and its lines if they are wide already.
-        None if has_wide_line(&original) => replace_unchanged(path, &bytes, &learned.text)?,
-        None => replace_unchanged(path, &bytes, &with_short_lines(&learned.text))?,
+        let text = if has_wide_line(&original) { scenario.text.clone() } else { with_short_lines(&scenario.text) };
+        replace_unchanged(path, &bytes, &text)?;
+        scenario.print_note();
     }
     print(&learned, path, &offer)?;
     Ok(if learned.findings.is_empty() { Status::Good } else { Status::Failed })
@@ -129,7 +132,7 @@ fn print(learned: &Learned, path: &Path, offer: &str) -> std::io::Result<()> {
     }
     learned.notes.iter().for_each(|note| errln!("note: {note}"));
     writeln!(out, "\nwrote {path}")?;
-    writeln!(out, "next:  check the lines that say \"Learned\", and look for secrets before you commit the file")?;
+    writeln!(out, "next:  check the lines that say \"Learned\"")?;
     writeln!(out, "try:   {} sweep {path} --crash-points", program())
 }
 

@@ -32,7 +32,7 @@ fn print_file(arguments: &Plan, path: &Path) -> Result<Status, CliError> {
     input::warn(&plans);
     let mut out = crate::output::listing();
     if arguments.toml {
-        out.write_all(plans[0].to_toml().as_bytes())?;
+        out.write_all(runner::secrets::stored_plan(&plans[0], None).as_bytes())?;
         return Ok(Status::Good);
     }
     for (index, (scenario, plan)) in scenarios.iter().zip(&plans).enumerate() {
@@ -131,17 +131,18 @@ fn print_original(out: &mut impl Write, original: &scenario::Original) -> std::i
 
 /// Prints the programs, the routes of the stubs and the flows.
 fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Result<()> {
-    let plan = &plan.without_passwords();
+    let masker = plan.masker();
+    let shown = |text: &str, node: &str| masker.hide(plan.expand(text, node));
     for program in &plan.programs {
         let node = format!("{}-0", program.service);
         let words: Vec<String> =
-            program.described_words().into_iter().map(|it| shell_quote(&plan.expand(&it, &node))).collect();
+            program.described_words().into_iter().map(|it| shell_quote(&shown(&it, &node))).collect();
         let line = format!("{}: {}, in {}", program.service, scenario::hide_secrets(&words.join(" ")), program.dir);
         let line = line + &program.port.map(|port| format!(", on port {port}")).unwrap_or_default();
         writeln!(out, "program   {}", state::one_line(&line))?;
     }
     for server in &plan.servers {
-        let words = server.program.described_words().into_iter().map(|it| shell_quote(&plan.expand(&it, &server.name)));
+        let words = server.program.described_words().into_iter().map(|it| shell_quote(&shown(&it, &server.name)));
         let words: Vec<String> = server.preset.iter().map(ToString::to_string).chain(words).collect();
         let queries = server.queries.keys().map(|name| format!(", fact({name})"));
         let reads: String = queries.chain(server.checks.keys().map(|name| format!(", check {name}"))).collect();
@@ -158,7 +159,7 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
     }
     for it in &plan.callers {
-        let url = scenario::hide_secrets(&plan.expand(&it.url, "")).into_owned();
+        let url = scenario::hide_secrets(&shown(&it.url, "")).into_owned();
         let line = format!("{}: {} {url} at {} as fact({})", it.name, it.method, it.rate, it.fact);
         writeln!(out, "caller    {}", state::one_line(&line))?;
     }

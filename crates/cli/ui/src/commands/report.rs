@@ -84,7 +84,7 @@ pub(super) fn write_run(
 ) -> Result<(), CliError> {
     let path = directory.join(PLAN);
     let text = input::text(&path)?;
-    let plan = Plan::parse(&path.display().to_string(), &text)?;
+    let plan = Plan::parse(&path.display().to_string(), &plan::secrets::without_references(&text))?;
     let digest = directory.join(DIGEST);
     let digest = if digest.exists() { input::text(&digest)? } else { String::new() };
     output::check(report_path, HTML)?;
@@ -95,8 +95,10 @@ pub(super) fn write_run(
     let own_nodes: Vec<String> = labels.keys().map(ToString::to_string).collect();
     let mut lanes = has_trace.then(|| lanes::lanes(&events, &own_nodes).with_violations(&record.violations));
     let cluster = (View::of(&plan).new_report)(&plan, record, &events, violation, lanes.as_mut());
-    let without_passwords = plan.to_toml_without_passwords();
-    let hides_passwords = without_passwords != plan.to_toml();
+    // The plan of an earlier release has its secrets.
+    let document = plan.document();
+    let hides_passwords = document.values().next().is_some();
+    let without_passwords = document.masked();
     let page = html(&Report {
         record,
         explanation: runner::directory::read_verdict(directory)?.and_then(|verdict| verdict.explanation).as_ref(),

@@ -1,37 +1,29 @@
-//! Lists the secrets that a plan has, and finds them again for a plan in which `odradek redact` has hidden them.
+//! Finds the secrets of a plan in which `odradek redact` of release 0.5.0 has put asterisks.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use runner::directory::{self, REDACTED};
+use results::VerdictFile;
+use runner::directory::{self, REDACTED, VERDICT};
 use runner::error::CliError;
+use runner::files::input;
 use runner::programs::files::{list, shorten};
 use scenario::Plan;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use toml::Value;
 
 use super::source::Source;
 use crate::arguments::Changes;
 
 /// The content of a run's [`REDACTED`].
-#[derive(Serialize, Deserialize)]
-#[serde(tag = "type", rename = "redacted")]
-pub struct Redacted {
+#[derive(Deserialize)]
+struct Redacted {
     /// The values that are hidden, as `--set` names them.
-    pub paths: Vec<String>,
+    paths: Vec<String>,
 }
 
 /// The values of a plan, by their paths in `--set`.
 type Values = BTreeMap<String, Value>;
-
-impl Redacted {
-    /// The values that have a secret.
-    pub fn of(plan: &Plan) -> Redacted {
-        let (real, hidden) = (values_of(&plan.to_toml()), values_of(&plan.to_toml_without_passwords()));
-        let differing = real.into_iter().filter(|(path, value)| hidden.get(path) != Some(value));
-        Redacted { paths: differing.map(|(path, _)| path).collect() }
-    }
-}
 
 /// Returns the changes that give a redacted plan its secrets again, and none for any other source. A secret comes from the run's
 /// scenario, unless the user's own changes have it.
@@ -44,7 +36,7 @@ pub fn restore(source: &Source, own_changes: &[String]) -> Result<Vec<String>, C
         .map_err(|error| CliError::input(format!("error: {}: {error}", file.display())))?;
     let (stored, reference) = (values_of(text), plan_of_scenario(folder));
     let real = reference.as_ref().map(|plan| values_of(&plan.to_toml())).unwrap_or_default();
-    let hidden = reference.as_ref().map(|plan| values_of(&plan.to_toml_without_passwords())).unwrap_or_default();
+    let hidden = reference.as_ref().map(|plan| values_of(&plan.document().masked())).unwrap_or_default();
     let is_given = |path: &str| {
         own_changes.iter().any(|change| change.split_once('=').is_some_and(|(name, _)| name.trim() == path))
     };
@@ -72,8 +64,9 @@ pub fn restore(source: &Source, own_changes: &[String]) -> Result<Vec<String>, C
 }
 
 /// The plan that the scenario of a stored run gives today.
-fn plan_of_scenario(folder: &Path) -> Option<Plan> {
-    let verdict = directory::read_verdict(folder).ok()??;
+pub fn plan_of_scenario(folder: &Path) -> Option<Plan> {
+    // The files of the run must not become inputs, since `redact` replaces them.
+    let verdict = VerdictFile::from_json(&input::peek(&folder.join(VERDICT), input::TEXT_LIMIT)?).ok()?;
     // A run whose source is a stored plan could lead back here.
     let file =
         verdict.source.filter(|source| Path::new(source).is_file() && !Path::new(source).ends_with(directory::PLAN))?;

@@ -1,10 +1,11 @@
 //! Saves a failing plan in `scenarios/regressions/`, where `odradek test` runs it.
 
 use std::fs;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use plan::Signature;
 use runner::error::CliError;
+use runner::files::output::relative;
 use scenario::Plan;
 
 use crate::{input, output};
@@ -34,7 +35,7 @@ pub fn check(name: Option<&str>) -> Result<(), CliError> {
 /// oracle, and a file that has the same content is used again.
 pub fn save(plan: &Plan, signature: &str, source: &str, name: Option<&str>) -> Result<PathBuf, CliError> {
     let folder = fs::canonicalize(FOLDER).map_err(|error| CliError::file(Path::new(FOLDER), "read", &error))?;
-    let text_as = |name: &str| header(plan, signature, source) + &portable(plan, name, &folder).to_toml();
+    let text_as = |name: &str| header(plan, signature, source) + &portable(plan, name, &folder);
     let is_saved = |name: &str| input::text(&path_of(name)).is_ok_and(|it| it.replace("\r\n", "\n") == text_as(name));
     let name = name.map(str::to_owned).unwrap_or_else(|| {
         let stem = default_name(&plan.name, signature);
@@ -43,7 +44,7 @@ pub fn save(plan: &Plan, signature: &str, source: &str, name: Option<&str>) -> R
     });
     let (path, text) = (path_of(&name), text_as(&name));
     if !is_saved(&name) {
-        Plan::parse(&path.display().to_string(), &text)?;
+        Plan::parse(&path.display().to_string(), &plan::secrets::without_references(&text))?;
         output::create_new(&path, &text)?;
     }
     Ok(path)
@@ -66,8 +67,8 @@ fn default_name(scenario: &str, signature: &str) -> String {
     name[..name.len().min(MAX_NAME_BYTES - 4)].to_owned()
 }
 
-/// The plan under its own name, and without what ties it to this checkout or to this version of its programs.
-fn portable(plan: &Plan, name: &str, folder: &Path) -> Plan {
+/// The plan's text under its own name, and without what ties it to this checkout or to this version of its programs.
+fn portable(plan: &Plan, name: &str, folder: &Path) -> String {
     let mut plan = plan.clone();
     plan.name = name.to_owned();
     let relocate =
@@ -80,15 +81,10 @@ fn portable(plan: &Plan, name: &str, folder: &Path) -> Plan {
         // Without a slash, the path could be read as a version or as the name of a plugin.
         *path = Some(relocate(path)).filter(|it| it.contains('/')).unwrap_or_else(|| format!("./{}", relocate(path)));
     }
-    plan
-}
-
-/// The path that leads from `base` to `target`. Both are canonical.
-fn relative(target: &Path, base: &Path) -> PathBuf {
-    let common = target.components().zip(base.components()).take_while(|(left, right)| left == right).count();
-    let up = base.components().skip(common).map(|_| Component::ParentDir);
-    let path: PathBuf = up.chain(target.components().skip(common)).collect();
-    if path.as_os_str().is_empty() { ".".into() } else { path }
+    plan.to_stored_toml(&|secret, masker| {
+        runner::secrets::locate(secret, masker, None);
+        secret.file = secret.file.as_deref().map(relocate);
+    })
 }
 
 fn header(plan: &Plan, signature: &str, source: &str) -> String {

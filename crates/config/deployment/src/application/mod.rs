@@ -15,6 +15,7 @@ pub(crate) use self::cluster::{ClusterTables, Table};
 use self::images::ContainerSpec;
 pub use self::images::{FoundImage, WantedImage};
 pub(crate) use self::startup::{Startup, health_command};
+pub use crate::formats::compose::application::contents::SECRETS_FOLDER;
 pub use crate::formats::compose::listed_files;
 use crate::{Files, Input, Location, Message, Options};
 

@@ -4,7 +4,7 @@ use super::root;
 use crate::keys::Table;
 use crate::tables::{
     caller, chaos, container, disk, expect, fault, flow, network, note, original, phases, program, reference, reseed,
-    security, server, service, step, stub, variant,
+    secret, security, server, service, step, stub, variant,
 };
 use crate::{Key, System, TableForm};
 
@@ -12,6 +12,7 @@ use crate::{Key, System, TableForm};
 pub(crate) const COMMON: &[Table] = &[
     ORIGINAL,
     USER,
+    SECRET,
     SERVICE,
     PROGRAM,
     CONTAINER,
@@ -57,6 +58,14 @@ const USER: Table = Table {
     header: "[[user]]",
     meaning: "An account on the brokers. With any user, programs must log in.",
     groups: &[security::user::DECLARATIONS],
+    ..Table::EMPTY
+};
+
+const SECRET: Table = Table {
+    path: "secret",
+    header: "[[secret]]",
+    meaning: "A value that is kept outside the scenario, and out of every file that Odradek writes.",
+    groups: &[secret::keys::DECLARATIONS],
     ..Table::EMPTY
 };
 

@@ -11,7 +11,6 @@ pub(crate) mod learning;
 pub(crate) mod nodes;
 pub(crate) mod options;
 pub mod placeholders;
-mod secrets;
 mod security;
 mod services;
 pub(crate) mod system;
@@ -54,6 +53,8 @@ declare_keys! {
         pub original: crate::Original,
         /// The users and the encryption with which programs connect.
         pub security: crate::Security,
+        /// The entries of `[[secret]]`, each with its value if that is available.
+        pub secrets: Vec<crate::Secret>,
         /// The declared topics, in file order.
         pub topics: Vec<Topic>,
         /// The queues, exchanges and bindings of a queue broker, and the options of its clients.

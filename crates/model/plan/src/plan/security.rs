@@ -1,7 +1,6 @@
 //! Derives the TLS ports and the passwords of a plan's brokers.
 
-use crate::tables::security::DEFAULT_PASS;
-use crate::{Plan, Value};
+use crate::Plan;
 
 impl Plan {
     /// Whether the brokers or a stub require TLS.
@@ -29,19 +28,6 @@ impl Plan {
     fn tls_ports(&self) -> impl Iterator<Item = &(u16, u16)> {
         let ports = if self.security.tls { self.system.catalogue().tls_ports } else { &[] };
         ports.iter()
-    }
-
-    /// RabbitMQ's `default_pass`, unless that is the well-known default.
-    pub(crate) fn default_password(&self) -> Option<&String> {
-        self.cluster.config.given().find_map(|(name, value)| match value {
-            Value::Text(password) if name == DEFAULT_PASS && password != "guest" => Some(password),
-            _ => None,
-        })
-    }
-
-    pub(crate) fn broker_passwords(&self) -> impl Iterator<Item = &str> {
-        let own = self.security.users.iter().map(|user| &user.password).chain(self.default_password());
-        own.map(String::as_str).chain(self.definitions.content.secrets())
     }
 
     /// The password of a `[[user]]`, or of a user that RabbitMQ's definitions give one in plain text.

@@ -26,6 +26,7 @@ pub mod rabbitmq;
 pub mod reference;
 pub(crate) mod render;
 pub mod reseed;
+pub mod secret;
 pub mod security;
 pub mod server;
 pub mod service;

@@ -8,8 +8,6 @@ use crate::keys::declare_keys;
 pub const CA_PATH: &str = "/odradek-work/.tmp/odradek-ca.pem";
 /// The value of `{truststore}`: the same certificate in a Java key store.
 pub const TRUSTSTORE_PATH: &str = "/odradek-work/.tmp/odradek-truststore.jks";
-/// RabbitMQ's setting for the password of `default_user`.
-pub(crate) const DEFAULT_PASS: &str = "default_pass";
 
 /// The key `tls` of `[cluster]`, and the tables `[[user]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,7 +55,7 @@ declare_keys! {
     pub mod user {
         /// The name with which a program logs in.
         NAME("name", example = r#""billing""#): String;
-        /// The password, which `{password:NAME}` passes to a program. Traces and reports hide it.
+        /// The password, which `{password:NAME}` passes to a program. It is a secret, so no file of a run has it.
         PASSWORD("password", example = r#""not-a-real-one""#): String;
     }
 }

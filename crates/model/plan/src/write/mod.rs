@@ -16,17 +16,33 @@ mod stub;
 
 use crate::keys::{ToToml, Writer};
 use crate::plan::root;
-use crate::tables::variant;
+use crate::tables::{secret, variant};
 pub use crate::values::toml::{inline_table, key, string_array, text};
-use crate::{Config, Plan, SCHEMA};
+use crate::{Config, Plan, SCHEMA, Secret, System};
 
 impl Plan {
-    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan.
+    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan. It has the secrets, so a file gets [`Plan::to_stored_toml`].
     pub fn to_toml(&self) -> String {
-        let mut out = Writer::new(&self.system.catalogue().grammar, "");
-        write_plan(&mut out, self);
-        out.finish()
+        without_secret_tables(self) + &secret_tables(&self.secrets)
     }
+}
+
+pub(crate) fn without_secret_tables(plan: &Plan) -> String {
+    let mut out = Writer::new(&plan.system.catalogue().grammar, "");
+    write_plan(&mut out, plan);
+    out.finish()
+}
+
+/// The `[[secret]]` of each secret, for the end of a document.
+pub fn secret_tables(secrets: &[Secret]) -> String {
+    let table = |secret: &Secret| {
+        let mut out = Writer::new(&System::default().catalogue().grammar, "");
+        out.header("secret");
+        out.key(secret::keys::NAME, &secret.name);
+        out.fields(secret);
+        out.finish()
+    };
+    secrets.iter().map(table).collect()
 }
 
 fn write_plan(out: &mut Writer, plan: &Plan) {

@@ -20,7 +20,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Adds the digests, and makes the `dir` of each program and the paths of the original absolute, if the folder of the text is known.
+    /// Adds the digests, and makes the `dir` of each program, the files of secrets and the paths of the original absolute, if the folder of the text is known.
     pub(super) fn locate_programs(&self, plan: &mut Plan) {
         for program in plan.all_programs_mut() {
             if let Some((container, digest)) = program.container.as_mut().zip(self.digests.get(&program.service)) {
@@ -40,6 +40,7 @@ impl Source {
             *path = absolute.display().to_string();
         };
         plan.all_programs_mut().for_each(|program| locate(&mut program.dir));
+        plan.secrets.iter_mut().filter_map(|secret| secret.file.as_mut()).for_each(locate);
         original_paths(plan).for_each(locate);
     }
 }

@@ -19,6 +19,7 @@ pub(crate) mod placeholders;
 pub(crate) mod program;
 mod quorum;
 pub(crate) mod reader;
+mod secrets;
 pub(crate) mod security;
 mod server;
 mod size;
@@ -66,7 +67,8 @@ pub(crate) fn document(
 ) -> (Option<Sections>, Report) {
     let mut reader = Reader::new(choose(document, System::default()), report);
     reader.plan.origin.file = file.to_owned();
-    let sections = sections(&mut reader, document, choose);
+    let document = secrets::resolve(&mut reader, document);
+    let sections = document.and_then(|document| sections(&mut reader, &document, choose));
     (sections, reader.report)
 }
 
@@ -74,6 +76,8 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
     let mut table = Table::root(document, &mut reader.report)?;
     // Other keys may have another meaning in another schema.
     check_schema(&mut table, &mut reader.report)?;
+    // These tables have been read.
+    table.entry(secrets::TABLE);
     name_and_intent(reader, &mut table);
     let (seed, schedule_seed) = seeds(reader, &mut table);
     let is_plan = seed.is_some();

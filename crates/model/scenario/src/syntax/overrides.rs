@@ -22,6 +22,7 @@ const ARRAY_TABLES: &[&str] = &[
     "group",
     "stub",
     "user",
+    "secret",
     "caller",
     "server",
     "fault",

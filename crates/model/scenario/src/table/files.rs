@@ -37,4 +37,29 @@ impl Files {
         let text = texts.entry(name.to_owned()).or_insert_with(|| read(&folder.join(name), limits::INPUT_FILE_BYTES));
         text.clone().map_err(|reason| Problem::with_help(reason, "a path is relative to the scenario's folder"))
     }
+
+    /// The value of a secret in the file with this name. An error is a clause that names the file.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn secret(&self, name: &str, secret: &plan::Secret) -> Result<String, String> {
+        let text = self.text(name).or_else(|problem| self.moved_text(Path::new(name)).ok_or(problem.message))?;
+        let place = crate::syntax::secret_files::Place { key: secret.key.clone(), pattern: secret.pattern.clone() };
+        place.read(Path::new(name), &text).map_err(|reason| format!("{name} {reason}"))
+    }
+
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn secret(&self, name: &str, _: &plan::Secret) -> Result<String, String> {
+        Err(format!("a browser cannot read {name}"))
+    }
+
+    /// The content of a file that is missing beside the scenario, if the project is in the current folder. A stored plan has absolute
+    /// paths, and the checkout of a base branch lacks the files that git ignores.
+    #[cfg(not(target_arch = "wasm32"))]
+    fn moved_text(&self, name: &Path) -> Option<String> {
+        let (folder, read) = self.source.as_ref()?;
+        let (moved, rest) = if name.is_absolute() { (name, None) } else { (folder.as_path(), Some(name)) };
+        let projects = Vec::from_iter(moved.ancestors().skip(1));
+        let in_project = projects.into_iter().rev().filter_map(|project| moved.strip_prefix(project).ok());
+        let mut files = in_project.map(|path| rest.map_or(path.to_owned(), |rest| path.join(rest)));
+        files.find_map(|file| read(&file, limits::INPUT_FILE_BYTES).ok())
+    }
 }

@@ -31,7 +31,7 @@ fn with_tls_the_placeholders_name_its_schemes_and_ports() {
         let plan = parse(&format!("{cluster}\ntls = true"), &format!("{USER}{SERVICE}")).unwrap();
         assert_eq!(plan.expand(placeholders, "app-0"), expected);
         assert_round_trips(&plan);
-        assert!(!format!("{:?}{}", plan.security, plan.to_toml_without_passwords()).contains("hunter"));
+        assert!(!format!("{:?}{}", plan.security, plan.document().masked()).contains("hunter"));
     }
 }
 
@@ -63,8 +63,9 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
     let users = [("a", "hunter"), ("b", "hunter-two"), ("c", "password"), ("d", "say\"when"), ("e", "hunt")].map(user);
     let env = "env = { A = '{password:c}', API_SECRET = 'hunt', B = 'hunt' }";
     let plan = parse("controllers = 1", &format!("{}{SERVICE}{env}", users.concat())).unwrap();
-    assert_eq!(plan.hide_passwords(r#"hunter-two "say\"when""#.into()), r#"********** "********""#);
-    let env = &plan.without_passwords().programs[0].env;
+    assert_eq!(plan.masker().hide(r#"hunter-two "say\"when""#.into()), r#"********** "********""#);
+    let masked = Plan::parse("header", &plan.document().masked()).unwrap();
+    let env = &masked.programs[0].env;
     assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
 }
 
@@ -86,11 +87,10 @@ fn the_password_of_a_server_is_hidden_in_its_urls_and_in_a_cut_quotation_but_not
         parse("controllers = 1", &server).unwrap()
     };
     let own = plan("hunter/ä two");
-    let text =
-        own.hide_passwords(own.expand("{url:db} {jdbc:db} `hunter/ä...`", "")) + &own.to_toml_without_passwords();
+    let text = own.masker().hide(own.expand("{url:db} {jdbc:db} `hunter/ä...`", "")) + &own.document().masked();
     assert!(!text.contains("hunter"), "{text}");
     let usual = plan("postgres");
-    assert_eq!(usual.hide_passwords(usual.expand("{url:db}", "")), "postgresql://postgres:********@db:5432/postgres");
+    assert_eq!(usual.masker().hide(usual.expand("{url:db}", "")), "postgresql://postgres:********@db:5432/postgres");
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn a_callers_headers_cookies_and_parameters_are_hidden_unless_they_are_known_to_
         setup = [{ url = 'http://app:81' }, { url = 'http://app:81', headers = { X-Order = '{response:id}' } }]";
     let plan = parse("controllers = 1", &format!("{SERVICE}port = 81\n{caller}")).unwrap();
     let output = "hunter/1 hunter-2 hunter-3 hunter-4 hunter-5 newest text/html";
-    assert_eq!(plan.hide_passwords(output.into()), format!("{}newest text/html", "******** ".repeat(5)));
-    assert!(plan.to_toml_without_passwords().contains("{response:id}"));
-    assert!(!plan.to_toml_without_passwords().contains("hunter"));
+    assert_eq!(plan.masker().hide(output.into()), format!("{}newest text/html", "******** ".repeat(5)));
+    assert!(plan.document().masked().contains("{response:id}"));
+    assert!(!plan.document().masked().contains("hunter"));
 }

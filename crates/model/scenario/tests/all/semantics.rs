@@ -285,7 +285,7 @@ fn every_documented_key_is_known_to_the_reader() {
                   [[service]]\nname = \"api\"\ncommand = [\"true\"]\n\
                   [[user]]\nname = \"billing\"\npassword = \"p\"\n\
                   [[server]]\nname = \"db\"\npreset = \"postgres\"\n\
-                  [[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
+                  [[secret]]\nname = \"TOKEN\"\nfile = \"f\"\n[[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
     let text = format!("{}{processor}{others}{fault}", template("t"));
     for key in scenario::keys() {
         let element = match key.table {
@@ -298,6 +298,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "server" => "db.",
             "stub" => "payments.",
             "user" => "billing.",
+            "secret" => "TOKEN.",
             "caller" => "browser.",
             "service" => "api.",
             "note" | "reseed" | "expect.eventually" => "0.",

@@ -153,7 +153,7 @@ impl Process {
         client.history.borrow_mut().calls.on_status(call, response.status);
         // Verdicts quote the body of a refusal.
         if !client.caller.accepts(response.status) {
-            response.body = run.programs().secrets().hide(String::from_utf8_lossy(&response.body).into()).into();
+            response.body = run.programs().masker().hide(String::from_utf8_lossy(&response.body).into()).into();
         }
         Ok(response)
     }

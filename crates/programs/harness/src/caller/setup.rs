@@ -31,7 +31,7 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>) {
         };
         index = (index + usize::from(result.is_ok())) % (client.caller.setup.len() + 1);
         client.history.borrow_mut().calls.setup_failure =
-            result.err().map(|reason| run.programs().secrets().hide(reason));
+            result.err().map(|reason| run.programs().masker().hide(reason));
     }
 }
 

@@ -18,7 +18,7 @@ use trace::{EventKind, Name};
 use tracer::{Action, ConnectionId, Input, Output, Stream};
 
 use super::Process;
-use crate::steps::{Found, ProcessSteps};
+use crate::steps::Found;
 
 /// The time by which a stall outlasts the delay of its fault, so that the fault comes first.
 const STALL_MARGIN: Duration = Duration::from_millis(1);
@@ -89,7 +89,7 @@ impl Process<'_> {
                 (self.steps.in_write(id, &bytes, &self.connections), Effect::Output(Output::Wrote(id, bytes)))
             }
             Action::Output(output) => (Found::default(), Effect::Output(output)),
-            Action::Synced(file) => (ProcessSteps::in_sync(&file), Effect::Nothing),
+            Action::Synced(file) => (self.steps.in_sync(&file), Effect::Nothing),
             _ => return ControlFlow::Continue(()),
         };
         let faults = self.steps.due_faults(&found, true);

@@ -380,7 +380,7 @@ impl Process<'_> {
             return;
         }
         // Facts come from the line itself, since an id that is changed would not match its message.
-        let shown = self.run.programs().secrets().hide(line.clone());
+        let shown = self.run.programs().masker().hide(line.clone());
         let text = lines::recorded(&shown);
         let (at_ns, node) = (self.run.world.now_ns(), self.host.name().to_string());
         let is_kept =

@@ -18,7 +18,7 @@ pub async fn add_tables(run: &RunContext, node: &Rc<ServerNode>) {
     let inventory = &run.state.inventory;
     let server = &node.server.name;
     let label_of = |table: &StoredTable| format!("{server}.{}", name_of(table));
-    let skip = |text: String| inventory.borrow_mut().unread.push(run.programs().secrets().hide(text));
+    let skip = |text: String| inventory.borrow_mut().unread.push(run.programs().masker().hide(text));
 
     let mut tables = list(run, node).await.unwrap_or_else(|error| {
         skip(format!("{server}: {}", error.without_subject()));

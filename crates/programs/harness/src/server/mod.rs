@@ -123,17 +123,15 @@ pub(super) async fn wait_until_ready(run: &RunContext, cause: EventId) {
     }
 }
 
-/// Runs a query on a server as it is now. Secrets are hidden in the rows and in the error.
+/// Runs a query on a server as it is now.
 pub(super) async fn query(run: &RunContext, server: &str, text: String) -> Result<Vec<String>, String> {
     let node = nodes(run).into_iter().find(|node| node.server.name == server).expect("the plan has the server");
     if !run.world.is_up(node.node.name) || run.world.is_paused(node.node.name) {
         return Err("the server is down or paused at that time".to_owned());
     }
-    let (query, secrets) = (node.server.queries.get(&text).or(node.server.checks.get(&text)), run.programs().secrets());
-    match queries::read(run, &node, query.cloned().unwrap_or(plan::Query::Text(text))).await {
-        Ok(rows) => Ok(rows.into_iter().map(|row| secrets.hide(row)).collect()),
-        Err(error) => Err(secrets.hide(error.in_one_line())),
-    }
+    let query = node.server.queries.get(&text).or(node.server.checks.get(&text));
+    let rows = queries::read(run, &node, query.cloned().unwrap_or(plan::Query::Text(text))).await;
+    rows.map_err(|error| run.programs().masker().hide(error.in_one_line()))
 }
 
 /// All servers of a plan. They start together, because the members of a cluster may wait for each other.

@@ -85,6 +85,6 @@ fn violation(Client { host, run, .. }: &Client, name: Name, rows: &[String], eve
     let count = if rows.len() == 1 { "1 row".to_owned() } else { format!("{} rows, first", rows.len()) };
     let summary =
         format!("the check `{name}` of {server} returned {count}: {}", truncate(rows.first()?, MAX_ROW_BYTES));
-    let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.programs().secrets().hide(summary));
+    let (signature, summary) = (format!("{}/{name}", Query::SLUG), run.programs().masker().hide(summary));
     Some(Finding::new(Query::SLUG, signature, summary, event, run.world.now_ns()))
 }

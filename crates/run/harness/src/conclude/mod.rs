@@ -12,7 +12,6 @@ mod record_fates;
 mod recording;
 pub(crate) mod recovery;
 mod reporter;
-pub mod secrets;
 mod service_rows;
 pub mod tables;
 #[cfg(test)]

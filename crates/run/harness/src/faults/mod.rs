@@ -145,7 +145,10 @@ impl Injector {
         for (fault_index, fault) in self.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
                 Trigger::At(after) if let Some(step) = self.run.plan.fault_steps.get(&fault.id) => {
-                    self.run.state.steps.triggers.arm(fault_index, step, began + after.nanos());
+                    // The names of steps have no secrets.
+                    let name = self.run.plan.masker().hide_in_name(&step.name).unwrap_or_else(|| step.name.clone());
+                    let step = plan::AtStep::new(step.service.clone(), name, step.is_before, step.nth);
+                    self.run.state.steps.triggers.arm(fault_index, &step, began + after.nanos());
                 }
                 Trigger::At(after) => timed.push((began + after.nanos(), fault_index)),
                 Trigger::When { condition, after } if condition.counts_events() => {

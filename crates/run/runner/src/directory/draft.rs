@@ -14,6 +14,7 @@ use crate::error::CliError;
 use crate::files::encoding;
 use crate::files::input::{self, TEXT_LIMIT};
 use crate::files::output::{self, TEMP_PREFIX};
+use crate::secrets::stored_plan;
 use crate::{Report, programs};
 
 /// Files that only some runs have, with the text that they begin with. They would describe the wrong run.
@@ -53,8 +54,8 @@ impl Draft {
         replaced_files(keeps_plan).try_for_each(|name| output::refuse_input(&directory.join(name)))?;
         // A rename works only within one file system, and an existing directory may be a mount point or a link.
         let parent = if directory.exists() { directory } else { output::folder_of(directory) };
-        let temporary =
-            fs::create_dir_all(parent).and_then(|()| tempfile::Builder::new().prefix(TEMP_PREFIX).tempdir_in(parent));
+        let temporary = output::create_folder(parent)
+            .and_then(|()| tempfile::Builder::new().prefix(TEMP_PREFIX).tempdir_in(parent));
         let temporary = temporary.map_err(|error| CliError::file(directory, "create the folder", &error))?;
         Ok(Draft { directory: directory.to_owned(), temporary, keeps_plan })
     }
@@ -73,10 +74,14 @@ impl Draft {
 
     /// Writes all files of a run but its trace, and commits them. Returns the content of `verdict.json`.
     pub fn save(self, plan: &Plan, report: &Report, location: &Location) -> Result<String, CliError> {
+        let source = Some(location.source());
         match &report.programs {
-            // This plan has the hashes of the programs' files.
-            Some(programs) => self.write(PLAN, &programs.plan).and_then(|()| self.write(OUTPUT, &programs.output))?,
-            None => self.write(PLAN, &plan.to_toml())?,
+            Some(programs) => {
+                // This plan has the hashes of the programs' files.
+                self.write(PLAN, &stored_plan(&Plan::parse(PLAN, &programs.plan)?, source))?;
+                self.write(OUTPUT, &programs.output)?;
+            }
+            None => self.write(PLAN, &stored_plan(plan, source))?,
         }
         if report.error.is_none() {
             self.write(DIGEST, &report.digest)?;
@@ -88,8 +93,8 @@ impl Draft {
 
     /// Like [`Draft::save`], for a run in this process, whose directory belongs to no scenario.
     pub fn save_outcome(self, plan: &Plan, outcome: &sim::Outcome) -> Result<(), CliError> {
-        self.write(PLAN, &plan.to_toml())?;
-        self.write(DIGEST, &outcome.digest.render(false))?;
+        self.write(PLAN, &stored_plan(plan, None))?;
+        self.write(DIGEST, &plan.masker().hide(outcome.digest.render(false)))?;
         self.write(VERDICT, &super::record_line(&outcome.record, None, &[])?)?;
         self.commit()
     }
@@ -143,13 +148,13 @@ pub(super) fn is_replaceable(directory: &Path) -> bool {
         || fs::read_dir(directory).is_ok_and(|mut entries| entries.all(is_temporary))
 }
 
-/// Whether the directory's plan means the same as `plan`, however it is formatted and whatever hashes it has.
+/// Whether the directory's plan means the same as `plan`, however it is formatted and whatever hashes and secrets it has.
 pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
     let normalize = |text: &str| {
-        let mut plan = Plan::parse(PLAN, text).ok()?;
+        let mut plan = Plan::parse(PLAN, &plan::secrets::without_references(text)).ok()?;
         plan.all_programs_mut().for_each(scenario::Program::clear_version);
-        Some(plan.to_toml())
+        Some(plan.document().anonymous())
     };
     text.is_some_and(|text| text == plan || normalize(&text).is_some_and(|stored| Some(stored) == normalize(plan)))
 }

@@ -56,6 +56,11 @@ impl Location {
         Location::given(directory, source)
     }
 
+    /// The file of the scenario, if it has one; see [`source_of`].
+    pub(super) fn source(&self) -> &Path {
+        Path::new(&self.source)
+    }
+
     /// Appends a hash of the continuations to the seed, if there are any.
     pub fn continued(mut self, continuations: &[Continuation]) -> Location {
         if !continuations.is_empty() {

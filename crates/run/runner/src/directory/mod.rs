@@ -29,7 +29,7 @@ pub const VERDICT: &str = "verdict.json";
 pub const DIGEST: &str = "digest.txt";
 /// The file name of the programs' output. Only a run with programs has one.
 pub const OUTPUT: &str = "program-output.txt";
-/// The file that lists the values which `odradek redact` has hidden in the plan.
+/// The file that lists the values which `odradek redact` of release 0.5.0 has hidden in the plan.
 pub const REDACTED: &str = "redacted.json";
 /// The first bytes of that file.
 pub const REDACTED_PREFIX: &str = "{\"type\":\"redacted\"";

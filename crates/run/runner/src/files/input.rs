@@ -23,6 +23,11 @@ pub fn protect(path: &Path) {
     }
 }
 
+/// The inputs so far, in the order in which they were opened.
+pub fn all() -> Vec<PathBuf> {
+    INPUTS.lock().unwrap_or_else(PoisonError::into_inner).clone()
+}
+
 /// Returns the input that is the same regular file as `path`, under any spelling and through any link.
 pub fn same_as(path: &Path) -> Option<PathBuf> {
     let identity = |path: &Path| fs::metadata(path).ok().filter(fs::Metadata::is_file).map(|it| (it.dev(), it.ino()));

@@ -1,7 +1,7 @@
 //! Reads and appends JSON Lines files. If a writer is killed in the middle of a line, readers skip that last line.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ impl<T: Json> JsonLines<T> {
             output::refuse_input(path)?;
         }
         let folder = output::folder_of(path);
-        fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create the folder", &error))?;
+        output::create_folder(folder).map_err(|error| CliError::file(folder, "create the folder", &error))?;
         let write_error = |error: io::Error| CliError::file(path, "write", &error);
         let file = OpenOptions::new().create(true).append(true).open(path).map_err(write_error)?;
         with_lock(&file, |mut file| {

@@ -3,7 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, Write};
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
@@ -12,6 +12,9 @@ use crate::error::CliError;
 
 /// The name prefix of temporary files and folders.
 pub const TEMP_PREFIX: &str = ".odradek-";
+
+/// The default folder of all results.
+const RUNS: &str = "runs";
 
 /// Linux's limit on the symbolic links in one path.
 const MAX_LINKS: usize = 40;
@@ -49,11 +52,25 @@ fn read_up_to(file: &Path, limit: u64) -> String {
     String::from_utf8_lossy(&input::peek(file, limit).unwrap_or_default()).replace("\r\n", "\n")
 }
 
+/// Creates a folder for results, with its parents. The default one, `runs`, tells git to ignore it, unless it has a file of the user.
+pub fn create_folder(folder: &Path) -> io::Result<()> {
+    fs::create_dir_all(folder)?;
+    let runs = std::path::absolute(RUNS)?;
+    let ignore = runs.join(".gitignore");
+    if std::path::absolute(folder)?.starts_with(&runs) && !ignore.exists() && processes::is_output(&runs, true) {
+        // Another command may write it at the same time, and a program must not see an empty one.
+        let mut file = temporary_beside(&ignore)?;
+        file.write_all(processes::IGNORE_ALL.as_bytes())?;
+        file.persist(&ignore)?;
+    }
+    Ok(())
+}
+
 /// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
 /// read.
 pub fn check(path: &Path, kind: Kind) -> Result<(), CliError> {
     refuse_input(path)?;
-    let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
+    let checked = create_folder(folder_of(path)).and_then(|()| match regular_file(path)? {
         Some(file) => Replacement::begin(&file, kind).map(drop),
         None => Ok(()),
     });
@@ -100,7 +117,7 @@ pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
 /// commands that update the file at once keep each other's changes.
 pub fn update(path: &Path, kind: Kind, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
     let write_error = |error: io::Error| CliError::file(path, "write", &error);
-    fs::create_dir_all(folder_of(path)).map_err(write_error)?;
+    create_folder(folder_of(path)).map_err(write_error)?;
     let _lock =
         regular_file(path).and_then(|file| file.map(|it| Lock::beside(&it)).transpose()).map_err(write_error)?;
     replace(path, kind, change()?)
@@ -156,6 +173,14 @@ fn ensure_no_input(path: &Path) -> io::Result<()> {
 /// Returns the parent folder of `path`, or `.` for a bare file name.
 pub fn folder_of(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// The path that leads from `base` to `target`. Both are canonical.
+pub fn relative(target: &Path, base: &Path) -> PathBuf {
+    let common = target.components().zip(base.components()).take_while(|(left, right)| left == right).count();
+    let up = base.components().skip(common).map(|_| Component::ParentDir);
+    let path: PathBuf = up.chain(target.components().skip(common)).collect();
+    if path.as_os_str().is_empty() { ".".into() } else { path }
 }
 
 /// A file that is being written. Without [`OutputFile::commit`], a regular file keeps its old content.

@@ -4,6 +4,7 @@ pub mod files;
 pub mod output;
 
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::time::SystemTime;
 
 pub use processes::{BaseCheckout, has_dependencies};
@@ -42,7 +43,7 @@ pub fn subject(plan: &Plan) -> &'static str {
 /// The part of a worker's report that is about programs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ProgramReport {
-    /// The plan with the hashes of the programs' files, as TOML.
+    /// The plan with the hashes of the programs' files, as TOML. It has the secrets, so it is not stored as it is.
     pub plan: String,
     /// The content of the run's file of output.
     pub output: String,
@@ -83,6 +84,34 @@ impl ProgramReport {
             peers: log.peers.clone(),
         })
     }
+
+    /// Removes the parts that are not masked. The output has been masked line by line.
+    pub(crate) fn take_unmasked(&mut self) -> Unmasked {
+        Unmasked {
+            plan: take(&mut self.plan),
+            output: take(&mut self.output),
+            files: take(&mut self.summary.files),
+            files_by_service: take(&mut self.files_by_service),
+            installed: take(&mut self.installed),
+        }
+    }
+
+    pub(crate) fn restore(&mut self, Unmasked { plan, output, files, files_by_service, installed }: Unmasked) {
+        self.plan = plan;
+        self.output = output;
+        self.summary.files = files;
+        self.files_by_service = files_by_service;
+        self.installed = installed;
+    }
+}
+
+/// See [`ProgramReport::take_unmasked`].
+pub(crate) struct Unmasked {
+    plan: String,
+    output: String,
+    files: Hashes,
+    files_by_service: BTreeMap<String, Hashes>,
+    installed: Hashes,
 }
 
 /// Whether the programs of this run never began to work, for a reason that no fault explains.

@@ -173,10 +173,8 @@ fn run_job(
         traced_violations = spool.violations;
     }
     let (report, cpu_seconds) = (Report::of(&plan, &outcome, story), cpu::process_seconds() - cpu_before);
-    Ok(Attempt::Break(Report {
+    let mut report = Report {
         measures,
-        coverage,
-        inventory,
         inspected,
         traced_violations,
         guarantees: Guarantees::of(&plan, &guarantees),
@@ -188,7 +186,10 @@ fn run_job(
         cpu_seconds,
         total_cpu_seconds: cpu_seconds + cpu::children_seconds() - children_seconds,
         ..report
-    }))
+    };
+    report.hide_secrets(&plan.masker());
+    // Learning needs the real values, and stores none of them. Coverage has only hashes.
+    Ok(Attempt::Break(Report { inventory, coverage, ..report }))
 }
 
 fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {

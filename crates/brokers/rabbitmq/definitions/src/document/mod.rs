@@ -146,19 +146,6 @@ impl Definitions {
         self.skipped.iter().cloned().chain(of_policies).collect()
     }
 
-    /// The users' passwords and password hashes.
-    pub fn secrets(&self) -> impl Iterator<Item = &str> {
-        self.users.iter().flat_map(|user| SECRETS.iter().filter_map(|key| user[*key].as_str()))
-    }
-
-    /// Leaves each user without a password, so that no client can log in as that user.
-    pub fn remove_secrets(&mut self) {
-        for user in self.users.iter_mut().filter_map(Value::as_object_mut) {
-            user.retain(|key, _| !SECRETS.contains(&key.as_str()));
-            user.insert("password_hash".into(), "".into());
-        }
-    }
-
     /// Gives a virtual host another name, in all entries.
     pub fn rename_vhost(&mut self, from: &str, to: &str) {
         let names = (self.vhosts.iter_mut().map(|it| &mut it.name))

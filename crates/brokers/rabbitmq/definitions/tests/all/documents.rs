@@ -84,14 +84,6 @@ fn an_import_into_one_virtual_host_warns_of_each_list_of_the_cluster() {
     assert_eq!(keys, ["vhosts", "users", "permissions", "global_parameters"]);
 }
 
-#[test]
-fn definitions_without_secrets_can_be_read_again() {
-    let mut definitions = read(&json!({"users": [{"name": "u", "password": "secret"}]})).unwrap();
-    assert_eq!(definitions.secrets().collect::<Vec<_>>(), ["secret"]);
-    definitions.remove_secrets();
-    assert_eq!(read(&definitions.to_json()).unwrap().secrets().collect::<Vec<_>>(), [""]);
-}
-
 /// Replaces the value at the position `remaining` of a walk through the document.
 fn replace(value: &mut Value, remaining: &mut usize, new: &Value) {
     *remaining = remaining.wrapping_sub(1);

@@ -3,7 +3,7 @@
 mod causes;
 mod lookalikes;
 
-use plan::secrets::Secrets;
+use plan::secrets::Masker;
 use plan::{FlowKey, Times};
 use steps::labels::Mode;
 use steps::{Cover, Log, LoggedStep, Role, Step, StepName, Stream};
@@ -181,7 +181,7 @@ impl Run {
             workers: vec!["billing"],
             readers: vec!["billing"],
             connections: &self.connections,
-            secrets: Secrets::default(),
+            masker: Masker::default(),
             targets: vec![self.target.clone()],
             times: Times::AtLeastOnce,
         }

@@ -113,10 +113,16 @@ pub(crate) fn in_assignments_to(text: &str, is_secret: fn(&str) -> bool) -> impl
         }
         let start = text.len() - rest.len();
         match rest.chars().next()? {
-            quote @ ('"' | '\'') => Some(shift(0..rest[1..].find(quote)?, start + 1)),
+            quote @ ('"' | '\'') => Some(shift(0..closing_quote(&rest[1..], quote)?, start + 1)),
             _ => (separator != ":").then(|| shift(0..until(rest, "&;\"'`").len(), start)),
         }
     })
+}
+
+/// The index of the first `quote` that no backslash escapes.
+fn closing_quote(text: &str, quote: char) -> Option<usize> {
+    let is_escaped = |at: usize| text[..at].bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1;
+    text.match_indices(quote).map(|(at, _)| at).find(|at| !is_escaped(*at))
 }
 
 /// Whether `next` is the value of an option such as `--password`.

@@ -1,14 +1,11 @@
-//! Keeps passwords, keys and JAAS values out of messages, traces and reports.
+//! Keeps passwords, keys and JAAS values out of messages, without knowing their values.
 
 pub(crate) mod find;
-pub(crate) mod mask;
-
-pub(crate) mod of_request;
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 pub use self::find::is_secret_name;
-pub use self::mask::Secrets;
 
 /// Parts of the names of settings whose values are secret.
 const SECRET_NAMES: [&str; 15] = [
@@ -41,8 +38,13 @@ pub fn hide_secrets(text: &str) -> Cow<'_, str> {
 
 /// Replaces the password of each URL by as many asterisks, unless it is a placeholder or RabbitMQ's default.
 pub fn hide_url_passwords(mut text: String) -> String {
-    find::in_urls(&text).into_iter().for_each(|range| mask::overwrite(&mut text, range));
+    find::in_urls(&text).into_iter().for_each(|range| overwrite(&mut text, range));
     text
+}
+
+/// Replaces a part of a text by one asterisk for each byte.
+pub(crate) fn overwrite(text: &mut String, range: Range<usize>) {
+    text.replace_range(range.clone(), &"*".repeat(range.len()));
 }
 
 /// The byte at which the first secret begins: a PEM block, or the value after a name such as `ssl.key.password`.
@@ -52,8 +54,8 @@ pub(crate) fn secret_start(text: &str) -> Option<usize> {
         let before = text[name_start..separator].trim_end_matches([' ', '\t', '"', '\'', '\\']);
         name_start = separator + 1;
         let name = before.rsplit(|c: char| !(c.is_alphanumeric() || matches!(c, '.' | '_' | '-'))).next()?;
-        // The placeholder `{password:NAME}` names a user.
-        if before.ends_with("{password") && text[separator..].starts_with(':') {
+        // The placeholders `{password:NAME}` and `{secret:NAME}` have only a name.
+        if (before.ends_with("{password") || before.ends_with("{secret")) && text[separator..].starts_with(':') {
             return None;
         }
         mentions_secret(name).then_some(separator + 1)

@@ -14,7 +14,7 @@ use crate::{FaultGroup, FaultType, System};
 /// The tables that a scenario without a cluster may have.
 #[rustfmt::skip]
 const TABLES: &[&str] = &[
-    "producer", "consumer", "stub", "network", "phases", "fault", "note", "expect", "variant", "control", "chaos", "reseed", "caller",
+    "producer", "consumer", "secret", "stub", "network", "phases", "fault", "note", "expect", "variant", "control", "chaos", "reseed", "caller",
     "server", "service",
 ];
 /// The placeholders for the addresses of brokers.

@@ -73,10 +73,10 @@ fn the_entities_of_an_export_can_be_named_and_are_routed_in_their_virtual_hosts(
 fn the_plan_for_a_trace_has_no_password_or_hash_of_the_file() {
     let users = r#"{"users": [{"name": "a", "password": "in-the-clear"}, {"name": "b", "password_hash": "c2FsdGVk"}]}"#;
     let plan = plan("", &[&definitions(users)]);
-    let header = plan.to_toml_without_passwords();
+    let header = plan.document().masked();
     for secret in ["in-the-clear", "c2FsdGVk"] {
         assert!(plan.to_toml().contains(secret) && !header.contains(secret) && !format!("{plan:?}").contains(secret));
-        assert!(!plan.hide_passwords(format!("login {secret}")).contains(secret));
+        assert!(!plan.masker().hide(format!("login {secret}")).contains(secret));
     }
     assert_eq!(Plan::parse("header", &header).unwrap().queueing, plan.queueing);
 }

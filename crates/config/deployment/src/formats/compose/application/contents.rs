@@ -12,6 +12,8 @@ use crate::formats::compose::service::Service;
 
 /// The folder of these files, from the current one.
 const FOLDER: &str = "scenarios/configs";
+/// The folder of those that are declared as secrets, which the user writes.
+pub const SECRETS_FOLDER: &str = "scenarios/secrets";
 
 /// The machine as it will be once the files are written.
 pub(super) struct WithContents<'a> {
@@ -20,18 +22,19 @@ pub(super) struct WithContents<'a> {
 }
 
 impl<'a> WithContents<'a> {
-    /// Makes the mounts of such texts binds. A file's name has a hash of its text, so scenarios can share it.
+    /// Makes the mounts of such texts binds. A file's name has a hash of its text, so scenarios can share it. That of a secret has none.
     pub fn new(services: &mut [Service], machine: &'a dyn Machine) -> WithContents<'a> {
         let mut files = BTreeMap::new();
         for (target, mount) in services.iter_mut().flat_map(|service| &mut service.mounts.by_target) {
             if let Some(text) = mount.content.take() {
-                let name = format!(
-                    "{}-{:08x}",
-                    target.file_name().unwrap_or_default().display(),
-                    fnv::hash64(text.bytes()) as u32
-                );
-                mount.source = Source::Bind(Path::new(FOLDER).join(&name));
-                files.insert(Path::new(FOLDER).join(name), text);
+                let name = target.file_name().unwrap_or_default().display();
+                let path = if mount.attribute == "secrets" {
+                    Path::new(SECRETS_FOLDER).join(name.to_string())
+                } else {
+                    Path::new(FOLDER).join(format!("{name}-{:08x}", fnv::hash64(text.bytes()) as u32))
+                };
+                mount.source = Source::Bind(path.clone());
+                files.insert(path, text);
             }
         }
         WithContents { machine, files }

@@ -2,7 +2,7 @@
 //! [`process`] describe them, and [`hosts`] gives them their names.
 
 mod command;
-mod contents;
+pub(crate) mod contents;
 mod dockerfile;
 mod file_system;
 mod hosts;

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::find::{self, is_among, is_secret_name, words};
+use crate::diagnostics::secrets::find::{self, is_among, is_secret_name, words};
 
 const HARMLESS_HEADERS: &str = "accept accept-charset accept-encoding accept-language api-version cache-control content-disposition \
     content-encoding content-language content-type date dnt host idempotency-key if-match if-modified-since if-none-match \
