@@ -330,21 +330,9 @@ runs:
         sarif_file: ${{ steps.page.outputs.sarif }}
         category: ${{ steps.run.outputs.artifact }}
 
-    # No later step runs unless this one succeeds. A cache is shared too, since any pull request can read it.
-    - name: Hide the secrets in the plans
-      id: redact
-      if: ${{ !cancelled() && steps.run.outputs.results != '' }}
-      shell: bash
-      env:
-        RESULTS: ${{ steps.run.outputs.results }}
-      run: |
-        [ -d "$RESULTS" ] || exit 0
-        odradek redact -- "$RESULTS"
-        echo "done=true" >>"$GITHUB_OUTPUT"
-
     - name: Collect the cells
       id: collect
-      if: ${{ !cancelled() && inputs.crash-points != 'false' && steps.redact.outputs.done != '' }}
+      if: ${{ !cancelled() && inputs.crash-points != 'false' && steps.run.outputs.results != '' }}
       shell: bash
       env:
         SWEEP: ${{ steps.run.outputs.sweep }}
@@ -377,7 +365,7 @@ runs:
         key: odradek-libraries-${{ steps.run.outputs.artifact }}-${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Upload the results
-      if: ${{ !cancelled() && steps.redact.outputs.done != '' }}
+      if: ${{ !cancelled() && steps.run.outputs.results != '' }}
       uses: actions/upload-artifact@v7
       with:
         name: ${{ steps.run.outputs.artifact }}

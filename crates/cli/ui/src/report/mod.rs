@@ -313,7 +313,7 @@ fn reproduction_section(report: &Report<'_>) -> Markup {
     html! {
         @if !report.record.again.is_empty() { pre { (report.record.again) } }
         p { "Or save the plan below as " code { "plan.toml" } ": it holds all that was drawn, and runs without the scenario's file." }
-        @if report.hides_passwords { p { "Asterisks hide its passwords, so a program that has its own copy of one needs the " code { "plan.toml" } " in the run's folder." } }
+        @if report.hides_passwords { p { "Asterisks hide its passwords, so a program that checks one needs the " code { "plan.toml" } " in the run's folder, which refers to them." } }
         pre { "odradek replay plan.toml" }
         details { summary { "plan.toml" } pre { (report.plan) } }
     }
