@@ -15,7 +15,7 @@ fn a_password_is_in_no_output_of_a_run() {
         env = { URL = '{url}', GIVEN = '{password:app}', WRITTEN = 'hunter/2 two', PASSWORD = 'hunt', LINK = 'a://b:hunt@c' }";
     let script = Script::new("passwords", "echo $URL $GIVEN $WRITTEN; sleep 99", scenario);
     let run = script.finish(script.command().args(["--set", "user.app.password=hunter@1"]).output().unwrap());
-    assert_eq!(run.lines(), ["amqp://app:********@broker-1:5672/%2F ******** ************"], "{}", run.text);
+    assert_eq!(run.lines(), ["amqp://app:**********@broker-1:5672/%2F ******** ************"], "{}", run.text);
     let folder = script.path("service/runs/s/1");
     assert!(odradek(&folder, &["report", "."]).status.success());
     let header =

@@ -98,7 +98,7 @@ services:
     image: postgres:16
     environment: { POSTGRES_PASSWORD: MADEUPinCompose }
   app:
-    image: bash
+    build: .
     command: bash app.sh --token MADEUPinCommand
     env_file: ignored.env
     environment:
@@ -133,10 +133,11 @@ impl Project {
                        env = { HOOK_TOKEN = '{secret:FROM_SHELL}', PAYMENT_KEY = 'a' }\n";
         fs::create_dir(script.path("service/scenarios")).unwrap();
         for (name, content) in [
-            ("ignored.env", "FROM_FILE=MADEUPinFile\nDB_PASSWORD='MADEUPinEnvFile'\n"),
-            ("samples.jsonl", "{\"id\": \"o-9{n}\", \"token\": \"MADEUPinSamples\"}\n"),
+            ("ignored.env", "FROM_FILE=MADEUPin4Fi7le9Xq2Lm5Zr8T\nDB_PASSWORD='MADEUPinEnvFile'\n"),
+            ("samples.jsonl", "{\"id\": \"o-900\", \"token\": \"MADEUPinSamples\"}\n"),
             ("sample.json", "{\"id\": \"o-1\", \"password\": \"MADEUPinMessage\"}\n"),
             ("compose.yaml", COMPOSE),
+            ("Dockerfile", "FROM bash\nWORKDIR /app\nCOPY . .\n"),
             ("viewer.json", &viewer.to_string()),
         ] {
             fs::write(script.path("service").join(name), content).unwrap();
@@ -249,7 +250,7 @@ fn a_stored_run_repeats_where_its_secrets_are_and_otherwise_names_the_one_that_i
     assert_contains(&replay(&[("FROM_SHELL", "MADEUPinShell")]), &same);
     fs::remove_file(project.script.path("moved/ignored.env")).unwrap();
     assert_contains(&replay(&[("FROM_SHELL", "MADEUPinShell")]), &["the secret FROM_FILE is missing", "ignored.env"]);
-    assert_contains(&replay(&[("FROM_SHELL", "MADEUPinShell"), ("FROM_FILE", "MADEUPinFile")]), &same);
+    assert_contains(&replay(&[("FROM_SHELL", "MADEUPinShell"), ("FROM_FILE", "MADEUPin4Fi7le9Xq2Lm5Zr8T")]), &same);
 }
 
 #[test]
@@ -271,6 +272,7 @@ fn a_scenario_from_a_compose_file_gets_the_values_that_compose_would_pass() {
     assert_eq!(program.command.last().unwrap(), "MADEUPinCommand");
     for (name, value) in [
         ("DB_PASSWORD", "MADEUPinEnvFile"),
+        ("FROM_FILE", "MADEUPin4Fi7le9Xq2Lm5Zr8T"),
         ("DATABASE", "postgresql://postgres:MADEUPinCompose@db/postgres"),
         ("HOOK_TOKEN", "MADEUPinDefault"),
         ("PAYMENT_KEY", "of FROM_SHELL"),

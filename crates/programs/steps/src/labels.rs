@@ -55,8 +55,6 @@ pub const MAX_CONTENT_BYTES: usize = 2 << 10;
 const MAX_TEXT_LENGTH: usize = 80;
 /// The number of digits from which a name counts as generated.
 const GENERATED_DIGITS: usize = 5;
-/// The length from which a word of letters in both cases may count as random.
-const RANDOM_LENGTH: usize = 20;
 /// The width to which Kafka Streams pads the number of an operator.
 const OPERATOR_DIGITS: usize = 10;
 
@@ -133,16 +131,8 @@ pub fn stable_name(name: &str) -> String {
     if digits >= GENERATED_DIGITS {
         return printable(&without_ids(name));
     }
-    let random = name.split(|it: char| !it.is_ascii_alphanumeric()).filter(|word| is_random(word));
+    let random = name.split(|it: char| !it.is_ascii_alphanumeric()).filter(|word| strings::is_random(word));
     printable(&random.fold(name.to_owned(), |name, word| name.replace(word, "*")))
-}
-
-/// Whether a word changes between lower case, upper case and digits more often than a name in camel case does.
-fn is_random(word: &str) -> bool {
-    let kinds = Vec::from_iter(word.bytes().map(|it| (it.is_ascii_lowercase(), it.is_ascii_digit())));
-    let changes = kinds.windows(2).filter(|pair| pair[0] != pair[1]).count();
-    let others = kinds.iter().filter(|(is_lowercase, _)| !is_lowercase).count();
-    word.len() >= RANDOM_LENGTH && 5 * changes >= 2 * word.len() && 5 * others >= 2 * word.len()
 }
 
 /// Counts the numbers such as that of `KSTREAM-MAP-0000000007`, which are positions in a topology of Kafka Streams.

@@ -182,7 +182,7 @@ fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
     let (mut out, path) = (io::stdout().lock(), path.display());
     writeln!(out, "wrote {path}")?;
     print_parts(application)?;
-    writeln!(out, "note:  the file has the value of each variable whose name does not look secret")?;
+    writeln!(out, "note:  the file has the value of each variable that does not look secret")?;
     match application.has_services() {
         true if !application.has_host_services() => writeln!(out, "next:  complete the parts marked \"to fill in\"")?,
         true => writeln!(out, "next:  install the services' libraries, and complete the parts marked \"to fill in\"")?,

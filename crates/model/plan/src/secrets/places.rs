@@ -58,11 +58,18 @@ fn marked_by_key(path: &[&str], value: &str) -> Vec<Range<usize>> {
         [.., "url"] if is_request && !is_content => of_request::in_query(value),
         [.., name] if is_content && of_request::is_secret_field(name) || is_secret_name(name) => whole,
         _ if is_content => of_request::in_body(value),
+        [_, _, "env", _] if looks_like_key(value) => whole,
         [.., name] if value.contains("://") && find::words(name).iter().any(|word| word.ends_with("hook")) => {
             Vec::from_iter(find::last_segment(value))
         }
         _ => Vec::new(),
     }
+}
+
+/// Whether a value is one token with a random part, as in `sk_live_…`. A path, a URL and a list of options are none.
+fn looks_like_key(value: &str) -> bool {
+    let is_token = !value.starts_with(['/', '.', '~']) && !value.contains("://") && !value.contains([' ', '{']);
+    is_token && value.split(|it: char| !it.is_ascii_alphanumeric()).any(strings::is_random)
 }
 
 /// Whether a value is empty, masked, or a reference.

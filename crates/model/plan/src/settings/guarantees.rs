@@ -2,6 +2,8 @@
 //!
 //! Such a setting is in no catalogue, and may be a vendor's, so nothing but its name is known.
 
+use crate::diagnostics::secrets::find::words;
+
 /// The beginnings of the words in such names, by subject.
 const STEMS: [&str; 3] = [
     "sync fsync flush durab persist journal storage retention ack idempot transaction commit offset dir",
@@ -21,22 +23,6 @@ pub fn affects_guarantees(name: &str) -> bool {
     let words = words(name);
     words.iter().any(|word| WORDS.contains(&word.as_str()))
         || stems.any(|stem| words.iter().any(|word| word.starts_with(stem)))
-}
-
-/// Splits a name at its punctuation and before each capital that follows a small letter.
-fn words(name: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut follows_small_letter = false;
-    for character in name.chars() {
-        if !character.is_alphanumeric() || (character.is_uppercase() && follows_small_letter) {
-            words.push(String::new());
-        }
-        if character.is_alphanumeric() {
-            words.last_mut().expect("there is a word").push(character.to_ascii_lowercase());
-        }
-        follows_small_letter = character.is_lowercase();
-    }
-    words
 }
 
 #[cfg(test)]

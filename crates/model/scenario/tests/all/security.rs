@@ -63,7 +63,7 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
     let users = [("a", "hunter"), ("b", "hunter-two"), ("c", "password"), ("d", "say\"when"), ("e", "hunt")].map(user);
     let env = "env = { A = '{password:c}', API_SECRET = 'hunt', B = 'hunt' }";
     let plan = parse("controllers = 1", &format!("{}{SERVICE}{env}", users.concat())).unwrap();
-    assert_eq!(plan.masker().hide(r#"hunter-two "say\"when""#.into()), r#"********** "********""#);
+    assert_eq!(plan.masker().hide(r#"hunter-two "say\"when""#.into()), r#"********** "*********""#);
     let masked = Plan::parse("header", &plan.document().masked()).unwrap();
     let env = &masked.programs[0].env;
     assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
