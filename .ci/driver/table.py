@@ -33,7 +33,6 @@ class Suite:
     # The arguments of tests/external/require for the tools.
     packages: tuple[str, ...]
     forms: Mapping[str, Form]
-    replaces: tuple[str, ...]
     is_alone: bool
 
     def covered(self, paths: Iterable[str]) -> list[str]:
@@ -82,7 +81,6 @@ def parse_row(name: str, row: dict[str, Any], table: dict[str, Any]) -> Suite:
         tools=tools,
         packages=tuple(package for tool in tools for package in table["tools"][tool]),
         forms={form: Form(**row.pop(form)) for form in FORMS if form in row},
-        replaces=tuple(row.pop("replaces", [])),
         is_alone=row.pop("alone", False),
     )
     if row:
@@ -92,6 +90,6 @@ def parse_row(name: str, row: dict[str, Any], table: dict[str, Any]) -> Suite:
 
 def find(suites: list[Suite], name: str) -> Suite:
     for suite in suites:
-        if name == suite.name or name in suite.replaces:
+        if name == suite.name:
             return suite
     raise DriverError(f"unknown suite {name}; the suites are: {' '.join(suite.name for suite in suites)}")

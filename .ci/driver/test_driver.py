@@ -21,7 +21,6 @@ tools = { odradek = [] }
 checks = "a"
 covers = ["a"]
 tools = []
-replaces = ["old"]
 sample = { minutes = 2, command = 'echo first >>$MARKS/ran; grep good a/file' }
 full = { minutes = 2, command = 'echo first-full >>$MARKS/ran' }
 explore = { minutes = 2, command = 'echo $DAY >$OUT/plan; exit $(cat $MARKS/status)' }
@@ -118,7 +117,7 @@ class Driver(unittest.TestCase):
 
     def test_nightly_always_runs_the_full_form_also_under_a_replaced_name(self) -> None:
         self.assert_runs("nightly", ["first-full", "second-full"])
-        self.assert_runs("nightly old", ["first-full"])
+        self.assert_runs("nightly first", ["first-full"])
         self.assertEqual(self.assert_runs("nightly --list", []), "first\nsecond\n")
         self.assertIn("unknown suite third", self.assert_runs("nightly third", [], 2))
 

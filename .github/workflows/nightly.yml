@@ -37,7 +37,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # `semver` needs an earlier release
+          fetch-depth: 0 # some suites read the files of earlier releases
       - uses: actions/download-artifact@v8
         with:
           name: odradek

@@ -109,7 +109,7 @@ fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, detail
     assert!(is_short || SCHEDULE_DEPENDENT.contains(&name), "{name}: a digest has at most 40 lines\n{digest}");
     let (scenario, folder) =
         (file(&format!("scenarios/{name}.toml")), folder.map(|it| file("tests/snapshots").join(it)));
-    if let Err(difference) = cli_ui::check_snapshot_detailed(&scenario, folder.as_deref(), plan, detailed) {
+    if let Err(difference) = cli_ui::check_snapshot(&scenario, folder.as_deref(), plan, detailed) {
         panic!("{difference}\nhelp: if this is intended, see \"Snapshots\" in tests/README.md");
     }
 }

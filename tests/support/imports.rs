@@ -1,4 +1,4 @@
-//! Finds which files of a crate import from which others. It reads the source as text, and skips tests and `compat.rs`.
+//! Finds which files of a crate import from which others. It reads the source as text, and skips tests.
 //!
 //! A name that a module re-exports counts for the file that defines it. A method call names no file, and does not count.
 
@@ -66,7 +66,7 @@ fn read_folder(folder: &Path, parent: &[String], files: &mut BTreeMap<Module, St
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().display().to_string();
-        if name == "tests" || name == "compat" {
+        if name == "tests" {
             continue;
         }
         let mut module = parent.to_vec();

@@ -1,10 +1,5 @@
 //! Starts the command line of the crate `cli-ui` with the commit and the scenarios that build.rs embeds.
 
-// Earlier releases exported these from this crate.
-pub use cli_ui::Status;
-#[doc(hidden)]
-pub use cli_ui::check_snapshot;
-
 /// Parses the arguments of this process and runs the command.
 pub fn main() -> std::process::ExitCode {
     cli_ui::main(cli_ui::Embedded {

@@ -11,7 +11,6 @@ extern crate wire as odradek_wire;
 mod activemq;
 mod amqp;
 mod amqp10;
-mod compat;
 mod kafka;
 pub mod mutation;
 mod rabbitmq;
@@ -20,8 +19,6 @@ pub use self::activemq::openwire::openwire_frames;
 pub use self::activemq::stomp::stomp_frames;
 pub use self::amqp::amqp_frames;
 pub use self::amqp10::amqp10_frames;
-#[allow(deprecated)]
-pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, sasl_login, seeds};
 pub use rabbitmq::management_requests;
 

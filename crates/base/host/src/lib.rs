@@ -7,7 +7,6 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod clock;
-mod compat;
 #[cfg(madsim)]
 mod current;
 mod disk;
@@ -27,11 +26,6 @@ use std::future::Future;
 use std::pin::Pin;
 
 pub use clock::{Elapsed, Time};
-#[allow(deprecated)]
-pub use compat::Later;
-#[cfg(madsim)]
-#[allow(deprecated)]
-pub use compat::{act_on, acting_on};
 #[cfg(madsim)]
 pub use current::{current, current_cause, set_current_cause};
 pub use disk::{Disk, Entry, File, Open};

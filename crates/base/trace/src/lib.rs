@@ -4,7 +4,6 @@
 //! Oracles, the state fold, digests and the visualizer read nothing else. This crate uses no clock and no network.
 
 mod classify;
-mod compat;
 mod compression;
 mod consumption;
 mod event;

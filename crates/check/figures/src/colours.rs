@@ -15,15 +15,3 @@ pub const PALETTE_ON_LIGHT: &[u32] = &[
 pub fn palette_index(id: i32) -> usize {
     (i64::from(id) - 1).rem_euclid(PALETTE_ON_DARK.len() as i64) as usize
 }
-
-// Earlier releases exported a palette of six colours.
-
-/// The first colours of [`PALETTE_ON_DARK`].
-pub const BROKERS_ON_DARK: [u32; 6] = *PALETTE_ON_DARK.first_chunk().expect("the palette has more colours");
-/// The first colours of [`PALETTE_ON_LIGHT`].
-pub const BROKERS_ON_LIGHT: [u32; 6] = *PALETTE_ON_LIGHT.first_chunk().expect("the palette has more colours");
-
-/// The index of a broker's colour in [`BROKERS_ON_DARK`] and [`BROKERS_ON_LIGHT`].
-pub fn broker_index(id: i32) -> usize {
-    palette_index(id) % BROKERS_ON_DARK.len()
-}

@@ -1,7 +1,6 @@
 //! Computes the figures, the story and the colours that the terminal, the HTML report and the desktop app show, so that they agree.
 
 pub mod colours;
-mod compat;
 pub mod journey;
 pub mod kafka;
 pub mod outcome;

@@ -5,7 +5,6 @@
 
 mod abandonments;
 mod cluster;
-mod compat;
 mod context;
 mod fate;
 mod fault_period;

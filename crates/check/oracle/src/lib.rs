@@ -3,7 +3,6 @@
 //! Oracles read events only and never change behaviour, so one [`Judge`] works online, on a stored trace, and on real sockets.
 //! This crate assembles the judges of the brokers, and is the stable interface of their crates.
 
-mod compat;
 mod finding;
 mod judge;
 mod kafka;
@@ -18,8 +17,6 @@ pub use ::judge::{
     ScannedReplica, ShareGroupSpec, Summary, Tombstones, TopicRow, TopicSpec, Visibility, describe, program_nodes,
 };
 
-#[allow(deprecated)]
-pub use self::compat::{ClientFacts, Excuse, TopicFacts};
 pub use self::finding::Finding;
 pub use self::judge::Judge;
 pub use self::kafka::{SLUGS, SplitKeys, UnknownOracle, select};

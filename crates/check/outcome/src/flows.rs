@@ -56,10 +56,6 @@ pub struct FlowRecord {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[doc(hidden)]
     pub behaviours: BTreeMap<String, BTreeSet<Behaviour>>,
-    /// Only records of 0.4.0 have any: the faults after which an output was repeated, or between which an input waited.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    #[doc(hidden)]
-    pub lasting_faults: BTreeSet<String>,
     /// The parts that the first outputs have in common. Only a run with programs has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]

@@ -5,7 +5,6 @@
 mod callers;
 pub mod causes;
 mod checks;
-mod compat;
 mod flows;
 pub mod guarantees;
 mod measures;

@@ -7,7 +7,6 @@ mod blocked;
 mod causality;
 mod cluster;
 mod columns;
-mod compat;
 mod describe;
 mod dialect;
 mod difference;
@@ -33,8 +32,6 @@ pub use blocked::{Blocked, OUTAGE_THRESHOLD_NS};
 pub use causality::{Causes, chain};
 pub use cluster::{ClusterState, FaultState, NodeState};
 pub use columns::{Columns, SCREEN_WIDTH};
-#[allow(deprecated)]
-pub use compat::{LISTED, Mix, NAMED, NOTICED, explained, line};
 pub use describe::{describe, describe_on};
 pub use dialect::system_of;
 pub use difference::{Change, difference};

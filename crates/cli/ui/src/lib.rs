@@ -29,18 +29,13 @@ mod snapshot;
 use std::process::ExitCode;
 
 pub use input::embedded::Embedded;
-pub use runner::Status;
-use runner::worker;
+use runner::{Status, worker};
 
 use arguments::Command;
 use runner::error::CliError;
 
 // The tests of this repository compare their runs through the code of `odradek test`.
-#[doc(hidden)]
-pub use snapshot::{
-    check as check_snapshot, check_detailed as check_snapshot_detailed,
-    check_with_warnings as check_snapshot_with_warnings,
-};
+pub use snapshot::check as check_snapshot;
 
 /// Parses the arguments of this process and runs the command.
 pub fn main(embedded: Embedded) -> ExitCode {

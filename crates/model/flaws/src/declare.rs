@@ -68,12 +68,6 @@ macro_rules! declare_flaws {
                 CONSULTED.set(CONSULTED.get() | 1u128 << flaw as u32);
                 self.0 & 1u128 << flaw as u32 != 0
             }
-
-            /// Whether `flaw` is switched on. The call is not noted for [`consulted`].
-            #[deprecated(note = "use `is_on`")]
-            pub const fn has(self, flaw: Flaw) -> bool {
-                self.0 & 1u128 << flaw as u32 != 0
-            }
         }
 
         thread_local! {

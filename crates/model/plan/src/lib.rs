@@ -4,7 +4,6 @@
 //! The public modules hold what the reader in `scenario` and other crates of the workspace need besides.
 
 mod checks;
-mod compat;
 mod diagnostics;
 mod expressions;
 pub mod fault;
@@ -22,8 +21,6 @@ pub use checks::allowances::{self, Allowance, AllowanceRule, Effect, Releases};
 pub use checks::buggify::Buggify;
 pub use checks::oracles::{Mark, ORACLES, Oracle, OracleId, QUEUE_ORACLES, QueueOracleId, oracle};
 pub use checks::signature::{Consequence, Signature};
-#[allow(deprecated)]
-pub use compat::Keepers;
 pub use diagnostics::diagnostic::{self, Diagnostic, ScenarioError};
 pub use diagnostics::location;
 pub use diagnostics::problem::{InputError, Problem};

@@ -20,8 +20,6 @@ mod systems;
 mod table;
 mod templates;
 
-#[allow(deprecated)]
-pub use plan::Keepers;
 pub use plan::all_settings as settings;
 #[doc(hidden)]
 pub use plan::secrets::is_secret_name;

@@ -9,7 +9,6 @@
 mod activemq;
 mod answer;
 mod compare;
-mod compat;
 mod disk;
 mod error;
 mod installation;
@@ -33,12 +32,9 @@ mod testing;
 pub use activemq::release::{ActiveMq, ActiveMqError};
 pub use answer::{Answer, Comparison};
 pub use compare::{Row, compare};
-#[allow(deprecated)]
-pub use compat::{go_inside, is_inside, ours};
 pub use error::ConfirmError;
 pub use installation::Installation;
 pub use kafka::release::{Kafka, ReleaseError};
-pub use kafka::shortcuts::{prepare, run_on_kafka};
 pub use kafka::version::check_mode;
 pub use namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};

@@ -72,14 +72,14 @@ impl RealPlan {
 
     /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
     /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
-    pub fn for_installation(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
+    pub fn new(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
         let is_supported = |fault: &&Fault| system_of(plan).unsupported_reason(plan, fault).is_none();
         let needs_shim = plan.faults.iter().filter(is_supported).any(drops_unsynced_data);
         let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
         RealPlan::with_shim(plan, simulated, installation, shim)
     }
 
-    /// Like [`RealPlan::for_installation`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
+    /// Like [`RealPlan::new`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
     /// compiled.
     pub(crate) fn with_shim(
         full_plan: &Plan,

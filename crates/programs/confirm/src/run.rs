@@ -36,7 +36,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If a process does not start.
-    pub fn start_installation(
+    pub fn start(
         real: &RealPlan,
         installation: &Installation,
         data: &Path,

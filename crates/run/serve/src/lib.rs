@@ -7,7 +7,6 @@
 mod activemq;
 mod certificates;
 mod cluster;
-mod compat;
 pub mod control;
 mod directory;
 mod error;
@@ -26,8 +25,6 @@ mod trace_file;
 pub use activemq::{ActiveMqOptions, ActiveMqProtocol, ActiveMqSetup};
 pub use certificates::Certificates;
 pub use cluster::{Cluster, ExitedNode, Options};
-#[allow(deprecated)]
-pub use compat::{Ended, Journal, Wishes};
 pub use directory::DataDirectory;
 pub use error::ServeError;
 pub use event_formatter::EventFormatter;

@@ -3,7 +3,6 @@
 //!
 //! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
-mod compat;
 mod programs;
 mod queue;
 mod reductions;
@@ -14,8 +13,6 @@ use std::fmt;
 
 use scenario::{Plan, SEED_LIMIT, Terms};
 
-#[allow(deprecated)]
-pub use compat::Trial;
 
 /// Runs plans, one at a time.
 pub trait Runner: Send {

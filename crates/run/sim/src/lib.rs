@@ -6,7 +6,6 @@
 //! This crate has the entry points, and chooses a plan's components. `odradek-harness` and each broker's harness do the work.
 
 mod assemble;
-mod compat;
 mod on_original;
 mod on_sockets;
 mod real;
@@ -40,8 +39,6 @@ pub mod retries {
 }
 
 pub use assemble::{first_mark, tables};
-#[allow(deprecated)]
-pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
 #[doc(hidden)]
 pub use flows::inventory::Inventory;
 pub use harness::component::ExternalNodeFn;

@@ -5,7 +5,6 @@
 //! the modules `kafka`, `queue`, `rabbitmq` and `activemq` inside these, and `system` chooses among them.
 
 pub mod app;
-mod compat;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod film;
 #[cfg(not(target_arch = "wasm32"))]

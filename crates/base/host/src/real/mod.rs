@@ -37,8 +37,6 @@ use crate::{Address, Connection, Entropy, Framing, Host, LocalBoxFuture, NewTlsS
 use gate::ConnectionGate;
 use links::Links;
 
-#[allow(deprecated)]
-pub use crate::compat::{End, Harm, Hit, Outside};
 pub use crate::sim::Latency;
 pub(crate) use disk::{Disk, File};
 pub use limits::Limits;

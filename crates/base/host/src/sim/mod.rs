@@ -35,8 +35,6 @@ use crate::{Address, Connection, Disk, Entropy, Framing, Listener, LocalBoxFutur
 use heap::Deadline;
 use node::Process;
 
-#[allow(deprecated)]
-pub use crate::compat::run_without_guests;
 pub use disk::DiskView;
 pub use latency::LatencyTable;
 pub use options::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency, Panic, WorldOptions};

@@ -5,7 +5,6 @@
 mod apis;
 mod applier;
 mod broker;
-mod compat;
 mod config;
 mod controller;
 mod coordinator;
@@ -24,8 +23,6 @@ mod threads;
 mod util;
 
 pub use broker::{run_broker, run_broker_until, run_broker_with_config_watch, run_broker_with_users};
-#[allow(deprecated)]
-pub use compat::BEFORE_CONTROLLERS;
 pub use config::{
     BrokerConfig, CONTROLLER_ID_BASE, ConfigError, GroupSettings, Settings, ShareOffsetReset, TopicSettings,
     milliseconds,

@@ -9,7 +9,6 @@ mod admin;
 mod admin_operations;
 mod admin_requests;
 mod backoff;
-mod compat;
 mod config;
 mod consumer;
 mod error;
@@ -27,8 +26,6 @@ mod share;
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
 pub use admin_requests::{Recipient, RequestError};
 pub use assignor;
-#[allow(deprecated)]
-pub use compat::{read_far, read_together, read_together_as};
 pub use config::*;
 pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt};
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};

@@ -10,7 +10,6 @@ mod batch_reader;
 pub mod checkpoint;
 mod clean;
 mod cleaner;
-mod compat;
 mod config;
 mod delete_records;
 mod epochs;
@@ -33,8 +32,6 @@ pub use append::AppendOutcome;
 pub use batch::AppendedBatch;
 pub use clean::{CleanError, CleanedSegment, CleanerStats, CleaningJob};
 pub use cleaner::{CleanableRange, OffsetMap};
-#[allow(deprecated)]
-pub use compat::{Appended, Clean, Cleanable, Cleaned, Cut, Flushed, Rewritten, Verdict};
 pub use config::{LogConfig, LogFlaws, TimestampType};
 pub use epochs::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, Discontinuity, LogError, ProducerError, ReadError};

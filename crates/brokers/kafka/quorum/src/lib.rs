@@ -44,15 +44,12 @@
 //! - Unlike in Kafka, the voters cannot change (KIP-853), and a controller that is stopped does not resign first.
 //! - `Flaws` can switch on two of Kafka's bugs in the rule for resigning.
 
-mod compat;
 mod epoch_election;
 mod leader_state;
 mod replica;
 
 use std::time::Duration;
 
-#[allow(deprecated)]
-pub use compat::{Answer, Ballot, End, Now, Stored};
 pub use replica::{ElectionState, LeaderConflict, Replica, ReplicaContext, Role, VoteRequest, VoteResponse};
 
 /// A log's end offset and last epoch. Ordered by epoch, then by offset: a log that ends in a later epoch is more up to

@@ -7,7 +7,6 @@
 pub mod batch;
 pub mod buffer;
 pub mod codec;
-mod compat;
 pub mod control;
 mod cursor;
 mod frame;

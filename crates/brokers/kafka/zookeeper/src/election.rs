@@ -10,8 +10,6 @@ use trace::EventId;
 use crate::Nanos;
 use crate::types::Zxid;
 
-#[allow(deprecated)]
-pub use crate::compat::Standing;
 
 /// How long a member waits for a better vote once a quorum agrees.
 pub const FINALIZE_WAIT: Nanos = 200_000_000;

@@ -3,7 +3,6 @@
 pub mod acl;
 mod client;
 pub mod codec;
-mod compat;
 pub mod election;
 mod framing;
 mod member;

@@ -1,7 +1,5 @@
 //! Parses and validates znode paths.
 
-#[allow(deprecated)]
-pub use crate::compat::lineage;
 
 /// The path of a znode's parent. The root is its own parent.
 pub fn parent_of(path: &str) -> &str {

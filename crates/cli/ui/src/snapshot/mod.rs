@@ -1,6 +1,5 @@
 //! Keeps the reviewed result of each test in a file, and compares runs with it.
 
-mod compat;
 pub mod diff;
 pub mod file;
 mod flows;
@@ -15,8 +14,7 @@ use std::path::Path;
 use runner::Report;
 use runner::error::CliError;
 use scenario::{Plan, Scenario};
-use sim::{DetailedOutcome, Outcome, RunWarning};
-use state::story::Story;
+use sim::DetailedOutcome;
 
 use self::file::Comparison;
 use self::project::{Subject, VerdictOnly};
@@ -32,39 +30,10 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 ///
 /// # Errors
 /// The difference, or the reason why the files cannot be used.
-pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, outcome: &Outcome) -> Result<(), String> {
-    check_with_warnings(file, folder, plan, outcome, &[])
-}
-
-/// Like [`check`], for a run that may have warnings, which its snapshot names.
-///
-/// # Errors
-/// As [`check`].
-pub fn check_with_warnings(
-    file: &Path,
-    folder: Option<&Path>,
-    plan: &Plan,
-    outcome: &Outcome,
-    warnings: &[RunWarning],
-) -> Result<(), String> {
-    let mut report = Report::of(plan, outcome, Story::default());
-    report.warnings.extend(warnings.iter().cloned().map(Into::into));
-    let text = text::render_after(compat::digest_lines(plan, &report), plan, &report);
-    compare(file, folder, outcome.record.variant.as_deref(), text)
-}
-
-/// Like [`check`], for a run with its story and its warnings, which its snapshot names.
-///
-/// # Errors
-/// As [`check`].
-pub fn check_detailed(file: &Path, folder: Option<&Path>, plan: &Plan, run: &DetailedOutcome) -> Result<(), String> {
+pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, run: &DetailedOutcome) -> Result<(), String> {
     let mut report = Report::of(plan, &run.outcome, run.story.clone());
     report.warnings.extend(run.warnings.iter().cloned().map(Into::into));
-    compare(file, folder, report.record.variant.as_deref(), text::render(plan, &report))
-}
-
-fn compare(file: &Path, folder: Option<&Path>, variant: Option<&str>, text: String) -> Result<(), String> {
-    match find_difference(file, folder, variant, text) {
+    match find_difference(file, folder, report.record.variant.as_deref(), text::render(plan, &report)) {
         Ok(None) => Ok(()),
         Ok(Some(difference)) => Err(difference),
         Err(error) => Err(error.to_string()),

@@ -16,7 +16,18 @@ const WAIT_FACTOR: u64 = 2;
 
 /// Returns the text of a run's snapshot.
 pub fn render(plan: &Plan, report: &Report) -> String {
-    render_after(digest_lines(plan, &report.story), plan, report)
+    let mut lines = digest_lines(plan, &report.story);
+    let wait_factor = if plan.has_processes() { programs::WAIT_FACTOR } else { WAIT_FACTOR };
+    lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
+    lines.extend(report.record.callers.iter().map(|(name, caller)| {
+        format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
+    }));
+    lines.extend(report.record.flows.iter().map(super::flows::line));
+    lines.extend(report.record.flows.iter().filter_map(super::flows::output_line));
+    lines.extend(missing_checks(&report.record.checks));
+    lines.extend(super::guarantees::lines(plan, report));
+    lines.push(report.record.conclusion().label().to_owned());
+    printable(&lines.join("\n"))
 }
 
 /// Returns the lines that a snapshot takes from the digest.
@@ -32,21 +43,6 @@ fn digest_lines(plan: &Plan, story: &Story) -> Vec<String> {
     // The reason of a verdict has times, offsets and paths.
     story.closing.retain(|line| !matches!(line, ClosingLine::Coverage(_) | ClosingLine::Verdict(_)));
     story.to_digest().render(false).lines().map(str::to_owned).collect()
-}
-
-/// Returns the text of a snapshot that begins with these lines of the digest.
-pub(super) fn render_after(mut lines: Vec<String>, plan: &Plan, report: &Report) -> String {
-    let wait_factor = if plan.has_processes() { programs::WAIT_FACTOR } else { WAIT_FACTOR };
-    lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
-    lines.extend(report.record.callers.iter().map(|(name, caller)| {
-        format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
-    }));
-    lines.extend(report.record.flows.iter().map(super::flows::line));
-    lines.extend(report.record.flows.iter().filter_map(super::flows::output_line));
-    lines.extend(missing_checks(&report.record.checks));
-    lines.extend(super::guarantees::lines(plan, report));
-    lines.push(report.record.conclusion().label().to_owned());
-    printable(&lines.join("\n"))
 }
 
 /// Names the required checks that were not made.

@@ -7,7 +7,6 @@ mod launcher;
 mod observer;
 mod outage;
 mod rows;
-pub mod shortcuts;
 mod startup;
 pub mod topics;
 pub mod version;

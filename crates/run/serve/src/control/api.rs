@@ -6,8 +6,6 @@ use std::collections::BTreeMap;
 use scenario::FaultType;
 use serde::{Deserialize, Serialize};
 
-#[allow(deprecated)]
-pub use crate::compat::{Begun, Healed, Refusal, Wanted};
 
 /// The route for faults: `POST` injects one, `DELETE` heals all.
 pub const FAULTS: &str = "/v1/faults";

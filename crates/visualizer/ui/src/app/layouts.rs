@@ -195,35 +195,6 @@ impl Preset {
         };
         Tree::new(egui::Id::unique(("layout", self.name())), root, tiles)
     }
-
-    /// Updates a layout that an older version has saved. Investigate gets today's arrangement unless the user has changed its
-    /// columns, and otherwise the result panel above the event list if it lacks one.
-    pub fn complete(self, tree: &mut Tree<Pane>) {
-        /// The widths of Investigate's columns up to 0.4.0.
-        const FORMER_COLUMNS: [f32; 3] = [0.16, 0.57, 0.27];
-        if self == Preset::Triage
-            && let Some(Tile::Container(Container::Linear(root))) = tree.root().and_then(|root| tree.tiles.get(root))
-            && root.children.iter().map(|child| root.shares[*child]).eq(FORMER_COLUMNS)
-        {
-            *tree = self.tree();
-        }
-        let find =
-            |wanted: Pane| tree.tiles.iter().find(|(_, tile)| matches!(tile, Tile::Pane(pane) if *pane == wanted));
-        if self != Preset::Triage || find(Pane::Result).is_some() {
-            return;
-        }
-        let Some(events) = find(Pane::Events).map(|(id, _)| *id) else { return };
-        let Some(parent) = tree.tiles.parent_of(events) else { return };
-        let result = tree.tiles.insert_pane(Pane::Result);
-        match tree.tiles.get_mut(parent) {
-            Some(Tile::Container(Container::Linear(linear))) => {
-                let index = linear.children.iter().position(|child| *child == events).unwrap_or(0);
-                linear.children.insert(index, result);
-            }
-            Some(Tile::Container(container)) => container.add_child(result),
-            _ => {}
-        }
-    }
 }
 
 /// Builds the arrangement for one side of a comparison.

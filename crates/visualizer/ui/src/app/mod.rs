@@ -131,7 +131,6 @@ pub struct App {
 impl App {
     /// Creates an app with no trace open.
     pub fn new(mut settings: Settings, start: Start) -> App {
-        settings.layouts.iter_mut().for_each(|(preset, tree)| preset.complete(tree));
         App {
             settings,
             session: None,

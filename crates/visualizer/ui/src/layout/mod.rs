@@ -55,8 +55,6 @@ pub use timeline::{
 pub use traffic::{Arrow, Burst, CutOff, SpaceTime, messages};
 pub use view::{Axis, Detail, Tick, View, format_time, grouped, ticks};
 
-#[allow(deprecated)]
-pub use crate::compat::{FateWords, fate_words, wait_words};
 
 #[cfg(test)]
 mod tests;

@@ -76,8 +76,6 @@ pub(crate) use system::Indexing;
 pub use tally::{Counted, Latency, Tallies};
 pub use traffic::*;
 
-#[allow(deprecated)]
-pub use crate::compat::{Happened, MOST_RECORDS, Parting, parting};
 
 use crate::system::Support;
 use effects::Effects;

@@ -11,8 +11,6 @@ use crate::model::{Divergence, Model};
 use crate::panels::Scene;
 use crate::typography::{Bold, size};
 
-#[allow(deprecated)]
-pub use crate::compat::beside::parting;
 
 const ROW_HEIGHT: f32 = 18.0;
 

@@ -22,5 +22,3 @@ pub(crate) use scenarios::Variant;
 pub use template::fault_template;
 pub(crate) use template::{FaultExamples, Targets};
 
-#[allow(deprecated)]
-pub use crate::compat::{Ran, Wish};

@@ -3,8 +3,6 @@
 use kafka_protocol::messages::api_versions_response::ApiVersion;
 
 use super::apis::Api;
-#[allow(deprecated)]
-pub use crate::compat::ADD_PARTITIONS_OF_LEADERS;
 
 /// The peers to which an API is advertised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

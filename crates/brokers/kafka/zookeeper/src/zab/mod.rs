@@ -63,8 +63,6 @@ use crate::Nanos;
 use crate::election::{Election, Notification, Outcome, ServerState};
 use crate::types::Zxid;
 
-#[allow(deprecated)]
-pub use crate::compat::{Durable, Plan};
 pub use history::{Entry, History, SyncMode};
 pub use message::{Message, describe};
 

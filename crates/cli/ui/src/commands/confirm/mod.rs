@@ -50,7 +50,7 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     let data = DataFolder::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
     errln!("{} seed {}: simulating", plan.name, plan.seed);
     let ours = confirm::simulate(&mut plan).map_err(broken)?;
-    let real = RealPlan::for_installation(&plan, &ours.events, &installation);
+    let real = RealPlan::new(&plan, &ours.events, &installation);
     for obstacle in &real.left_out {
         errln!("left out: {obstacle}");
     }
@@ -58,7 +58,7 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
         errln!("the answer will be \"not comparable\"; running the rest of the plan");
     }
     let cluster =
-        Cluster::start_installation(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
+        Cluster::start(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
     let comparison = Comparison::new(&real, &ours, &theirs);

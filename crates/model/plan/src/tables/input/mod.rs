@@ -72,9 +72,6 @@ impl Format {
         ("plain-protobuf", Format::PlainProtobuf),
     ];
 
-    /// The first seven entries of [`Format::ALL`]. The length is part of the type, so this array cannot grow.
-    pub const NAMES: [(&'static str, Format); 7] = *Self::ALL.first_chunk().expect("formats are never removed");
-
     /// The value of `format`.
     pub fn name(self) -> &'static str {
         Self::ALL[self as usize].0
