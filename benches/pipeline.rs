@@ -6,8 +6,10 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use scenario::{Plan, Scenario};
-use sim::{RunOptions, run_plan};
+use harness::options::RunOptions;
+use plan::Plan;
+use scenario::Scenario;
+use sim::run_plan;
 use trace::Mode;
 
 /// Builds a plan with the highest load that the simulated cluster sustains. `batch.size` fits 10 records of 100 bytes.

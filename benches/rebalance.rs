@@ -11,8 +11,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use scenario::{Plan, Scenario};
-use sim::{RunOptions, Verdict, run_plan};
+use harness::options::RunOptions;
+use outcome::Verdict;
+use plan::Plan;
+use scenario::Scenario;
+use sim::run_plan;
 use trace::{Event, EventKind, GroupState, Mode, Name, Partition};
 
 const PARTITIONS: usize = 1_000;

@@ -44,7 +44,7 @@ fn services_are_killed_before_the_broker_restarts_so_that_no_kill_repairs_a_lost
     let text = folder.read("scenarios/shop.toml");
     let plan = resolve_text(&text, &[], 1);
     let time = |kind| match plan.faults.iter().rfind(|fault| fault.kind.name() == kind).unwrap().trigger {
-        scenario::Trigger::At(time) => time,
+        plan::Trigger::At(time) => time,
         _ => panic!("{kind} has no time"),
     };
     assert!(time("kill-client") < time("shutdown"));

@@ -4,7 +4,7 @@
 use std::fs;
 use std::process::Output;
 
-use scenario::{Options, Plan};
+use ::plan::{Options, Plan};
 use serde_json::Value;
 use trace::{Event, EventKind};
 
@@ -105,7 +105,7 @@ fn a_run_that_passes_says_how_many_records_were_lost() {
     let plan = parse_plan(&text);
     let record = crate::support::run(&plan).record;
     let lost = record.records.lost;
-    assert!(record.verdict == sim::Verdict::Pass && lost > 0, "{}: {lost}", record.reason);
+    assert!(record.verdict == outcome::Verdict::Pass && lost > 0, "{}: {lost}", record.reason);
     assert_contains(&record.reason, &[&format!("PASS: {lost} lost (`always` leaves lost-write out)")]);
 }
 

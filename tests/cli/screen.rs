@@ -118,7 +118,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
         "OFFSET_OUT_OF_RANGE",
         "lost-write/acked-one/by-deposed-leader",
     ]);
-    use sim::Fate::*;
+    use judge::Fate::*;
     let fates = [
         Processed,
         ProcessedAgain,
@@ -131,7 +131,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
         TopicDeleted,
         Lost,
     ];
-    terms.extend(fates.map(sim::Fate::label));
+    terms.extend(fates.map(judge::Fate::label));
     terms.push("LeadershipDecided");
     let folder = Folder::new("explain-words");
     terms.retain(|word| !odradek(&folder.0, &["explain", word]).status.success());

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{Scenario, System};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::System;
+use scenario::Scenario;
 use toml::Table;
 
 use crate::support::{read_file, run, runs_all_seeds};

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use scenario::{BUGGIFY, Buggify, Options, Value};
-use sim::{RunOptions, Verdict};
+use ::plan::{BUGGIFY, Buggify, Options, Value};
+use harness::options::RunOptions;
+use outcome::Verdict;
 use trace::{EventKind, Name, Phase};
 
 use crate::support::{plan, run_traced};

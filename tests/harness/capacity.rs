@@ -1,7 +1,9 @@
 //! Runs machines out of network, disk and memory, and checks what each run says about it.
 
-use scenario::Options;
-use sim::{RunOptions, UserServices, Verdict};
+use ::plan::Options;
+use harness::options::RunOptions;
+use harness::services::user::UserServices;
+use outcome::Verdict;
 
 use crate::support::{assert_contains, plan, read_file, resolve_text, run};
 

@@ -1,6 +1,6 @@
 //! Tests the conditions of expectations and faults in complete runs.
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};
@@ -142,7 +142,7 @@ fn every_function_on_queues_becomes_true_in_a_run_that_has_its_state() {
         "disk-busy(brokers) > 0%",
         "reached(retried)",
     ];
-    for function in scenario::System::RabbitMq.catalogue().functions {
+    for function in plan::System::RabbitMq.catalogue().functions {
         assert!(conditions.iter().any(|it| it.starts_with(&format!("{}(", function.name))), "{}", function.name);
     }
     let notes = conditions.map(|it| format!("[[note]]\nwhen = '{it}'\ntext.en = '{it}'\n")).concat();

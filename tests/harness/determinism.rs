@@ -3,8 +3,9 @@
 use std::fs;
 use std::process::Command;
 
-use scenario::{Condition, Options};
-use sim::{Progress, RunOptions};
+use ::plan::{Condition, Options};
+use harness::options::RunOptions;
+use harness::progress::Progress;
 use trace::Mode;
 
 use crate::support::{Folder, assert_contains, file, odradek, plan, run};
@@ -125,7 +126,7 @@ fn judging_by_batch_and_by_record_give_the_same_tables() {
     for name in ["chaos/clients", "chaos/transactions", "flaws/recovered-journal-not-written"] {
         let plan = plan(name, 3, None, &Options::default());
         let [by_batch, by_record] = [trace::Mode::None, trace::Mode::Ring]
-            .map(|trace| sim::run_plan(&plan, &sim::RunOptions { trace, ..Default::default() }).unwrap());
+            .map(|trace| sim::run_plan(&plan, &harness::options::RunOptions { trace, ..Default::default() }).unwrap());
         assert_eq!(by_batch.tables, by_record.tables, "{name}");
         assert_eq!(by_batch.record.fingerprint, by_record.record.fingerprint, "{name}");
     }
@@ -135,8 +136,11 @@ fn judging_by_batch_and_by_record_give_the_same_tables() {
 #[ignore = "slow"]
 fn madsims_executor_gives_the_same_fingerprint() {
     // A user-supplied check makes the run use madsim's executor.
-    let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
-    let guests = sim::UserServices { checks: vec![check], ..sim::UserServices::default() };
+    let check = harness::services::user::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
+    let guests = harness::services::user::UserServices {
+        checks: vec![check],
+        ..harness::services::user::UserServices::default()
+    };
     for name in ["chaos/failovers", "chaos/groups", "rabbitmq/disk-alarm"] {
         let plan = plan(name, 2, None, &Options::default());
         let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("the plan runs");

@@ -1,6 +1,7 @@
 //! Tests faults that fire at protocol events, in complete runs.
 
-use sim::{Outcome, RunOptions, Verdict};
+use harness::options::RunOptions;
+use outcome::{Outcome, Verdict};
 use trace::{Event, EventKind, Mode};
 
 use crate::support::parse_plan;

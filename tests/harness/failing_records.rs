@@ -1,6 +1,7 @@
 //! Checks each reaction to a failing record on each kind of broker, and tombstones, `commit_offset` and open transactions.
 
-use sim::{Fate, Outcome, Verdict};
+use judge::Fate;
+use outcome::{Outcome, Verdict};
 
 use crate::support::{resolve_text, run_traced};
 

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use judge::Fate;
+use outcome::FateRecord;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use scenario::Scenario;
-use sim::{Fate, FateRecord};
 use trace::{Event, EventKind, Name, Phase};
 
 use crate::support::run_traced;

@@ -1,6 +1,6 @@
 //! Checks that every kind of fault has its effect and heals: the run ends healthy, without violations.
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::{EventKind, StopReason};
 
 use crate::support::{parse_plan, run_traced};

@@ -1,7 +1,8 @@
 //! Checks `expect.flows` on the built-in services of all three systems.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions, Verdict, ViolationRecord};
+use ::plan::Plan;
+use harness::options::RunOptions;
+use outcome::{Outcome, Verdict, ViolationRecord};
 use trace::{EventKind, Mode};
 
 use crate::support::{assert_contains, overrides, plan, resolve_text, run};

@@ -1,6 +1,8 @@
 //! Repeats incidents that operators have reported, and checks that each run gives the outcome with its cause.
 
-use sim::{Outcome, RunOptions, UserServices, Verdict};
+use harness::options::RunOptions;
+use harness::services::user::UserServices;
+use outcome::{Outcome, Verdict};
 
 use crate::support::{assert_contains, read_file, resolve_text, run};
 

@@ -1,7 +1,7 @@
 //! Tests runs in which settle heals only a live core: the core must recover, other faults stay, and an exemption needs
 //! a proof.
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};

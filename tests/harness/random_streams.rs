@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};

@@ -1,7 +1,8 @@
 //! Runs one scenario both simulated and on real sockets, files and time, with the same oracles. The assertions check
 //! conditions, not latencies.
 
-use sim::{Outcome, RunOptions, Verdict};
+use harness::options::RunOptions;
+use outcome::{Outcome, Verdict};
 
 use crate::support::{Folder, resolve_text, run};
 

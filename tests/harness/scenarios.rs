@@ -5,8 +5,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use scenario::{Options, Plan};
-use sim::{DetailedOutcome, RunRequest, Verdict};
+use ::plan::{Options, Plan};
+use outcome::Verdict;
+use sim::{DetailedOutcome, RunRequest};
 
 use crate::support::{assert_signatures_are_listed, file, plan, read_file, run, take};
 
@@ -53,7 +54,7 @@ fn variants(name: &str) -> Vec<Option<String>> {
 }
 
 fn run_variant(plan: &Plan, variant: Option<String>) -> DetailedOutcome {
-    let options = sim::RunOptions { variant, ..sim::RunOptions::default() };
+    let options = harness::options::RunOptions { variant, ..harness::options::RunOptions::default() };
     RunRequest::new(plan, &options).run().unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -552,7 +553,7 @@ fn every_shipped_scenario_is_covered_here() {
 
 #[test]
 fn every_flaw_of_a_queue_broker_has_a_scenario_that_switches_it_on_and_expects_its_oracle() {
-    let systems = [scenario::System::RabbitMq, scenario::System::ActiveMq];
+    let systems = [::plan::System::RabbitMq, ::plan::System::ActiveMq];
     for flaw in systems.iter().flat_map(|system| system.catalogue().flaws) {
         let plan = plan(&format!("flaws/{}", flaw.name), 1, None, &Options::default());
         assert_eq!(plan.cluster.flaws, [flaw.name]);
@@ -602,7 +603,7 @@ fn every_regression_plan_passes() {
             continue;
         }
         let text = std::fs::read_to_string(&path).expect("a plan can be read");
-        let plan = scenario::Plan::parse(&path.display().to_string(), &text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = ::plan::Plan::parse(&path.display().to_string(), &text).unwrap_or_else(|error| panic!("{error}"));
         let outcome = run(&plan);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}: {}", path.display(), outcome.record.reason);
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{Fallback, Kind, Options, Plan, System};
+use ::plan::{Fallback, Kind, Options, Plan, System};
 use serde::Deserialize;
 use toml::{Table, Value};
 
@@ -29,7 +29,7 @@ fn plans(seeds: u64) -> Vec<Plan> {
 
 /// A feature is a kind of fault, an argument of a queue, or a value of a switch or a choice that is not its default.
 fn all_features() -> BTreeSet<String> {
-    let mut features: BTreeSet<String> = scenario::FAULTS.iter().map(|form| format!("fault {}", form.name)).collect();
+    let mut features: BTreeSet<String> = ::plan::FAULTS.iter().map(|form| format!("fault {}", form.name)).collect();
     features.extend(scenario::QUEUE_ARGUMENTS.iter().map(|argument| format!("rabbitmq {}", argument.name)));
     for system in System::ALL.iter().copied() {
         for setting in system.catalogue().settings.iter().copied().flatten().filter(|it| it.implemented()) {
@@ -91,7 +91,7 @@ fn each_feature_that_no_search_scenario_uses_is_listed_with_a_reason() {
 #[test]
 #[ignore = "slow"]
 fn no_check_of_the_search_is_excused_on_most_of_its_occasions() {
-    let mut occasions: BTreeMap<String, sim::ExemptionRecord> = BTreeMap::new();
+    let mut occasions: BTreeMap<String, outcome::ExemptionRecord> = BTreeMap::new();
     for plan in plans(20) {
         for (signature, of_run) in run(&plan).record.oracles.into_iter().flat_map(|oracle| oracle.exemptions) {
             occasions.entry(signature).or_default().add(of_run.total, of_run.excused);

@@ -1,7 +1,8 @@
 //! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
-use scenario::{Options, Plan, Scenario};
-use sim::Outcome;
+use outcome::Outcome;
+use plan::{Options, Plan};
+use scenario::Scenario;
 use state::Causes;
 use trace::{Event, EventKind};
 

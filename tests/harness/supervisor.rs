@@ -1,6 +1,7 @@
 //! Checks that a service that exits is restarted if its scenario sets `restart`.
 
-use scenario::{Options, Scenario};
+use plan::Options;
+use scenario::Scenario;
 use trace::{EventKind, Name, StopReason};
 
 use crate::support::{overrides, read_file, run_traced};

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::System;
+use harness::options::RunOptions;
+use plan::System;
 use serde::Deserialize;
-use sim::{RunOptions, RunRequest};
+use sim::RunRequest;
 use state::story::{Wait, wait_settings};
 
 use crate::support::{read_file, resolve_text};

@@ -1,6 +1,6 @@
 //! Checks that the key `client` gives a built-in service the behaviour of that library.
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 
 use crate::support::{read_file, resolve_text, run};
 

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use scenario::{Plan, Scenario};
-use sim::{Fate, Outcome, Verdict};
+use judge::Fate;
+use outcome::{Outcome, Verdict};
+use plan::Plan;
+use scenario::Scenario;
 
 use crate::support::{overrides, read_file, run};
 

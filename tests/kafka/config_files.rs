@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use scenario::{Commit, Config, Plan, TRANSACTIONS_TOPIC};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::{Commit, Config, Plan, TRANSACTIONS_TOPIC};
 use trace::EventKind;
 
 use crate::support::{Folder, assert_contains, file, odradek, parse_plan, read_file, run_traced};
@@ -348,5 +348,5 @@ fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
 
 #[test]
 fn the_scenario_limits_list_the_trace_readers_line_limit() {
-    assert_eq!(scenario::limits::TRACE_LINE_BYTES, trace::LINE_LIMIT as u64);
+    assert_eq!(plan::limits::TRACE_LINE_BYTES, trace::LINE_LIMIT as u64);
 }

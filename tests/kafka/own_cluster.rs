@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Output;
 
-use sim::Verdict;
+use outcome::Verdict;
 use trace::EventKind;
 
 use crate::support::{Folder, assert_contains, assert_exit, assert_status, file, odradek, parse_plan, run_traced};

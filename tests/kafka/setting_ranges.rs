@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::{Kind, Scope, Setting, Value};
+use plan::{Kind, Scope, Setting, Value};
 
 /// Whether a value is valid whatever the other settings are. The scenario parser compares the times of the newer groups with their bounds.
 fn is_checked_alone(setting: &Setting) -> bool {
@@ -14,7 +14,7 @@ fn is_checked_alone(setting: &Setting) -> bool {
 
 #[test]
 fn nodes_accept_the_largest_value_of_every_setting() {
-    let numeric = scenario::settings()
+    let numeric = plan::all_settings()
         .filter(|it| is_checked_alone(it) && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
     for (setting, number) in numeric.map(|setting| (setting, setting.max())) {
         let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
@@ -36,9 +36,9 @@ fn nodes_accept_the_largest_value_of_every_setting() {
 /// A broker panics at startup if it rejects a value that the scenario parser accepted.
 #[test]
 fn brokers_accept_the_smallest_value_of_every_setting() {
-    use scenario::Kind::{Bytes, Count, Milliseconds};
+    use plan::Kind::{Bytes, Count, Milliseconds};
     let numbers =
-        scenario::settings().filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
+        plan::all_settings().filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
     let failures = numbers.filter_map(|setting| {
         let given = BTreeMap::from([(setting.name.to_owned(), setting.least.to_string())]);
         let error = match setting.scope {

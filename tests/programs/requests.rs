@@ -1,6 +1,7 @@
 //! The faults that delay, refuse or repeat single requests, and the programs and inputs that start late or stop early.
 
-use scenario::{FaultType, Plan, Scenario};
+use plan::{FaultType, Plan};
+use scenario::Scenario;
 
 use super::script::{PRODUCER, run};
 use crate::support::resolve_text;
@@ -180,14 +181,14 @@ fn a_stall_and_the_selector_peer_are_refused_without_a_step() {
 #[test]
 #[ignore = "slow"]
 fn the_search_of_a_new_scenario_draws_each_failure_at_steps_and_its_plans_read_back() {
-    for system in scenario::System::ALL.iter().copied() {
+    for system in plan::System::ALL.iter().copied() {
         let list = |word: &str| vec![word.to_owned()];
         let (name, dir) = ("app".into(), ".".into());
         let template =
             scenario::ProgramTemplate { system, name, command: list("true"), dir, reads: list("a"), writes: list("b") };
         let text = template.render_ordered();
         let written = resolve_text(&text, &[], 1);
-        let options = scenario::Options { variant: Some("search".into()), ..Default::default() };
+        let options = plan::Options { variant: Some("search".into()), ..Default::default() };
         let search =
             Scenario::parse_with("", &(text + &scenario::search_variant_for_programs(&written, true)), &options)
                 .unwrap();

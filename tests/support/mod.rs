@@ -9,9 +9,11 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use scenario::{Options, Plan, Scenario};
+use harness::options::RunOptions;
+use outcome::Outcome;
+use plan::{Options, Plan};
+use scenario::Scenario;
 use serde_json::Value;
-use sim::{Outcome, RunOptions};
 
 /// Returns the root of the repository.
 pub fn root() -> &'static Path {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 
-use sim::{Broken, Fact};
+use harness::services::user::{Broken, Fact};
 
 use crate::labels::{UsedLabels, describe_reported};
 

@@ -5,8 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use scenario::{Destination, Diagnostic, Options, Plan, Properties, Scenario};
-use sim::{Broken, Check, ObserverFn, Outcome, RunOptions, UserServices};
+use harness::options::RunOptions;
+use harness::services::user::{Broken, Check, ObserverFn, UserServices};
+use outcome::Outcome;
+use plan::{Diagnostic, Options, Plan};
+use scenario::{Destination, Properties, Scenario};
 use trace::Mode;
 
 use crate::checks::Facts;
@@ -162,7 +165,7 @@ impl Cluster {
     ) -> Cluster {
         let used_labels = Arc::new(Mutex::default());
         self.used_labels.push(used_labels.clone());
-        let judge: sim::CheckFn =
+        let judge: harness::services::user::CheckFn =
             Arc::new(move |all| check(Facts { all, used_labels: &used_labels }).err().into_iter().collect());
         self.user_services.checks.push(Check { name: name.to_owned(), judge });
         self

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::Path;
 
-use scenario::Plan;
+use outcome::Outcome;
+use plan::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
-use sim::Outcome;
 use trace::{EventKind, Mode, Name, NodeName};
 
 use crate::cluster::Run;

@@ -4,12 +4,12 @@ use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::TraceWriter;
 
 /// The size limit of a scenario or a properties file, in bytes.
-const MAX_FILE_BYTES: u64 = scenario::limits::FILE_BYTES;
+const MAX_FILE_BYTES: u64 = plan::limits::FILE_BYTES;
 
 /// The file that names the test and the scenario that a run's folder belongs to. `odradek replay` looks for it.
 const OWNER_FILE: &str = "test.txt";

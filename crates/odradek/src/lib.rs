@@ -45,9 +45,10 @@ pub use checks::{Facts, at_least_once, at_most_once, each_once};
 #[cfg(madsim)]
 pub use cluster::Cluster;
 #[cfg(madsim)]
-pub use service::{ServiceOutput, sigterm};
+pub use harness::services::user::{Broken, Fact};
+pub use outcome::Outcome;
 #[cfg(madsim)]
-pub use sim::{Broken, Fact, Outcome};
+pub use service::{ServiceOutput, sigterm};
 
 use std::fmt::Display;
 

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
+use harness::services::user::ServiceFn;
 use send_wrapper::SendWrapper;
-use sim::ServiceFn;
 
 /// The value with which a service ends: `()`, or a `Result` whose error can be displayed.
 pub trait ServiceOutput {
@@ -48,11 +48,11 @@ where
     F: Future<Output: ServiceOutput> + 'static,
 {
     Arc::new(move |host| {
-        rdkafka::simulation::set_brokers(sim::service_bootstrap());
+        rdkafka::simulation::set_brokers(harness::context::user_process::service_bootstrap());
         let service = body();
         Box::pin(rdkafka::blocking(async move {
             if let Some(error) = service.await.into_error() {
-                sim::report_service_error(&host, &error);
+                harness::context::user_process::report_service_error(&host, &error);
             }
         }))
     })
@@ -62,5 +62,5 @@ where
 /// process. SIGTERM kills a process that has not polled this future.
 pub async fn sigterm() {
     let host = || host::current().expect("`odradek::sigterm` works only in a service that `Cluster::service` runs");
-    SendWrapper::new(sim::wait_for_sigterm(host())).await;
+    SendWrapper::new(harness::context::user_process::wait_for_sigterm(host())).await;
 }

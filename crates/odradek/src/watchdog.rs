@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
-use sim::RunOptions;
+use harness::options::RunOptions;
 
 /// Exits the process if the run's simulated clock does not advance for `hang_timeout` of real time. Drop the returned
 /// sender to stop the watchdog.

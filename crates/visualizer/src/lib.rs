@@ -3,7 +3,6 @@
 mod command_line;
 pub mod window;
 
-#[doc(hidden)]
 pub use command_line::main;
 
 pub use visualizer_ui::{app, film, headless, layout, model, panels, raster, run, theme};

@@ -1,6 +1,7 @@
 //! Whole runs that check the final read, the faults of the store, and real sockets.
 
-use sim::{RunOptions, Verdict};
+use harness::options::RunOptions;
+use outcome::Verdict;
 use trace::{DrainOutcome, EventKind, Mode};
 
 use super::{events, left_in, processed, scenario};

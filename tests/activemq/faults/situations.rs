@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use scenario::DEAD_LETTER_QUEUE;
+use plan::DEAD_LETTER_QUEUE;
 use trace::EventKind;
 
 use super::{PAGE, events, left_in, processed, suppressed_by};

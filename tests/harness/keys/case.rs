@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 use serde::Deserialize;
 use toml::{Table, Value};
 

@@ -1,6 +1,6 @@
 //! Lists all keys that a scenario may have, from the catalogues of crate `scenario`.
 
-use scenario::{Scope, Setting, System};
+use plan::{Scope, Setting, System};
 use toml::{Table, Value};
 
 use super::case::{element, merge};
@@ -91,7 +91,7 @@ pub fn accepted_keys(system: System) -> Vec<Key> {
         let table = if OF_PROGRAMS.contains(&key.table) { "consumer" } else { key.table };
         Key { group: Group::Table, section, table, name: key.name }
     });
-    let of_faults = scenario::FAULTS.iter().flat_map(|form| {
+    let of_faults = plan::FAULTS.iter().flat_map(|form| {
         form.parameters.iter().map(|it| Key { group: Group::Fault, section: form.name, table: "fault", name: it.name })
     });
     let settings = system.catalogue().settings.iter().copied().flatten();

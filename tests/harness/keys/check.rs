@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use scenario::{Options, Plan, Scenario, Scope};
-use sim::RunOptions;
+use harness::options::RunOptions;
+use plan::{Options, Plan, Scope};
+use scenario::Scenario;
 use toml::{Table, Value};
 
 use super::case::{Case, Cases, Mode};

@@ -1,7 +1,7 @@
 //! Defines the effects that a case may name, and compares two runs for each.
 
+use outcome::{Outcome, Verdict};
 use serde::Deserialize;
-use sim::{Outcome, Verdict};
 
 use super::events::{Selection, select};
 

@@ -28,8 +28,9 @@ mod events;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{Fallback, Options, Scenario, Scope, Setting, System};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::{Fallback, Options, Scope, Setting, System};
+use scenario::Scenario;
 use toml::Value;
 
 use crate::support::{read_file, run, run_traced};
@@ -194,7 +195,7 @@ fn assert_foreign_keys_are_refused(system: System) {
 fn every_setting_that_is_not_simulated_is_refused_by_name() {
     let cases = Cases::load(System::Kafka);
     let case = Case::parse("with = \"group\"\nto = 1\nwarned = true");
-    for setting in scenario::settings().filter(|setting| !setting.implemented()) {
+    for setting in plan::all_settings().filter(|setting| !setting.implemented()) {
         let key = Key::of_setting(setting);
         let mut document = cases.baseline(&key, &case, Mode::ZooKeeper);
         key.set(&mut document, None, &case.to);

@@ -2,8 +2,9 @@
 //!
 //! A row is a variant in `allowances/SYSTEM.toml`, and serves the entries of its `allow`.
 
-use scenario::{Options, Plan, Scenario, System};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::{Options, Plan, System};
+use scenario::Scenario;
 
 use super::harm::Harm;
 use crate::support::{read_file, run, runs_all_seeds};

@@ -1,7 +1,8 @@
 //! Adds each harm to the scenarios of every system, client profile and kind of consumer.
 
-use scenario::{Scenario, System};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::System;
+use scenario::Scenario;
 
 use super::harm::Harm;
 use super::scenarios::{Generated, generate};

@@ -1,7 +1,8 @@
 //! The harms that the test adds to a passing plan, and the signatures that name them.
 
-use scenario::{Consumer, Duration, FailurePolicy, Failures, OnFailure, Plan, Reaction, System};
-use sim::{Outcome, Verdict, sabotage};
+use outcome::{Outcome, Verdict};
+use plan::{Consumer, Duration, FailurePolicy, Failures, OnFailure, Plan, Reaction, System};
+use sim::sabotage;
 
 /// A defect of a service or a broker. Each begins near the end of chaos, so that the plan's faults keep their effects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use host::Entropy;
-use scenario::{ClientKind, ClientLibrary, QueueType, System};
+use plan::{ClientKind, ClientLibrary, QueueType, System};
 
 use crate::support::compile_c;
 

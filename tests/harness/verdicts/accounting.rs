@@ -4,10 +4,11 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use ::outcome::{Outcome, Verdict};
+use judge::Fate;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use scenario::Scenario;
-use sim::{Fate, Outcome, Verdict};
 use trace::{Event, EventKind, Phase};
 
 use super::{assert_verdict, outcome, plan};

@@ -1,7 +1,8 @@
 //! Checks that an allowance covers only what its cause did, and only in the versions that have that cause.
 
-use scenario::{Options, Plan, Scenario, ScenarioError, System};
-use sim::Verdict;
+use outcome::Verdict;
+use plan::{Options, Plan, ScenarioError, System};
+use scenario::Scenario;
 
 use super::assert_verdict;
 use crate::support::{overrides, read_file, run, run_traced};

@@ -1,6 +1,6 @@
 //! Checks the verdicts that depend on a broker's limits and timeouts, and that the result names their settings.
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::EventKind;
 
 use super::assert_verdict;

@@ -1,6 +1,6 @@
 //! Checks that the verdict quotes the error and the setting when a client or a broker gives up.
 
-use sim::Verdict;
+use ::outcome::Verdict;
 
 use super::{assert_verdict, outcome};
 

@@ -1,6 +1,6 @@
 //! Checks that a flow tells an input that its service dead-lettered from one that is missing.
 
-use sim::Verdict::{Fail, Pass};
+use ::outcome::Verdict::{Fail, Pass};
 
 use super::{assert_verdict, outcome};
 

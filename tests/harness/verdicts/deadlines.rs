@@ -1,6 +1,6 @@
 //! Checks that a delay is excused only as far as its proof reaches, and otherwise fails under its cause.
 
-use sim::{Outcome, Verdict};
+use ::outcome::{Outcome, Verdict};
 
 use super::{assert_verdict, outcome};
 use crate::support::{read_file, resolve_text, run};

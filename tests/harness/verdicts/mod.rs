@@ -14,8 +14,9 @@ mod warnings;
 mod work;
 mod workloads;
 
-use scenario::{Plan, Scenario, ScenarioError};
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
+use plan::{Plan, ScenarioError};
+use scenario::Scenario;
 
 use crate::support::{assert_contains, overrides, read_file, run};
 

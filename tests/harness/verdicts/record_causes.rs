@@ -1,7 +1,7 @@
 //! Checks that the stated cause of a record's fate on Kafka comes from the events of that record.
 
+use ::outcome::{Outcome, Verdict};
 use scenario::Scenario;
-use sim::{Outcome, Verdict};
 
 use super::{assert_verdict, outcome};
 use crate::support::run;

@@ -1,6 +1,6 @@
 //! Checks that a condition does not read an unknown state as 0.
 
-use sim::Verdict::{Fail, Pass};
+use ::outcome::Verdict::{Fail, Pass};
 
 use super::{assert_verdict, outcome};
 

@@ -1,13 +1,13 @@
 //! Checks that a run does not pass on a vacuous check, which is one that could not have failed.
 
-use sim::Verdict;
+use ::outcome::Verdict;
 
 use super::{assert_verdict, outcome, plan, try_plan};
 use crate::support::{assert_contains, run};
 
 const NOTHING: &str = "the run proved nothing";
 
-fn warnings(plan: &scenario::Plan) -> String {
+fn warnings(plan: &::plan::Plan) -> String {
     plan.warnings().iter().map(ToString::to_string).collect()
 }
 

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use harness::options::RunOptions;
 use serde_json::Value;
-use sim::RunOptions;
 
 use super::plan;
 use crate::support::{Folder, assert_contains, assert_status, file};
@@ -19,7 +19,7 @@ fn assert_warnings(name: &str, more: &str, set: &[&str], phrases: &[&str]) {
 /// Asserts that the run is incomplete, with `phrase` in its reason.
 #[track_caller]
 fn assert_incomplete(name: &str, more: &str, set: &[&str], phrase: &str) {
-    super::assert_verdict(&super::outcome(name, more, set), sim::Verdict::Fail, &["INCOMPLETE", phrase]);
+    super::assert_verdict(&super::outcome(name, more, set), outcome::Verdict::Fail, &["INCOMPLETE", phrase]);
 }
 
 /// A folder with the case as `s.toml`.

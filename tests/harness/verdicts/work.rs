@@ -1,6 +1,6 @@
 //! Checks that work must get done: each message that was due to a consumer is processed, or a rule disposed of it.
 
-use sim::{Outcome, Verdict};
+use ::outcome::{Outcome, Verdict};
 
 use super::{assert_verdict, outcome};
 

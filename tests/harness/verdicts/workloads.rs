@@ -1,7 +1,10 @@
 //! Checks bursts, records without a key, and the warnings about the order of a key and about shared groups.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions, RunWarning, UserServices, Verdict};
+use ::plan::Plan;
+use harness::options::RunOptions;
+use harness::services::user::UserServices;
+use outcome::{Outcome, Verdict};
+use sim::RunWarning;
 
 use super::{assert_verdict, plan, try_plan};
 

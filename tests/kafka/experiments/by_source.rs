@@ -1,8 +1,9 @@
 //! Tests of KRaft and transactions whose expected result follows from Kafka's source. The scenarios are in
 //! tests/cases/kraft.
 
-use scenario::{Options, Plan, Scenario};
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
+use plan::{Options, Plan};
+use scenario::Scenario;
 use trace::{Event, EventKind, QuorumRole, TransactionState};
 
 use crate::support::{assert_contains, overrides, read_file, resolve_text, run, run_traced};

@@ -1,6 +1,6 @@
 //! Compares consumers, groups and producers with Kafka's Java client.
 
-use sim::Verdict;
+use ::outcome::Verdict;
 
 use super::{assert_blocked, outcome};
 

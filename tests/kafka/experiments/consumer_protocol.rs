@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::{EventKind, GroupType, Partition, Phase};
 
 const COMMIT_SYNC: &str = r#"consumer.m.commit="after-processing""#;

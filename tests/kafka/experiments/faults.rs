@@ -1,7 +1,7 @@
 //! Compares brokers and ZooKeeper under faults with Apache Kafka.
 
-use scenario::Options;
-use sim::{Outcome, Verdict};
+use ::outcome::{Outcome, Verdict};
+use ::plan::Options;
 use state::ClusterState;
 use trace::{Name, Partition};
 

@@ -2,8 +2,8 @@
 //! same outcome, within the times measured there. Each case under tests/cases/as-kafka describes what the real cluster
 //! did.
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 
 use crate::support::{read_file, resolve_text, run_traced};
 

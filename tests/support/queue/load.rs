@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 
 use super::flow::Flow;
 use crate::support::{resolve_text, run_traced};

@@ -1,6 +1,4 @@
 //! Encodes the records of built-in producers, and keeps the schemas with which records are decoded.
-//!
-//! This crate is internal.
 
 mod avro;
 pub mod bson;

@@ -7,7 +7,6 @@ const OPENWIRE_MAGIC: &[u8] = b"\x01ActiveMQ";
 
 /// The protocol with which a client begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Greeting {
     /// A handshake record of TLS.
     Tls,

@@ -14,12 +14,10 @@ use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, NewT
 
 /// The mark with which tests make brokers acknowledge records without storing them. Unlike the legal marks of
 /// [`Host::buggify`], it fires only during settle, when no fault can explain a loss.
-#[doc(hidden)]
 pub const DROP_RECORDS: &str = "sabotage/drop-records";
 
 /// The half of an exchange that a broken connection loses. See [`Host::buggify_loss`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Lost {
     /// The peer does not get the request.
     Request,

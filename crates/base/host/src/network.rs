@@ -116,7 +116,6 @@ pub fn is_external(peer: Name) -> bool {
 
 /// The socket options with which one end detects a dead peer; see tcp(7). The default is that of Linux.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct TcpTimeouts {
     /// `TCP_KEEPIDLE`, or `None` without `SO_KEEPALIVE`. Must not be zero.
     pub keepalive_idle: Option<Duration>,

@@ -7,7 +7,6 @@ use crate::{Invalid, MAX_HEAD_BYTES, MAX_REQUEST_BYTES, RequestHead, ResponseHea
 
 /// The part of a body that comes next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Body {
     /// Nothing follows.
     Complete,

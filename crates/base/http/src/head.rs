@@ -7,11 +7,9 @@ const MAX_HEADERS: usize = 200;
 
 /// The bytes are not HTTP/1.1.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Invalid;
 
 /// A request up to its body.
-#[non_exhaustive]
 pub struct RequestHead {
     /// The method, such as `GET`.
     pub method: String,
@@ -38,7 +36,6 @@ impl RequestHead {
 }
 
 /// A response up to its body.
-#[non_exhaustive]
 pub struct ResponseHead {
     /// The status code.
     pub status: u16,

@@ -9,7 +9,6 @@ const MAX_RESPONSE_BYTES: usize = 16 << 20;
 
 /// A complete response.
 #[derive(PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Response {
     /// The status code.
     pub status: u16,

@@ -1,4 +1,4 @@
-//! Small functions on text that many crates need. This crate is internal.
+//! Small functions on text that many crates need.
 
 pub mod fnv;
 mod names;

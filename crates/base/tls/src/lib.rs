@@ -1,6 +1,6 @@
 //! The server's side of TLS for brokers and stubs, and the certificate authority that clients must trust.
 //!
-//! This crate is internal. README.md explains where TLS ends, and how a seed repeats a handshake.
+//! README.md explains where TLS ends, and how a seed repeats a handshake.
 
 mod files;
 mod identity;

@@ -10,7 +10,6 @@ const TO: &str = " to ";
 
 /// The nodes, links or topic that a fault acts on. `Display` writes the text of the event.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum FaultTarget {
     /// `broker-1, broker-2`. The other side of an `isolate` fault is not listed.
     Nodes(NodeList),
@@ -43,7 +42,6 @@ pub enum FaultTarget {
 
 /// The direction of the frames that a fault on links acts on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Arrow {
     /// `->`
     Outbound,

@@ -6,7 +6,6 @@ use crate::EventId;
 
 /// The first message of a flow's violation, beside one that succeeded.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Journey {
     /// The flow's name, such as `orders to invoices`.
     pub flow: String,
@@ -22,7 +21,6 @@ pub struct Journey {
 
 /// The rows of one message.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct JourneyMessage {
     /// The id by which the flow matches the message.
     pub id: String,
@@ -34,7 +32,6 @@ pub struct JourneyMessage {
 
 /// An arrow between two participants, or a note on one or on all.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct JourneyRow {
     /// Nanoseconds since the start of the run.
     pub at: u64,
@@ -55,7 +52,6 @@ pub struct JourneyRow {
 /// The kind of a [`JourneyRow`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum JourneyRowKind {
     /// A request, a delivery or an acknowledgement.
     Request,
@@ -79,7 +75,6 @@ pub enum JourneyRowKind {
 
 /// A known mistake of a service.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Mistake {
     /// The mistake's heading in docs/guides/service-mistakes.md.
     pub slug: String,

@@ -15,7 +15,6 @@ const CHUNK: usize = 2048;
 const CHUNK_VALUE_BYTES: usize = 4 << 20;
 
 /// The events that a world keeps for its trace.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct KeptEvents {
     mode: Mode,

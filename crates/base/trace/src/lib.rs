@@ -22,7 +22,6 @@ mod recorder;
 mod resource;
 
 pub use classify::{Impact, Severity, Subsystem};
-#[doc(hidden)]
 pub use compression::{decompress, is_compressed};
 pub use consumption::{Abandonment, GroupType, ShareOutcome};
 pub use event::{BrokerList, Event, EventId, Partition};

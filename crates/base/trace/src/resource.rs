@@ -7,7 +7,6 @@ use crate::Name;
 /// A finite resource of a machine.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Resource {
     /// The bytes that the network card sends in a second.
     NetworkOut,
@@ -21,7 +20,6 @@ pub enum Resource {
 
 /// The use of a resource during the last second, or for disk space at its end. All amounts are in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Usage {
     /// The resource.
     pub resource: Resource,

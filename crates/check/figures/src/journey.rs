@@ -1,12 +1,11 @@
 //! Lays out the journey of a message as a sequence diagram: the participants' lifelines at the left, and each row's label at
 //! the right.
 
-use scenario::Flow;
+use plan::Flow;
 use trace::{Event, EventId, EventKind, Journey, JourneyMessage, JourneyRow, JourneyRowKind};
 
 /// The diagram of one message.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Diagram<'a> {
     /// For example `o-17: no invoice`.
     pub title: String,

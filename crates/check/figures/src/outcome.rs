@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use oracle::Fate;
-use scenario::{System, Terms};
+use judge::Fate;
+use plan::{System, Terms};
 use serde::Deserialize;
 
 use crate::journey::is_flow;

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use state::story::{Statement, Story, StoryLine};
 
-
 /// The maximum number of violations of one oracle that are listed after one fault.
 pub(crate) const MAX_LISTED_VIOLATIONS: usize = 3;
 

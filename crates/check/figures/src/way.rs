@@ -1,6 +1,6 @@
 //! Joins the flows of a plan to the ways of its inputs, and marks where a failed input left its way.
 
-use scenario::{Flow, Plan};
+use plan::{Flow, Plan};
 use trace::Journey;
 
 /// The number of ways that are shown.
@@ -8,7 +8,6 @@ const MAX_WAYS: usize = 6;
 
 /// One place on a way.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Stop {
     /// For example `topic orders`.
     pub label: String,

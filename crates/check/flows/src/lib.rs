@@ -10,8 +10,6 @@
 //!
 //! `verdict` calls them in this order. `ids` reads ids from items, and `evidence` finds the steps of programs that have one.
 //! `reference` compares all other values with those of an undisturbed run.
-//!
-//! This crate is internal.
 
 mod cause;
 mod collect;

@@ -39,7 +39,6 @@ pub struct Context {
     /// The length of settle and the deadline for recovery.
     pub bounds: Bounds,
     /// Replaces half of settle in [`Context::input_time_ns`].
-    #[doc(hidden)]
     pub changed_input_time_ns: Option<u64>,
     /// The live core: the nodes that settle heals. `None` if it heals all.
     pub core: Option<Set<Name>>,
@@ -57,20 +56,17 @@ pub struct Context {
 
 impl Context {
     /// The time for which producers send during settle, in nanoseconds.
-    #[doc(hidden)]
     pub fn input_time_ns(&self) -> u64 {
         self.changed_input_time_ns.unwrap_or(self.bounds.settle_ns / 2)
     }
 
     /// Every client that is in a consumer group or a share group, with that group.
-    #[doc(hidden)]
     pub fn memberships(&self) -> impl Iterator<Item = (Name, Name)> {
         let sharing = self.share_groups.iter().flat_map(|(group, spec)| spec.members.iter().map(|it| (*it, *group)));
         self.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?))).chain(sharing)
     }
 
     /// Whether a program is a member of this group, or is this consumer without a group. Such a reader is judged by its commits.
-    #[doc(hidden)]
     #[inline]
     pub fn is_program_reader(&self, reader: Name) -> bool {
         let group_of = |node: &Name| self.clients.get(node).and_then(|spec| spec.group);
@@ -78,7 +74,6 @@ impl Context {
     }
 
     /// The nodes that settle heals, as the subject of a sentence.
-    #[doc(hidden)]
     pub fn healed_label(&self) -> &'static str {
         if self.core.is_some() { "the live core" } else { "everything" }
     }
@@ -106,7 +101,6 @@ impl Context {
     }
 
     /// Whether a producer's record has a null value.
-    #[doc(hidden)]
     #[inline]
     pub fn is_tombstone(&self, producer: Name, sequence: u64) -> bool {
         self.clients.get(&producer).and_then(|spec| spec.tombstones).is_some_and(|it| it.includes(sequence))

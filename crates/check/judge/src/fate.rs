@@ -101,7 +101,6 @@ pub struct FateRow {
 
 impl FateRow {
     /// The reader of a queue that nothing consumes, such as one for dead letters.
-    #[doc(hidden)]
     pub const NO_CONSUMER: &str = "no consumer";
 }
 

@@ -97,7 +97,6 @@ pub struct OracleReport {
 
 /// The occasions on which a check was due.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Occasions {
     /// The number of all occasions.
     pub total: u64,
@@ -131,7 +130,6 @@ pub struct EndOfRun {
 
 impl EndOfRun {
     /// A `RunEnded` event, for event-based checks that are still pending.
-    #[doc(hidden)]
     pub fn event(&self) -> Event {
         let (id, at, node) = (self.last_event, self.now, Name::new("world"));
         Event { id, at, node, cause: EventId::ROOT, kind: EventKind::RunEnded }

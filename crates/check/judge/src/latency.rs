@@ -39,7 +39,6 @@ fn bounds(bucket: usize) -> RangeInclusive<u64> {
 
 impl Latency {
     /// Computes the percentiles over all `parts` without concatenating them.
-    #[doc(hidden)]
     pub fn of(parts: &[&[u64]]) -> Latency {
         let count: usize = parts.iter().map(|part| part.len()).sum();
         if count == 0 {

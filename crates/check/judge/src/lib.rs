@@ -1,7 +1,5 @@
 //! The parts that the oracles of all brokers share: the context of a run, findings, fates, the rows of a summary, and the
 //! rules that hold on any broker.
-//!
-//! This crate is internal. Its stable interface is crate `odradek-oracle`.
 
 mod abandonments;
 mod cluster;

@@ -41,7 +41,7 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
-    #[doc(hidden)]
+    /// Adds the counts of another row.
     #[inline(always)]
     pub fn add(&mut self, other: &RecordCounts) {
         self.sent += other.sent;
@@ -127,7 +127,6 @@ pub struct PartitionRow {
 
 /// The use that one node of a program really made of the cluster, which may differ from the scenario's declaration.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-#[non_exhaustive]
 pub struct ProgramRow {
     /// The node's name.
     pub node: Name,
@@ -140,7 +139,7 @@ pub struct ProgramRow {
 }
 
 impl ProgramRow {
-    #[doc(hidden)]
+    /// The row of a node that has written nothing yet.
     pub fn new(node: Name, groups: Set<Name>, subscribed: Set<Name>, read: Set<Name>) -> ProgramRow {
         ProgramRow { node, groups, subscribed, read }
     }

@@ -1,13 +1,13 @@
 //! Chooses the judge of a run's cluster, and passes the run to it.
 
-use judge::ClusterJudge;
+use judge::{ClusterJudge, Context, EndOfRun, FateRow, LivenessExemption, OracleReport};
 use plan::Plan;
 use trace::{Event, EventRange, Name};
 
 use crate::kafka::KafkaJudge;
 use crate::no_cluster::NoCluster;
 use crate::queue::QueueJudge;
-use crate::{Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, Tally};
+use crate::{Finding, Tally};
 
 /// Judges one run.
 pub struct Judge {
@@ -78,13 +78,11 @@ impl Judge {
     }
 
     /// Notes that the producers have stopped after this many nanoseconds of settle, and not halfway through it.
-    #[doc(hidden)]
     pub fn set_input_time(&mut self, ns: u64) {
         self.cluster.get_mut().set_input_time(ns);
     }
 
     /// Notes a delivery with a changed body, which `preconditions` reports at the end of the run.
-    #[doc(hidden)]
     pub fn add_changed_body(&mut self, delivery: judge::ChangedBody) {
         self.cluster.get_mut().add_changed_body(delivery);
     }
@@ -106,7 +104,6 @@ impl Judge {
     }
 
     /// Like [`Judge::observe_range`], with the internal form of the findings.
-    #[doc(hidden)]
     #[inline]
     pub fn check_range(&mut self, range: EventRange<'_>, findings: &mut Vec<judge::Finding>) {
         match &mut self.cluster {
@@ -125,7 +122,6 @@ impl Judge {
     }
 
     /// Like [`Judge::finish`], with the internal form of the findings.
-    #[doc(hidden)]
     pub fn check_end(&mut self, end: &EndOfRun, findings: &mut Vec<judge::Finding>) {
         self.cluster.get_mut().finish(end, findings);
     }

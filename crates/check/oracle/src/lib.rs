@@ -10,13 +10,6 @@ mod no_cluster;
 mod queue;
 mod tally;
 
-pub use ::judge::{
-    AbortReason, ActiveMqSettings, Bounds, ClientKind, ClientRow, ClientSpec, Commits, Context, EndOfRun, Fate,
-    FateCause, FateRow, FreshRead, GroupRow, Latency, LivenessExemption, OracleReport, PartitionRow, ProgramOptions,
-    ProgramRow, QueueContext, QueueRow, ReaderRow, RecordCounts, RecoverySpec, RecoveryTimeouts, ScannedBatch,
-    ScannedReplica, ShareGroupSpec, Summary, Tombstones, TopicRow, TopicSpec, Visibility, describe, program_nodes,
-};
-
 pub use self::finding::Finding;
 pub use self::judge::Judge;
 pub use self::kafka::{SLUGS, SplitKeys, UnknownOracle, select};

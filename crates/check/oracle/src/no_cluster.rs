@@ -1,10 +1,8 @@
 //! The judge and the tally of a run that has only programs and stubs. They check and count nothing.
 
-use judge::{ClusterJudge, ClusterTally, Finding, OracleStats};
+use judge::{ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, OracleStats, Summary};
 use sorted::Set;
 use trace::{Event, Name, Partition};
-
-use crate::{Context, EndOfRun, FateRow, Summary};
 
 pub(crate) struct NoCluster(pub Context);
 
@@ -75,10 +73,11 @@ impl ClusterTally for NoRecords {
 
 #[cfg(test)]
 mod tests {
+    use judge::ClientSpec;
     use trace::{EventId, EventKind};
 
     use super::*;
-    use crate::{ClientSpec, Finding, Judge};
+    use crate::{Finding, Judge};
 
     /// Judges a run in which a program starts.
     fn judge(context: Context) -> (Judge, Vec<Finding>) {

@@ -2,11 +2,11 @@
 
 use std::any::Any;
 
-use judge::ClusterTally;
+use judge::{ClusterTally, Context, EndOfRun, FateRow, Summary};
 use sorted::Set;
 use trace::{Event, Name, Partition};
 
-use crate::{Context, EndOfRun, FateRow, Judge, Summary};
+use crate::Judge;
 
 /// Counts records and measures unavailability and latency, from the same events as a judge.
 ///

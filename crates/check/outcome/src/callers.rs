@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 /// The requests of one caller. Each is counted once, by its last attempt.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CallerRecord {
     /// The requests with a 2xx response, or with a status of the caller's `accepted`.
     pub accepted: u64,

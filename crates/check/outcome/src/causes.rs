@@ -5,7 +5,6 @@ use trace::Mistake;
 
 /// The reason why some inputs of one run have failed.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Cause {
     /// The service, the mistake and the step, as in `billing/acknowledging-first/fetch-from-orders`. Equal causes have equal names.
     pub name: String,
@@ -39,7 +38,6 @@ pub struct Cause {
 
 /// A known bug of a client library.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LibraryBug {
     /// For example `librdkafka-5586`.
     pub id: String,
@@ -56,7 +54,6 @@ pub struct LibraryBug {
 
 /// The place of a client's setting in the user's files.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SettingLine {
     /// The line.
     pub line: SourceLine,
@@ -66,7 +63,6 @@ pub struct SettingLine {
 
 /// The steps of an input that failed, aligned with those of one that succeeded.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Difference {
     /// The id of the input that failed.
     pub failed: String,
@@ -81,7 +77,6 @@ pub struct Difference {
 
 /// A step, a fault, or several steps that are folded.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DifferenceRow {
     /// The relation of the two inputs.
     pub kind: DifferenceKind,
@@ -101,7 +96,6 @@ pub struct DifferenceRow {
 /// The kind of a [`DifferenceRow`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum DifferenceKind {
     /// The step that is missing or repeated.
     Decisive,
@@ -150,7 +144,6 @@ impl Difference {
 
 /// A step whose line of code explains a failure.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Mark {
     /// The service that makes the step.
     pub service: String,
@@ -173,7 +166,6 @@ pub struct Mark {
 /// The kind of call that makes a step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Action {
     /// An acknowledgement, a rejection or an offset commit.
     Acknowledge,
@@ -193,7 +185,6 @@ pub enum Action {
 
 /// The user's code at a [`Mark`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Code {
     /// The user's own frames of each thread that matters, the innermost first.
     pub stacks: Vec<Vec<SourceLine>>,
@@ -206,7 +197,6 @@ pub struct Code {
 
 /// A line of the user's code.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SourceLine {
     /// Relative to the current folder if the file is below it. If the file is not found, the path that the runtime gives.
     pub file: String,

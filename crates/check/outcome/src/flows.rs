@@ -7,7 +7,6 @@ use trace::Mistake;
 
 /// The counts of one flow, whether or not its `times` and `expect.allow` permit them.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FlowRecord {
     /// For example `orders to invoices`.
     pub flow: String,
@@ -46,25 +45,20 @@ pub struct FlowRecord {
     pub mistakes: BTreeMap<String, Mistake>,
     /// The distinct causes of each violation, by its signature. Only a run with programs has any.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[doc(hidden)]
     pub causes: BTreeMap<String, Vec<crate::causes::Cause>>,
     /// The size and the example of each violation, by its signature.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[doc(hidden)]
     pub harms: BTreeMap<String, FlowHarm>,
     /// The distinct behaviours of the inputs of each violation, by its signature.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[doc(hidden)]
     pub behaviours: BTreeMap<String, BTreeSet<Behaviour>>,
     /// The parts that the first outputs have in common. Only a run with programs has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub output: Option<OutputShape>,
 }
 
 /// The parts of the summary of a flow's violation.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FlowHarm {
     /// The number of inputs or outputs that violate the flow.
     pub count: u64,
@@ -81,7 +75,6 @@ pub struct FlowHarm {
 
 /// The names of the parts of an output, without their values.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OutputShape {
     /// Whether the output is a record of Kafka with a key.
     pub has_key: bool,

@@ -1,6 +1,4 @@
 //! Defines the result of a run as data: its checks, its verdict and its counts. Readers of results need no simulator.
-//!
-//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 mod callers;
 pub mod causes;

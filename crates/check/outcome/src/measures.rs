@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 /// A subscription is a queue with all its consumers, or a topic as one consumer group reads it. The counts that concern consumers are
 /// summed over all subscriptions. Times are counted from the start of chaos.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Measures {
     /// Messages that their producer was told had been accepted, or that it sent without expecting a response.
     pub accepted: u64,

@@ -142,7 +142,6 @@ pub struct ViolationRecord {
 
 impl ViolationRecord {
     /// Whether the violation concerns one of the brokers' internal topics.
-    #[doc(hidden)]
     pub fn is_internal(&self) -> bool {
         self.partition.as_ref().is_some_and(|partition| partition.starts_with("__"))
     }
@@ -164,7 +163,6 @@ pub struct OracleRecord {
 
 /// The number of times that an exemption replaced a check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ExemptionRecord {
     /// The number of occasions on which the check was due.
     pub total: u64,
@@ -187,7 +185,6 @@ impl ExemptionRecord {
 
 /// The original broker of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OriginalRecord {
     /// The product and version with which the run began, such as `Kafka 4.3.2`, then those of its upgrades.
     pub releases: Vec<String>,

@@ -19,7 +19,6 @@ mod obstacle;
 mod program;
 mod queue;
 mod rabbitmq;
-#[doc(hidden)]
 pub mod resources;
 mod silence;
 mod stalls;

@@ -6,7 +6,6 @@ use crate::ClusterState;
 
 /// The latest measurement of one resource of one node.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct ResourceState {
     /// The measurement.
     pub usage: Usage,
@@ -16,7 +15,6 @@ pub struct ResourceState {
 
 impl ClusterState {
     /// The latest measurement of a node's resource. `None` if the scenario does not limit it.
-    #[doc(hidden)]
     pub fn resource(&self, node: Name, resource: Resource) -> Option<&ResourceState> {
         self.resources.get(&(node, resource))
     }

@@ -53,7 +53,6 @@ pub fn printable(text: &str) -> String {
 }
 
 /// Whether a line of a program seems to report an error. An indented line is a frame of a stack, or source code.
-#[doc(hidden)]
 pub fn is_error_line(line: &str) -> bool {
     let lower = line.to_ascii_lowercase();
     let words = ["error", "exception", "fail", "panic:", "fatal", "cannot", "refused"];

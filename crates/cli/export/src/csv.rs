@@ -1,6 +1,6 @@
 //! Writes events as comma-separated values (RFC 4180), one per line.
 
-use scenario::System;
+use plan::System;
 use state::{describe_on, one_line};
 use trace::Event;
 

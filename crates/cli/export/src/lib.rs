@@ -1,10 +1,7 @@
 //! Converts traces to the formats of other tools. Perfetto and CSV are streamed; ShiViz and SVG take a limited number
 //! of events.
-//!
-//! This crate is internal.
 
 pub mod csv;
-#[doc(hidden)]
 pub mod examples;
 pub mod perfetto;
 mod queue;

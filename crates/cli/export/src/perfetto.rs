@@ -4,7 +4,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use scenario::System;
+use plan::System;
 use serde_json::json;
 use sorted::Map;
 use state::describe_on;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::System;
+use plan::System;
 use serde_json::{Map, Value};
 use state::{describe_on, one_line};
 use trace::{Event, EventId, Name};

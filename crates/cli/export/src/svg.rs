@@ -4,7 +4,7 @@
 //! Rows are evenly spaced rather than proportional to time, because events come in bursts and must not overlap. Times
 //! are on the left.
 
-use scenario::System;
+use plan::System;
 use sorted::Map;
 use state::describe_on;
 use trace::{Event, EventId, EventKind, FrameInfo};

@@ -1,6 +1,4 @@
 //! Implements the `odradek` command line: arguments, files and terminal output. The simulation is in the crate `sim`.
-//!
-//! This crate is internal.
 
 // The command line runs outside the simulation: it reads files, starts processes and uses the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]

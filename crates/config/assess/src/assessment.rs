@@ -232,7 +232,6 @@ pub struct Fix {
 /// The way in which a change reaches a cluster that is running and holds data.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(tag = "class", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Rollout {
     /// Deploying the edited files is safe and has the simulated effect, at most after a rolling restart.
     InPlace,
@@ -251,7 +250,6 @@ pub enum Rollout {
 /// A part of a deployment that no file describes, and that is taken to be well configured.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Assumed {
     /// The brokers, or their number.
     Brokers,

@@ -9,7 +9,6 @@ use crate::{Cell, Row};
 
 /// Chooses the fixes that are applied to the files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct ChangeOptions {
     /// The ids of the findings, topics and queues that stay as they are.
     pub accepted: BTreeSet<String>,
@@ -19,7 +18,6 @@ pub struct ChangeOptions {
 
 /// The fixes that a patch has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum PatchScope {
     /// Those with [`Rollout::InPlace`](crate::Rollout::InPlace).
     RunningCluster,
@@ -29,7 +27,6 @@ pub enum PatchScope {
 
 /// A consistent set of fixes, and the result of the files that have them.
 #[derive(Clone, PartialEq, Debug, Serialize)]
-#[non_exhaustive]
 pub struct ChangeSet {
     /// The fixes that the edited files have, in the order in which they were applied.
     pub applied: Vec<AppliedFix>,
@@ -46,7 +43,6 @@ pub struct ChangeSet {
 
 /// A fix in the edited files.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-#[non_exhaustive]
 pub struct AppliedFix {
     /// The id of the finding.
     pub id: String,
@@ -56,7 +52,6 @@ pub struct AppliedFix {
 
 /// A fix that the edited files lack, wholly or in part.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-#[non_exhaustive]
 pub struct LeftOutFix {
     /// The id of the finding.
     pub id: String,
@@ -69,7 +64,6 @@ pub struct LeftOutFix {
 /// The reason why a fix is not in the edited files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum LeftOutReason {
     /// The finding is accepted.
     Accepted,
@@ -83,7 +77,6 @@ pub enum LeftOutReason {
 
 /// A failure whose effect on some topics differs after the fixes.
 #[derive(Clone, PartialEq, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Difference {
     /// The index in [`ChangeSet::table`].
     pub row: usize,

@@ -1,6 +1,7 @@
 //! The parts of an assessment that all brokers of queues share.
 
-use sim::{Activity, Fate, Verdict};
+use judge::Fate;
+use outcome::{Activity, Verdict};
 pub(crate) use strings::counted;
 use toml::{Table, toml};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim::{CheckKind, Conclusion, RunRecord, ServiceRow};
+use outcome::{CheckKind, Conclusion, RunRecord, ServiceRow};
 
 /// A scenario that `odradek run` accepts.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -77,7 +77,7 @@ pub(crate) struct RowSpec {
     /// The index of the consumer in the cluster, or `None` for an assumed one.
     pub consumer: Option<usize>,
     /// The library of the assumed clients.
-    pub assumed_library: scenario::ClientLibrary,
+    pub assumed_library: plan::ClientLibrary,
 }
 
 /// One scenario of a failure, such as the crash of one broker. A cell shows the worst of its scenarios.

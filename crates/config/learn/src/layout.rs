@@ -232,7 +232,8 @@ fn wrap_comment(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use scenario::{ProgramTemplate, Scenario, System};
+    use plan::System;
+    use scenario::{ProgramTemplate, Scenario};
 
     use super::*;
 

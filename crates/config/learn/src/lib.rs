@@ -3,8 +3,6 @@
 //! [`learn`] has four stages. A run without inputs shows the problems and the duration of the start. Runs with unique and varied inputs show
 //! where each arrives. Further undisturbed runs show which values depend on the order or the time. The derived checks are then tried on
 //! another seed, and on changed copies of the effects.
-//!
-//! This crate is internal.
 
 mod checks;
 mod commands;

@@ -1,7 +1,6 @@
 //! The [`Plan`] that the simulator runs, the types that it is made of, and the [`Catalogue`] of each [`System`].
 //!
-//! This crate is internal. Crate `scenario` re-exports the types at this crate's root, and they are stable through it.
-//! The public modules hold what the reader in `scenario` and other crates of the workspace need besides.
+//! The public modules hold what the reader in `scenario` and other crates of the workspace need besides the types at the root.
 
 mod checks;
 mod diagnostics;
@@ -41,13 +40,11 @@ pub use plan::bounds::{Bound, Bounds};
 pub use plan::catalogue::{Catalogue, LongOutages, find_setting};
 pub use plan::events::{self, EventForm};
 pub use plan::grammar::find_table;
-#[doc(hidden)]
 pub use plan::learning::{Learning, StoredTable};
 pub use plan::nodes::NodeGroup;
 pub use plan::options::Options;
 pub use plan::system::System;
 pub use plan::terms::Terms;
-#[doc(hidden)]
 pub use plan::undisturbed::ARRIVAL;
 pub use plan::{Origin, Plan, SCHEMA, placeholders, root};
 pub use settings::config::Config;
@@ -74,7 +71,6 @@ pub use tables::disk::Disk;
 pub use tables::endpoint::{Alias, Endpoint};
 pub use tables::expect::{Eventually, Expect};
 pub use tables::failures::{FailurePolicy, Reaction, RetryStage};
-#[doc(hidden)]
 pub use tables::flow::matching;
 pub use tables::flow::{Flow, FlowEnd, FlowKey, Times};
 pub use tables::input;

@@ -77,7 +77,6 @@ impl Plan {
 
     /// The parts of the plan that a run does not apply as they are written, each with its path. They make it incomplete.
     #[inline]
-    #[doc(hidden)]
     pub fn unapplied(&self) -> Vec<(String, Problem)> {
         reader().unapplied(self)
     }

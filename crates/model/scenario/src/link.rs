@@ -1,9 +1,10 @@
 //! Does the work of the methods of crate `plan` that need the reader. [`plan::link`] explains the connection.
 
 use plan::link::{NameKind, Reader};
+use plan::{Diagnostic, Options, Plan, Problem, ScenarioError, System};
 
 use crate::help::foreign::Section;
-use crate::{Diagnostic, Options, Plan, Problem, Scenario, ScenarioError, System, lint, systems};
+use crate::{Scenario, lint, systems};
 
 // SAFETY: no other crate defines this symbol, and `plan/src/link.rs` declares it with the same signature.
 #[unsafe(no_mangle)]

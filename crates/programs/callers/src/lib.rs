@@ -1,6 +1,4 @@
 //! Renders the HTTP requests of a `[[caller]]`, counts their outcomes, and decides whether they show a recovery. Does no I/O.
-//!
-//! This crate is internal.
 
 pub mod acceptance;
 mod calls;

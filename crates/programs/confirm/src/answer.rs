@@ -1,7 +1,7 @@
 //! Decides whether two runs agree, differ, or cannot be compared.
 
-use scenario::{Fault, FaultKind, Keep, Plan};
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
+use plan::{Fault, FaultKind, Keep, Plan};
 use sorted::Set;
 use trace::{Event, EventKind, Name};
 
@@ -161,7 +161,7 @@ fn unchecked_violations(plan: &Plan, simulated: &Outcome) -> Vec<Obstacle> {
 
 #[cfg(test)]
 mod tests {
-    use sim::ViolationRecord;
+    use outcome::ViolationRecord;
 
     use super::*;
     use crate::Installation;

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plan::Signature;
-use scenario::Plan;
-use sim::{Outcome, ViolationRecord};
+use outcome::{Outcome, ViolationRecord};
+use plan::{Plan, Signature};
 
 use crate::system::{is_checked, system_of};
 

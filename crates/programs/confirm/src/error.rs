@@ -53,7 +53,7 @@ pub enum ConfirmError {
     #[error("{} did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs", system.title())]
     ClusterNotReady {
         /// The kind of broker.
-        system: scenario::System,
+        system: plan::System,
         /// The timeout that was exceeded.
         seconds: u64,
         /// The step that did not finish.

@@ -1,6 +1,6 @@
 //! The real broker that a plan runs on.
 
-use scenario::{Plan, System};
+use plan::{Plan, System};
 
 use crate::error::ConfirmError;
 use crate::system::{Release, implementation};

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use ::plan::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector};
 use plan::Signature;
-use scenario::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector};
 use sim::Skipped;
 use sorted::{Map, Set};
 use trace::{Event, Name};
@@ -46,7 +46,6 @@ pub struct RealPlan {
     pub plan: Plan,
     /// Everything that is left out and may decide the result.
     pub left_out: Vec<Obstacle>,
-    pub(crate) skipped: Vec<Skipped>,
     pub(crate) version_note: Option<String>,
     pub(crate) fsync_shim: Option<PathBuf>,
     pub(crate) internal_topics: Vec<InternalTopic>,
@@ -61,7 +60,6 @@ impl RealPlan {
         RealPlan {
             plan,
             left_out: faults.collect(),
-            skipped,
             version_note: None,
             fsync_shim: None,
             internal_topics: Vec::new(),

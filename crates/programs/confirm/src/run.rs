@@ -5,10 +5,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use harness::component::ExternalNodeFn;
+use harness::options::RunOptions;
 use host::real::{ExternalFaults, RealWorld};
 use host::sim::Keep;
 use host::{Address, Host, LocalBoxFuture};
-use sim::{ExternalNodeFn, Outcome, RunOptions};
+use outcome::Outcome;
 use trace::{EventId, Name};
 
 use crate::error::ConfirmError;

@@ -1,7 +1,7 @@
 //! Adapts a plan for a comparison with the original broker in simulated time.
 
+use ::plan::Plan;
 use original::support;
-use scenario::Plan;
 use trace::Event;
 
 use crate::plan::{Obstacle, RealPlan, built_in_only};
@@ -38,8 +38,8 @@ fn original_only(Plan { original, .. }: &Plan) -> impl Iterator<Item = Obstacle>
 
 #[cfg(test)]
 mod tests {
-    use scenario::OFFSETS_TOPIC;
-    use sim::ViolationRecord;
+    use ::plan::OFFSETS_TOPIC;
+    use outcome::ViolationRecord;
 
     use super::*;
     use crate::testing::{plan, simulated};

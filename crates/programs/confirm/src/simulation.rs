@@ -1,7 +1,8 @@
 //! Runs the simulation, and extracts from its trace what the real run must repeat.
 
-use scenario::Plan;
-use sim::{Outcome, RunOptions};
+use harness::options::RunOptions;
+use outcome::Outcome;
+use plan::Plan;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Mode, Name, Phase, StopReason};
 
@@ -48,7 +49,7 @@ pub fn clean_exits(events: &[Event]) -> Set<(Name, u32)> {
 
 #[cfg(test)]
 mod tests {
-    use scenario::OFFSETS_TOPIC;
+    use plan::OFFSETS_TOPIC;
 
     use super::*;
     use crate::kafka::topics;

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use scenario::FaultKind;
+use plan::FaultKind;
 
 use crate::error::ConfirmError;
 use crate::machines::Machines;

@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use host::real::RealWorld;
 use original::support;
-use plan::Signature;
-use scenario::{Condition, Fault, Plan};
-use sim::{Outcome, ViolationRecord};
+use outcome::{Outcome, ViolationRecord};
+use plan::{Condition, Fault, Plan, Signature};
 use trace::Event;
 
 use crate::compare::Row;
@@ -21,7 +20,7 @@ use crate::{activemq, kafka, rabbitmq};
 
 /// A release of one kind of broker on this machine.
 pub trait Release {
-    fn system(&self) -> scenario::System;
+    fn system(&self) -> plan::System;
 
     fn version(&self) -> &str;
 
@@ -89,11 +88,11 @@ pub fn system_of(plan: &Plan) -> &'static dyn System {
 }
 
 /// The implementation for a kind of broker.
-pub fn implementation(system: scenario::System) -> &'static dyn System {
+pub fn implementation(system: plan::System) -> &'static dyn System {
     match system {
-        scenario::System::Kafka => &kafka::KafkaSystem,
-        scenario::System::RabbitMq => &rabbitmq::RabbitMqSystem,
-        scenario::System::ActiveMq => &activemq::ActiveMqSystem,
+        plan::System::Kafka => &kafka::KafkaSystem,
+        plan::System::RabbitMq => &rabbitmq::RabbitMqSystem,
+        plan::System::ActiveMq => &activemq::ActiveMqSystem,
     }
 }
 

@@ -52,7 +52,7 @@ impl Component for AllPrograms {
         run: &'a RunContext,
         _: &'a Judge,
         cause: EventId,
-    ) -> BoxFuture<'a, Vec<oracle::FreshRead>> {
+    ) -> BoxFuture<'a, Vec<judge::FreshRead>> {
         crate::files::read_all(run, cause);
         Box::pin(async { Vec::new() })
     }

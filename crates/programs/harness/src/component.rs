@@ -7,7 +7,7 @@ use harness::context::RunContext;
 use harness::judge::Judge;
 use harness::topology::nodes_of;
 use host::BoxFuture;
-use oracle::Context;
+use judge::Context;
 use plan::{Plan, Program};
 use trace::EventId;
 

@@ -2,8 +2,6 @@
 //!
 //! A node's task drives a [`tracer::Program`] on the simulation's thread, so simulated time stands still while the program computes.
 //! Each program is a component. All programs stop together, in the order of their nodes' names.
-//!
-//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 mod all_programs;
 mod caller;

@@ -11,7 +11,6 @@ use crate::HasPrograms;
 
 /// The reason why the brokers refuse a kind of request.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub enum Refusal {
     /// A cluster of an older release would serve the request.
     Removed,

@@ -1,6 +1,4 @@
 //! Reads container images, keeps them unpacked in a cache, and derives a program's container from its image. Knows no run.
-//!
-//! This crate is internal.
 
 // Images are real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]

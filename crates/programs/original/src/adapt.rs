@@ -1,6 +1,6 @@
 //! Refuses the parts of a plan that an original cannot run, and removes the checks that cannot judge it.
 
-use scenario::{Condition, Fault, FaultKind, Plan, Trigger, Until};
+use ::plan::{Condition, Fault, FaultKind, Plan, Trigger, Until};
 
 use crate::product::Product;
 

@@ -1,9 +1,9 @@
 //! Warns when a violation may be an anomaly that the scenario allows. The narrow entries of `expect.allow` name a cause,
 //! which the observer of an original often cannot see.
 
+use ::plan::Plan;
 use outcome::ViolationRecord;
 use outcome::Warning;
-use scenario::Plan;
 
 /// A warning for each narrow entry of `expect.allow` that has a failing violation among its possible effects.
 pub fn of_unknown_causes(plan: &Plan, violations: &[ViolationRecord]) -> Vec<Warning> {

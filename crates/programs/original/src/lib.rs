@@ -1,7 +1,6 @@
 //! Finds, configures and observes the original Apache Kafka, RabbitMQ and ActiveMQ.
 //!
-//! `odradek-sim` runs them in simulated time, and `odradek-confirm` in real time. This crate is internal: its stable
-//! items are those that these two re-export.
+//! `odradek-sim` runs them in simulated time, and `odradek-confirm` in real time.
 
 // Releases are real files, and preparing one starts real processes.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -17,7 +16,6 @@ mod product;
 pub mod queue;
 pub mod rabbitmq;
 pub mod support;
-#[doc(hidden)]
 pub mod testing;
 
 use std::rc::Rc;
@@ -26,10 +24,9 @@ use std::sync::Arc;
 pub use adapt::{conditions_of, remove_unobservable_conditions};
 use outcome::OriginalRecord;
 use outcome::Warning;
-#[doc(hidden)]
+use plan::Plan;
 pub use program_harness::original::CachedFolder;
 use program_harness::original::Original;
-use scenario::Plan;
 
 /// Creates the [`Original`] of one run, on that run's thread.
 pub type NewOriginal = Arc<dyn Fn(&Plan) -> Rc<dyn Original> + Send + Sync>;

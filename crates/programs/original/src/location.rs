@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use plan::{Plan, System};
 pub use scenario::is_version;
-use scenario::{Plan, System};
 
 use crate::{install, product};
 

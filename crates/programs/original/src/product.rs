@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use outcome::Warning;
-use scenario::{Condition, Fault, Plan, System};
+use plan::{Condition, Fault, Plan, System};
 
 use crate::install::Distribution;
 use crate::{NewOriginal, Train, activemq, kafka, rabbitmq};

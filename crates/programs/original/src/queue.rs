@@ -2,8 +2,8 @@
 //!
 //! The lists are allowlists: a new function or mark makes a run not comparable until it is listed.
 
-use oracle::Visibility;
-use scenario::{Comparison, Condition, Plan, QueueOracleId, Target};
+use judge::Visibility;
+use plan::{Comparison, Condition, Plan, QueueOracleId, Target};
 
 const FUNCTIONS: [&str; 9] =
     ["depth", "blocked", "leaderless", "in-sync", "acked", "failed", "delivered", "redelivered", "done"];

@@ -1,6 +1,6 @@
 //! Says which parts of a plan an original supports in simulated time, for callers that leave the others out.
 
-use scenario::{Condition, Fault, Plan};
+use plan::{Condition, Fault, Plan};
 
 use crate::adapt::conditions_of;
 use crate::product;

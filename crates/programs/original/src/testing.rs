@@ -1,6 +1,7 @@
 //! Builds plans for the tests of this crate and of `confirm`.
 
-use scenario::{Plan, Scenario};
+use plan::Plan;
+use scenario::Scenario;
 
 use crate::kafka::release::Kafka;
 

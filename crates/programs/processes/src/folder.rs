@@ -42,7 +42,6 @@ fn own_roots() -> MutexGuard<'static, Vec<PathBuf>> {
 }
 
 /// Removes the temporary folders of this process's runs, and calls `exit`. No run creates another in between.
-#[doc(hidden)]
 pub fn remove_folders_and_exit(exit: impl FnOnce()) {
     let roots = own_roots();
     for root in roots.iter() {

@@ -151,7 +151,6 @@ pub fn hash(bytes: &[u8]) -> String {
 
 /// The current state for a name in [`ProgramLog::paths`](super::ProgramLog::paths) that starts at `dir`. `None` for a
 /// name of another form.
-#[doc(hidden)]
 pub fn path_state(dir: &Path, name: &str) -> Option<String> {
     let of_folder = name.ends_with(LISTING).then(|| listing(&dir.join(name)));
     of_folder.or_else(|| Some(visible_status(dir, name.strip_suffix(STATUS)?.as_ref())))

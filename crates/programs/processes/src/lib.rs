@@ -1,6 +1,4 @@
 //! Keeps the state around one process of a program: its folder, connections, output and exits. Knows no run.
-//!
-//! This crate is internal.
 
 mod base_checkout;
 mod bit_rot;

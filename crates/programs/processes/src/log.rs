@@ -20,7 +20,6 @@ const OMITTED: (&str, &str) = ("(too many files to compare)?", "unknown");
 
 /// One line that a program wrote.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OutputLine {
     /// The time since the start of the run, in nanoseconds.
     pub at_ns: u64,
@@ -33,7 +32,7 @@ pub struct OutputLine {
 }
 
 impl OutputLine {
-    #[doc(hidden)]
+    /// A line that a node has printed.
     pub fn new(at_ns: u64, node: String, is_stderr: bool, text: String) -> OutputLine {
         OutputLine { at_ns, node, is_stderr, text }
     }
@@ -41,7 +40,6 @@ impl OutputLine {
 
 /// The end and the size of one node's output.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NodeOutput {
     /// The last 20 lines, oldest first, even if [`ProgramLog::lines`] omits them.
     pub last_lines: VecDeque<OutputLine>,
@@ -54,7 +52,6 @@ pub struct NodeOutput {
 
 /// Something that a program used and the simulation does not provide: a `ProgramWarned` event.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
@@ -70,7 +67,7 @@ pub struct ProgramWarning {
 }
 
 impl ProgramWarning {
-    #[doc(hidden)]
+    /// A warning about a node.
     pub fn new(node: String, problem: &str, subject: String) -> ProgramWarning {
         ProgramWarning { node, problem: problem.into(), subject }
     }
@@ -78,7 +75,6 @@ impl ProgramWarning {
 
 /// The output, warnings and files of a run's programs. Empty for a run without programs.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ProgramLog {
     /// The lines of all nodes in the order of time: of each node the first 50,000 or 8 MiB.
     pub lines: Vec<OutputLine>,
@@ -95,33 +91,27 @@ pub struct ProgramLog {
     pub paths: BTreeMap<String, BTreeMap<String, String>>,
     /// The other paths that programs have read, listed or looked up, such as those of their runtimes and libraries.
     #[serde(skip)]
-    #[doc(hidden)]
     pub installed: InstalledPaths,
     /// The real files that programs have changed, which are no inputs.
     #[serde(skip)]
     outputs: BTreeSet<String>,
     /// The kinds of step from the start of chaos on, in the order of their first steps.
     #[serde(skip)]
-    #[doc(hidden)]
     pub steps: Vec<steps::StepKind>,
     /// Each service with each node that it has exchanged bytes with, from the start of chaos on.
     #[serde(skip)]
-    #[doc(hidden)]
     pub peers: Vec<(String, String)>,
     /// Whether a program published a message without asking for a confirm.
     #[serde(skip)]
-    #[doc(hidden)]
     pub lacks_confirms: bool,
     /// The services that connected to another program in a run with flows. Such a service may leave the use of the
     /// brokers to that program, and the flows have their own test of evidence.
     #[serde(skip)]
-    #[doc(hidden)]
     pub indirect: BTreeSet<String>,
 }
 
 impl ProgramLog {
     /// Adds a line. Returns false if it is beyond the node's limit, and kept only among the last lines.
-    #[doc(hidden)]
     pub fn add_line(&mut self, line: OutputLine) -> bool {
         let node = self.nodes.entry(line.node.clone()).or_default();
         let is_kept = node.kept < MAX_LINES && node.kept_bytes < MAX_BYTES;
@@ -139,7 +129,6 @@ impl ProgramLog {
     }
 
     /// Adds the name and the state of an [`Input`](super::inputs::Input). A file's content stands for its status too.
-    #[doc(hidden)]
     pub fn add_input(&mut self, service: &str, name: String, state: Option<String>) {
         let files = self.files.entry(service.to_owned()).or_default();
         let paths = self.paths.entry(service.to_owned()).or_default();
@@ -155,7 +144,6 @@ impl ProgramLog {
     }
 
     /// Notes that a program has changed the real file with this name.
-    #[doc(hidden)]
     pub fn add_output(&mut self, name: String) {
         self.files.values_mut().for_each(|files| _ = files.remove(&name));
         self.paths.values_mut().for_each(|paths| _ = paths.remove(&format!("{name}{STATUS}")));

@@ -1,6 +1,4 @@
 //! Finds, configures and queries real servers, such as databases, and caches their first data. Knows no run.
-//!
-//! This crate is internal.
 
 // Servers are installed on the real machine, and their initial data are real files.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]

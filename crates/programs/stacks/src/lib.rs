@@ -1,6 +1,4 @@
 //! Turns the stacks of a program into the user's lines of code.
-//!
-//! This crate is internal.
 
 // Source files are read outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, missing_docs)]

@@ -15,7 +15,6 @@ const MAX_KINDS: usize = 1_000;
 
 /// The steps of one service that have one name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StepKind {
     /// The program's service.
     pub service: String,
@@ -49,7 +48,6 @@ pub struct StepKind {
 
 /// One step of a [`StepKind`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Occurrence {
     /// The time since the start of chaos, in nanoseconds.
     pub at_ns: u64,

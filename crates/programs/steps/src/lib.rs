@@ -2,8 +2,6 @@
 //!
 //! A step is a request that a program sends, a message or response that it receives, a sync or a fact. `reader.rs` has the
 //! interface that finds them in the bytes of one connection, and `protocols/` its implementations for all peers but brokers.
-//!
-//! This crate is internal.
 
 mod client;
 mod counts;

@@ -43,7 +43,6 @@ impl Preposition {
 ///
 /// Names are compared by their texts. The parts are ranges of the text, since each request of a program gets a name.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct StepName {
     text: String,
     is_response: bool,

@@ -15,7 +15,6 @@ use crate::refusal::Refusal;
 /// The part that a step has in the work on a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Role {
     /// The program gets an input: a delivery, fetched records or a request.
     Input,

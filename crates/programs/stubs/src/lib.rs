@@ -1,6 +1,4 @@
 //! Decides how a `[[stub]]` responds to HTTP requests and to mails. Does no I/O.
-//!
-//! This crate is internal.
 
 mod content;
 mod mail;

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 /// The mode and the owner that a container sees for a file. The real file belongs to the real user, who may do anything with it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Attributes {
     /// The permissions, with the bits for setuid, setgid and sticky.
     pub mode: u32,
@@ -37,7 +36,6 @@ pub type AttributeTable = BTreeMap<String, Attributes>;
 
 /// The settings of a program that runs in a container.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContainerProcess {
     /// The ids of the user and of the group.
     pub ids: [u32; 2],

@@ -20,7 +20,6 @@ pub trait Device {
 
 /// The changes that survive a power loss although they were not durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Keep {
     /// No change survives.
     None,
@@ -32,7 +31,6 @@ pub enum Keep {
 
 /// The effect of a power loss.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Losses {
     /// The dirty pages that survived.
     pub pages_kept: u32,

@@ -15,7 +15,6 @@ pub trait FileServer {
 
 /// The kind of a call on a mounted folder.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum FileRequest {
     /// Any call but those below.
     Access,
@@ -29,7 +28,6 @@ pub enum FileRequest {
 
 /// The decision about a [`FileRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum FileResponse {
     /// The call proceeds.
     Done,

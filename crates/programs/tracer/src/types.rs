@@ -72,7 +72,6 @@ pub enum Input {
 
 /// A TCP port on which a program listens.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListeningPort {
     /// The port's number.
     pub port: u16,
@@ -84,7 +83,6 @@ pub struct ListeningPort {
 
 /// The options with which a program detects that the peer of a connection is dead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SocketTimeouts {
     /// `TCP_KEEPIDLE`, or `None` without `SO_KEEPALIVE`.
     pub keepalive_idle: Option<Duration>,
@@ -98,7 +96,6 @@ pub struct SocketTimeouts {
 
 /// The state of a program's sockets after a step.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SocketReport {
     /// The ports on which the program listens, each once.
     pub listening: Vec<ListeningPort>,
@@ -159,7 +156,6 @@ pub enum Output {
 
 /// The way in which a run depends on a path of the host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Access {
     /// The path was looked up, and may not exist.
     Status,
@@ -173,7 +169,6 @@ pub enum Access {
 
 /// An action that [`Program::run_watched`](crate::Program::run_watched) reports as it happens.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Action {
     /// An output that [`Step::outputs`] would have had.
     Output(Output),
@@ -226,7 +221,6 @@ pub struct Step {
 
 /// The use that programs have made of a [`Cache`](crate::Cache).
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CacheUsage {
     /// The number of steps and other requests to which a tape has responded.
     pub replayed: u64,
@@ -242,7 +236,6 @@ pub struct CacheUsage {
 
 /// A runtime that can list the stacks of its threads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Runtime {
     /// Go's tracebacks after SIGABRT.
     Go,
@@ -256,7 +249,6 @@ pub enum Runtime {
 
 /// The text in which a process has listed its stacks.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StackDump {
     /// The runtime, which decides the format.
     pub runtime: Runtime,

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use outcome::FlowRecord;
+use plan::Plan;
 use results::crash_points::{Load, Row};
-use scenario::Plan;
-use sim::{FlowRecord, StepKind, StepRole};
+use steps::{Role as StepRole, StepKind};
 
 use crate::faults::group_of;
 

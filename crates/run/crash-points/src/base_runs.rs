@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Instant;
 
+use outcome::{CheckKind, CheckRecord, Conclusion};
+use plan::{Duration, Plan};
 use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
 use runner::programs::CAUSES_OF_DIFFERENCE;
@@ -11,8 +13,7 @@ use runner::programs::files::{self, Hashes};
 use runner::progress::BatchProgress;
 use runner::warnings::AllWarnings;
 use runner::{Reached, Report, Worker, resume};
-use scenario::{Duration, Plan};
-use sim::{CheckKind, CheckRecord, Conclusion, StepRole};
+use steps::Role as StepRole;
 
 use crate::base_run::BaseRun;
 use crate::cost::Cost;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use results::crash_points::{Failure, Load, Row};
-use sim::{StepKind, StepRole};
+use steps::{Role as StepRole, StepKind};
 
 use crate::base_run::{BaseRun, row_of};
 use crate::base_runs::BaseRuns;

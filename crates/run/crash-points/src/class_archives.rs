@@ -7,10 +7,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use original::CachedFolder;
+use outcome::Conclusion;
+use plan::{Plan, Program};
 use runner::programs::files;
 use runner::{Job, Worker};
-use scenario::{Plan, Program};
-use sim::Conclusion;
 
 use crate::plans;
 
@@ -20,7 +20,7 @@ const MIN_JAR_BYTES: u64 = 20 << 20;
 /// The parts of the options with which a user has decided about an archive.
 const OWN_OPTIONS: [&str; 3] = ["-Xshare", "SharedArchiveFile", "ArchiveClassesAtExit"];
 /// The time in which the training run gets inputs.
-const TRAINING: scenario::Duration = scenario::Duration::from_secs(6);
+const TRAINING: plan::Duration = plan::Duration::from_secs(6);
 /// The JVM writes the archive without a system call for many seconds.
 const SPIN_LIMIT: Duration = Duration::from_secs(120);
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use figures::text::counted;
+use plan::Plan;
 use runner::Report;
-use scenario::Plan;
 
 use crate::runs::Trials;
 
@@ -33,7 +33,7 @@ pub struct Cost {
     slowness: f64,
 }
 
-fn seconds(duration: scenario::Duration) -> f64 {
+fn seconds(duration: plan::Duration) -> f64 {
     duration.millis() as f64 / 1e3
 }
 
@@ -64,7 +64,7 @@ impl Cost {
 
     /// Advises a class archive if a JVM starts slowly without one.
     pub fn advice(self, plan: &Plan) -> Option<String> {
-        let has = |program: &scenario::Program, text| program.command.iter().any(|word| word.contains(text));
+        let has = |program: &plan::Program, text| program.command.iter().any(|word| word.contains(text));
         let program =
             plan.programs.iter().find(|it| has(it, "-jar") && has(it, "java") && !has(it, "SharedArchiveFile"))?;
         (self.warmup > SLOW_START_SECONDS * plan.programs.len() as f64).then(|| {

@@ -6,13 +6,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use original::CachedFolder;
+use outcome::{Checks, Conclusion};
+use plan::Plan;
 use results::crash_points::{Cell, Failure, Obstacle, Row, Table, name_of};
 use runner::directory::source_of;
 use runner::error::CliError;
 use runner::warnings::AllWarnings;
 use runner::{Checkpoints, Pool};
-use scenario::{Plan, Scenario};
-use sim::{Checks, Conclusion};
+use scenario::Scenario;
 
 use crate::base_run::BaseRun;
 use crate::class_archives;

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use plan::{AtStep, Direction, Duration, FaultKind, FaultType, FlowEnd, Keep, Latency, Plan, Selector, ServerPreset};
 use results::crash_points::{Failure, Load};
-use scenario::{
-    AtStep, Direction, Duration, FaultKind, FaultType, FlowEnd, Keep, Latency, Plan, Selector, ServerPreset,
-};
-use sim::{StepKind, StepRole};
+use steps::{Role as StepRole, StepKind};
 
 use crate::base_run::{BaseRun, Position};
 use crate::plans::RESTART;

@@ -1,8 +1,8 @@
 //! Tries each failure at each recorded step. The likeliest cells come first, and a recording is made only when cells need it.
 
+use outcome::Conclusion;
 use results::crash_points::{Cell, Failure, Obstacle, Outcome};
 use runner::error::CliError;
-use sim::Conclusion;
 
 use crate::base_run::{BaseRun, row_of};
 use crate::base_runs::BaseRuns;

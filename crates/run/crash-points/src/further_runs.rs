@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use plan::Plan;
 use results::crash_points::{Outcome, Place};
 use runner::directory::{self, PLAN};
 use runner::error::CliError;
 use runner::files::input;
 use runner::{Pool, Worker};
-use scenario::Plan;
 
 use crate::explore::Search;
 

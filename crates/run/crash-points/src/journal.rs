@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use outcome::{Checks, FlowRecord};
 use results::Key;
 use results::crash_points::{Cell, Outcome};
 use runner::directory;
@@ -12,7 +13,7 @@ use runner::programs::files::Hashes;
 use runner::resume::Freshness;
 use runner::warnings::AllWarnings;
 use serde::{Deserialize, Serialize};
-use sim::{Checks, FlowRecord, StepKind, StepRole};
+use steps::{Role as StepRole, StepKind};
 
 /// The name of the file in a sweep's folder.
 const FILE: &str = "cells.jsonl";

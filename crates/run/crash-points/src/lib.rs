@@ -1,6 +1,4 @@
 //! Tries each failure at each step of the user's programs: `odradek sweep --crash-points`. The README names the job of each file.
-//!
-//! This crate is internal.
 
 // This crate is outside the simulation: it reads files and uses the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, missing_docs)]

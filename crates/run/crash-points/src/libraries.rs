@@ -4,12 +4,12 @@
 
 use std::path::{Path, PathBuf};
 
+use plan::Plan;
 use results::Key;
 use results::crash_points::Table;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
 use runner::programs::files::{self, CurrentHashes, Hashes};
-use scenario::Plan;
 use serde::{Deserialize, Serialize};
 
 use crate::store::FOLDER;

@@ -1,7 +1,7 @@
 //! Derives the plans without faults, whose runs record the steps.
 
-use scenario::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Query, Rate, Selector, Trigger};
-use sim::{CheckKind, CheckRecord, Checks};
+use outcome::{CheckKind, CheckRecord, Checks};
+use plan::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Query, Rate, Selector, Trigger};
 
 /// One input each 2 s, so that a service usually finishes one before the next arrives.
 pub const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };

@@ -5,6 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use outcome::Conclusion;
+use plan::Plan;
 use results::Key;
 use results::crash_points::{Accepted, FailedTrial, Failure, Outcome, Row};
 use runner::directory::{Draft, Location, source_of};
@@ -12,8 +14,6 @@ use runner::error::CliError;
 use runner::resume::{key_of, key_of_plan};
 use runner::warnings::AllWarnings;
 use runner::{Checkpoints, Job, Limits, Reached, Report, Worker, shell_quote};
-use scenario::Plan;
-use sim::Conclusion;
 use sim::retries::Retry;
 use strings::fnv;
 

@@ -1,8 +1,8 @@
 //! Builds the plan of a trial: a recorded run with faults that begin at one of its steps.
 
+use plan::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
 use results::crash_points::{Failure, allowed_in_trial};
-use scenario::{AtStep, Duration, Fault, FaultKind, Plan, Trigger};
-use sim::StepKind;
+use steps::StepKind;
 
 use crate::base_run::BaseRun;
 use crate::plans::{self, RESTART, limits_delay};
@@ -132,8 +132,9 @@ impl<'a> Trial<'a> {
 
 #[cfg(test)]
 mod tests {
+    use plan::Selector;
     use results::crash_points::Load;
-    use scenario::{Scenario, Selector};
+    use scenario::Scenario;
     use serde_json::json;
 
     use super::*;
@@ -143,7 +144,7 @@ mod tests {
         let text = "schema = 1\nname = 'a'\nintent = 'b'\nphases.inputs_stop = '1s'\nservice = [{ name = 'app', command = ['true'] }]";
         let plan = Scenario::parse("a.toml", text).unwrap().resolve(1, None).unwrap();
         let base = BaseRun { plan, load: Load::LastBacklog, steps: Vec::new(), flows: Vec::new() };
-        let kind = json!({ "service": "app", "name": "COMMIT", "role": sim::StepRole::Commit, "is_received": false, "occurrences": [{ "at_ns": 5 }] });
+        let kind = json!({ "service": "app", "name": "COMMIT", "role": steps::Role::Commit, "is_received": false, "occurrences": [{ "at_ns": 5 }] });
         let (kind, node) = (serde_json::from_value(kind).unwrap(), Selector::emitter());
         let trial = Trial::new(&base, &kind, 0, Failure::RequestLost).unwrap();
         let plan = trial.with(FaultKind::ResetConnections { from: node.clone(), to: node }).plan;

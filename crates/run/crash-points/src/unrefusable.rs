@@ -1,7 +1,7 @@
 //! Gives a write to a server a cell without a result if its error cannot be injected. A real server can refuse any write.
 
 use results::crash_points::{Cell, Failure, Outcome, Row};
-use sim::StepRole;
+use steps::Role as StepRole;
 
 use crate::base_run::BaseRun;
 use crate::filter::Filter;

@@ -1,7 +1,7 @@
 //! Defines a change of a scenario that may prevent a harm.
 
+use outcome::ViolationRecord;
 use plan::Signature;
-use sim::ViolationRecord;
 
 /// A change to the cluster, or to one topic, queue or client.
 #[derive(Clone, PartialEq, Eq, Debug)]

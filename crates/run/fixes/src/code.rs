@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use outcome::causes::{Cause, Code, Mark};
+use plan::Plan;
 use runner::error::CliError;
 use runner::{Job, Worker};
-use scenario::Plan;
 use stacks::{Inspection, Project};
 
 use crate::MAX_RUNS;

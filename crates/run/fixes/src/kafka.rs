@@ -1,10 +1,9 @@
 //! Proposes the settings of Kafka's brokers, topics and clients that may prevent a violation or shorten a wait.
 
+use outcome::ViolationRecord;
 use outcome::remedies::kafka::{self as safe, ALL_ACKS, CLEAN_ELECTIONS, EARLIEST_OFFSET, SYNC_EACH_RECORD};
-use plan::is_idempotent;
+use plan::{Commit, Consumer, Plan, Producer, Topic, is_idempotent};
 use results::explanation::place_of;
-use scenario::{Commit, Consumer, Plan, Producer, Topic};
-use sim::ViolationRecord;
 use state::story::Wait;
 
 use crate::candidate::{Candidate, is_one_of};

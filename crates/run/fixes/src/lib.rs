@@ -1,6 +1,6 @@
 //! Completes the explanation of a failure with further runs: it tries the settings that may fix it, and finds the lines of code.
 //!
-//! No verdict depends on these runs. This crate is internal.
+//! No verdict depends on these runs.
 
 // This crate is outside the simulation: it starts workers.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, missing_docs)]
@@ -14,10 +14,10 @@ mod trial;
 
 use std::time::Duration;
 
+use outcome::Conclusion;
+use plan::Plan;
 use results::explanation::{longest_wait, subject_of, worst_violation};
 use runner::{Report, Worker};
-use scenario::Plan;
-use sim::Conclusion;
 
 pub use self::code::{add_code, add_setting, find_code};
 pub use self::trial::try_settings;

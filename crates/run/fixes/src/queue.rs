@@ -1,8 +1,8 @@
 //! Proposes the settings of queues, their brokers and their clients that may prevent a violation or shorten a wait.
 
+use outcome::ViolationRecord;
+use plan::{Plan, QueueType};
 use results::explanation::place_of;
-use scenario::{Plan, QueueType};
-use sim::ViolationRecord;
 use state::story::Wait;
 
 use crate::candidate::{Candidate, is_one_of};

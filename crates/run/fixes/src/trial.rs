@@ -4,10 +4,11 @@
 
 use std::time::Duration;
 
+use outcome::{Conclusion, RunRecord, ViolationRecord};
+use plan::{Options, Plan};
 use results::explanation::{Fix, worst_violation};
 use runner::{Job, Worker};
-use scenario::{Options, Plan, Scenario};
-use sim::{Conclusion, RunRecord, ViolationRecord};
+use scenario::Scenario;
 use state::story::Wait;
 
 use crate::candidate::Candidate;

@@ -1,8 +1,6 @@
 //! Takes a list of components through the phases of a run, injects faults and decides the verdict. Knows no broker, and runs no program.
 //!
 //! The modules form four layers, and none uses a later layer. README.md describes them.
-//!
-//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 // The inputs.
 pub mod options;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use oracle::{Fate, FateRow, FreshRead};
+use judge::{Fate, FateRow, FreshRead};
 use outcome::Measures;
 use plan::{Plan, Renderer};
 use sorted::Map;

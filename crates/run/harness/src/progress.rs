@@ -31,7 +31,6 @@ impl Progress {
     }
 
     /// The real time at which a run with programs first reached the end of its warm-up.
-    #[doc(hidden)]
     pub fn warmup_ended(&self) -> Option<Instant> {
         self.0.warmup_ended.get().copied()
     }
@@ -40,7 +39,7 @@ impl Progress {
         self.0.warmup_ended.get_or_init(Instant::now);
     }
 
-    #[doc(hidden)]
+    /// Notes the node whose program is starting, if any.
     pub fn set_starting(&self, node: Option<&str>) {
         let mut starting = self.lock_starting();
         if starting.as_deref() != node {

@@ -1,7 +1,7 @@
 //! Describes how records travel from producers to consumers on one kind of broker, and in which words. Nothing here needs a run.
 
+use judge::FateRow;
 pub use judge::service_of;
-use oracle::FateRow;
 use plan::{Consumer, Plan, Producer};
 use trace::Name;
 

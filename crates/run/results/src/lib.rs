@@ -1,6 +1,4 @@
 //! Defines the results of many runs as data: those of sweeps, of variants and of crash points. Their readers need no simulator.
-//!
-//! This crate is internal.
 
 #![allow(missing_docs)]
 

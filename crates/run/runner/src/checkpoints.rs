@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard};
 
-use scenario::Plan;
+use plan::Plan;
 use serde::{Deserialize, Serialize};
 use sim::cache::{CacheUsage, Root};
 use sim::retries::{Attempt, Retry, repeat};

@@ -46,7 +46,7 @@ impl CliError {
     }
 
     /// Like [`CliError::invalid`], with the problem's help.
-    pub fn problem(path: &Path, problem: &scenario::Problem) -> CliError {
+    pub fn problem(path: &Path, problem: &plan::Problem) -> CliError {
         let help = problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
         CliError::invalid(path, format!("{}{help}", problem.message))
     }
@@ -68,8 +68,8 @@ impl fmt::Display for CliError {
     }
 }
 
-impl From<scenario::ScenarioError> for CliError {
-    fn from(error: scenario::ScenarioError) -> CliError {
+impl From<plan::ScenarioError> for CliError {
+    fn from(error: plan::ScenarioError) -> CliError {
         CliError::input(error)
     }
 }

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use outcome::Warning;
-use scenario::{Plan, Scenario};
+use plan::Plan;
+use scenario::Scenario;
 use sim::RunWarning;
 use trace::Mode;
 

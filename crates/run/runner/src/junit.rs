@@ -1,7 +1,7 @@
 //! Maps the results of checks to JUnit's terms, in the same way for every command.
 
+use outcome::{Checks, Conclusion};
 use quick_junit::{NonSuccessKind, Property, TestCaseStatus};
-use sim::{Checks, Conclusion};
 use state::{one_line, printable};
 
 /// Returns the status of a case. An incomplete one is a failure of the type `incomplete`, or skipped if that is allowed.

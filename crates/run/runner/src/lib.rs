@@ -1,6 +1,4 @@
 //! Runs, repeats, saves, resumes and reports plans for every command of `odradek`.
-//!
-//! This crate is internal.
 
 // The runner is outside the simulation: it reads files, starts processes and uses the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use plan::Plan;
 use rustix::process::{Resource, getrlimit};
-use scenario::Plan;
 
 use crate::files::input::{TEXT_LIMIT, peek};
 

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use outcome::Warning;
+use harness::coverage::Coverage;
 use outcome::guarantees::{Guarantees, Requests};
+use outcome::{
+    CheckRecord, Checks, Measures, Outcome, Records, RunRecord, ServiceRow, Verdict, ViolationRecord, Warning,
+};
 use plan::secrets::Masker;
+use plan::{Plan, System};
 use results::explanation::Explanation;
 use results::system::stored_name;
-use scenario::{Plan, System};
 use serde::{Deserialize, Serialize};
-use sim::{CheckRecord, Checks, Coverage, Measures, Outcome, Records, RunRecord, ServiceRow, Verdict, ViolationRecord};
 use state::story::Story;
 
 use crate::error::CliError;
@@ -53,7 +55,7 @@ pub struct Report {
     /// The output, warnings and files of the programs, if the plan has any.
     pub programs: Option<ProgramReport>,
     /// `None` unless the plan has `learning`.
-    pub inventory: Option<sim::Inventory>,
+    pub inventory: Option<flows::inventory::Inventory>,
     /// `None` unless the run has reached the moment of the job's inspection.
     pub inspected: Option<stacks::Inspected>,
     /// The abstract states and transitions of the run, if the job asked for them.
@@ -210,7 +212,7 @@ pub fn error_record(job: &Job<'_>, error: &WorkerError) -> RunRecord {
         groups: BTreeMap::new(),
         callers: BTreeMap::new(),
         flows: Vec::new(),
-        send_to_poll_ms: sim::Percentiles::default(),
+        send_to_poll_ms: outcome::Percentiles::default(),
         hops: 0,
         marks: BTreeMap::new(),
         faults: 0,

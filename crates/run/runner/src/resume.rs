@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use plan::Plan;
 use results::Key;
-use scenario::Plan;
 use serde::{Deserialize, Serialize};
 
 use crate::build;
@@ -79,7 +79,7 @@ fn relocatable(path: &str) -> String {
 
 /// Identifies installed files together with the variables that have led to them, since another `PATH` leads to others.
 fn installed_key(files: &Hashes) -> Key {
-    let variables = sim::inherited_variables()
+    let variables = program_harness::inherited_variables()
         .map(|(name, value)| (name, Vec::from_iter(value.to_string_lossy().split(':').map(relocatable))));
     key_of(&format!("{files:?} {:?}", Vec::from_iter(variables)), None)
 }

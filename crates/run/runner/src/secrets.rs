@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::Secret;
 use plan::secrets::Masker;
-use scenario::{Plan, SecretPlace, limits};
+use plan::{Plan, Secret, limits};
+use scenario::SecretPlace;
 
 use crate::files::{encoding, input};
 

@@ -1,6 +1,6 @@
 //! Defines the exit statuses, and derives them from the conclusion of checks.
 
-use sim::{Conclusion, Verdict};
+use outcome::{Conclusion, Verdict};
 
 /// The exit status of a command. Scripts rely on these values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -29,7 +29,6 @@ impl From<Verdict> for Status {
 
 impl Status {
     /// The status of a result. `allows_incomplete` is `--allow-incomplete`.
-    #[doc(hidden)]
     pub fn of(conclusion: Conclusion, allows_incomplete: bool) -> Status {
         if allows_incomplete && conclusion == Conclusion::Incomplete {
             Status::Good

@@ -9,8 +9,8 @@ use std::path::Path;
 use std::sync::mpsc::sync_channel;
 use std::thread::{self, JoinHandle};
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::{Event, EventKind, EventSink, Header, TraceReader, TraceWriter};
 
 use crate::build;
@@ -109,7 +109,7 @@ impl Spool {
 mod tests {
     use std::fs;
 
-    use sim::{Extras, RunOptions};
+    use harness::options::{Extras, RunOptions};
     use trace::Mode;
 
     use super::*;

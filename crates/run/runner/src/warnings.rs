@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use outcome::Warning;
+use outcome::{RunRecord, Warning};
 use results::programs::Warnings;
 use serde::{Deserialize, Serialize};
-use sim::RunRecord;
 use sorted::{Map, Set};
 
 use crate::Report;

@@ -14,7 +14,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
-use scenario::{Continuation, Plan, Scenario, ScenarioError};
+use plan::{Plan, ScenarioError};
+use scenario::{Continuation, Scenario};
 
 pub use lineage::Lineage;
 pub use observation::Observation;

@@ -1,6 +1,7 @@
 //! Describes a plan by its derivation from a scenario.
 
-use scenario::{Continuation, Plan, Scenario, ScenarioError};
+use plan::{Plan, ScenarioError};
+use scenario::{Continuation, Scenario};
 use serde::{Deserialize, Serialize};
 
 /// A seed, and the continuations that were applied to its plan.

@@ -18,7 +18,6 @@ const HEADING: &str = "# Odradek's key and certificate for";
 
 /// The files with which clients verify a served cluster.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Certificates {
     /// The certificate authority in PEM.
     pub authority: PathBuf,

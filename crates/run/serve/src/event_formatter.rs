@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use scenario::System;
+use plan::System;
 use state::{describe, one_line};
 use trace::{Event, EventKind, Name};
 

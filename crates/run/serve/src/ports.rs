@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use host::Address;
 use host::real::{Addresses, ReservedPort};
-use scenario::System;
+use plan::System;
 
 use crate::profile::Profile;
 use crate::{Node, ServeError};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 
 use crate::control::ClusterRules;
 use crate::event_formatter::EventLog;

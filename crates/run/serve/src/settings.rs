@@ -11,7 +11,7 @@ pub(crate) fn apply(
     for given in given {
         let pair = given.split_once('=').ok_or_else(|| format!("must be NAME=VALUE, such as {example}"));
         pair.and_then(|(name, value)| set(name.trim(), value.trim()))
-            .map_err(|reason| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason })?;
+            .map_err(|reason| ServeError::Setting { given: plan::hide_secrets(given).into(), reason })?;
     }
     Ok(())
 }

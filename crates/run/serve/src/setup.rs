@@ -5,7 +5,7 @@ use std::io;
 
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use host::{Host, LocalBoxFuture, NewTlsSession};
-use scenario::System;
+use plan::System;
 use tokio::sync::oneshot;
 use trace::EventId;
 

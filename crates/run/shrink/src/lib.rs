@@ -11,8 +11,7 @@ mod user_services;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use scenario::{Plan, SEED_LIMIT, Terms};
-
+use plan::{Plan, SEED_LIMIT, Terms};
 
 /// Runs plans, one at a time.
 pub trait Runner: Send {

@@ -3,8 +3,7 @@
 //! A program may use any topic, queue, stub or service, and the removal of a flow's producer or route would fail the flow by
 //! itself. So would less time to start or to catch up. These plans therefore keep their cluster, warmup and settle.
 
-use plan::Signature;
-use scenario::Plan;
+use plan::{Plan, Signature};
 
 use crate::reductions::{Reduction, candidate_with, min_chaos, without_extras};
 
@@ -70,7 +69,7 @@ mod tests {
         let small = search.shrink(plan.clone());
         let mut expected = plan;
         expected.faults.retain(|fault| fault.kind.name() == "kill-client");
-        (expected.consumers[0].count, expected.phases.chaos) = (1, scenario::Duration::from_millis(3_501));
+        (expected.consumers[0].count, expected.phases.chaos) = (1, plan::Duration::from_millis(3_501));
         assert_eq!(small, expected);
         assert!(search.attempts() <= 8, "{} runs", search.attempts());
     }

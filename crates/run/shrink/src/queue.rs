@@ -1,6 +1,6 @@
 //! Generates smaller candidates from a plan for a queue broker. A plan for Kafka has none of them.
 
-use scenario::{Failures, Plan, RedeliveryPolicy};
+use plan::{Failures, Plan, RedeliveryPolicy};
 
 use crate::reductions::candidate_with;
 
@@ -38,7 +38,7 @@ pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
     for index in 0..plan.queueing.subscribers.len() {
         smaller.extend(candidate_with(plan, |plan| {
             let subscriber = &mut plan.queueing.subscribers[index];
-            (subscriber.fails, subscriber.on_failure) = (Failures::Never, scenario::OnFailure::default());
+            (subscriber.fails, subscriber.on_failure) = (Failures::Never, plan::OnFailure::default());
             plan.failure_policies.remove(&subscriber.name);
             if let Some(receiver) = plan.queueing.receivers.get_mut(index) {
                 receiver.redelivery.delay = RedeliveryPolicy::default().delay;

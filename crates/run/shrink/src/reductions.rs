@@ -1,7 +1,6 @@
 //! Generates smaller candidates from a plan. Each reduction returns its most aggressive candidate first.
 
-use plan::Signature;
-use scenario::{Condition, Duration, Plan, Rate, Trigger, Value};
+use plan::{Condition, Duration, Plan, Rate, Signature, Trigger, Value};
 
 use crate::queue;
 use crate::queue::{fewer_options, smaller_topology};
@@ -244,7 +243,7 @@ fn slower_clients(plan: &Plan) -> Vec<Plan> {
 /// Removes the faults' `max_down`, packet loss, the bandwidth limit, tombstones, bursts, old timestamps, or buggify marks.
 pub fn without_extras(plan: &Plan) -> Vec<Plan> {
     let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
-    let loss = candidate_with(plan, |plan| plan.network.loss = scenario::Ratio(0));
+    let loss = candidate_with(plan, |plan| plan.network.loss = plan::Ratio(0));
     let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);
     let tombstones = candidate_with(plan, |plan| plan.tombstones.clear());
     let bursts = candidate_with(plan, |plan| plan.bursts.clear());
@@ -327,7 +326,7 @@ mod tests {
     #[test]
     fn a_fault_at_an_event_gets_earlier_events_and_no_delay() {
         let at_event = |nth, after_ms| Trigger::When {
-            condition: Condition::events_at_least(scenario::System::Kafka, "append", Duration::from_secs(2), nth),
+            condition: Condition::events_at_least(plan::System::Kafka, "append", Duration::from_secs(2), nth),
             after: Duration::from_millis(after_ms),
         };
         let triggers_from = |trigger| {

@@ -1,6 +1,6 @@
 //! Restricts the candidates of a plan in which functions of the user replace producers or consumers.
 
-use scenario::{Plan, Trigger};
+use plan::{Plan, Trigger};
 
 /// Whether `candidate` still has everything of `plan` that the code of `services` may rely on.
 ///

@@ -2,10 +2,10 @@
 
 use harness::component::Components;
 use harness::judge::Marks;
-use oracle::Summary;
+use judge::Summary;
 use outcome::RunRecord;
+use plan::{Plan, System};
 use queue_harness::marks::MarkDetector;
-use scenario::{Plan, System};
 use state::ClusterState;
 use trace::{Event, EventId};
 

@@ -1,13 +1,14 @@
 //! Prepares the original broker of a plan, which may take a simulation of its own.
 
+use harness::options::RunOptions;
 use original::{NewOriginal, Prepared};
 use outcome::{OriginalRecord, Verdict};
-use scenario::Plan;
+use plan::Plan;
 use trace::Mode;
 
 use crate::retry::repeat;
 use crate::run::conclude;
-use crate::{RunError, RunOptions, RunRequest};
+use crate::{RunError, RunRequest};
 
 /// Checks that the plan's original broker can run it, and fills the cache for that release. Every run does this too, so
 /// a caller needs it only to get the errors early, or before it starts several runs at once. Returns what the run's record

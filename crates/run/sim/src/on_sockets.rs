@@ -6,16 +6,18 @@ use harness::component::ExternalNodeFn;
 use harness::conclude::{Concluded, Recording};
 use harness::context::RunContext;
 use harness::judge::JudgeMode;
+use harness::options::{Extras, RunOptions};
 use harness::phases::{Setup, run_phases};
 use host::real::RealWorld;
+use outcome::Outcome;
+use plan::Plan;
 use program_harness::Prepared;
-use scenario::Plan;
 use state::story::Story;
 use trace::EventSink;
 
+use crate::RunError;
 use crate::assemble::components;
 use crate::run::conclude;
-use crate::{Extras, Outcome, RunError, RunOptions};
 
 /// Runs a plan on real sockets, on files below `data` and in real time, with the same nodes, faults, oracles and tables
 /// as [`run_plan`](crate::run_plan). The operating system's network is faster than the plan's. Such a run is not reproducible, so it has
@@ -44,7 +46,6 @@ pub fn run_plan_on_sockets_streamed(
 ///
 /// # Errors
 /// As [`run_plan_on_sockets`].
-#[doc(hidden)]
 pub fn run_plan_on_sockets_with_story(
     plan: &Plan,
     options: &RunOptions,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use scenario::{Fault, FaultKind, Function, Metrics, Plan, Target, Trigger};
+use plan::{Fault, FaultKind, Function, Metrics, Plan, Target, Trigger};
 
 /// A fault that a real run leaves out.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use harness::judge::flows::Effects;
-use scenario::Plan;
+use plan::Plan;
 
 use crate::RunError;
 

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// The reason why an attempt does not give the result. The reasons so far decide how the next attempt runs.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Retry {
     /// The judge processed events in batches and found a violation, which must be recorded at its own instant.
     FindingInBatch,

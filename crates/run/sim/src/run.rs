@@ -11,9 +11,9 @@ use harness::services::user::UserServices;
 use host::sim::WorldOptions;
 use original::NewOriginal;
 use outcome::{CheckKind, CheckRecord, Checks, Measures, Outcome, Warning};
+use plan::{Plan, Problem};
 use program_harness::original::OriginalNodes;
 use program_harness::{Cache, Prepared, ProgramLog, ProgramResults};
-use scenario::{Plan, Problem};
 use state::story::Story;
 use trace::{EventSink, Mode, Name};
 
@@ -44,7 +44,6 @@ pub enum RunError {
 
 /// An [`Outcome`] with the results that only some runs have.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct DetailedOutcome {
     /// The verdict, the digest and the events.
     pub outcome: Outcome,
@@ -61,22 +60,17 @@ pub struct DetailedOutcome {
     /// The facts that limit the meaning of the verdict.
     pub warnings: Vec<RunWarning>,
     /// The guarantees that the requests of the plan's programs show.
-    #[doc(hidden)]
     pub guarantees: outcome::guarantees::Guarantees,
     /// The reason for each simulation after the first.
-    #[doc(hidden)]
     pub retries: Vec<Retry>,
     /// `None` unless the plan has `learning`.
-    #[doc(hidden)]
-    pub inventory: Option<crate::Inventory>,
+    pub inventory: Option<flows::inventory::Inventory>,
     /// `None` unless the run has reached the moment of its request's inspection.
-    #[doc(hidden)]
     pub inspected: Option<stacks::Inspected>,
 }
 
 /// A plan with all that its run needs. Each `run_plan` function sets some of these fields, and calls [`RunRequest::run`].
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct RunRequest<'a> {
     /// The plan.
     pub plan: &'a Plan,
@@ -89,13 +83,10 @@ pub struct RunRequest<'a> {
     /// Receives the kept events while the run goes on. [`Outcome::events`] is then empty.
     pub sink: Option<EventSink>,
     /// With a cache, the result is valid only unless its usage reports a mismatch.
-    #[doc(hidden)]
     pub cache: Option<Cache>,
     /// Ends the run early, without a verdict.
-    #[doc(hidden)]
     pub inspection: Option<stacks::Inspection>,
     /// The undisturbed runs that earlier requests have made.
-    #[doc(hidden)]
     pub references: References,
 }
 
@@ -126,7 +117,6 @@ impl<'a> RunRequest<'a> {
     ///
     /// # Errors
     /// As [`RunRequest::run`].
-    #[doc(hidden)]
     pub fn attempt(&self, retries: &[Retry]) -> Result<Attempt<DetailedOutcome>, RunError> {
         let runs_user_services = || components(self.plan).cluster().is_some_and(Cluster::runs_user_services);
         if let Some(service) = self.user_services.services.keys().next().filter(|_| !runs_user_services()) {
@@ -283,7 +273,6 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, mut recording: Recordi
 
 /// Returns a function that hides the plan's secrets in events. Those of an [`Outcome`] have none, but a sink gets them unchanged.
 /// During the run they keep their secrets, since an id that is changed would not match.
-#[doc(hidden)]
 pub fn hide_secrets(plan: &Plan) -> impl Fn(&mut [trace::Event]) + Send + use<> {
     let masker = plan.masker();
     // A program may have a URL with a password that the plan does not.
@@ -307,7 +296,7 @@ fn may_batch(plan: &Plan, options: &RunOptions, extras: Extras) -> bool {
 
 fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
     let defaults = components(plan).cluster().map(Cluster::world_defaults).unwrap_or_default();
-    let bytes_per_second = |bandwidth: scenario::Bandwidth| (bandwidth.0 / 8).max(1);
+    let bytes_per_second = |bandwidth: plan::Bandwidth| (bandwidth.0 / 8).max(1);
     WorldOptions {
         seed: plan.warmup_seed(),
         schedule_seed: if plan.warmups.is_some() { plan.warmup_seed() } else { plan.schedule_seed },
@@ -317,7 +306,7 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
         loss_ppm: plan.network.loss.0,
         disk_sync: latency(&plan.disk.sync),
         buggify: plan.buggify.iter().map(|mark| Name::new(mark)).collect(),
-        traces_preconditions: plan.expect.named_oracles().any(|it| it == scenario::OracleId::Preconditions.slug()),
+        traces_preconditions: plan.expect.named_oracles().any(|it| it == plan::OracleId::Preconditions.slug()),
         card_bandwidth: plan.network.card.map(bytes_per_second),
         disk_bandwidth: plan.disk.bandwidth.map(bytes_per_second),
         disk_capacity: plan.disk.size.map_or(defaults.disk_capacity, |size| size.0),

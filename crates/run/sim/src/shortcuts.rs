@@ -1,10 +1,13 @@
 //! The common forms of a [`RunRequest`], as functions.
 
+use harness::options::{Extras, RunOptions};
+use harness::services::user::UserServices;
+use outcome::{Measures, Outcome};
+use plan::Plan;
 use program_harness::Cache;
-use scenario::Plan;
 use trace::EventSink;
 
-use crate::{DetailedOutcome, Extras, Measures, Outcome, RunError, RunOptions, RunRequest, RunWarning, UserServices};
+use crate::{DetailedOutcome, RunError, RunRequest, RunWarning};
 
 /// Runs a plan in a simulated world.
 ///

@@ -2,7 +2,7 @@
 
 use harness::conclude::{new_digest, title};
 use harness::judge::initial_state;
-use scenario::Plan;
+use plan::Plan;
 use state::Digest;
 use state::story::Story;
 use trace::Event;

@@ -2,12 +2,12 @@
 
 use harness::conclude::warnings::of_empty_chaos;
 use outcome::Warning;
-use scenario::{Plan, Scenario};
+use plan::Plan;
+use scenario::Scenario;
 use serde::{Deserialize, Serialize};
 
 /// A fact about a finished run that limits the meaning of its verdict.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RunWarning {
     /// The key by which a sweep counts equal warnings: `KIND/SUBJECT`, without figures that depend on the seed.
     pub signature: String,

@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
+use outcome::{CheckKind, CheckRecord, Checks, RunRecord, Verdict};
 use results::Key;
 use results::programs::Warnings;
 use results::sweep::{Line, Signature, Summary};
 use results::variants::Rows;
 use runner::warnings::{UNCHECKED, WarningCounts};
-use sim::{CheckKind, CheckRecord, Checks, RunRecord, Verdict};
 use sorted::{Map, Set};
 
 use crate::ledger::FailedRun;
@@ -149,7 +149,7 @@ pub struct Counts {
     simulated: Duration,
     flows: Map<String, results::sweep::FlowTotals>,
     marks: Map<String, u64>,
-    exemptions: Map<String, sim::ExemptionRecord>,
+    exemptions: Map<String, outcome::ExemptionRecord>,
     /// Whether each mark of `expect.sometimes` was reached.
     expected_marks: Map<String, bool>,
     signatures: Map<String, FailureGroup>,
@@ -199,7 +199,7 @@ impl Counts {
             Verdict::Fail => self.failed += 1,
             Verdict::Error => self.errors += 1,
         }
-        self.incomplete += u64::from(record.conclusion() == sim::Conclusion::Incomplete);
+        self.incomplete += u64::from(record.conclusion() == outcome::Conclusion::Incomplete);
         self.checks.merge(&record.checks_or_verdict());
         // No seed can reach a mark that the original cannot show.
         let hidden =
@@ -281,7 +281,7 @@ pub(crate) mod tests {
             "schema = 1\nname = \"{scenario}\"\nintent = \"i\"\nseed = {seed}\n[cluster]\nbrokers = 1\nzookeepers = 1\n\
              [phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"1s\"\n"
         );
-        let plan = scenario::Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = plan::Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
         let again = format!("odradek run s.toml --seed {seed}");
         let job = Job { variant: Some("v"), again, ..Job::new(&plan, Duration::ZERO) };
         let mut record = runner::report::error_record(&job, &WorkerError::Hung(Duration::from_secs(9)));

@@ -220,7 +220,7 @@ mod tests {
                     extent: extent.clone(),
                     position: with_positions.then_some(Position { shard, scenario }),
                     is_stopping: with_positions.then_some(true),
-                    record: sim::RunRecord { seed, ..base.record.clone() },
+                    record: outcome::RunRecord { seed, ..base.record.clone() },
                     ..base.clone()
                 });
             }

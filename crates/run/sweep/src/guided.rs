@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use plan::SEED_LIMIT;
 use results::sweep::{Guided, StateIds, UNLIMITED_SEEDS};
 use runner::directory::continue_option;
 use runner::error::CliError;
 use runner::progress::LineThrottle;
 use runner::resume::key_of_plan;
 use runner::{Pool, Worker};
-use scenario::SEED_LIMIT;
 use search::{Candidate, Observation, ROUND, Search};
 use sorted::Set;
 

@@ -94,7 +94,7 @@ pub fn read(path: &Path) -> Result<Map<String, Entry>, CliError> {
     if !path.exists() {
         return Ok(Map::new());
     }
-    let text = encoding::decode(&input::bytes(path, scenario::limits::LEDGER_BYTES)?);
+    let text = encoding::decode(&input::bytes(path, plan::limits::LEDGER_BYTES)?);
     let text = text.map_err(|reason| CliError::invalid(path, reason))?;
     let mut entries = Map::new();
     for (number, line) in text.lines().enumerate() {

@@ -1,6 +1,4 @@
 //! Runs many seeds, resumes and merges their results, and groups their failures by signature.
-//!
-//! This crate is internal.
 
 // This crate is outside the simulation: it reads files and uses the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, missing_docs)]

@@ -4,6 +4,8 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use outcome::Verdict;
+use plan::Plan;
 use results::Key;
 use results::programs::ProgramSummary;
 use results::sweep::{Extent, Line};
@@ -12,8 +14,6 @@ use runner::directory::Location;
 use runner::error::CliError;
 use runner::resume::key_of_plan;
 use runner::{Checkpoints, Job, Limits, Pool, Worker, build, programs};
-use scenario::Plan;
-use sim::Verdict;
 use sorted::{Map, Set};
 
 use crate::items::{Item, Items};
@@ -60,7 +60,7 @@ pub struct Finished {
     /// The installed files that the programs have read.
     pub installed: Option<programs::files::Hashes>,
     /// Empty if the run broke.
-    pub coverage: sim::Coverage,
+    pub coverage: harness::coverage::Coverage,
     /// See [`runner::Report::rests_on_cache`].
     pub rests_on_cache: bool,
 }

@@ -24,7 +24,7 @@ pub struct LowestSeeds(BTreeMap<(usize, u64), u64>);
 
 impl LowestSeeds {
     /// Adds a run, and returns the states that its result line must list.
-    pub fn add(&mut self, scenario: usize, seed: u64, coverage: &sim::Coverage) -> StateIds {
+    pub fn add(&mut self, scenario: usize, seed: u64, coverage: &harness::coverage::Coverage) -> StateIds {
         let mut listed = StateIds::new();
         for state in &coverage.states {
             let lowest = self.0.entry((scenario, state.id)).or_insert(u64::MAX);
@@ -90,8 +90,9 @@ mod tests {
     fn add_shard(counts: &mut StateCounts, seeds: impl Iterator<Item = u64>) -> usize {
         let (mut lowest, mut listed) = (LowestSeeds::default(), 0);
         for seed in seeds {
-            let state = |(area, id): (&str, u64)| sim::ReachedState { area: area.into(), id, at_ms: 0 };
-            let coverage = sim::Coverage { states: [("group", 99), ("quorum", seed.min(7) / 2)].map(state).into() };
+            let state = |(area, id): (&str, u64)| harness::coverage::ReachedState { area: area.into(), id, at_ms: 0 };
+            let coverage =
+                harness::coverage::Coverage { states: [("group", 99), ("quorum", seed.min(7) / 2)].map(state).into() };
             let states = lowest.add(0, seed, &coverage);
             listed += states.values().map(Vec::len).sum::<usize>();
             counts.add_run(seed);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::{Outcome, Verdict};
+use outcome::{Outcome, Verdict};
 use trace::{EventKind, Name, Partition};
 
 use super::{CASE, assert_within};

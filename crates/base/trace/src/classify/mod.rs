@@ -91,7 +91,6 @@ macro_rules! queue_events {
 
 /// The part of a run that a kind of event is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Subsystem {
     /// Phases, marks, notes and violations.
     Run,
@@ -159,7 +158,6 @@ impl Severity {
 /// The values in a scenario's conditions that an event can change. Most events are traffic, on which most conditions do
 /// not depend.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Impact {
     /// No value.
     Nothing,

@@ -1,6 +1,4 @@
 //! The components of a run on ActiveMQ: its brokers and their store, and the built-in services with their clients.
-//!
-//! This crate is internal; `odradek-sim` is its stable interface.
 
 mod auditor;
 mod consumer;

@@ -30,7 +30,6 @@ pub use crate::wire_format::{CONNECTOR_OPTIONS, MAX_FRAME_SIZE, VERSIONS, WireFo
 
 /// Bytes that this codec cannot read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-#[non_exhaustive]
 pub enum DecodeError {
     /// A field extends beyond the end of the bytes.
     #[error("the data ends within a field")]

@@ -45,7 +45,6 @@ pub struct DecodeError(&'static str);
 
 /// A frame. A heart-beat has an empty command.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Frame {
     /// The first line, such as `SEND`.
     pub command: String,

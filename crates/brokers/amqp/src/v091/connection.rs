@@ -35,7 +35,6 @@ pub enum Output {
 
 /// The reason why the server gives a connection up without sending `connection.close`.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum SilentClose {
     /// The client sent nothing for two of these heartbeat intervals.
     MissedHeartbeats(Duration),

@@ -18,7 +18,6 @@ const TRANSACTIONAL_STATE: u64 = 0x34;
 
 /// The part of an attach, a transfer or a disposition that concerns transactions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Transactional {
     /// The link's target is the coordinator.
     Coordinator,
@@ -30,7 +29,6 @@ pub enum Transactional {
 
 /// A message to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Control {
     /// Begins a transaction.
     Declare {

@@ -35,5 +35,4 @@ pub use metadata::zookeeper::config_watch::ConfigWatch;
 pub use partitions::directories::paths as log_dirs;
 pub use sasl::users::Users;
 // For the fuzz target.
-#[doc(hidden)]
 pub use sasl::{authenticator::Authenticator, authenticator::Step as LoginStep, credentials::Credentials};

@@ -97,7 +97,7 @@ impl ClientError {
 
 /// Describes the most frequent error of a topic's writes, with its setting. Prefers a broker error, which explains the
 /// producer's timeouts.
-pub(crate) fn write_error(plan: &Plan, tally: &oracle::Tally, row: &oracle::TopicRow) -> Option<String> {
+pub(crate) fn write_error(plan: &Plan, tally: &oracle::Tally, row: &judge::TopicRow) -> Option<String> {
     let most_frequent =
         |errors: &Map<Name, u64>| errors.iter().max_by_key(|(_, count)| **count).map(|(error, _)| *error);
     let topic = row.topic.as_str();

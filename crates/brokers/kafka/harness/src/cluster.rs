@@ -9,7 +9,7 @@ use harness::coverage::AbstractStates;
 use harness::judge::{Fold, Judge};
 use harness::topology::{Topology, Wording, is_reading_member};
 use host::BoxFuture;
-use oracle::{Context, FateRow, ScannedReplica};
+use judge::{Context, FateRow, ScannedReplica};
 use plan::{Consumer, Plan, Producer};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};

@@ -1,7 +1,7 @@
 //! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
 
 use harness::topology::nodes_of;
-use oracle::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
+use judge::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
 use plan::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, Reaction, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::Name;
@@ -80,7 +80,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     for node in plan.services.iter().flat_map(|service| plan.first_nodes(&service.name)) {
         clients.insert(Name::new(&node), ClientSpec { kind: ClientKind::Consumer, ..ClientSpec::default() });
     }
-    let programs = oracle::program_nodes(plan);
+    let programs = judge::program_nodes(plan);
     let has_built_in =
         |is_match: fn(&ClientSpec) -> bool| clients.iter().any(|(node, it)| is_match(it) && !programs.contains(node));
     let (has_groups, has_transactions) = (has_built_in(|it| it.group.is_some()), has_built_in(|it| it.transactional));

@@ -1,6 +1,4 @@
 //! The components of a run on Kafka: the cluster, the built-in services, and the nodes that set it up, operate it and read it.
-//!
-//! This crate is internal. Its stable items are those that `odradek-sim` re-exports.
 
 mod client_errors;
 mod cluster;

@@ -1,7 +1,7 @@
 //! Derives from a plan's settings how long each step of a recovery may take.
 
 use harness::topology::nodes_of;
-use oracle::{Context, RecoverySpec};
+use judge::{Context, RecoverySpec};
 use plan::{Config, Consumer, FaultKind, Plan};
 use sorted::Map;
 use trace::Name;

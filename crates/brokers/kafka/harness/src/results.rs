@@ -4,7 +4,7 @@ use harness::conclude::tables::{self, has_program};
 use harness::conclude::verdict::{aborted, describe_outcomes};
 use harness::conclude::{Recording, Reporter, abbreviate, bucket};
 use harness::topology::Wording;
-use oracle::Summary;
+use judge::Summary;
 use outcome::{RunRecord, Warning};
 use plan::{Plan, System, Terms};
 use sorted::Map;
@@ -100,7 +100,7 @@ impl Reporter for Kafka {
 }
 
 /// The digest's line about the records and the outages of a topic.
-fn topic_line(plan: &Plan, summary: &Summary, row: &oracle::TopicRow) -> ClosingLine {
+fn topic_line(plan: &Plan, summary: &Summary, row: &judge::TopicRow) -> ClosingLine {
     let none_or_some = |count: u64| if count == 0 { "none" } else { "some" }.to_owned();
     let counts = &row.records;
     let describe_counts = |show: &dyn Fn(u64) -> String| {

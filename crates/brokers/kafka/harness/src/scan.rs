@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
 use host::{DiskView, FileContent, World};
-use oracle::{ScannedBatch, ScannedReplica};
+use judge::{ScannedBatch, ScannedReplica};
 use plan::Plan;
 use trace::{Name, Partition, broker_name};
 

@@ -1,7 +1,7 @@
 //! Derives the oracles' view of share groups from a plan, and evaluates their conditions.
 
 use harness::topology::nodes_of;
-use oracle::{Context, ShareGroupSpec, TopicSpec};
+use judge::{Context, ShareGroupSpec, TopicSpec};
 use plan::{Plan, SHARE_STATE_TOPIC};
 use state::SharePartition;
 use trace::Name;

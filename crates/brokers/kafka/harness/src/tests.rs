@@ -1,7 +1,7 @@
 //! Tests which conditions an exemption of a partition excuses.
 
 use harness::conclude::is_excused;
-use oracle::LivenessExemption;
+use judge::LivenessExemption;
 use plan::Condition;
 use scenario::Scenario;
 use trace::{Name, Partition};

@@ -12,7 +12,6 @@ pub(crate) const NO_KEY: u32 = 0;
 
 /// Keys of one topic that two producers put into different partitions.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct SplitKeys {
     /// The number of such keys.
     pub count: usize,

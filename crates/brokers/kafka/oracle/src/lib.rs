@@ -1,6 +1,4 @@
 //! Judges runs on Kafka: the folded cluster state, the oracles, and the accounting of records by partition and offset.
-//!
-//! This crate is internal. Its stable interface is crate `odradek-oracle`.
 
 mod accounting;
 mod deletions;

@@ -10,7 +10,6 @@ use trace::EventId;
 use crate::Nanos;
 use crate::types::Zxid;
 
-
 /// How long a member waits for a better vote once a quorum agrees.
 pub const FINALIZE_WAIT: Nanos = 200_000_000;
 const MIN_RESEND_INTERVAL: Nanos = 200_000_000;

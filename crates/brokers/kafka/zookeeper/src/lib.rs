@@ -18,7 +18,6 @@ pub mod watches;
 pub mod zab;
 
 pub use client::{Client, ClientEvent, Reply, ZkError};
-#[doc(hidden)]
 pub use framing::client as client_framing;
 pub use member::{MemberConfig, MemberFlaws, run_member};
 pub use types::{CreateMode, Created, ErrorCode, Op, OpResult, Stat, WatchKind, Zxid};

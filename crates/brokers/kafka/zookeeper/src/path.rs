@@ -1,6 +1,5 @@
 //! Parses and validates znode paths.
 
-
 /// The path of a znode's parent. The root is its own parent.
 pub fn parent_of(path: &str) -> &str {
     match path.rfind('/') {

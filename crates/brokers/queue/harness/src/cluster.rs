@@ -9,7 +9,7 @@ use harness::judge::{Fold, Judge};
 use harness::topology::{Topology, Wording};
 use host::BoxFuture;
 use host::sim::WorldOptions;
-use oracle::{Context, FateRow, Visibility};
+use judge::{Context, FateRow, Visibility};
 use plan::{Consumer, Plan, Producer, Queue, QueueType};
 use state::ClusterState;
 use trace::{EventId, Name};

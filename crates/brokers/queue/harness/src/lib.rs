@@ -1,6 +1,6 @@
 //! The components of a run on a queue broker, and the parts of its services that every such broker shares.
 //!
-//! A broker implements [`Broker`], and [`components`] makes the rest. This crate is internal; `odradek-sim` is its stable interface.
+//! A broker implements [`Broker`], and [`components`] makes the rest.
 
 pub mod audit;
 mod broker;

@@ -2,7 +2,7 @@
 
 use harness::conclude::{Recording, Reporter, bucket, tables, verdict};
 use harness::topology::{Topology, service_of};
-use oracle::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
+use judge::{ClientRow, FateRow, QueueRow, RecordCounts, Summary};
 use outcome::RunRecord;
 use plan::{Plan, Terms};
 use state::Columns;
@@ -57,7 +57,7 @@ impl Reporter for QueueCluster {
     /// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault
     /// depend on the schedule.
     fn closing_lines(&self, _: &Plan, summary: &Summary) -> Vec<ClosingLine> {
-        let line = |row: &oracle::TopicRow| {
+        let line = |row: &judge::TopicRow| {
             let lost = if row.records.lost == 0 { "none" } else { "some" };
             let blocked = if row.longest_ns == 0 { "never" } else { bucket(row.longest_ns) };
             let portable = format!("{:<8} lost {lost}", row.topic.as_str());

@@ -1,7 +1,5 @@
 //! Judges runs on a queue broker: the life of each message, the accounting that decides which messages are lost, the
 //! tally and the oracles.
-//!
-//! This crate is internal. Its stable interface is crate `odradek-oracle`.
 
 mod accounting;
 mod activemq;

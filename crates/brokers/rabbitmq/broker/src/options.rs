@@ -10,7 +10,6 @@ use crate::config::Settings;
 
 /// The options of [`run_broker_with`](crate::run_broker_with).
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct StartOptions {
     /// The users that replace `default_user`. They are not stored, and have every permission in every virtual host.
     pub users: Option<Vec<User>>,

@@ -20,7 +20,6 @@ pub enum Target {
 
 /// The policies that apply to a queue or an exchange.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct Selection<'a> {
     /// The regular policy.
     pub policy: Option<&'a Policy>,

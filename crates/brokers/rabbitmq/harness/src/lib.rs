@@ -1,6 +1,4 @@
 //! The components of a run on RabbitMQ: its brokers, and the built-in services with their AMQP 0-9-1 client.
-//!
-//! This crate is internal; `odradek-sim` is its stable interface.
 
 mod auditor;
 mod consumer;

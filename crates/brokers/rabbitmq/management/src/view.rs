@@ -42,7 +42,6 @@ pub struct NodeStatus {
 
 /// A node's ports as its clients see them.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct Ports {
     /// The port for AMQP.
     pub amqp: u16,

@@ -16,7 +16,6 @@ pub(crate) const MAX_NAME_BYTES: usize = 255;
 
 /// The hash function of a password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum HashingAlgorithm {
     /// SHA-256, RabbitMQ's default.
     Sha256,
@@ -142,7 +141,6 @@ impl fmt::Debug for User {
 
 /// A kind of access to a queue or an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Access {
     /// Declaring and deleting.
     Configure,

@@ -1,6 +1,7 @@
 //! Counts the generations of consumer groups in a trace that has no verdict.
 
-use oracle::{Context, Tally};
+use judge::Context;
+use oracle::Tally;
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 

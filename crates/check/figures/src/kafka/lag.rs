@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::Plan;
+use plan::Plan;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, Partition, TransactionState};
 

@@ -4,7 +4,7 @@
 //! base never has counts at once.
 
 use ::outcome::{Conclusion, RunRecord};
-use oracle::Fate;
+use judge::Fate;
 
 use super::{Judgement, Kind, Row};
 use crate::outcome::MISSED;

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ::outcome::RunRecord;
 use ::outcome::guarantees::{Guarantees, Requests};
-use scenario::Plan;
+use plan::Plan;
 use serde::Serialize;
 use trace::Event;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::Plan;
+use plan::Plan;
 use toml::Value;
 
 use super::{Kind, Row, Side};

@@ -1,4 +1,5 @@
-use scenario::{Options, Scenario};
+use plan::Options;
+use scenario::Scenario;
 
 use super::*;
 

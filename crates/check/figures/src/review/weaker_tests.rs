@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use scenario::{Fault, Plan, Scenario};
+use plan::{Fault, Plan};
+use scenario::Scenario;
 
 use super::Row;
 

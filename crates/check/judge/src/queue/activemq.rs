@@ -7,7 +7,6 @@ use super::{QueueContext, RecoveryTimeouts};
 
 /// The settings of ActiveMQ that oracles depend on. Where brokers differ, each is the value that permits most.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct ActiveMqSettings {
     /// `constantPendingMessageLimitStrategy.limit`.
     pub pending_limit: u64,

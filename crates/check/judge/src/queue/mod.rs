@@ -57,7 +57,6 @@ pub struct QueueContext {
 
 /// The options of a program's node that its frames have shown.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct ProgramOptions {
     /// Whether the message that the program is publishing is not persistent.
     pub is_transient: bool,

@@ -14,33 +14,24 @@ const SLOW_FAULT_LINGER: u64 = 30 * SECOND;
 
 /// The settings that limit the time of a recovery. Where brokers differ, each is the longest.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct RecoveryTimeouts {
-    #[doc(hidden)]
+    /// The nodes of the brokers.
     pub brokers: Vec<Name>,
     /// The allowance for round trips, fsyncs and short back-offs in every deadline.
-    #[doc(hidden)]
     pub slack: u64,
     /// The time that the confirm or the delivery of one message of a backlog may take.
-    #[doc(hidden)]
     pub round: u64,
     /// `raft.adaptive_failure_detector.poll_interval`; 0 on ActiveMQ.
-    #[doc(hidden)]
     pub poll_interval: u64,
     /// The silence after which a node has closed its connection to another: 1.25 times `net_ticktime`. 0 on ActiveMQ.
-    #[doc(hidden)]
     pub net_tick: u64,
     /// `lockAcquireSleepInterval`; 0 on RabbitMQ.
-    #[doc(hidden)]
     pub lock_interval: u64,
     /// By consumer, the silence after which a broker has closed its connection. A consumer without heartbeats is missing.
-    #[doc(hidden)]
     pub idle_timeouts: Map<Name, u64>,
     /// By fault, the time for which its effect can outlast it.
-    #[doc(hidden)]
     pub lingers: Map<Name, u64>,
     /// By `isolate` fault with `except`, whether the exception can only be clients.
-    #[doc(hidden)]
     pub exceptions: Map<Name, bool>,
 }
 

@@ -21,8 +21,9 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
+    use judge::describe;
+
     use super::*;
-    use crate::describe;
 
     #[test]
     fn describe_knows_implemented_oracles_only() {

@@ -12,7 +12,6 @@ use crate::Verdict;
 
 /// The result of a list of checks, from the best to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum Conclusion {
     /// Every required check held.
     Pass,
@@ -48,7 +47,6 @@ impl Conclusion {
 /// The checks of a result, each with one entry.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-#[non_exhaustive]
 pub struct Checks(Vec<CheckRecord>);
 
 impl Checks {

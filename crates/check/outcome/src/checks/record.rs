@@ -7,7 +7,6 @@ use super::Conclusion;
 /// The part of a scenario or of a command that asks for a check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum CheckKind {
     /// The run was carried out, and had work to judge.
     Run,
@@ -40,7 +39,6 @@ pub enum CheckKind {
 /// The result of one check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum CheckResult {
     /// The check was left out, or could not have failed.
     NotChecked,
@@ -54,7 +52,6 @@ pub enum CheckResult {
 
 /// One check with its result.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CheckRecord {
     /// The part of the scenario that asks for the check.
     pub kind: CheckKind,

@@ -34,7 +34,6 @@ pub struct Guarantees(Vec<Guarantee>);
 
 /// A guarantee that differs between two runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Change {
     /// The subject and the aspect, such as `billing writes invoices: acks`.
     pub name: String,

@@ -6,7 +6,6 @@ use super::Statement;
 
 /// A long time in which a client made no progress, or too little.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Wait {
     /// The beginning, in nanoseconds.
     pub at: u64,
@@ -30,7 +29,6 @@ pub struct Wait {
 
 /// A setting that a [`Wait`] names.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct WaitSetting {
     /// The broker's name for the setting, or the key of a scenario.
     pub name: String,
@@ -57,7 +55,6 @@ impl Wait {
 
 /// The acknowledged records of one topic that a reader has missed or repeated for one reason.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FateSummary {
     /// The consumer group or the consumer.
     pub reader: String,
@@ -76,7 +73,6 @@ pub struct FateSummary {
 }
 
 /// The settings that a wait on this kind of broker can name. A test changes each of them.
-#[doc(hidden)]
 pub fn wait_settings(system: plan::System) -> &'static [&'static str] {
     crate::dialect::Dialect::of(system).wait_settings
 }

@@ -13,7 +13,6 @@ use crate::{Chapter, Digest, Line};
 
 /// The chapters of a run, between its title and its results.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Story {
     /// The first line, which describes the plan.
     pub title: String,
@@ -34,7 +33,6 @@ pub struct Story {
 
 /// The changes that followed the start of a fault, its end, or the start of a phase.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StoryChapter {
     /// The fault or phase that opened the chapter, with its time.
     pub heading: StoryLine,
@@ -48,7 +46,6 @@ pub struct StoryChapter {
 
 /// A statement with its time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StoryLine {
     /// Simulated time, in nanoseconds.
     pub at: u64,
@@ -65,7 +62,6 @@ impl StoryLine {
 
 /// One of the last lines of a digest.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ClosingLine {
     /// A result that is the same on every machine.
     Result(String),

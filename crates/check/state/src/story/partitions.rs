@@ -7,7 +7,6 @@ use trace::BrokerList;
 
 /// The partitions that share a line.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PartitionSet {
     /// For example `email/*`, `email/0,2 sms/1` or `334 of 1000 partitions of email`.
     pub label: String,
@@ -19,7 +18,6 @@ pub struct PartitionSet {
 
 /// The change of a partition during a burst or a chapter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum PartitionChange {
     /// The partition was created.
     Created,
@@ -42,7 +40,6 @@ pub enum PartitionChange {
 
 /// The change of an ISR, which may end as it began.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct IsrChange {
     /// The ISR before the change.
     pub old: BrokerList,

@@ -8,7 +8,6 @@ use super::{PartitionChange, PartitionSet};
 
 /// The content of one line of the story. `Display` writes [`Statement::text`] and then [`Statement::detail`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Statement {
     /// The heading of the time before the first fault.
     BeforeFaults,
@@ -99,7 +98,6 @@ pub enum Statement {
 
 /// The start of a fault.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FaultHeading {
     /// The faults are counted from 1, in the order in which they first began.
     pub number: usize,

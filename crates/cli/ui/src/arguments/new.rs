@@ -16,7 +16,7 @@ pub struct New {
     pub topics: Option<PathBuf>,
     /// The kind of broker: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
-    pub system: scenario::System,
+    pub system: plan::System,
     /// The command that starts your service in the current folder, such as "python billing.py". With --from, write
     /// SERVICE=COMMAND for each service whose command Odradek cannot work out. An empty COMMAND leaves the service out.
     #[arg(long, value_name = "COMMAND", conflicts_with = "topics")]
@@ -77,7 +77,7 @@ pub struct New {
     pub proto: Option<String>,
 }
 
-pub(super) fn system(name: &str) -> Result<scenario::System, String> {
-    let names: Vec<&str> = scenario::System::ALL.iter().map(|system| system.name()).collect();
-    scenario::System::parse(name).ok_or_else(|| format!("expected one of: {}", names.join(", ")))
+pub(super) fn system(name: &str) -> Result<plan::System, String> {
+    let names: Vec<&str> = plan::System::ALL.iter().map(|system| system.name()).collect();
+    plan::System::parse(name).ok_or_else(|| format!("expected one of: {}", names.join(", ")))
 }

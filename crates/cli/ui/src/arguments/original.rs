@@ -28,7 +28,7 @@ impl Release {
     }
 
     /// Makes the errors that [`Release::change`] caused cite the option.
-    pub fn cite(&self, error: &mut scenario::ScenarioError) {
+    pub fn cite(&self, error: &mut plan::ScenarioError) {
         let flag = format!("--set {}", self.change());
         let caused = error.diagnostics.iter_mut().filter(|it| it.file == flag);
         caused.for_each(|it| it.file = format!("--original {}", self.argument));
@@ -40,7 +40,7 @@ impl Release {
 pub struct Install {
     /// The kind of broker: kafka, rabbitmq or activemq. Leave it out to list the installed releases.
     #[arg(value_parser = super::new::system, requires = "version")]
-    pub system: Option<scenario::System>,
+    pub system: Option<plan::System>,
     /// The version, such as 4.3.2.
     pub version: Option<String>,
 }

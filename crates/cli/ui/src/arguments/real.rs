@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use scenario::System;
+use plan::System;
 use serve::control::api::TopicRequest;
 
 use super::Changes;
@@ -122,15 +122,15 @@ pub struct Serve {
 
 impl Serve {
     /// The users of `--user`. clap does not parse them, because its errors repeat the argument.
-    pub fn users(&self) -> Result<Vec<scenario::User>, runner::error::CliError> {
-        let mut users: Vec<scenario::User> = Vec::new();
+    pub fn users(&self) -> Result<Vec<plan::User>, runner::error::CliError> {
+        let mut users: Vec<plan::User> = Vec::new();
         for argument in &self.user {
             let user = match argument.split_once(':') {
                 None => Err("write NAME:PASSWORD".to_owned()),
                 Some((name, _)) if users.iter().any(|user| user.name == name) => {
                     Err(format!("duplicate user `{name}`"))
                 }
-                Some((name, password)) => scenario::User::new(name.to_owned(), password.to_owned()),
+                Some((name, password)) => plan::User::new(name.to_owned(), password.to_owned()),
             };
             users.push(user.map_err(|problem| runner::error::CliError::input(format!("error: --user: {problem}")))?);
         }

@@ -6,11 +6,7 @@ use std::time::Duration;
 /// Parses a seed. Seeds are below 2^53, so that JSON represents them exactly.
 pub fn seed(text: &str) -> Result<u64, String> {
     let seed: u64 = text.parse().map_err(|_| format!("invalid seed `{text}`: expected a number from 0 to 2^53"))?;
-    if seed < scenario::SEED_LIMIT {
-        Ok(seed)
-    } else {
-        Err(format!("invalid seed {seed}: expected a number below 2^53"))
-    }
+    if seed < plan::SEED_LIMIT { Ok(seed) } else { Err(format!("invalid seed {seed}: expected a number below 2^53")) }
 }
 
 /// Parses a range of seeds: `N` for the first N, `A..B` without B, `A..=B` or `A-B` with it.
@@ -55,7 +51,7 @@ pub fn validated_time(text: &str) -> Result<String, String> {
 
 /// Parses a time in the syntax of scenarios, such as `12.5s`, `300ms` or `1h`, into nanoseconds.
 pub fn time(text: &str) -> Result<u64, String> {
-    let time = scenario::Duration::parse(text).map(scenario::Duration::nanos);
+    let time = plan::Duration::parse(text).map(plan::Duration::nanos);
     time.map_err(|_| format!("invalid time `{text}`: expected a number with a unit, such as 12.5s, 300ms, 10m or 1h"))
 }
 

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use assess::{Error, Run, RunResult, Runner, ScenarioFile};
+use plan::Plan;
 use runner::progress::BatchProgress;
 use runner::{Job, Pool, Worker, WorkerError};
-use scenario::{Plan, Scenario};
+use scenario::Scenario;
 
 use crate::arguments::RUN_TIMEOUT;
 
@@ -41,7 +42,7 @@ impl Runner for PoolRunner<'_> {
 }
 
 /// Resolves a scenario of an assessment.
-pub fn plan(file: &ScenarioFile, seed: u64) -> Result<Plan, scenario::ScenarioError> {
+pub fn plan(file: &ScenarioFile, seed: u64) -> Result<Plan, plan::ScenarioError> {
     Scenario::parse(&file.name, &file.text)?.resolve(seed, None)
 }
 

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use assess::{Assessment, Effect, Evidence, Finding, Severity};
 use deployment::Location;
+use outcome::Conclusion;
 use runner::Status;
 use runner::error::CliError;
 use runner::files::encoding;
-use sim::Conclusion;
 
 use crate::arguments::{Assess, FailOn};
 use crate::input;

@@ -15,7 +15,7 @@ pub fn render(report: &Report) -> String {
     let Report { assessment, gate, .. } = report;
     let paths: Vec<&str> = assessment.files.iter().map(|file| file.path.as_str()).collect();
     let title = format!("Assessment of {}", text::names(&paths, MAX_NAMES));
-    let class = match (gate.conclusion(assessment) == sim::Conclusion::Pass, assessment.findings.is_empty()) {
+    let class = match (gate.conclusion(assessment) == outcome::Conclusion::Pass, assessment.findings.is_empty()) {
         (false, _) => "fail",
         (true, false) => "warn",
         (true, true) => "pass",

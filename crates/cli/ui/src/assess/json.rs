@@ -17,7 +17,7 @@ pub fn assessment(report: &Report) -> Value {
     object["type"] = json!("assessment");
     object["schema"] = json!(SCHEMA);
     object["verdict"] = json!(gate.conclusion(assessment).verdict());
-    object["incomplete"] = json!(gate.conclusion(assessment) == sim::Conclusion::Incomplete);
+    object["incomplete"] = json!(gate.conclusion(assessment) == outcome::Conclusion::Incomplete);
     object["failing"] = json!(failing);
     object["fail_on"] = json!(gate.fail_on);
     object["fail_on_limits"] = json!(gate.includes_limits);

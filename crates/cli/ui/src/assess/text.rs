@@ -89,14 +89,13 @@ pub fn rollout(rollout: &Rollout) -> (&'static str, Vec<(String, &str)>) {
             ("needs a procedure on a running cluster", numbered.collect())
         }
         Rollout::NewCluster { reason } => ("for a new cluster only", vec![(String::new(), reason)]),
-        _ => unreachable!("this crate knows every rollout"),
     }
 }
 
 /// "topics" or "queues".
 pub fn destinations(assessment: &Assessment) -> String {
-    let system = scenario::System::parse(assessment.cluster.system).expect("an assessment names a known system");
-    format!("{}s", scenario::Terms::of(system).topic)
+    let system = plan::System::parse(assessment.cluster.system).expect("an assessment names a known system");
+    format!("{}s", plan::Terms::of(system).topic)
 }
 
 /// The edits of a change, without those that read alike, as when services share a block.

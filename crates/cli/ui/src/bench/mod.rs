@@ -11,12 +11,13 @@ pub mod table;
 
 use std::path::{Path, PathBuf};
 
+use plan::{Flaw, Options};
 use runner::error::CliError;
-use scenario::{Flaw, Options, Scenario};
+use scenario::Scenario;
 
 use crate::{input, output};
 
-pub const PLAN: output::Kind = output::Kind("a plan", |file| scenario::Plan::parse("", &output::text_of(file)).is_ok());
+pub const PLAN: output::Kind = output::Kind("a plan", |file| plan::Plan::parse("", &output::text_of(file)).is_ok());
 
 /// The seeds under which a directed scenario is run.
 pub const DIRECTED_SEEDS: std::ops::Range<u64> = 1..4;
@@ -32,7 +33,7 @@ pub struct Bench {
 }
 
 /// Returns the plan of a scenario's first seed, unless it runs on an original.
-fn without_original(scenario: &Scenario) -> Result<scenario::Plan, CliError> {
+fn without_original(scenario: &Scenario) -> Result<plan::Plan, CliError> {
     let plan = scenario.resolve(0, None)?;
     crate::input::originals::refuse(&plan, "only the built-in ones have flaws", "move it out of the folder")?;
     Ok(plan)

@@ -6,14 +6,14 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use outcome::Verdict;
+use plan::{Flaw, Plan};
 use runner::directory::PLAN;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
 use runner::resume::key_of;
 use runner::{Job, Pool, Worker};
-use scenario::{Flaw, Plan};
 use shrink::ShrinkTarget;
-use sim::Verdict;
 use sorted::Map;
 
 use super::score::{Catch, Detection, RangeScore, Run, Score, Shrunk};

@@ -1,8 +1,8 @@
 //! Decides whether a run detects a flaw, and aggregates each flaw's results.
 
-use scenario::Flaw;
+use ::plan::Flaw;
+use outcome::{RunRecord, Verdict};
 use serde::{Deserialize, Serialize};
-use sim::{RunRecord, Verdict};
 
 /// The stored result of a finished run.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -32,7 +32,7 @@ pub fn findings(record: &RunRecord) -> Vec<(String, String)> {
 
 /// Whether the catalogue names this oracle, by slug or number, among those that catch the flaw.
 fn is_known_oracle(flaw: &Flaw, slug: &str) -> bool {
-    let number = scenario::ORACLES.iter().find(|oracle| oracle.slug == slug).map_or("", |oracle| oracle.number);
+    let number = ::plan::ORACLES.iter().find(|oracle| oracle.slug == slug).map_or("", |oracle| oracle.number);
     flaw.caught_by.split(", ").any(|name| name == slug || (name == number && !number.is_empty()))
 }
 
@@ -79,7 +79,7 @@ pub struct Detection {
     pub catch: Catch,
     /// The failing plan, kept for shrinking.
     #[serde(skip)]
-    pub plan: scenario::Plan,
+    pub plan: ::plan::Plan,
 }
 
 /// The result of shrinking a detection.
@@ -181,7 +181,7 @@ pub mod tests {
 
     #[test]
     fn a_known_oracle_is_preferred_over_other_findings() {
-        let flaw = scenario::flaw("hw-truncation-loss").expect("the flaw is in the catalogue");
+        let flaw = ::plan::flaw("hw-truncation-loss").expect("the flaw is in the catalogue");
         let caught = |findings: &[(&str, &str)]| {
             Catch::among(flaw, &run(findings).findings).map(|it| (it.by_known_oracle, it.oracle))
         };

@@ -23,7 +23,7 @@ pub struct Reasons {
 pub fn reasons(path: &Path) -> Result<Reasons, CliError> {
     let text = runner::files::input::text(path)?;
     let reasons: Reasons = toml::from_str(&text).map_err(|error| CliError::invalid(path, error))?;
-    if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| scenario::flaw(name).is_none()) {
+    if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| plan::flaw(name).is_none()) {
         return Err(CliError::invalid(path, format!("unknown flaw `{name}`; `odradek flaws` lists all")));
     }
     Ok(reasons)

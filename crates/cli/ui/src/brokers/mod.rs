@@ -14,9 +14,9 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use confirm::Installation;
+use outcome::RunRecord;
+use plan::{Flaw, Plan, System};
 pub use runner::report::cluster_system;
-use scenario::{Flaw, Plan, System};
-use sim::RunRecord;
 use state::ClusterState;
 use trace::Event;
 

@@ -3,8 +3,8 @@
 use std::io;
 use std::io::Write;
 
-use scenario::Plan;
-use sim::RunRecord;
+use outcome::RunRecord;
+use plan::Plan;
 use state::ClusterState;
 use trace::Event;
 

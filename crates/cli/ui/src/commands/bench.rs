@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ValueEnum;
+use plan::{Flaw, System};
 use runner::error::CliError;
 use runner::files::lines::json_line;
 use runner::{Status, build, shell_quote};
-use scenario::{Flaw, System};
 
 use crate::arguments::{Flaws, SearchKind};
 use crate::bench::compare::CompareOptions;

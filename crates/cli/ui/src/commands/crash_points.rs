@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use crash_points::store::TABLES;
 use crash_points::{Filter, Options, store};
+use outcome::Conclusion;
 use results::crash_points::{Table, name_of};
 use runner::error::CliError;
 use runner::{Limits, Pool, Status};
-use sim::Conclusion;
 
 use crate::arguments::command_line::{crash_points_command, program};
 use crate::arguments::{LONG_TIMEOUT, Merge, Sweep};

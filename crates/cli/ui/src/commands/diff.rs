@@ -4,9 +4,9 @@ use std::io::Write;
 
 use anstyle::Style;
 use figures::review::{self, Judgement, Review};
+use plan::System;
 use runner::Status;
 use runner::error::CliError;
-use scenario::System;
 use serde_json::{Value, json};
 use sorted::Map;
 use state::{Causes, Side, StoryDivergence, describe_on, divergence, format_event_on, story_divergence, system_of};

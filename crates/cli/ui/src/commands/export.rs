@@ -3,9 +3,9 @@
 use std::io;
 use std::io::{BufWriter, Write};
 
+use plan::System;
 use runner::Status;
 use runner::error::CliError;
-use scenario::System;
 use trace::Event;
 
 use crate::arguments::{Export, Format};

@@ -2,22 +2,22 @@
 
 use std::io::Write;
 
+use plan::{Flaw, System};
 use runner::Status;
 use runner::error::CliError;
-use scenario::{Flaw, System};
 
 /// Prints one line per flaw.
 pub fn flaws() -> Result<Status, CliError> {
     let mut out = crate::output::listing();
     // Flaws with number 0, such as the canary, were never in Kafka.
-    let historical = || scenario::FLAWS.iter().filter(|flaw| flaw.number > 0);
+    let historical = || plan::FLAWS.iter().filter(|flaw| flaw.number > 0);
     let implemented_count = historical().filter(|flaw| flaw.implemented).count();
     writeln!(
         out,
         "Flaws marked * can be switched on with cluster.flaws: {implemented_count} of the {} numbered ones, and those with number 0.\n",
         historical().count()
     )?;
-    write_flaws(&mut out, scenario::FLAWS)?;
+    write_flaws(&mut out, plan::FLAWS)?;
     // The flaws above are those of the default system, which needs no key.
     for system in System::ALL.iter().filter(|system| **system != System::default()) {
         writeln!(out, "\nWith system = \"{system}\":\n")?;

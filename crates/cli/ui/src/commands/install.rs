@@ -4,9 +4,9 @@ use std::io::Write;
 
 use original::install::Installed;
 use original::location;
+use plan::System;
 use runner::Status;
 use runner::error::CliError;
-use scenario::System;
 
 use crate::arguments::Install;
 use crate::arguments::command_line::program;

@@ -3,13 +3,13 @@
 use std::io::Write;
 use std::time::Duration;
 
+use outcome::RunRecord;
+use plan::Plan;
 use runner::directory::TRACE;
 use runner::error::CliError;
 use runner::progress::LineThrottle;
 use runner::report::main_violation;
 use runner::{Job, Pool, Status, Worker, directory, programs, shell_quote};
-use scenario::Plan;
-use sim::RunRecord;
 
 use super::replay::run_traced;
 use super::report::violation_event;
@@ -46,7 +46,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
         return Err(CliError::input(message));
     };
     let chaos_start_ns = plan.phases.chaos_starts().nanos();
-    let end = scenario::Duration::from_nanos(failed_at.saturating_sub(chaos_start_ns)).min(plan.phases.chaos);
+    let end = plan::Duration::from_nanos(failed_at.saturating_sub(chaos_start_ns)).min(plan.phases.chaos);
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
     if plan.has_processes() {
         let runs = (arguments.points + arguments.points / 2) * arguments.tails * 2;
@@ -103,7 +103,7 @@ fn measure(
     signature: &str,
     tails: u64,
     timeout: Duration,
-    instants: &[scenario::Duration],
+    instants: &[plan::Duration],
 ) -> Result<Vec<Point>, CliError> {
     let tails_at = |at, faults| (1..=tails).map(move |seed| with_tail(plan, at, seed, faults));
     let plans: Vec<Plan> = instants.iter().flat_map(|at| tails_at(*at, true).chain(tails_at(*at, false))).collect();
@@ -118,7 +118,7 @@ fn measure(
     })?;
     let share = |part: &[bool]| part.iter().filter(|failed| **failed).count() as f64 / part.len().max(1) as f64;
     let tails = tails as usize;
-    let point = |(at, failed): (&scenario::Duration, &[bool])| Point {
+    let point = |(at, failed): (&plan::Duration, &[bool])| Point {
         at_ns: plan.phases.chaos_starts().nanos() + at.nanos(),
         with_later_faults: share(&failed[..tails]),
         without_later_faults: share(&failed[tails..]),

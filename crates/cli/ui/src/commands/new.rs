@@ -24,7 +24,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     check_options(arguments)?;
     let sample = new_learn::sample(arguments, &path)?;
     if completes {
-        if arguments.system != scenario::System::default() {
+        if arguments.system != plan::System::default() {
             errln!("warning: --system has no effect on {}, which has its own cluster", path.display());
         }
         return new_learn::complete(arguments, &path, None, sample.as_ref());
@@ -104,7 +104,7 @@ pub(super) fn with_stubs(arguments: &New, text: &str) -> Result<String, CliError
 }
 
 /// The variants that follow the text of a new scenario.
-pub(super) fn search_variant(system: scenario::System, text: &str, keeps_cluster: bool) -> String {
+pub(super) fn search_variant(system: plan::System, text: &str, keeps_cluster: bool) -> String {
     match Scenario::parse("", text).and_then(|scenario| scenario.resolve(1, None)) {
         Ok(plan) if !plan.programs.is_empty() => scenario::search_variant_for_programs(&plan, keeps_cluster),
         _ => system.search_variant(keeps_cluster),

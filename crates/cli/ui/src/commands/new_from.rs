@@ -7,10 +7,11 @@ use std::{env, fs, io};
 use deployment::application::{Application, EntryKind, Machine, MissingCommand, SECRETS_FOLDER, listed_files};
 use deployment::{Input, Options};
 use learn::samples::Sample;
+use plan::Problem;
 use plan::secrets::Document;
 use runner::Status;
 use runner::error::CliError;
-use scenario::{Problem, ProgramTemplate, Scenario};
+use scenario::{ProgramTemplate, Scenario};
 
 use super::new::create;
 use crate::arguments::New;

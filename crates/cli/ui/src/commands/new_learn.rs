@@ -7,11 +7,12 @@ use std::path::{Component, Path, PathBuf};
 use learn::layout::{has_wide_line, with_input_and_checks_first, with_short_lines};
 use learn::samples::{Message, Sample};
 use learn::{Additions, Learned, RunResult, Runner};
+use outcome::{CheckResult, Conclusion};
+use plan::{Options, Plan};
 use runner::error::CliError;
 use runner::files::{encoding, output as files};
 use runner::{Checkpoints, Job, Report, Status, Worker, shell_quote};
-use scenario::{Options, Plan, Scenario};
-use sim::{CheckResult, Conclusion};
+use scenario::Scenario;
 
 use super::new_layout::Layout;
 use super::new_secrets::Referring;

@@ -3,9 +3,10 @@
 use std::io::Write;
 use std::path::Path;
 
+use plan::{Core, FaultKind, Trigger};
 use runner::error::CliError;
 use runner::{Status, shell_quote};
-use scenario::{Core, FaultKind, Scenario, Trigger};
+use scenario::Scenario;
 
 use super::several;
 use crate::arguments::Plan;
@@ -61,7 +62,7 @@ fn print_variants(out: &mut impl Write, scenario: &Scenario) -> std::io::Result<
     Ok(())
 }
 
-fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Result<(), CliError> {
+fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result<(), CliError> {
     let variant = scenario.variant().map(|variant| format!("/{variant}")).unwrap_or_default();
     writeln!(out, "{}{variant}, seed {} (schedule seed {})", plan.name, plan.seed, plan.schedule_seed)?;
     writeln!(out, "{}", state::one_line(&plan.intent))?;
@@ -115,7 +116,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &scenario::Plan) -> Re
 }
 
 /// Prints the release, its plugins, and the names of the settings that it gets unchecked. Their values may be secret.
-fn print_original(out: &mut impl Write, original: &scenario::Original) -> std::io::Result<()> {
+fn print_original(out: &mut impl Write, original: &plan::Original) -> std::io::Result<()> {
     let Some(release) = &original.release else { return Ok(()) };
     let of_topics =
         original.topic_configs.iter().flat_map(|(topic, it)| it.keys().map(move |name| format!("{name} of {topic}")));
@@ -130,14 +131,14 @@ fn print_original(out: &mut impl Write, original: &scenario::Original) -> std::i
 }
 
 /// Prints the programs, the routes of the stubs and the flows.
-fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Result<()> {
+fn print_programs(out: &mut impl Write, plan: &plan::Plan) -> std::io::Result<()> {
     let masker = plan.masker();
     let shown = |text: &str, node: &str| masker.hide(plan.expand(text, node));
     for program in &plan.programs {
         let node = format!("{}-0", program.service);
         let words: Vec<String> =
             program.described_words().into_iter().map(|it| shell_quote(&shown(&it, &node))).collect();
-        let line = format!("{}: {}, in {}", program.service, scenario::hide_secrets(&words.join(" ")), program.dir);
+        let line = format!("{}: {}, in {}", program.service, plan::hide_secrets(&words.join(" ")), program.dir);
         let line = line + &program.port.map(|port| format!(", on port {port}")).unwrap_or_default();
         writeln!(out, "program   {}", state::one_line(&line))?;
     }
@@ -146,11 +147,11 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         let words: Vec<String> = server.preset.iter().map(ToString::to_string).chain(words).collect();
         let queries = server.queries.keys().map(|name| format!(", fact({name})"));
         let reads: String = queries.chain(server.checks.keys().map(|name| format!(", check {name}"))).collect();
-        let line = format!("{}:{}: {}{reads}", server.name, server.port, scenario::hide_secrets(&words.join(" ")));
+        let line = format!("{}:{}: {}{reads}", server.name, server.port, plan::hide_secrets(&words.join(" ")));
         writeln!(out, "server    {}", state::one_line(&line))?;
     }
     for stub in &plan.stubs {
-        let route = |it: &scenario::StubRoute| {
+        let route = |it: &plan::StubRoute| {
             format!("{} {} -> {} as fact({})", it.method.as_deref().unwrap_or("any"), it.path, it.status, it.fact)
         };
         let facts = stub.facts().map(|fact| format!(" as fact({fact})"));
@@ -159,7 +160,7 @@ fn print_programs(out: &mut impl Write, plan: &scenario::Plan) -> std::io::Resul
         writeln!(out, "stub      {}:{}: {}", stub.name, stub.port, state::one_line(&routes.join("; ")))?;
     }
     for it in &plan.callers {
-        let url = scenario::hide_secrets(&shown(&it.url, "")).into_owned();
+        let url = plan::hide_secrets(&shown(&it.url, "")).into_owned();
         let line = format!("{}: {} {url} at {} as fact({})", it.name, it.method, it.rate, it.fact);
         writeln!(out, "caller    {}", state::one_line(&line))?;
     }

@@ -3,9 +3,9 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use plan::Secret;
 use plan::keys::Section;
 use plan::secrets::{Document, Masker, without_references};
+use plan::{Plan, Secret};
 use results::VerdictFile;
 use runner::Status;
 use runner::directory::{self, DIGEST, HTML_PREFIX, OUTPUT, PLAN, REDACTED, TRACE, VERDICT};
@@ -13,7 +13,6 @@ use runner::error::CliError;
 use runner::files::input::{begins_with, peek};
 use runner::files::output::replace;
 use runner::trace_spool::TRACE_FILE;
-use scenario::Plan;
 use trace::{Header, TraceReader, TraceWriter};
 
 use crate::arguments::Redact;

@@ -3,10 +3,10 @@
 use std::io::Write;
 use std::path::Path;
 
+use outcome::RunRecord;
 use runner::directory::TRACE;
 use runner::error::CliError;
 use runner::{Job, Status, Worker, build, directory, programs, shell_quote};
-use sim::RunRecord;
 
 use super::diff;
 use super::run::run_timeout;
@@ -130,7 +130,7 @@ pub fn temp_folder() -> Result<tempfile::TempDir, CliError> {
 
 #[cfg(test)]
 mod tests {
-    use sim::Verdict;
+    use outcome::Verdict;
 
     use super::*;
     use crate::input::examples::hung;

@@ -3,12 +3,12 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use outcome::RunRecord;
+use plan::{Plan, System};
 use runner::directory::{DIGEST, PLAN, REPORT, TRACE};
 use runner::error::CliError;
 use runner::report::main_violation;
 use runner::{Status, directory, programs};
-use scenario::{Plan, System};
-use sim::RunRecord;
 use trace::{Event, EventKind, Journey};
 
 use super::show::print_causes;

@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
+use outcome::{Conclusion, RunRecord, ViolationRecord};
+use plan::{Plan, System};
 use runner::directory::{Draft, Location, PLAN, continue_option};
 use runner::error::CliError;
 use runner::report::main_violation;
 use runner::{Job, Report, Status, Worker, directory, programs, shell_quote};
-use scenario::{Plan, Scenario, System};
-use sim::{Conclusion, RunRecord, ViolationRecord};
+use scenario::Scenario;
 
 use super::several;
 use super::several::FileStatuses;

@@ -7,14 +7,16 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
+use harness::options::RunOptions;
+use harness::progress::Progress;
+use outcome::Outcome;
+use plan::Plan;
 use runner::directory::{DIGEST, Draft};
 use runner::error::CliError;
 use runner::progress::RunProgress;
 use runner::report::main_violation;
 use runner::trace_spool::SpoolWriter;
 use runner::{Report, Status, directory, programs, shell_quote};
-use scenario::Plan;
-use sim::{Outcome, Progress, RunOptions};
 use state::story::Story;
 use tempfile::TempDir;
 use trace::Mode;
@@ -72,8 +74,8 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         Ok(outcome)
     };
     let mut outcome = run_in_real_time(&plan, &options, run)?;
-    let left_out = sim::Checks::left_out(&written, &plan, &|_| "only a simulation can inject it".into());
-    outcome.record.checks.extend(left_out.iter().cloned().map(sim::CheckRecord::optional));
+    let left_out = outcome::Checks::left_out(&written, &plan, &|_| "only a simulation can inject it".into());
+    outcome.record.checks.extend(left_out.iter().cloned().map(outcome::CheckRecord::optional));
     if let Some(spool) = writer.map(SpoolWriter::finish).transpose().map_err(spool_error)? {
         for trace in &traces {
             spool.copy_to(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;

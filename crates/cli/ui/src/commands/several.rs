@@ -3,9 +3,9 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use outcome::Conclusion;
 use runner::Status;
 use runner::error::CliError;
-use sim::Conclusion;
 
 use crate::{input, output};
 

@@ -3,9 +3,9 @@
 use std::io::Write;
 
 use figures::journey::{is_flow, journeys};
+use plan::System;
 use runner::Status;
 use runner::error::CliError;
-use scenario::System;
 use sorted::{Map, Set};
 use state::{ClusterState, explain_event_on, format_event, format_event_on};
 use trace::{Event, EventId, EventKind, Header};

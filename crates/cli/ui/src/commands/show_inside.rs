@@ -3,10 +3,10 @@
 use anstyle::Style;
 use figures::text::{counted, format_time};
 use outcome::causes::Cause;
+use plan::Plan;
 use results::page::code_rows;
 use runner::error::CliError;
 use runner::{Job, Status, Worker, directory, programs};
-use scenario::Plan;
 use stacks::{Inspected, Inspection, Moment, Process, Project, Subject};
 use trace::{Event, NodeName};
 

@@ -4,11 +4,11 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
+use outcome::{CheckRecord, Checks};
 use runner::directory::{Draft, Location, PLAN};
 use runner::error::CliError;
 use runner::{Checkpoints, Job, Pool, Report, Status, Worker, directory, programs, shell_quote};
 use shrink::{ShrinkTarget, Size};
-use sim::{CheckRecord, Checks};
 
 use crate::arguments::command_line::program;
 use crate::arguments::{SHORT_TIMEOUT, Shrink};
@@ -55,7 +55,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     arguments.save.iter().try_for_each(|name| regression::check(name.as_deref()))?;
     originals::prepare(&plan)?;
     let jobs = originals::jobs(arguments.jobs, [&plan]);
-    let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
+    let wanted = match (&arguments.signature, recorded.as_ref().and_then(outcome::RunRecord::signature)) {
         (Some(signature), _) => signature.clone(),
         (None, Some(signature)) => signature,
         (None, None) => first_signature(&plan, arguments)?,
@@ -122,7 +122,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     Ok(Status::Good)
 }
 
-fn timeout(plan: &scenario::Plan, arguments: &Shrink) -> Duration {
+fn timeout(plan: &plan::Plan, arguments: &Shrink) -> Duration {
     originals::timeout(arguments.timeout, SHORT_TIMEOUT, [plan])
 }
 
@@ -136,11 +136,11 @@ fn note_cost(runs: u64, seconds_per_run: Option<f64>) {
     );
 }
 
-fn refuse_failure_at_start(plan: &scenario::Plan, record: &sim::RunRecord) -> Result<(), CliError> {
+fn refuse_failure_at_start(plan: &plan::Plan, record: &outcome::RunRecord) -> Result<(), CliError> {
     programs::refuse_failure_at_start(plan, record, "so there is nothing to shrink")
 }
 
-fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {
+fn first_signature(plan: &plan::Plan, arguments: &Shrink) -> Result<String, CliError> {
     let record = Worker::default().run(&Job::new(plan, timeout(plan, arguments)))?.record;
     refuse_failure_at_start(plan, &record)?;
     let passes = || CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()));
@@ -149,8 +149,8 @@ fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, 
 
 /// Runs the shrunk plan with a full trace and writes its run directory.
 fn write_run(
-    written: &scenario::Plan,
-    plan: &scenario::Plan,
+    written: &plan::Plan,
+    plan: &plan::Plan,
     location: &Location,
     arguments: &Shrink,
 ) -> Result<Report, CliError> {

@@ -5,8 +5,9 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use images::{Cache, Image, ImageError};
+use plan::Plan;
 use runner::error::CliError;
-use scenario::{Plan, Scenario};
+use scenario::Scenario;
 
 /// Returns an image, and prints the progress if it has to be unpacked. It stays in the cache until the command ends.
 pub fn image(name: &str, dir: &Path, digest: Option<&str>) -> Result<Image, ImageError> {

@@ -13,8 +13,9 @@ pub mod viewer;
 
 use std::path::{Path, PathBuf};
 
+use plan::{Options, Plan};
 pub use runner::files::input::{self as file, text};
-use scenario::{Options, Plan, Scenario};
+use scenario::Scenario;
 use trace::{Event, EventKind, Header, TraceError, TraceReader};
 
 pub use folders::{is_folder, scenario_files, scenarios_below};
@@ -159,7 +160,7 @@ pub struct StoredRun {
     pub header: Header,
     pub events: Vec<Event>,
     pub plan: Option<Plan>,
-    pub record: Option<sim::RunRecord>,
+    pub record: Option<outcome::RunRecord>,
 }
 
 impl StoredRun {
@@ -174,12 +175,12 @@ impl StoredRun {
 }
 
 /// The plan in a trace's header. The trace of a served cluster has none.
-pub fn plan_of(header: &Header) -> Option<scenario::Plan> {
-    scenario::Plan::parse("plan.toml", &header.plan).ok()
+pub fn plan_of(header: &Header) -> Option<plan::Plan> {
+    plan::Plan::parse("plan.toml", &header.plan).ok()
 }
 
 /// The kind of broker that recorded a trace.
-pub fn system_of(header: &Header, events: &[Event]) -> scenario::System {
+pub fn system_of(header: &Header, events: &[Event]) -> plan::System {
     plan_of(header).map_or_else(|| state::system_of(events), |plan| plan.system)
 }
 

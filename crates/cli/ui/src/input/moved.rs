@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use scenario::Plan;
+use plan::Plan;
 
 /// If a program's folder is missing, moves all folders below the missing project into the current folder. The project is the parent
 /// for which the current folder has all the files that the programs have read.

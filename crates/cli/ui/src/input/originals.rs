@@ -4,8 +4,9 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use original::location;
-use scenario::{Plan, Scenario, System};
-use sim::{OriginalRecord, RunRecord};
+use outcome::{OriginalRecord, RunRecord};
+use plan::{Plan, System};
+use scenario::Scenario;
 
 use crate::arguments::Release;
 use runner::error::CliError;

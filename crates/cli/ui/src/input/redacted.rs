@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use plan::Plan;
 use results::VerdictFile;
 use runner::directory::{self, REDACTED, VERDICT};
 use runner::error::CliError;
 use runner::files::input;
 use runner::programs::files::{list, shorten};
-use scenario::Plan;
 use serde::Deserialize;
 use toml::Value;
 

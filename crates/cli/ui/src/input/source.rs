@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use plan::{Options, ScenarioError};
 pub use runner::files::input::{is_standard_input, on_disk};
-use scenario::{Options, Scenario, ScenarioError};
+use scenario::Scenario;
 
 use super::embedded;
 use crate::input;

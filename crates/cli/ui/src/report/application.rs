@@ -1,8 +1,8 @@
 //! Renders the report's sections on the application: its callers, and the connections between its parts.
 
 use maud::{Markup, html};
-use scenario::Plan;
-use sim::{CallerRecord, RunRecord};
+use outcome::{CallerRecord, RunRecord};
+use plan::Plan;
 use sorted::Map;
 use trace::{CloseReason, Event, EventKind, Name};
 

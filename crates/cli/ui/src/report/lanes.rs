@@ -1,7 +1,7 @@
 //! Builds the lanes of the report's timeline from a trace: faults and nodes. Each kind of broker appends its own.
 
 use figures::colours::palette_index;
-use sim::ViolationRecord;
+use outcome::ViolationRecord;
 use sorted::Map;
 use trace::{Event, EventKind, Name, NodeName, Phase, broker_id};
 

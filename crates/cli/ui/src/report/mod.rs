@@ -17,10 +17,10 @@ use maud::{Markup, PreEscaped, html};
 
 pub use self::sarif::SARIF;
 use crate::output;
+use outcome::{RunRecord, Verdict};
+use plan::System;
 use results::explanation::Explanation;
 pub use runner::directory::HTML_PREFIX;
-use scenario::System;
-use sim::{RunRecord, Verdict};
 use state::story::Story;
 
 use crate::report::story::{Kind, Row};

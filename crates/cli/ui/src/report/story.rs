@@ -2,9 +2,9 @@
 
 pub use figures::story::{Entry, Kind, entries_of};
 
+use outcome::RunRecord;
 use results::json::Json;
 use runner::programs::output::Printed;
-use sim::RunRecord;
 
 /// A part of the story with the programs' output.
 pub enum Row<'a> {

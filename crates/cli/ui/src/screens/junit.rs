@@ -8,12 +8,12 @@
 use std::path::Path;
 use std::time::Duration;
 
+use outcome::{CheckKind, CheckRecord};
 use quick_junit::{Report, TestCase, TestCaseStatus, TestSuite};
 use results::explanation::Explanation;
 use results::sweep::Summary;
 use runner::error::CliError;
 use runner::junit;
-use sim::{CheckKind, CheckRecord};
 use state::one_line;
 use sweep::{Aggregate, Counts};
 

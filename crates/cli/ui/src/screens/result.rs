@@ -1,12 +1,11 @@
 //! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
 
 use anstyle::{AnsiColor, Style};
-use outcome::Warning;
+use outcome::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, ServiceRow, Verdict, Warning};
+use plan::{System, Terms};
 use results::programs::Warnings;
 use runner::Report;
 use runner::programs::output::LAST_LINES_HEADING;
-use scenario::System;
-use sim::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, ServiceRow, Terms, Verdict};
 use sorted::Set;
 use state::Columns;
 use state::story::Statement;
@@ -259,7 +258,7 @@ fn remarks(report: &Report, is_shown_below: impl Fn(&str) -> bool) -> Vec<String
     lines
 }
 
-fn record_remarks(record: &RunRecord, system: scenario::System) -> Vec<String> {
+fn record_remarks(record: &RunRecord, system: plan::System) -> Vec<String> {
     let (failed_with, readers) = (Profile::of(system).failed_with, results::variants::readers(system));
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {

@@ -2,10 +2,10 @@
 
 use anstyle::{AnsiColor, Style};
 use figures::text::counted;
+use outcome::CheckKind;
 use results::sweep::{FlowTotals, Signature, Summary};
 use runner::programs::output::LAST_LINES_HEADING;
 use runner::resume::describe_reuse;
-use sim::CheckKind;
 use state::SCREEN_WIDTH;
 use sweep::ledger;
 use sweep::ledger::KnownFailures;

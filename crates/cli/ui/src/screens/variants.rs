@@ -1,8 +1,8 @@
 //! Renders the tables that compare the variants of a scenario, for one seed or many.
 
+use outcome::RunRecord;
+use plan::{System, Terms};
 use results::variants::{Cell, Row, is_read_by_program, readers};
-use scenario::System;
-use sim::{RunRecord, Terms};
 use state::Columns;
 
 fn total_text(cell: &Cell) -> String {
@@ -60,7 +60,7 @@ pub fn reader_tables(reports: &[&runner::Report], verbose: bool) -> Vec<String> 
         Columns::new(&["variant", "group", "generations a minute", "done twice", "without owner: max", "sum"], 2);
     for (record, services) in reports.iter().map(|report| (&report.record, &report.services)) {
         let latency = &record.send_to_poll_ms;
-        let consumers = services.iter().filter(|row| matches!(row.activity, sim::Activity::Consumes { .. }));
+        let consumers = services.iter().filter(|row| matches!(row.activity, outcome::Activity::Consumes { .. }));
         let longest_wait = consumers.map(|row| row.longest_wait_ns as f64 / 1e6).fold(latency.max, f64::max);
         let times = [latency.p50, longest_wait, latency.p99].map(|ms| format!("{ms:.1} ms"));
         let has_program = is_read_by_program(record);

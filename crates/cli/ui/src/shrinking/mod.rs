@@ -5,10 +5,10 @@ pub mod regression;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use plan::Plan;
 use runner::error::CliError;
 use runner::progress::LineThrottle;
 use runner::{Checkpoints, Job, Pool, Worker};
-use scenario::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
 
 /// The state that the runners of one search share.

@@ -3,10 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use plan::Signature;
+use plan::{Plan, Signature};
 use runner::error::CliError;
 use runner::files::output::relative;
-use scenario::Plan;
 
 use crate::{input, output};
 

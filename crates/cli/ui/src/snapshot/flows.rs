@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim::FlowRecord;
+use outcome::FlowRecord;
 
 /// The end of the line of a flow in which each input has one output.
 const EXACTLY_ONCE: &str = ": without output none, repeated none";

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use outcome::guarantees::Guarantees;
+use plan::Plan;
 use runner::Report;
-use scenario::Plan;
 
 const WARNING: &str = "warning: ";
 /// The kinds of a run's warnings that do not depend on the timing of its programs.

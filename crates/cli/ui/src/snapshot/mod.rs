@@ -11,9 +11,10 @@ pub mod text;
 
 use std::path::Path;
 
+use plan::Plan;
 use runner::Report;
 use runner::error::CliError;
-use scenario::{Plan, Scenario};
+use scenario::Scenario;
 use sim::DetailedOutcome;
 
 use self::file::Comparison;

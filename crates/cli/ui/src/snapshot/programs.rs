@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::Plan;
+use plan::Plan;
 use state::story::{ClosingLine, Statement, Story};
 
 /// The ratio of the ends of a range of waits, which is wide enough for a second round of an election.

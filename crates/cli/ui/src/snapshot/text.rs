@@ -3,9 +3,9 @@
 //! The lines about oracles are left out, since they change with the release. So is everything about programs that
 //! depends on their machine or runtime. The waits of services are added, since a timeout often changes nothing else.
 
+use outcome::{Activity, ServiceRow};
+use plan::Plan;
 use runner::Report;
-use scenario::Plan;
-use sim::{Activity, ServiceRow};
 use state::printable;
 use state::story::{ClosingLine, Story};
 
@@ -46,7 +46,7 @@ fn digest_lines(plan: &Plan, story: &Story) -> Vec<String> {
 }
 
 /// Names the required checks that were not made.
-pub fn missing_checks(checks: &sim::Checks) -> impl Iterator<Item = String> {
+pub fn missing_checks(checks: &outcome::Checks) -> impl Iterator<Item = String> {
     checks.missing().map(|check| format!("not checked: {}", check.name()))
 }
 

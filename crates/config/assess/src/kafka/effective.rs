@@ -2,7 +2,7 @@
 
 use deployment::kafka::{Client, Cluster, Node, Platform, Role, Topic};
 use deployment::{Settings, Sourced};
-use scenario::{ClientLibrary, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC};
+use plan::{ClientLibrary, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC};
 
 /// The number of replicas, brokers, controllers and racks of a well-configured cluster.
 pub(super) const REPLICAS: u32 = 3;
@@ -77,7 +77,7 @@ pub(super) fn is_internal(topic: &Topic) -> bool {
 /// The value of a setting, or Kafka's default.
 pub(super) fn setting(settings: &Settings, scope: Scope, name: &str) -> Sourced<String> {
     settings.get(name).cloned().unwrap_or_else(|| {
-        let default = scenario::setting(scope, name).map(|setting| setting.default.value().to_string());
+        let default = plan::setting(scope, name).map(|setting| setting.default.value().to_string());
         Sourced::default_of(default.unwrap_or_default(), "Kafka")
     })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use deployment::{Input, Options, Sources};
 use odradek_assess::{Assessment, ChangeOptions, Failure, LeftOutReason, PatchScope, Rollout, assess_and_edit};
-use scenario::Plan;
+use plan::Plan;
 
 use crate::scripted::{Answer, ScriptedRunner};
 use crate::support::finding;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use odradek_assess::{Assessment, Effect, Failure, Rollout, Severity};
-use scenario::Plan;
+use plan::Plan;
 
 use crate::scripted::{Answer, ScriptedRunner};
 use crate::support::{assess_with, finding, ids, read_files};
@@ -185,7 +185,7 @@ fn one_row_of_a_large_table_proves_a_fix_for_all_rows_with_its_cause() {
 fn a_stopped_row_explains_an_outage_of_the_cluster_but_not_an_unrelated_violation() {
     let error = |oracle: &str, answer| {
         let mut runner = ScriptedRunner::new(|_| answer);
-        runner.violations.push(sim::ViolationRecord { oracle: oracle.into(), ..Default::default() });
+        runner.violations.push(outcome::ViolationRecord { oracle: oracle.into(), ..Default::default() });
         let deployment = read_files(&[("server.properties", &format!("{NODES}\n{SAFE}\n"))], &[]);
         odradek_assess::assess(&deployment, &mut runner).err().map(|error| error.to_string())
     };

@@ -1,7 +1,7 @@
 //! Tests that the traps of real files become findings. Only the failures that show a trap are simulated.
 
 use odradek_assess::{Assessment, Effect, Failure, Severity};
-use scenario::Plan;
+use plan::Plan;
 
 use crate::scripted::{Answer, ScriptedRunner};
 use crate::support::{assess_with, finding, read_files};

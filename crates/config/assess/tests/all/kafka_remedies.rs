@@ -1,7 +1,7 @@
 //! Tests the changes that are proposed for Kafka, with scripted results.
 
 use odradek_assess::{Assessment, Failure, Finding, Rollout};
-use scenario::Plan;
+use plan::Plan;
 
 use crate::scripted::{Answer, ScriptedRunner};
 use crate::support::{assess_with, finding};

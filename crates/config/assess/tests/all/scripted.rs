@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
+use judge::Fate;
 use odradek_assess::{Error, Run, RunResult, Runner, ScenarioFile};
-use scenario::{Plan, Scenario};
-use sim::{Activity, Fate, FateRecord, ServiceRow, ViolationRecord};
+use outcome::{Activity, FateRecord, ServiceRow, ViolationRecord};
+use plan::Plan;
+use scenario::Scenario;
 
 use crate::support::SerialRunner;
 

@@ -14,7 +14,8 @@ impl Runner for SerialRunner {
         let run = |Run { scenario, seed }: &Run| {
             let parsed = Scenario::parse(&scenario.name, &scenario.text).unwrap_or_else(|error| panic!("{error}"));
             let plan = parsed.resolve(*seed, None).unwrap_or_else(|error| panic!("{error}"));
-            let options = sim::RunOptions { trace: trace::Mode::None, ..sim::RunOptions::default() };
+            let options =
+                harness::options::RunOptions { trace: trace::Mode::None, ..harness::options::RunOptions::default() };
             let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
             RunResult { record: outcome.record, services: outcome.services }
         };

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use deployment::{Input, Options};
 use odradek_assess::{Assessment, Cell, Effect, Error, Failure, Run, RunResult, Runner, assess};
-use sim::Verdict;
+use outcome::Verdict;
 
 use crate::support::SerialRunner;
 

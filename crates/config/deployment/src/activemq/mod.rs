@@ -14,7 +14,6 @@ use crate::{Origin, Sourced};
 
 /// A primary and its standbys.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Cluster {
     /// The version of ActiveMQ Classic.
     pub version: Sourced<String>,
@@ -32,7 +31,6 @@ pub struct Cluster {
 
 /// A persistence adapter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Store {
     /// KahaDB, or several of them.
     KahaDb,
@@ -44,7 +42,6 @@ pub enum Store {
 
 /// A queue or a topic, or all that a wildcard stands for.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Destination {
     /// The name. That of a topic begins with `topic://`, and a wildcard for queues with `queue://`.
     pub label: String,

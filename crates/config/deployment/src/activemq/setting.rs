@@ -4,7 +4,6 @@ use std::fmt;
 
 /// A setting that a line gives. Times are in milliseconds, and sizes in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum Setting {
     /// `persistent="false"`, or the `memoryPersistenceAdapter`.
     NotPersistent,

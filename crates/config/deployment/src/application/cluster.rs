@@ -2,8 +2,9 @@
 
 use std::fmt::Display;
 
+use plan::System;
 use plan::write::{string_array, text};
-use scenario::{Scenario, System};
+use scenario::Scenario;
 
 use crate::reader::Broker;
 use crate::{Cluster, Location, Message, Origin, activemq};

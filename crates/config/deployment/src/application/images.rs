@@ -1,13 +1,12 @@
 //! Lets the services of an application run from their images, as far as those can be had.
 
-use scenario::{Duration, ServerPreset};
+use plan::{Duration, ServerPreset};
 
 use super::{Application, Component, Role, health_command};
 use crate::Message;
 
 /// The image of a service.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct WantedImage {
     /// The name of the service in the compose file.
     pub service: String,
@@ -21,7 +20,6 @@ pub struct WantedImage {
 
 /// The parts of an image's configuration that decide a scenario's text.
 #[derive(Clone, Default, Debug)]
-#[non_exhaustive]
 pub struct FoundImage {
     /// The tag under which the image was found.
     pub name: String,

@@ -9,7 +9,7 @@ mod write;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use scenario::{Problem, ServerPreset, System};
+use plan::{Problem, ServerPreset, System};
 
 pub(crate) use self::cluster::{ClusterTables, Table};
 use self::images::ContainerSpec;
@@ -31,7 +31,6 @@ pub trait Machine: Files {
 
 /// The kind of an entry in a folder.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum EntryKind {
     /// A folder.
     Folder,
@@ -119,7 +118,6 @@ pub(crate) struct Process {
 
 /// A service whose command has to be given with [`Application::set_command`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct MissingCommand {
     /// The name in the compose file.
     pub service: String,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::Problem;
+use plan::Problem;
 
 use super::{Application, Component, Role};
 

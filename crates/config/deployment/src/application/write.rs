@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use plan::ServerPreset;
 use plan::write::{key, string_array, text};
-use scenario::ServerPreset;
 
 use super::images::ContainerSpec;
 use super::{Application, Component, Process, Role, Server, Table};
@@ -199,7 +199,7 @@ impl Writer<'_> {
 
     /// The second of chaos at which the killed services work again. A consumer of Kafka waits 45 s for its old session to expire.
     fn resumed_at(&self) -> u32 {
-        if self.application.cluster.as_ref().is_some_and(|it| it.system == scenario::System::Kafka) { 65 } else { 20 }
+        if self.application.cluster.as_ref().is_some_and(|it| it.system == plan::System::Kafka) { 65 } else { 20 }
     }
 
     /// A new process would repair a service that an earlier fault has left stuck. So the kill comes first, and then the restart of
@@ -243,7 +243,7 @@ impl Writer<'_> {
     fn flows(&self) -> String {
         let has_mail = self.application.components.iter().any(|it| matches!(it.role, Role::Mail));
         let destination = self.application.cluster.as_ref().map(|cluster| {
-            let placeholder = || scenario::Terms::of(cluster.system).topic.to_uppercase();
+            let placeholder = || plan::Terms::of(cluster.system).topic.to_uppercase();
             cluster.destination.clone().unwrap_or_else(placeholder)
         });
         let stored = self.queried_server().map(|_| "fact(stored)".to_owned());

@@ -10,7 +10,6 @@ use crate::syntax::yaml::{Address, Node};
 
 /// The changes of text that carry out an edit. Without any, a person has to make the edit.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-#[non_exhaustive]
 pub struct Operations(pub(crate) Vec<Operation>);
 
 impl Operations {

@@ -8,7 +8,6 @@ use crate::{Deployment, Edit, Files, Input, Message, Options};
 
 /// The arguments of [`read`](crate::read). Edits change a copy in memory, and never a file.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Sources<'a> {
     inputs: &'a [Input],
     files: &'a dyn Files,
@@ -19,7 +18,6 @@ pub struct Sources<'a> {
 
 /// A file whose text edits have changed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct EditedFile {
     /// The path, as in [`Location::file`](crate::Location::file).
     pub path: PathBuf,

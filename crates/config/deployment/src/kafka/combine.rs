@@ -23,10 +23,10 @@ pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Clust
         validator.validate_topic(topic)?;
     }
     for producer in &mut whole.producers {
-        validator.validate_client(producer, scenario::Scope::Producer)?;
+        validator.validate_client(producer, plan::Scope::Producer)?;
     }
     for consumer in &mut whole.consumers {
-        validator.validate_client(consumer, scenario::Scope::Consumer)?;
+        validator.validate_client(consumer, plan::Scope::Consumer)?;
     }
     validator.report(reader);
 

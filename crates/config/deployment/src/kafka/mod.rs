@@ -34,7 +34,6 @@ pub struct Cluster {
 
 /// An operator or a service that runs a cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Platform {
     /// Strimzi.
     Strimzi,
@@ -148,7 +147,7 @@ pub struct Client {
     /// The line that declares the client.
     pub origin: Origin,
     /// The client library.
-    pub library: Sourced<scenario::ClientLibrary>,
+    pub library: Sourced<plan::ClientLibrary>,
     /// The topics that the client uses; empty for all.
     pub topics: Vec<String>,
     /// The client's settings. They may include `group.id`, `enable.auto.commit` and `transactional.id`. A consumer

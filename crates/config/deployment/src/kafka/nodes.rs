@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::limits::NODES;
+use plan::limits::NODES;
 
 use super::{Node, Part, Role, Storage, quorum};
 use crate::reader::Reader;
@@ -132,7 +132,7 @@ fn apply_broker_settings(whole: &mut Part) {
 fn add_implied_brokers(whole: &mut Part) {
     let brokers: Vec<&Node> = whole.nodes.iter().filter(|node| node.role.is_broker()).collect();
     let count = |name: &str| brokers[0].settings.value(name).and_then(|value| value.trim().parse::<u32>().ok());
-    let described_offsets = whole.topics.iter().any(|topic| topic.name == scenario::OFFSETS_TOPIC);
+    let described_offsets = whole.topics.iter().any(|topic| topic.name == plan::OFFSETS_TOPIC);
     let offsets = count("offsets.topic.replication.factor").unwrap_or(USUAL_COUNT);
     let replicas = ["default.replication.factor", "transaction.state.log.replication.factor", "min.insync.replicas"]
         .into_iter()

@@ -66,7 +66,7 @@ fn undescribed_nodes(whole: &Part) -> Vec<Node> {
     let reference = reference(&whole.nodes);
     let (count, origin) = match reference {
         Some((_, list)) if count(&list.value).is_none() => assumed("the list of their addresses is a placeholder"),
-        Some((_, list)) => (items(&list.value).take(scenario::limits::NODES as usize + 1).count(), list.origin.clone()),
+        Some((_, list)) => (items(&list.value).take(plan::limits::NODES as usize + 1).count(), list.origin.clone()),
         None => assumed("no file describes the metadata nodes"),
     };
     // KRaft is ready for production since Kafka 3.3.

@@ -1,6 +1,6 @@
 //! Writes a cluster and its declared topics as the tables of a scenario.
 
-use scenario::{Scope, Value};
+use plan::{Scope, Value};
 
 use super::{Cluster, Role};
 use crate::application::Table;
@@ -45,7 +45,7 @@ fn entries(settings: &Settings, scope: Scope) -> Vec<(String, String)> {
 }
 
 fn entry(scope: Scope, name: &str, value: &str) -> Option<(String, String)> {
-    let value = match scenario::setting(scope, name)?.read(value).ok()?? {
+    let value = match plan::setting(scope, name)?.read(value).ok()?? {
         Value::Text(text) => plan::write::text(&text),
         other => other.to_string(),
     };

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{ClientLibrary, Kind, Problem, Properties, Property, Scope};
+use plan::{ClientLibrary, Kind, Problem, Scope};
+use scenario::{Properties, Property};
 
 use super::{Client, Node, PartTopic, Role};
 use crate::reader::Reader;
@@ -124,7 +125,7 @@ impl Validator {
         let location = |index: usize| entries[index].1.origin.location().unwrap_or(&self.fallback).clone();
         let mut list = Vec::new();
         for (index, (name, entry)) in entries.iter().enumerate() {
-            let matters = || scenario::setting(scope, name).is_some_and(|it| it.kind != Kind::Text && it.implemented());
+            let matters = || plan::setting(scope, name).is_some_and(|it| it.kind != Kind::Text && it.implemented());
             if has_placeholder(&entry.value) && matters() {
                 let text = format!("the value of `{name}` is a placeholder");
                 return Err(Message::new(location(index), text).help("render the template first, or write the value"));

@@ -12,7 +12,6 @@ const GROUP_SIZE_ARGUMENT: &str = "x-quorum-initial-group-size";
 
 /// The result of a change of queues.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Changed {
     /// The edits of the files.
     pub edits: Vec<Edit>,
@@ -30,7 +29,6 @@ pub struct Changed {
 
 /// Identifies a policy.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub struct PolicyName {
     /// The virtual host.
     pub vhost: String,

@@ -4,7 +4,6 @@ use crate::{Origin, Sourced};
 
 /// An application that publishes to every queue. The site of each value makes the safe choice, and takes no value.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Publisher {
     /// The name of the application.
     pub name: String,
@@ -18,7 +17,6 @@ pub struct Publisher {
 
 /// An application that consumes.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Consumer {
     /// The name of the application.
     pub name: String,

@@ -55,7 +55,6 @@ pub struct Cluster {
 
 /// The definitions that decide the effective arguments and the routes of a queue after a change.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Topology {
     exchanges: Vec<Exchange>,
     bindings: Vec<Binding>,
@@ -145,12 +144,10 @@ pub struct Queue {
 
 /// The policies whose pattern matches the name of a queue, from the highest priority.
 #[derive(Clone, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct MatchingPolicies(Vec<Arc<Policy>>);
 
 /// The values of a queue before its policies are applied.
 #[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
 pub struct Declaration {
     kind: Sourced<QueueType>,
     arguments: Settings,

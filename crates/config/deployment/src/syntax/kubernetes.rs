@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::Scope;
+use plan::Scope;
 
 use crate::edit::Operation;
 use crate::kafka::{Node, Role, Storage};
@@ -135,7 +135,7 @@ impl Syntax {
 
 /// Sets a value from a line. A template is an error only if the setting is simulated.
 pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: Sourced<String>) -> Result<(), Message> {
-    let is_simulated = scenario::setting(scope, name).is_some();
+    let is_simulated = plan::setting(scope, name).is_some();
     let is_template = has_placeholder(name) || (is_simulated && has_placeholder(&value.value));
     if let Some(location) = value.origin.location().filter(|_| is_template) {
         return Err(unrendered(location.clone()));
@@ -190,7 +190,7 @@ impl Pods {
 
 /// The consecutive ids of the pods of a StatefulSet.
 pub(crate) fn ids_from(first: u32) -> Vec<u32> {
-    (first..=first.saturating_add(scenario::limits::NODES)).collect()
+    (first..=first.saturating_add(plan::limits::NODES)).collect()
 }
 
 /// Returns a node for each pod, up to one more than the limit that [`combine`](crate::kafka::combine) enforces.
@@ -221,7 +221,7 @@ pub(crate) fn nodes(groups: &[Pods]) -> Vec<Node> {
             count_site,
         }
     };
-    pods.take(2 * scenario::limits::NODES as usize + 1).map(node).collect()
+    pods.take(2 * plan::limits::NODES as usize + 1).map(node).collect()
 }
 
 /// Spreads the brokers, and then the other nodes, evenly over zones. `line` switches rack awareness on.

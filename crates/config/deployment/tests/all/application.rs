@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use odradek_deployment::application::{Application, EntryKind, Machine};
 use odradek_deployment::{Files, Input, Options};
-use scenario::{Plan, Query, Scenario, Server, ServerInit, System};
+use plan::{Plan, Query, Server, ServerInit, System};
+use scenario::Scenario;
 
 pub const KAFKA: &str = "
   kafka:

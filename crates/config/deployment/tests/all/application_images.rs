@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use ::plan::{ServerInit, System};
 use odradek_deployment::Options;
 use odradek_deployment::application::{Application, FoundImage, listed_files};
-use scenario::{ServerInit, System};
 
 use crate::application::{DATABASE, KAFKA, assert_warns, command, parse, plan, read, strings, text};
 

@@ -2,7 +2,7 @@
 
 use odradek_deployment::kafka::{Cluster, Role};
 use odradek_deployment::{Deployment, EditKind, Options, Origin};
-use scenario::ClientLibrary;
+use plan::ClientLibrary;
 
 use crate::support::{kafka, lines, read, try_read};
 

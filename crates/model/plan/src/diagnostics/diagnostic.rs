@@ -72,7 +72,7 @@ pub struct ScenarioError {
 }
 
 impl ScenarioError {
-    #[doc(hidden)]
+    /// An error with one diagnostic.
     pub fn single(diagnostic: Diagnostic) -> Self {
         ScenarioError { diagnostics: vec![diagnostic] }
     }

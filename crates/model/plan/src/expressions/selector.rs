@@ -192,7 +192,6 @@ impl Selector {
     }
 
     /// Whether this selector itself, and not one inside it, names queue brokers.
-    #[doc(hidden)]
     pub fn names_brokers(&self) -> bool {
         match self {
             Selector::Node(name) => name.rsplit_once('-').is_some_and(|(stem, _)| stem == "broker"),

@@ -67,7 +67,6 @@ macro_rules! declare_faults {
             }
 
             /// Builds a fault from the parameters that were read, by key. Returns `None` if a required one is missing.
-            #[doc(hidden)]
             pub fn from_values(fault_type: FaultType, mut values: BTreeMap<&str, ParameterValue>) -> Option<Self> {
                 Some(match fault_type {$($(FaultType::$variant => {
                     $(let ($($field),+) = Field::from_value(values.remove($key))$(.or(Some($default)))? ?;)*
@@ -76,7 +75,6 @@ macro_rules! declare_faults {
             }
 
             /// The parameters that are set, by key.
-            #[doc(hidden)]
             pub fn values(&self) -> Vec<(&'static str, ParameterValue)> {
                 match self.clone() {$($(FaultKind::$variant { $($($field,)+)* } => {
                     [$(Field::into_value(($($field),+)).map(|value| ($key, value))),*].into_iter().flatten().collect()

@@ -97,7 +97,6 @@ impl Bounds<'_> {
 
     /// Whether the comparison is unknown while its partition has no leader. `hw(orders/0) >= 0` therefore waits for a
     /// leader.
-    #[doc(hidden)]
     pub fn needs_leader(&self, comparison: &Comparison) -> bool {
         LEADER_FUNCTIONS.contains(&comparison.function.name)
             && self.system_bound(comparison.function, &comparison.target).is_none()
@@ -150,7 +149,6 @@ impl Plan {
     }
 
     /// As [`Plan::has_writer`], but a program writes only where the scenario says.
-    #[doc(hidden)]
     pub fn has_declared_writer(&self, topic: &str) -> bool {
         (self.system.catalogue().has_writer)(self, topic)
     }

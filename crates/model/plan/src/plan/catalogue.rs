@@ -14,7 +14,6 @@ use crate::{
 /// The names that a scenario can use with one [`System`]. The reader, `odradek explain` and `[chaos]` take them from here.
 /// The private fields hold all else in which the plans of two systems differ.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Catalogue {
     /// The words in which results are reported.
     pub terms: Terms,
@@ -45,10 +44,8 @@ pub struct Catalogue {
     /// The kinds that `[chaos]` can draw, each with its weight in a scenario that gives no `weights`.
     pub chaos_weights: &'static [(&'static str, u32)],
     /// The outages that `sweep --crash-points` tries.
-    #[doc(hidden)]
     pub long_outages: crate::LongOutages,
     /// Whether client libraries repeat a refused write by themselves, until a timeout ends.
-    #[doc(hidden)]
     pub retries_refused_writes: bool,
     /// See [`System::name`].
     pub(crate) name: &'static str,
@@ -98,13 +95,11 @@ impl Catalogue {
     }
 
     /// Whether a mark or a buggify mark has this name.
-    #[doc(hidden)]
     pub fn has_mark(&self, name: &str) -> bool {
         self.marks.iter().any(|mark| mark.slug == name) || self.buggify.iter().any(|mark| mark.name == name)
     }
 
     /// Every setting.
-    #[doc(hidden)]
     pub fn all_settings(&self) -> impl Iterator<Item = &'static Setting> + use<> {
         self.settings.iter().copied().flatten()
     }
@@ -112,8 +107,6 @@ impl Catalogue {
 
 /// The outages that outlast the default timeouts of one kind of broker and its usual clients.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct LongOutages {
     /// The fault that keeps a client's requests to one broker from succeeding: `crash` or `partition`.
     pub fault: FaultType,

@@ -11,12 +11,10 @@ pub struct EventForm {
     /// The description in `odradek explain`.
     pub meaning: &'static str,
     /// The nodes that emit the event.
-    #[doc(hidden)]
     pub emitter: Role,
-    #[doc(hidden)]
+    /// The origin of the event.
     pub cause: Cause,
     /// The number of these events in one round of the protocol; 0 if the plan cannot have any.
-    #[doc(hidden)]
     pub count: fn(&Plan) -> u64,
 }
 

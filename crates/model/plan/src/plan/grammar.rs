@@ -296,7 +296,6 @@ impl System {
     }
 
     /// Whether a scenario of this system has the table with this path.
-    #[doc(hidden)]
     pub fn has_table(self, path: &str) -> bool {
         find_table(self, path).is_some()
     }

@@ -34,19 +34,16 @@ impl StoredTable {
 
 impl Plan {
     /// Whether a run keeps the contents of messages and steps.
-    #[doc(hidden)]
     pub fn keeps_contents(&self) -> bool {
         !self.flows.is_empty() || self.learning.is_some()
     }
 
     /// Whether a run reads every topic, queue and table at its end.
-    #[doc(hidden)]
     pub fn reads_all_places(&self) -> bool {
         self.learning.is_some() || self.reference().is_some()
     }
 
     /// Names the end of a flow for a reader, as in `POST /orders`, `db.orders` or `topic orders`.
-    #[doc(hidden)]
     pub fn describe_end(&self, end: &FlowEnd) -> String {
         let name = match end {
             FlowEnd::Messages(name) => return format!("{} {name}", Terms::of(self.system).topic),

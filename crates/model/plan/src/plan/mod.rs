@@ -100,7 +100,6 @@ declare_keys! {
         /// The entries of `expect.flows`.
         pub flows: Vec<crate::Flow>,
         /// Set by `odradek new --learn`, and not a part of the plan's text.
-        #[doc(hidden)]
         pub learning: Option<crate::Learning>,
         /// The default properties of links.
         pub network: Network = Network::blank(),
@@ -125,7 +124,6 @@ declare_keys! {
         /// The longest delay of the restart of a program that keeps exiting during a fault. With `None` the delay does not grow.
         pub restart_backoff: Option<crate::Duration>,
         /// The number of crashes during a fault after which a program stays down until all faults are healed.
-        #[doc(hidden)]
         pub restart_limit: Option<u32>,
         /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
         pub warmups: Option<u32>,
@@ -145,7 +143,7 @@ declare_keys! {
         pub expect: Expect = Expect::blank(),
         /// The changes that `--without-flaws` applies: path to value, as TOML.
         pub control: BTreeMap<String, String>,
-        #[doc(hidden)]
+        /// The positions of the parts in their file.
         pub origin: Origin,
     }
 
@@ -184,27 +182,23 @@ impl PartialEq for Origin {
 
 impl Plan {
     /// Whether the plan has programs or callers, which must show that they work again after the faults.
-    #[doc(hidden)]
     pub fn has_application(&self) -> bool {
         !self.programs.is_empty() || !self.callers.is_empty()
     }
 
     /// The names of the callers and the built-in producers.
-    #[doc(hidden)]
     pub fn input_sources(&self) -> impl Iterator<Item = &String> {
         let producers = self.producers.iter().map(|it| &it.name).filter(|name| self.program(name).is_none());
         producers.chain(self.callers.iter().map(|caller| &caller.name))
     }
 
     /// The rates of the callers and the built-in producers.
-    #[doc(hidden)]
     pub fn input_rates(&self) -> impl Iterator<Item = crate::Rate> {
         let producers = self.producers.iter().filter(|producer| self.program(&producer.name).is_none());
         producers.map(|producer| producer.rate).chain(self.callers.iter().map(|caller| caller.rate))
     }
 
     /// Whether a later input may correct an aggregate of a flow: a last value, or a sum over rows, which may be computed again.
-    #[doc(hidden)]
     pub fn has_repairable_aggregate(&self) -> bool {
         let is_query = |end: &FlowEnd| matches!(end, FlowEnd::Facts(name) if self.servers.iter().any(|server| server.queries.contains_key(name)));
         self.flows.iter().any(|flow| {
@@ -213,7 +207,6 @@ impl Plan {
     }
 
     /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.
-    #[doc(hidden)]
     pub fn remove_faults(&mut self) {
         (self.faults, self.fault_steps, self.reseeds, self.notes, self.buggify) = Default::default();
         (self.programs_start, self.inputs_start, self.inputs_stop, self.warmups, self.bursts) = Default::default();
@@ -229,13 +222,11 @@ impl Plan {
     }
 
     /// Whether the machines have limited network cards or disks, which a run can exhaust without a fault.
-    #[doc(hidden)]
     pub fn has_limited_machines(&self) -> bool {
         self.network.card.is_some() || self.disk.size.is_some() || self.disk.bandwidth.is_some()
     }
 
     /// Whether the latencies bound each frame and each write, unless a fault acts on it. Deadlines for recoveries need that.
-    #[doc(hidden)]
     pub fn has_bounded_delays(&self) -> bool {
         // A dropped connection outlasts its fault.
         let drops_connections = self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::DropIdle { .. }));
@@ -246,7 +237,6 @@ impl Plan {
     }
 
     /// The brokers that a fault adds, which do not run at the start.
-    #[doc(hidden)]
     pub fn added_brokers(&self) -> impl Iterator<Item = &str> {
         self.faults.iter().filter_map(|fault| match &fault.kind {
             FaultKind::AddBroker { node: crate::Selector::Node(added) } => Some(added.as_str()),

@@ -4,7 +4,6 @@ use crate::{Cluster, Plan};
 
 /// The nodes of a cluster that have one job, such as the brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NodeGroup {
     /// The selector for all of them, such as `brokers`.
     pub name: &'static str,

@@ -9,13 +9,11 @@ impl Plan {
     }
 
     /// The brokers' plain port to which a program's connection to `port` leads.
-    #[doc(hidden)]
     pub fn plain_port(&self, port: u16) -> u16 {
         self.tls_ports().find(|(_, tls)| *tls == port).map_or(port, |(plain, _)| *plain)
     }
 
     /// Whether the brokers would offer TLS at this port with `tls = true`, and do not.
-    #[doc(hidden)]
     pub fn lacks_tls_at(&self, port: u16) -> bool {
         self.has_cluster() && !self.security.tls && self.system.catalogue().tls_ports.iter().any(|it| it.1 == port)
     }

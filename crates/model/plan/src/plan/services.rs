@@ -4,7 +4,6 @@ use crate::{Burst, Caller, FailurePolicy, Plan, Program, Server, Service, Stub, 
 
 impl Plan {
     /// Removes a queue and its bindings, so that a program declares them.
-    #[doc(hidden)]
     pub fn leave_queue_to_programs(&mut self, name: &str) {
         self.queueing.queues.retain(|queue| queue.name != name);
         self.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
@@ -14,7 +13,6 @@ impl Plan {
     }
 
     /// The programs that run until the end, and so are no jobs.
-    #[doc(hidden)]
     pub fn lasting_programs(&self) -> Vec<&Program> {
         self.programs.iter().filter(|program| !program.is_job).collect()
     }

@@ -4,7 +4,6 @@ use crate::System;
 
 /// The words of one kind of broker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Terms {
     /// `topic` or `queue`.
     pub topic: &'static str,

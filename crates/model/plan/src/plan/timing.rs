@@ -10,7 +10,6 @@ impl Plan {
     }
 
     /// The time from the start of the run before which no built-in producer or caller sends.
-    #[doc(hidden)]
     pub fn start_of_inputs(&self) -> crate::Duration {
         if self.learning == Some(crate::Learning::Start) {
             return crate::values::limits::PHASE;
@@ -19,14 +18,12 @@ impl Plan {
     }
 
     /// The times of `inputs_pause` from the start of the run, in nanoseconds. Empty without a pause.
-    #[doc(hidden)]
     pub fn pause_of_inputs(&self) -> std::ops::Range<u64> {
         let nanos = |at| self.phases.chaos_starts().plus(at).nanos();
         self.inputs_pause.map_or(0..0, |(start, end)| nanos(start)..nanos(end))
     }
 
     /// The time from the start of the run before which no service's program starts.
-    #[doc(hidden)]
     pub fn start_of_programs(&self) -> crate::Duration {
         self.programs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
     }
@@ -37,7 +34,6 @@ impl Plan {
     }
 
     /// The [`Plan::warmup_seed`] that this plan would have with another seed.
-    #[doc(hidden)]
     pub fn warmup_seed_of(&self, seed: u64) -> u64 {
         self.warmups.map_or(seed, |count| seed % u64::from(count))
     }
@@ -49,7 +45,6 @@ impl Plan {
     }
 
     /// The time by which the second half of settle is extended for an input of a program that waits for a retry, a lease or a schedule.
-    #[doc(hidden)]
     pub fn max_wait(&self) -> crate::Duration {
         const DEFAULT: crate::Duration = crate::Duration::from_secs(600);
         let limit = self.flows.iter().map(|flow| flow.within.unwrap_or(DEFAULT)).max().unwrap_or(DEFAULT);

@@ -12,7 +12,6 @@ const MARGIN: Duration = Duration::from_millis(900);
 
 impl Plan {
     /// The plan without its faults and checks. Each source sends so many inputs, and the run lists all messages, facts and rows.
-    #[doc(hidden)]
     pub fn undisturbed(&self, inputs: u32, rate: Rate) -> Plan {
         let mut plan = self.clone();
         plan.remove_faults();
@@ -41,13 +40,11 @@ impl Plan {
     }
 
     /// The value of `expect.reference`, unless the run has odd inputs. A service may treat their neighbours differently too.
-    #[doc(hidden)]
     pub fn reference(&self) -> Option<&Reference> {
         if self.sends_odd_inputs { None } else { self.expect.reference.as_ref() }
     }
 
     /// The run that `expect.reference` compares with. All trials of a table of crash points have the same one.
-    #[doc(hidden)]
     pub fn reference_plan(&self) -> Option<Plan> {
         let reference = self.reference()?;
         let rate = match self.input_rates().max_by_key(|rate| rate.interval()) {

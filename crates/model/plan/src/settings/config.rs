@@ -30,7 +30,7 @@ impl Config {
         self.library
     }
 
-    #[doc(hidden)]
+    /// Selects the library whose defaults apply.
     pub fn set_library(&mut self, library: ClientLibrary) {
         self.library = library;
     }

@@ -45,7 +45,6 @@ impl Setting {
     }
 
     /// The spelling that plans use for one of the setting's choices, such as `compact,delete` for `delete, compact`.
-    #[doc(hidden)]
     pub fn spelling_of(&self, choice: &str) -> String {
         match self.name {
             "acks" if choice == "-1" => "all".to_owned(),
@@ -58,7 +57,6 @@ impl Setting {
     }
 
     /// Validates the value's type and range.
-    #[doc(hidden)]
     pub fn check(&self, value: &Value) -> Result<(), Problem> {
         match (&self.kind, value) {
             (Kind::Boolean, Value::Boolean(_)) | (Kind::Text, Value::Text(_)) => Ok(()),

@@ -4,7 +4,6 @@ use crate::Duration;
 
 /// Records that each node of a producer sends as fast as its client takes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Burst {
     /// The time from the start of chaos, as for a fault.
     pub at: Duration,
@@ -13,7 +12,7 @@ pub struct Burst {
 }
 
 impl Burst {
-    #[doc(hidden)]
+    /// A burst of `count` records.
     pub fn new(at: Duration, count: u32) -> Burst {
         Burst { at, count }
     }

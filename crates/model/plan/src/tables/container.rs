@@ -11,7 +11,6 @@ const REAL_TIME_SIGNALS: [i32; 2] = [34, 64];
 declare_keys! {
     /// The image of a [`Program`](crate::Program), and the settings that replace the image's own.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Container {
         /// A tag, a digest, or the path of an OCI layout or an archive, which starts at the program's `dir`.
         pub image: String,

@@ -4,7 +4,6 @@ use std::fmt;
 
 /// A second host name of a program, a server, a stub or the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Alias {
     /// The host name, in lower case.
     pub host: String,
@@ -13,7 +12,7 @@ pub struct Alias {
 }
 
 impl Alias {
-    #[doc(hidden)]
+    /// An alias for one port, or for all.
     pub fn new(host: String, port: Option<u16>) -> Alias {
         Alias { host, port }
     }
@@ -29,7 +28,6 @@ impl fmt::Display for Alias {
 
 /// A host name outside the cluster, with the nodes behind it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Endpoint {
     /// The host name, which is also the argument of placeholders such as `{url:NAME}`.
     pub name: String,

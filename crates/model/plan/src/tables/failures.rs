@@ -70,7 +70,6 @@ impl FailurePolicy {
     }
 
     /// The policy that the fields of a [`Subscriber`] express.
-    #[doc(hidden)]
     pub fn of_subscriber(fails: &Failures, on_failure: OnFailure) -> FailurePolicy {
         let on_failure = match on_failure {
             OnFailure::Requeue => Reaction::Requeue,

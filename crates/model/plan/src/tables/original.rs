@@ -7,7 +7,6 @@ use crate::keys::{Custom, Section, declare_keys};
 declare_keys! {
     /// The table `[original]`, and the faults that change a node's release.
     #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
     pub struct Original {
         /// The folder of a release, or a version that `odradek install` has installed. `None` selects the built-in brokers.
         pub release: Option<String>,

@@ -9,7 +9,6 @@ use crate::{Alias, Duration};
 declare_keys! {
     /// An unmodified program that is a [`Service`], or runs in place of a built-in producer, consumer or processor.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Program {
         /// The name of its entry in the plan's producers, consumers or services.
         pub service: String,
@@ -113,32 +112,27 @@ impl Program {
     pub const GRACE: Duration = Duration::from_secs(10);
 
     /// A program with the default `restart` and `grace`, whose other fields are empty.
-    #[doc(hidden)]
     pub fn new(service: String, command: Vec<String>) -> Program {
         Program { service, command, ..Program::blank() }
     }
 
     /// Whether the program prints this fact, or writes it to a file.
-    #[doc(hidden)]
     pub fn reports(&self, fact: &str) -> bool {
         self.facts.contains_key(fact) || self.files.contains_key(fact)
     }
 
     /// The words of `entrypoint` and `command`.
-    #[doc(hidden)]
     pub fn words(&self) -> impl Iterator<Item = &String> {
         self.container.iter().flat_map(|container| container.entrypoint.iter().flatten()).chain(&self.command)
     }
 
     /// The image if there is one, and then [`Program::words`].
-    #[doc(hidden)]
     pub fn described_words(&self) -> Vec<String> {
         let image = self.container.iter().flat_map(|container| ["image".to_owned(), container.image.clone()]);
         image.chain(self.words().cloned()).collect()
     }
 
     /// The lists of words that may have placeholders.
-    #[doc(hidden)]
     pub fn commands_mut(&mut self) -> impl Iterator<Item = &mut Vec<String>> {
         self.container
             .iter_mut()
@@ -147,7 +141,6 @@ impl Program {
     }
 
     /// Forgets the version of the program that a run has recorded.
-    #[doc(hidden)]
     pub fn clear_version(&mut self) {
         self.hashes.clear();
         self.container.iter_mut().for_each(|container| container.digest = None);

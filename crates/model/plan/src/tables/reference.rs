@@ -5,7 +5,6 @@ use crate::keys::declare_keys;
 declare_keys! {
     /// The comparison of each input's effects with those in an undisturbed run.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Reference {}
 
     /// The keys of the table.

@@ -11,7 +11,6 @@ pub const TRUSTSTORE_PATH: &str = "/odradek-work/.tmp/odradek-truststore.jks";
 
 /// The key `tls` of `[cluster]`, and the tables `[[user]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Security {
     /// Whether programs must use TLS to reach the brokers.
     pub tls: bool,
@@ -21,7 +20,6 @@ pub struct Security {
 
 /// An account on the brokers. `Debug` leaves out the password.
 #[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct User {
     /// The name with which a client logs in.
     pub name: String,

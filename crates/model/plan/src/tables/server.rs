@@ -12,7 +12,6 @@ use crate::{Alias, Program};
 declare_keys! {
     /// An unmodified server on one node, which starts before the cluster and stops after the final read.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Server {
         /// The name of the node, which is also its host name.
         pub name: String,
@@ -82,7 +81,6 @@ declare_keys! {
 
 /// A product that a [`Server`] can be without a `command`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ServerPreset {
     /// PostgreSQL.
     Postgres,
@@ -198,7 +196,6 @@ impl ServerPreset {
     }
 
     /// The variables from which the product's image takes the user, the password and the database.
-    #[doc(hidden)]
     pub fn account_variables(self, is_default_user: bool) -> [Option<&'static str>; 3] {
         match self {
             ServerPreset::Postgres => ["POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB"].map(Some),
@@ -230,7 +227,6 @@ impl Server {
     pub const GROUP: &'static str = "servers";
 
     /// A server that runs `program` under the name of its service. The other fields are empty.
-    #[doc(hidden)]
     pub fn new(program: Program, preset: Option<ServerPreset>, port: u16) -> Server {
         Server { name: program.service.clone(), preset, program, port, ..Server::blank() }
     }

@@ -4,7 +4,6 @@ use crate::keys::declare_keys;
 
 /// The nodes of a [`Program`](crate::Program) that declares no topics or queues, and need not use a broker.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Service {
     /// The name, which is also the host name that its nodes share.
     pub name: String,
@@ -13,7 +12,7 @@ pub struct Service {
 }
 
 impl Service {
-    #[doc(hidden)]
+    /// A service with `count` nodes.
     pub fn new(name: String, count: u32) -> Service {
         Service { name, count }
     }

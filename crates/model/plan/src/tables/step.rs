@@ -8,7 +8,6 @@ use crate::keys::{Section, declare_keys};
 declare_keys! {
     /// One occurrence of a program's step: a request that it sends, a message or response that it receives, a sync or a fact.
     #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
     pub struct AtStep {
         /// The program's service. The steps of all its nodes count.
         pub service: String,
@@ -40,7 +39,7 @@ impl AtStep {
     /// The name that stands for each request with which a program joins, subscribes, declares or finds its position.
     pub const ANY_CONTROL_REQUEST: &'static str = "any control request";
 
-    #[doc(hidden)]
+    /// A step whose other keys have their defaults.
     pub fn new(service: String, name: String, is_before: bool, nth: u32) -> AtStep {
         AtStep { service, name, is_before, nth, ..AtStep::blank() }
     }

@@ -6,7 +6,6 @@ use crate::{Alias, Duration};
 declare_keys! {
     /// An HTTP server with fixed responses, which is a node of its own.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Stub {
         /// The name of the node, which is also its host name.
         pub name: String,
@@ -44,7 +43,7 @@ declare_keys! {
 }
 
 impl Stub {
-    #[doc(hidden)]
+    /// A stub without a preset.
     pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
         Stub { name, port, routes, ..Stub::blank() }
     }
@@ -67,7 +66,6 @@ impl Stub {
 declare_keys! {
     /// The response of a [`Stub`] to some requests.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct StubRoute {
         /// The request's method in upper case, or `None` for any.
         pub method: Option<String>,
@@ -101,7 +99,7 @@ declare_keys! {
 }
 
 impl StubRoute {
-    #[doc(hidden)]
+    /// A route whose other keys have their defaults.
     pub fn new(
         method: Option<String>,
         path: String,
@@ -124,7 +122,6 @@ impl StubRoute {
 
 /// The `preset` of a [`Stub`], with the keys that belong to it.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum StubPreset {
     /// A mail server that accepts every mail.
     Smtp {

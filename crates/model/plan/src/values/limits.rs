@@ -5,7 +5,6 @@ use crate::{Duration, Size};
 /// The retries in place of a record that fails.
 pub const RETRIES: u32 = 1_000;
 /// Records in one burst of a producer node. A queue's producer buffers as many.
-#[doc(hidden)]
 pub const BURST: u32 = 100_000;
 /// Bytes of a scenario, a plan, a properties file or a description of topics. The program enforces this when it reads the file.
 pub const FILE_BYTES: u64 = 16 << 20;
@@ -83,14 +82,11 @@ pub const NESTING: usize = 16;
 pub const REPORTED_ERRORS: usize = 100;
 
 /// The length of one phase.
-#[doc(hidden)]
 pub const PHASE: Duration = Duration::from_secs(PHASE_DAYS * 24 * 3600);
 
 /// The time to live of a message or a queue: ten years, as in RabbitMQ.
-#[doc(hidden)]
 pub const TIME_TO_LIVE: Duration = Duration::from_secs(3_650 * 24 * 3600);
 /// The longest time to live in AMQP 1.0, which sends it as 32 bits of milliseconds.
-#[doc(hidden)]
 pub const AMQP_1_TIME_TO_LIVE: Duration = Duration::from_secs(49 * 24 * 3600);
 
 /// Every limit as a description and a formatted value.

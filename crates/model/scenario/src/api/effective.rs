@@ -1,5 +1,7 @@
 //! Holds a scenario's document with all its overrides, to which `[chaos] swarm` adds its own.
 
+use plan::Plan;
+
 use super::parse::new_report;
 use super::source::Source;
 use crate::draw::swarm::Overridable;
@@ -8,7 +10,7 @@ use crate::syntax::document::{self, Item};
 use crate::syntax::overrides;
 use crate::syntax::variants::{self, Layout};
 use crate::table::files::Files;
-use crate::{Plan, read, systems};
+use crate::{read, systems};
 
 /// A valid scenario after `[control]`, `[chaos] vary`, the variant and `--set`.
 pub(crate) struct Effective<'a> {

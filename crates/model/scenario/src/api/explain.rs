@@ -3,11 +3,10 @@
 use std::fmt::Write;
 
 use indexmap::IndexSet;
+use plan::{FAULTS, FaultType, Flow, Key, Setting, System, TableForm, Unit, fault_form};
 
 use crate::help::glossary::terms;
-use crate::{
-    FAULTS, FaultType, Flow, Key, QueueArgument, Setting, System, TableForm, Unit, WRITE_ERRORS, fault_form, systems,
-};
+use crate::{QueueArgument, WRITE_ERRORS, systems};
 
 /// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
 /// function, setting, flaw, oracle, anomaly, mark or error. A plural such as `conditions` or `settings` lists a whole
@@ -85,7 +84,7 @@ fn explain_for(system: System, word: &str) -> Vec<String> {
         format!("{}: an oracle, {kind}{}\n  {}\n", oracle.slug, unsupported_suffix(oracle.implemented), oracle.meaning)
     }));
     parts.extend(system.allowance_rules().iter().filter(|rule| rule.slug == word).map(|rule| {
-        let crate::AllowanceRule { slug, meaning, scope, lasts, releases, .. } = rule;
+        let plan::AllowanceRule { slug, meaning, scope, lasts, releases, .. } = rule;
         format!(
             "{slug}: an anomaly that `expect.allow` may permit\n  {meaning}\n  Covers: {}\n  Scope: {scope}\n  \
              Lasts: {lasts}\n  Versions: {releases}\n",
@@ -312,7 +311,7 @@ fn explain_key(system: System, key: &Key) -> String {
 
 /// Explains a parameter for each fault kind that has it.
 fn explain_parameter(name: &str) -> Option<String> {
-    let row_of = |form: &'static crate::FaultForm| {
+    let row_of = |form: &'static plan::FaultForm| {
         let parameter = form.parameters.iter().find(|parameter| parameter.name == name)?;
         Some((format!("  {}", form.name), parameter.meaning.to_string()))
     };
@@ -339,7 +338,7 @@ fn explain_fault(name: &str) -> String {
 
 fn explain_setting(setting: &Setting) -> String {
     let default = match setting.default.value() {
-        crate::Value::Integer(i64::MAX) => "never (Long.MAX_VALUE)".to_string(),
+        plan::Value::Integer(i64::MAX) => "never (Long.MAX_VALUE)".to_string(),
         value => value.to_string(),
     };
     format!(

@@ -1,6 +1,6 @@
 //! Lists the keys of a scenario for Kafka. The methods of [`System`] serve any kind of broker.
 
-use crate::{Key, System};
+use plan::{Key, System};
 
 /// Every key of every table of a Kafka scenario.
 pub fn keys() -> impl Iterator<Item = &'static Key> {

@@ -1,6 +1,7 @@
 //! Parses a scenario: applies its overrides, reads its sections, and validates every variant and range.
 
 use plan::diagnostic::unknown;
+use plan::{Options, Plan, Problem, ScenarioError, System};
 
 use super::source::Source;
 use crate::syntax::changes::apply_overrides;
@@ -8,7 +9,7 @@ use crate::syntax::document::{self, Item};
 use crate::syntax::variants::{self, Layout};
 use crate::table::files::Files;
 use crate::table::report::Report;
-use crate::{Options, Plan, Problem, Scenario, ScenarioError, System, draw, read, systems};
+use crate::{Scenario, draw, read, systems};
 
 /// Reads and checks a scenario or plan.
 pub(super) fn scenario(file: &str, text: &str, options: &Options, files: &Files) -> Result<Scenario, ScenarioError> {

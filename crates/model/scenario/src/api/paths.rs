@@ -1,6 +1,8 @@
 //! Finds the values of a plan's original that are paths.
 
-use crate::{Plan, systems};
+use plan::Plan;
+
+use crate::systems;
 
 /// Whether a release is named by its version, such as `4.3.2`. A folder of such a name is written `./4.3.2`.
 pub fn is_version(release: &str) -> bool {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use plan::diagnostic::ScenarioError;
-use plan::random;
+use plan::{Chaos, Diagnostic, Options, Plan, SEED_LIMIT, System, random};
 
 use super::effective::Effective;
 use super::parse;
@@ -14,7 +14,7 @@ use crate::read::Sections;
 use crate::read::variants::Variant;
 use crate::syntax::variants::Layout;
 use crate::table::files::{Files, ReadFile};
-use crate::{Chaos, Diagnostic, Options, Plan, SEED_LIMIT, System, draw, systems};
+use crate::{draw, systems};
 
 /// A parsed and validated scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,24 +49,21 @@ impl Scenario {
     }
 
     /// The table `[original]`, with its paths as they are written.
-    pub fn original(&self) -> &crate::Original {
+    pub fn original(&self) -> &plan::Original {
         &self.draft.original
     }
 
     /// Whether any program or server runs from an image.
-    #[doc(hidden)]
     pub fn has_images(&self) -> bool {
         self.draft.all_programs().any(|program| program.container.is_some())
     }
 
     /// Gives the image of a program or server this digest in all plans.
-    #[doc(hidden)]
     pub fn set_digest(&mut self, service: &str, digest: &str) {
         self.source.digests.insert(service.to_owned(), digest.to_owned());
     }
 
     /// The programs for which the scenario itself says `count = 1`.
-    #[doc(hidden)]
     pub fn single_instances(&self) -> &[String] {
         &self.single_instances
     }
@@ -77,7 +74,6 @@ impl Scenario {
     }
 
     /// Whether `odradek test` tries only the likeliest crash points: `expect.crash_points = "quick"`.
-    #[doc(hidden)]
     pub fn has_quick_table(&self) -> bool {
         self.crash_points == CrashPoints::Quick
     }

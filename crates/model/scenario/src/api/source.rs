@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
+use plan::{Options, Plan};
+
 use super::paths::original_paths;
 use crate::table::files::Files;
-use crate::{Options, Plan};
 
 /// The text of a scenario and its command-line overrides.
 #[derive(Clone, Debug, Default, PartialEq)]

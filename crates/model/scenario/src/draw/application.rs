@@ -1,12 +1,12 @@
 //! Draws the faults on servers and services, and on the links between them. They are the same for every kind of broker.
 
 use plan::random::Stream;
+use plan::{Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Server, Trigger};
 
 use super::drawer::{Drawer, Slot};
 use super::generator::{Generator, draw_kind, takes_machine_down};
 use super::processes::{ProcessGenerator, Targets};
 use super::weights::{FILE_WEIGHTS, has_application};
-use crate::{Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Server, Trigger};
 
 impl Drawer<'_> {
     /// Draws a fault on a server or a service for half of the draws, and without a cluster for three in four.

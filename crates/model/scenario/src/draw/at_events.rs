@@ -2,11 +2,11 @@
 
 use plan::events::{EventForm, Role};
 use plan::random::Stream;
+use plan::{Condition, Duration, Fault, FaultType, Plan, Selector, Trigger};
 
 use super::causes::Provocation;
 use super::drawer::{Drawer, Slot, share_limit};
 use super::generator::takes_machine_down;
-use crate::{Condition, Duration, Fault, FaultType, Plan, Selector, Trigger};
 
 /// The longest delay after the event. Within it the event's messages reach the peers, but no timeout expires.
 const MAX_DELAY_MS: u64 = 200;

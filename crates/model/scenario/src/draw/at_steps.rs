@@ -2,8 +2,7 @@
 //! meet the APIs, leaders and coordinators that the program really uses, although the scenario names none of them.
 
 use plan::random::Stream;
-
-use crate::{AtStep, Chaos, Direction, Duration, Fault, FaultKind, Plan, Selector, Trigger};
+use plan::{AtStep, Chaos, Direction, Duration, Fault, FaultKind, Plan, Selector, Trigger};
 
 /// The most errors in a row. More would exceed the delivery limit of a quorum queue, which is 20.
 const MAX_ERRORS: u64 = 12;

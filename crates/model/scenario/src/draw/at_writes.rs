@@ -2,10 +2,10 @@
 
 use plan::events::EventForm;
 use plan::random::Stream;
+use plan::{Condition, Duration, Fault, FaultType, Plan, Selector, Trigger};
 
 use super::drawer::{Drawer, Slot};
 use super::weights::Weights;
-use crate::{Condition, Duration, Fault, FaultType, Plan, Selector, Trigger};
 
 /// The kinds of event, of all systems, at which a node writes to its disk or acts on what it has written.
 const DURABLE_STEPS: &str = "

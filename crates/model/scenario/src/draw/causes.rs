@@ -2,9 +2,9 @@
 
 use plan::events::{Cause, Role};
 use plan::random::Stream;
+use plan::{Fault, FaultKind, FaultType, Selector, Trigger};
 
 use super::drawer::{Drawer, Slot, role_of};
-use crate::{Fault, FaultKind, FaultType, Selector, Trigger};
 
 /// The time that a cluster gets to react to a change that it has noticed.
 pub(super) const REACTION_MS: u64 = 2_000;

@@ -1,11 +1,11 @@
 //! Declares the part of `[chaos]` that depends on the kind of broker.
 
 use plan::random::Stream;
+use plan::{Chaos, Plan, System};
 
 use super::generator::Generator;
 use super::swarm::Step;
 use super::weights::Weights;
-use crate::{Chaos, Plan, System};
 
 /// Draws a seed's settings and faults.
 pub(crate) trait Drawing {

@@ -3,11 +3,11 @@
 use plan::activemq::STORE;
 use plan::events::Role;
 use plan::random::Stream;
+use plan::{Chaos, Duration, Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Trigger};
 
 use super::dialect::Drawing;
 use super::generator::{Generator, takes_machine_down};
 use super::weights::{Weights, scenario_weights};
-use crate::{Chaos, Duration, Fault, FaultGroup, FaultKind, FaultType, Plan, Selector, Trigger};
 
 /// Draws the faults of one plan.
 pub(super) struct Drawer<'a> {

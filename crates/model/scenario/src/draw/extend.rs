@@ -7,10 +7,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use plan::random::Stream;
+use plan::{Chaos, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, limits};
 
 use super::dialect::Drawing;
 use super::{draw_further, gap};
-use crate::{Chaos, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, limits};
 
 /// A change that aims at an instant concerns one of this many faults that began last before it.
 const RECENT_FAULTS: usize = 3;

@@ -2,10 +2,10 @@
 //! becomes a leader, a coordinator or the primary with the state that its recovery has left.
 
 use plan::random::Stream;
+use plan::{Duration, Fault, FaultType, Plan, Selector};
 
 use super::drawer::{Drawer, Slot};
 use super::weights::Weights;
-use crate::{Duration, Fault, FaultType, Plan, Selector};
 
 /// The kinds after which a node reads its files or catches up with its peers.
 const OUTAGES: [FaultType; 5] =

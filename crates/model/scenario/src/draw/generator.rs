@@ -2,8 +2,7 @@
 
 use plan::events::{Cause, Role};
 use plan::random::Stream;
-
-use crate::{Bandwidth, Chaos, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
+use plan::{Bandwidth, Chaos, Direction, Duration, Fault, FaultKind, FaultType, Plan, Ratio, Selector, Trigger};
 
 /// Draws the faults of one plan for one kind of broker.
 pub(crate) trait Generator {

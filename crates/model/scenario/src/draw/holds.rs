@@ -3,11 +3,11 @@
 
 use plan::events::{FRAME_HELD, Role};
 use plan::random::Stream;
+use plan::{Condition, Duration, Fault, FaultKind, FaultType, Selector, Trigger, Until};
 
 use super::causes::{Provocation, REACTION_MS, outlast};
 use super::drawer::{Drawer, Slot, role_of, share_limit};
 use super::generator::{Side, UsedApi};
-use crate::{Condition, Duration, Fault, FaultKind, FaultType, Selector, Trigger, Until};
 
 /// The longest time for which a hold of a periodic request waits for a later frame than the first.
 const MAX_WAIT_MS: u64 = 3_000;

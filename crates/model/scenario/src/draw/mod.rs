@@ -23,11 +23,11 @@ pub(crate) mod swarm;
 pub(crate) mod weights;
 
 use plan::random::Stream;
+use plan::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan};
 
 use self::drawer::{Drawer, Slot};
 use crate::draw::dialect::Drawing;
 use crate::draw::weights::{draw_kinds, pick_weighted, scenario_weights};
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan};
 
 /// Adds the faults that the plan's seed draws, and the cluster settings that they require.
 pub(crate) fn draw_faults(dialect: &dyn Drawing, chaos: &Chaos, plan: &mut Plan) {
@@ -54,7 +54,7 @@ pub(crate) fn draw_faults(dialect: &dyn Drawing, chaos: &Chaos, plan: &mut Plan)
     let gap_factor = *times.pick(&[1_u64, 2, 4, 8]);
     let mut at = Duration::ZERO;
     let mut number = 0;
-    while number < crate::limits::DRAWN_FAULTS {
+    while number < plan::limits::DRAWN_FAULTS {
         at = at.plus(gap(chaos.gap, gap_factor, &mut times));
         if times.one_in(12) {
             // A quiet period lets operations complete, and exposes bugs that need a stable cluster.

@@ -3,10 +3,10 @@
 
 use plan::events::Role;
 use plan::random::Stream;
+use plan::{Duration, Fault, FaultType, Selector, Trigger};
 
 use super::causes::{outlast, surely_beyond};
 use super::drawer::{Drawer, Slot, role_of, share_limit};
-use crate::{Duration, Fault, FaultType, Selector, Trigger};
 
 /// The kinds that make a node unavailable, and that every cluster tolerates whatever its settings are.
 const OUTAGES: [FaultType; 5] =

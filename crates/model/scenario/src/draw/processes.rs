@@ -2,10 +2,10 @@
 
 use plan::events::Role;
 use plan::random::Stream;
+use plan::{Chaos, Fault, FaultKind, FaultType, Plan, Selector, Trigger};
 
 use super::generator::{Generator, fault_stream, other};
 use super::programs::MAX_JUMP;
-use crate::{Chaos, Fault, FaultKind, FaultType, Plan, Selector, Trigger};
 
 /// The nodes that a [`ProcessGenerator`] chooses from, and the faults that can act on them.
 pub(crate) trait Targets {

@@ -1,8 +1,7 @@
 //! Aims some of the faults that `[chaos]` draws at programs and stubs.
 
 use plan::random::Stream;
-
-use crate::{Chaos, Duration, Fault, FaultKind, Plan, Selector, Trigger};
+use plan::{Chaos, Duration, Fault, FaultKind, Plan, Selector, Trigger};
 
 /// The largest jump of a program's clock. Runtimes wait for deadlines of the wall clock, so a correct program may stand
 /// still for as long as the clock has jumped back.

@@ -2,8 +2,7 @@
 
 use plan::random::Stream;
 use plan::settings::{self, Scope};
-
-use crate::{Chaos, Duration, Kind, Range, Size};
+use plan::{Chaos, Duration, Kind, Range, Size};
 
 /// A range or list of alternatives to draw from.
 enum Choice {

@@ -7,9 +7,9 @@
 use std::fmt::Display;
 
 use plan::random::Stream;
+use plan::{Catalogue, Chaos, Duration, Plan};
 
 use super::dialect::Drawing;
-use crate::{Catalogue, Chaos, Duration, Plan};
 
 /// A family keeps its defaults in one of this many seeds, because some bugs appear only with those.
 const DEFAULTS_ONE_IN: u64 = 5;

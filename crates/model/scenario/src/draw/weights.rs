@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use plan::random::Stream;
+use plan::{Chaos, FaultType, Plan};
 
 use super::dialect::Drawing;
-use crate::{Chaos, FaultType, Plan};
 
 /// The weight of each kind of fault, by its key in `[chaos] weights`.
 pub(crate) type Weights = BTreeMap<&'static str, u32>;

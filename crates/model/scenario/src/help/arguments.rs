@@ -1,10 +1,9 @@
 //! Defines the catalogue entry for the arguments of a queue.
 
-use crate::{Kind, QueueType};
+use plan::{Kind, QueueType};
 
 /// An argument of a queue's declaration.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct QueueArgument {
     /// The name, such as `x-message-ttl`.
     pub name: &'static str,

@@ -1,8 +1,10 @@
 //! Declares the help and the templates of a kind of broker.
 
+use plan::{FaultType, Scope, System};
+
 use super::templates::{SearchVariant, TemplateParts};
+use crate::QueueArgument;
 use crate::syntax::document::Entry;
-use crate::{FaultType, QueueArgument, Scope, System};
 
 /// The texts of one kind of broker for error messages, `odradek explain` and `odradek new`.
 pub(crate) trait Help {

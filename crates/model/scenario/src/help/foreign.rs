@@ -1,8 +1,9 @@
 //! Explains a key or a name that belongs to another kind of broker than the scenario's.
 
+use plan::{Catalogue, Problem, System};
+
 use super::dialect::Help;
 use crate::syntax::document::Entry;
-use crate::{Catalogue, Problem, System};
 
 /// The catalogue table in which a name is looked up.
 #[derive(Clone, Copy)]

@@ -1,9 +1,10 @@
 //! Suggests the right table for a key or setting that was written in the wrong one.
 
+use plan::{Scope, System};
+
 use super::dialect::Help;
 use crate::syntax::document::Entry;
 use crate::syntax::overrides::flatten;
-use crate::{Scope, System};
 
 /// Help for a setting that `scope` lacks: its proper table, or its name in `scope`.
 pub(crate) fn setting_help(dialect: &dyn Help, scope: Scope, name: &str) -> Option<String> {

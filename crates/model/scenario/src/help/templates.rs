@@ -2,9 +2,8 @@
 
 use std::fmt::Write;
 
+use plan::System;
 use plan::write::text;
-
-use crate::System;
 
 /// Describes a user's service, for which [`ProgramTemplate::render`] writes a scenario.
 #[derive(Clone, Debug, Default)]

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use plan::{Comparison, Plan, Problem};
+
 use super::memory::Estimate;
 use super::warnings::Warnings;
-use crate::{Comparison, Plan, Problem};
 
 /// Predicts what a run does.
 pub(crate) trait Warning {

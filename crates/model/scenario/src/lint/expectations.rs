@@ -1,10 +1,9 @@
 //! Warns about consumers and expectations that are vacuous in this scenario.
 
-use plan::check_suffix;
+use plan::{Bound, Bounds, Comparison, Plan, Problem, check_suffix};
 
 use super::dialect::Warning;
 use super::warnings::Warnings;
-use crate::{Bound, Bounds, Comparison, Plan, Problem};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let dialect = warnings.dialect;

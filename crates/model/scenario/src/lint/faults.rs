@@ -1,7 +1,8 @@
 //! Examines faults in ways that do not depend on the kind of broker.
 
+use plan::{Duration, Fault, FaultKind, Plan, Problem, Trigger};
+
 use super::warnings::Warnings;
-use crate::{Duration, Fault, FaultKind, Plan, Problem, Trigger};
 
 /// Reports each drift above 50%, the maximum of a simulated clock.
 pub(super) fn check_drifts(plan: &Plan, warnings: &mut Warnings<'_>) {

@@ -13,7 +13,8 @@ mod security;
 mod servers;
 pub(crate) mod warnings;
 
-use crate::Plan;
+use plan::Plan;
+
 use crate::lint::dialect::Warning;
 use crate::lint::warnings::Warnings;
 

@@ -2,12 +2,11 @@
 //!
 //! A plan does not show in which table a setting was written, so the reader records that among the locations.
 
-use plan::find_setting;
 use plan::settings::{Scope, affects_guarantees};
+use plan::{Original, Plan, Problem, find_setting};
 
 use super::warnings::Warnings;
 use crate::read::original::{NOT_DRAWN, PASSED, TABLE};
-use crate::{Original, Plan, Problem};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let Original { config, topic_configs, plugins, .. } = &plan.original;

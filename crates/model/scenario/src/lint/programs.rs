@@ -1,10 +1,10 @@
 //! Warns about placeholders, stubs and facts that cannot work.
 
 use plan::placeholders::{self, NAMES};
+use plan::{Fault, FaultKind, FlowEnd, Plan, Problem, Selector};
 
 use super::warnings::Warnings;
 use crate::names::program_faults::find_named;
-use crate::{Fault, FaultKind, FlowEnd, Plan, Problem, Selector};
 
 /// Warns of each placeholder in the programs' commands and variables for which `problem_of` has a problem.
 pub(crate) fn check_placeholders(

@@ -1,9 +1,8 @@
 //! Warns of users and TLS that have no effect, and of their placeholders that have no value.
 
-use plan::placeholders;
+use plan::{Plan, Problem, placeholders};
 
 use super::warnings::Warnings;
-use crate::{Plan, Problem};
 
 pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let needs_program = |message: &str| Problem::with_help(message, "give a service a `command`");

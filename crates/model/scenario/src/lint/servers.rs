@@ -1,9 +1,8 @@
 //! Warns of a server's settings that have no effect.
 
-use plan::ServerPreset;
+use plan::{Plan, Problem, ServerPreset};
 
 use super::warnings::Warnings;
-use crate::{Plan, Problem};
 
 /// Warns of the settings that a preset replaces.
 pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {

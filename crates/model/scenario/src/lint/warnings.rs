@@ -1,9 +1,9 @@
 //! Collects the warnings about a plan, each at its place in the file.
 
 use plan::location::{Location, locate};
+use plan::{Diagnostic, Plan, Problem};
 
 use super::dialect::Warning;
-use crate::{Diagnostic, Plan, Problem};
 
 /// The warnings so far.
 pub(crate) struct Warnings<'p> {

@@ -1,7 +1,8 @@
 //! Declares the checks of references that depend on the kind of broker.
 
+use plan::{Function, Problem, Selector, System, Target};
+
 use super::{Names, UnknownNode};
-use crate::{Function, Problem, Selector, System, Target};
 
 /// Knows the machines of a kind of cluster, and what a run can observe of it.
 pub(crate) trait Naming {

@@ -10,6 +10,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use plan::diagnostic::unknown;
+use plan::{Argument, Condition, Disk, ExchangeType, Function, Network, Problem, Selector, System, Target};
 use sorted::{Map, Set};
 
 use crate::help::dialect::Help;
@@ -19,9 +20,7 @@ use crate::syntax::span::Span;
 use crate::table::report::Report;
 use plan::keys::Section as _;
 
-use crate::{
-    Argument, Condition, Disk, ExchangeType, Function, Network, Problem, Selector, System, Target, WRITE_ERRORS,
-};
+use crate::WRITE_ERRORS;
 
 /// All names that selectors and conditions may use.
 pub(crate) struct Names {
@@ -290,10 +289,8 @@ impl Names {
     pub(crate) fn node_group_names(&self) -> Vec<&str> {
         let groups = self.dialect.machine_groups(self).into_iter().chain(["clients"]);
         let servers = self.servers.iter().map(String::as_str);
-        let groups = groups
-            .chain((!self.servers.is_empty()).then_some(crate::Server::GROUP))
-            .map(|it| it as &str)
-            .chain(servers);
+        let groups =
+            groups.chain((!self.servers.is_empty()).then_some(plan::Server::GROUP)).map(|it| it as &str).chain(servers);
         groups.chain(self.clients.keys().chain(&self.stubs).map(String::as_str)).collect()
     }
 

@@ -1,6 +1,6 @@
 //! Decides which faults can act on programs and stubs.
 
-use crate::{FaultGroup, FaultKind, Problem, Program, Selector};
+use plan::{FaultGroup, FaultKind, Problem, Program, Selector};
 
 /// Checks that the fault can act on each program and stub that it names.
 pub(crate) fn check(kind: &FaultKind, programs: &[Program], is_stub: &dyn Fn(&str) -> bool) -> Result<(), Problem> {

@@ -1,9 +1,9 @@
 //! Checks references to queues, exchanges and the clients of a queue broker.
 
 use plan::diagnostic::unknown;
+use plan::{ExchangeType, Problem};
 
 use super::Names;
-use crate::{ExchangeType, Problem};
 
 impl Names {
     pub(crate) fn check_queue(&self, name: &str) -> Result<(), Problem> {

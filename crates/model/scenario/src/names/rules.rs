@@ -1,7 +1,8 @@
 //! Checks the form of a name that a scenario declares.
 
+use plan::{Problem, limits};
+
 use super::dialect::Naming;
-use crate::{Problem, limits};
 
 /// Whether a name has only letters, digits, `.`, `_` and `-`.
 pub(crate) fn is_valid_name(name: &str) -> bool {

@@ -1,11 +1,11 @@
 //! Accepts the topics and queues that a scenario leaves to its programs.
 
 use plan::diagnostic::nearest;
+use plan::{Plan, Problem, Terms};
 
 use super::Names;
 use super::rules::check_name;
 use crate::syntax::document::Item;
-use crate::{Plan, Problem, Terms};
 
 /// Whether a service of the document has a `command`.
 pub(crate) fn has_programs(document: &Item) -> bool {

@@ -1,11 +1,11 @@
 //! Reads the `bursts` of a producer or a caller.
 
 use plan::keys::{Custom, TypedKey};
+use plan::{Burst, Duration, Problem, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
 use crate::table::key::Delay;
-use crate::{Burst, Duration, Problem, limits};
 
 pub(crate) fn read(reader: &mut Reader, producer: &mut Table<'_>, key: &TypedKey<Custom>, name: &str) {
     let mut bursts = Vec::new();

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
 use plan::tables::chaos::keys;
+use plan::{Chaos, FaultType, Problem};
 
 use super::faults::unknown_kind;
 use super::reader::Reader;
@@ -14,7 +15,6 @@ use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::{Read, report_wrong_type};
-use crate::{Chaos, FaultType, Problem};
 
 pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
@@ -24,20 +24,20 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     }
     let chaos: Chaos = table.section(&mut reader.report);
     let mut groups = reader.dialect.limited_groups().to_vec();
-    groups.extend((!reader.names.servers.is_empty()).then_some(crate::Server::GROUP));
+    groups.extend((!reader.names.servers.is_empty()).then_some(plan::Server::GROUP));
     let max_down = counts(&mut table, keys::MAX_DOWN, &groups, &mut reader.report);
     let catalogue = reader.names.system.catalogue();
     let drawable: Vec<&str> = reader.dialect.weights(reader.names.system).iter().map(|(name, _)| *name).collect();
     // A weight can also name a mix of kinds, such as `rebalance`.
     let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
-    known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
+    known_kinds.extend(drawable.iter().filter(|name| plan::fault_form(name).is_none()));
     let weights = counts(&mut table, keys::WEIGHTS, &known_kinds, &mut reader.report);
     if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry(keys::WEIGHTS) {
         let is_not_drawable =
             |entry: &&Entry| known_kinds.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
         for entry in entries.iter().filter(is_not_drawable) {
             let message = match FaultType::parse(&entry.key).map(FaultType::group) {
-                Some(crate::FaultGroup::Application) => format!("`{}` has no weight: `at_steps` draws it", entry.key),
+                Some(plan::FaultGroup::Application) => format!("`{}` has no weight: `at_steps` draws it", entry.key),
                 _ => format!("drawing `{}` is not supported yet", entry.key),
             };
             reader.report.error(entry.span, Problem::new(message));

@@ -3,12 +3,12 @@
 use plan::keys::TypedKey;
 use plan::tables::producer::workload;
 use plan::tables::service::keys;
+use plan::{Duration, Problem, Producer, Rate, limits};
 
 use super::reader::Reader;
 use crate::names::rules::{check_name, check_selectable};
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Duration, Problem, Producer, Rate, limits};
 
 /// The rate in the entry of a program, whose real rate is unknown. The lowest rate adds nothing to estimates of volume.
 const PROGRAM_RATE: Rate = Rate { count: 1, per: Duration::from_secs(3_600) };

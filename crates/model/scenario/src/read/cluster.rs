@@ -3,6 +3,7 @@
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
 use plan::tables::cluster::{keys, machines};
+use plan::{Cluster, Duration, Problem, System, limits};
 
 use super::reader::Reader;
 use crate::help::foreign::Section;
@@ -10,7 +11,6 @@ use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::{Read, Spanned};
-use crate::{Cluster, Duration, Problem, System, limits};
 
 /// Reads `[cluster] system` ahead of the rest, whose names depend on it. Returns `None` if the value is invalid.
 pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {

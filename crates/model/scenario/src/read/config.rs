@@ -3,6 +3,7 @@
 use plan::diagnostic::suggest;
 use plan::keys::TypedKey;
 use plan::settings::{Scope, Setting};
+use plan::{Config, Duration, Kind, Problem, Size, Value};
 
 use crate::help::dialect::Help;
 use crate::help::foreign::Section;
@@ -13,7 +14,6 @@ use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::report_wrong_type;
-use crate::{Config, Duration, Kind, Problem, Size, Value};
 
 /// Reads the settings under `key`. Returns an empty config if the key is missing.
 pub(crate) fn config(table: &mut Table<'_>, key: &TypedKey<Config>, scope: Scope, report: &mut Report) -> Config {

@@ -1,5 +1,7 @@
 //! Declares the part of the reader that depends on the kind of broker.
 
+use plan::{Cluster, Consumer, Payload, Problem, Producer, Queueing, Selector, Topic};
+
 use super::reader::Reader;
 use crate::draw::dialect::Drawing;
 use crate::help::dialect::Help;
@@ -8,7 +10,6 @@ use crate::syntax::document::Item;
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Cluster, Consumer, Payload, Problem, Producer, Queueing, Selector, Topic};
 
 /// Reads a cluster and its services.
 pub(crate) trait Reading: Naming + Drawing {

@@ -4,12 +4,12 @@ pub(crate) use plan::tables::failures::Source;
 
 use plan::tables::failures::keys;
 use plan::tables::kafka::topic::is_internal;
+use plan::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
 use crate::table::key::Delay;
 use crate::table::values::Spanned;
-use crate::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
 
 /// The attempts after the first that Spring Kafka's `DefaultErrorHandler` makes, without a pause.
 const SPRING_RETRIES: u32 = 9;

@@ -4,10 +4,13 @@ use std::collections::BTreeMap;
 
 use plan::diagnostic::{suggest, unknown};
 use plan::fault::ParameterValue;
-use plan::root;
 use plan::settings::Scope;
 use plan::tables::fault::{keys, trigger};
 use plan::tables::{note, reseed};
+use plan::{
+    Bandwidth, Condition, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Note, Phases, Problem,
+    Ratio, Reseed, SEED_LIMIT, Selector, System, Takes, Trigger, Until, limits, root,
+};
 
 use super::config;
 use super::reader::Reader;
@@ -18,10 +21,6 @@ use crate::syntax::overrides::default_ids;
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::values::{Read, Spanned, one_of};
-use crate::{
-    Bandwidth, Condition, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Note, Phases, Problem,
-    Ratio, Reseed, SEED_LIMIT, Selector, System, Takes, Trigger, Until, limits,
-};
 
 /// Declares the ids of all faults, so that a condition can name a later one, and counts the nodes that `add-member`
 /// adds.
@@ -125,7 +124,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
 }
 
 fn is_server(reader: &Reader, name: &str) -> bool {
-    reader.names.servers.contains(name) || name == crate::Server::GROUP && !reader.names.servers.is_empty()
+    reader.names.servers.contains(name) || name == plan::Server::GROUP && !reader.names.servers.is_empty()
 }
 
 /// Common synonyms for kinds of fault, with the help for each.

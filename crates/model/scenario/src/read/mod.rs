@@ -30,7 +30,7 @@ pub(crate) mod variants;
 pub(crate) mod volume;
 
 use plan::keys::{Section, TypedKey};
-use plan::root;
+use plan::{Chaos, Plan, Problem, SCHEMA, SEED_LIMIT, System, root};
 
 use self::dialect::{Deployment, Dialects};
 pub(crate) use self::expect::CrashPoints;
@@ -41,7 +41,6 @@ use crate::names::undeclared::has_programs;
 use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Chaos, Plan, Problem, SCHEMA, SEED_LIMIT, System};
 
 /// All that a valid document says.
 pub(crate) struct Sections {

@@ -2,13 +2,13 @@
 
 use plan::keys::TypedKey;
 use plan::tables::phases::{keys, settle};
+use plan::{Core, Duration, Problem, limits};
 
 use super::faults::check_within_chaos;
 use super::reader::Reader;
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::values::Read;
-use crate::{Core, Duration, Problem, limits};
 
 /// The longest `restart_grid`.
 const MAX_GRID: Duration = Duration::from_secs(60);

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use plan::diagnostic::unknown;
+use plan::{Cluster, MetadataNodes, Problem};
 
 use super::reader::Reader;
 use crate::syntax::span::Span;
-use crate::{Cluster, MetadataNodes, Problem};
 
 /// Checks that the machines exist, and have a quorum of those that store the metadata.
 pub(crate) fn check_quorum(reader: &mut Reader, span: Span, cluster: &Cluster, names: &[String]) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use plan::keys::{Section, TypedKey};
+use plan::{Alias, Config, Plan, Program};
 
 use super::config::setting_span;
 use super::dialect::{Dialects, Reading};
@@ -12,7 +13,6 @@ use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::report::{Examples, Report};
 use crate::table::values::Spanned;
-use crate::{Alias, Config, Plan, Program};
 
 /// The plan so far, and what the readers of later sections need to know of earlier ones.
 pub(crate) struct Reader {

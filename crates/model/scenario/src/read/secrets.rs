@@ -3,13 +3,12 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use plan::Secret;
 use plan::keys::Section;
 use plan::secrets::{expand, is_valid_name, references};
 use plan::tables::secret::keys;
+use plan::{Problem, Secret};
 
 use super::reader::Reader;
-use crate::Problem;
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 use crate::table::Table;

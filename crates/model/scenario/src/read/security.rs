@@ -2,11 +2,11 @@
 
 use plan::tables::cluster;
 use plan::tables::security::user;
+use plan::{Problem, User, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Problem, User, limits};
 
 pub(crate) fn tls(reader: &mut Reader, cluster: &mut Table<'_>) {
     reader.plan.security.tls = cluster.value(cluster::keys::TLS, &mut reader.report);

@@ -1,9 +1,10 @@
 //! Checks the limits that concern a scenario as a whole.
 
+use plan::{Plan, Problem, Size, limits};
+
 use super::volume::{Volume, gibibytes, largest_producer};
 use crate::syntax::document::Item;
 use crate::table::report::Report;
-use crate::{Plan, Problem, Size, limits};
 
 /// Checks the number of faults before any is read. Reports the first one beyond the limit and returns `None`.
 pub(super) fn check_faults(document: &Item, report: &mut Report) -> Option<()> {

@@ -3,10 +3,10 @@
 use plan::diagnostic::unknown;
 use plan::tables::fault;
 use plan::tables::step::keys;
+use plan::{AtStep, FaultKind, FaultType, Problem, Selector};
 
 use super::reader::Reader;
 use crate::table::Table;
-use crate::{AtStep, FaultKind, FaultType, Problem, Selector};
 
 pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep> {
     let mut table = fault.table(fault::keys::STEP, &mut reader.report)?;

@@ -2,12 +2,12 @@
 
 use plan::keys::{Section, TypedKey};
 use plan::tables::stub::{keys, route};
+use plan::{Problem, Stub, StubPreset, StubRoute, limits};
 
 use super::reader::Reader;
 use crate::names::rules::{check_name, check_selectable};
 use crate::table::Table;
 use crate::table::values::{Spanned, one_of};
-use crate::{Problem, Stub, StubPreset, StubRoute, limits};
 
 const DEFAULT_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;

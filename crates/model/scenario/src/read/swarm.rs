@@ -1,10 +1,10 @@
 //! Reads `[chaos] swarm`.
 
+use plan::Problem;
 use plan::diagnostic::unknown;
 use plan::tables::chaos::keys;
 
 use super::reader::Reader;
-use crate::Problem;
 use crate::draw::swarm::families;
 use crate::syntax::document::{Item, Node};
 use crate::table::Table;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use plan::Problem;
 use plan::tables::variant::{changes, keys};
 
 use super::reader::Reader;
-use crate::Problem;
 use crate::names::rules::check_name;
 use crate::syntax::overrides::flatten;
 use crate::table::Table;

@@ -1,7 +1,7 @@
 //! Estimates how much a plan's producers send.
 
-use crate::limits::RECORD_OVERHEAD_BYTES;
-use crate::{Payload, Plan, Producer};
+use plan::limits::RECORD_OVERHEAD_BYTES;
+use plan::{Payload, Plan, Producer};
 
 /// The records that are sent in a run.
 #[derive(Clone, Copy, Default)]
@@ -39,7 +39,7 @@ impl Volume {
         Volume { records, value_bytes: if is_refused { 0 } else { records * value } }
     }
 
-    /// The bytes that count against [`RUN_BYTES`](crate::limits::RUN_BYTES).
+    /// The bytes that count against [`RUN_BYTES`](plan::limits::RUN_BYTES).
     pub(crate) fn bytes(self) -> u128 {
         self.value_bytes + self.records * u128::from(RECORD_OVERHEAD_BYTES)
     }

@@ -1,10 +1,10 @@
 //! Parses TOML into a tree in which every key and value has a span.
 
+use plan::Problem;
 use plan::write::{inline_table, key, text};
 use toml::de::{DeInteger, DeTable, DeValue};
 
 use super::span::Span;
-use crate::Problem;
 
 /// A TOML value.
 #[derive(Clone, Debug)]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use plan::Problem;
 use plan::diagnostic::unknown;
 
 use super::document::{Entry, Item, Node};
 use super::span::Span;
-use crate::Problem;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
 const ARRAY_TABLES: &[&str] = &[

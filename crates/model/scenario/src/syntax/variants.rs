@@ -1,8 +1,9 @@
 //! Chooses the variant to read, and adds its own tables to those of the file.
 
+use plan::System;
+
 use super::document::{Entry, Item, Node};
 use super::overrides::flatten;
-use crate::System;
 
 /// The properties of a file's variants that are needed before any section is read. The reader reports invalid values.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,6 +1,6 @@
 //! Splits a command line into words, as a POSIX shell does.
 
-use crate::Problem;
+use plan::Problem;
 
 /// Splits a command line at spaces. Quotes and backslashes have the meaning that they have in `sh`.
 ///

@@ -9,12 +9,13 @@ mod no_cluster;
 mod queue;
 pub(crate) mod rabbitmq;
 
+use plan::{Plan, System};
+
 use self::no_cluster::NoCluster;
 use crate::help::dialect::Help;
 use crate::lint::dialect::Warning;
 use crate::read::dialect::{Dialects, Reading};
 use crate::syntax::document::Item;
-use crate::{Plan, System};
 
 /// The rules by which a scenario is read, resolved and checked.
 pub(crate) trait Dialect: Reading + Warning {}

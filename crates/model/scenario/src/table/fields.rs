@@ -1,12 +1,12 @@
 //! Reads the keys that are declared with a field, without a rule of their own.
 
 use plan::keys::{Declaration, Section, ValueSource};
+use plan::{Bandwidth, Distribution, Duration, Latency, Range, Rate, Ratio, Size, System};
 
 use super::Table;
 use super::report::Report;
 use super::values::{Read, integer, one_of};
 use crate::syntax::document::Item;
-use crate::{Bandwidth, Distribution, Duration, Latency, Range, Rate, Ratio, Size, System};
 
 impl<'d> Table<'d> {
     /// Sets those fields of a struct that are keys of this table. A missing or invalid key leaves its field as it is.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::{Problem, limits};
+use plan::{Problem, limits};
 
 /// Reads and decodes a text file of at most so many bytes. An error is a sentence that names the file.
 pub type ReadFile = fn(&Path, u64) -> Result<String, String>;

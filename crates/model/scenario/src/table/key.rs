@@ -2,9 +2,8 @@
 //!
 //! A string names a table, or a key inside a value, such as `p50` of a latency.
 
+use plan::Duration;
 use plan::keys::{Limit, TypedKey};
-
-use crate::Duration;
 
 /// The name of a key of any type.
 pub(crate) trait KeyName: Copy {

@@ -8,6 +8,7 @@ mod unknown;
 pub(crate) mod values;
 
 use plan::keys::{Choice, Declaration, TypedKey};
+use plan::{Problem, System};
 
 use self::key::{KeyName, KeyOf};
 use self::report::Report;
@@ -16,7 +17,6 @@ use crate::help::foreign::child_path;
 use crate::syntax::document::{Entry, Item, Node};
 use crate::syntax::programs::START_KEYS;
 use crate::syntax::span::Span;
-use crate::{Problem, System};
 
 /// A table being read.
 pub(crate) struct Table<'d> {
@@ -24,7 +24,7 @@ pub(crate) struct Table<'d> {
     pub(crate) span: Span,
     /// The table's name in error messages, such as `[cluster]`.
     label: String,
-    /// The path in [`crate::TABLES`], such as `cluster.broker`; `None` for a table that is a value.
+    /// The path in [`plan::TABLES`], such as `cluster.broker`; `None` for a table that is a value.
     path: Option<String>,
     known: Vec<&'static str>,
 }

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use plan::limits::REPORTED_ERRORS;
 use plan::location::{Location, SourceText, locate};
 use plan::secrets::hide_secrets;
+use plan::{Diagnostic, Problem, ScenarioError, System};
 
 use super::files::Files;
 use crate::help::dialect::Help;
-use crate::limits::REPORTED_ERRORS;
 use crate::syntax::document::ErrorSink;
 use crate::syntax::span::Span;
-use crate::{Diagnostic, Problem, ScenarioError, System};
 
 /// The values that error messages give as examples. They differ in a scenario without a cluster.
 #[derive(Clone, Copy, Default)]

@@ -1,6 +1,7 @@
 //! Reports the unknown keys of a table, each with help.
 
 use plan::diagnostic::{nearest, suggest};
+use plan::{FAULTS, Problem, System};
 
 use super::Table;
 use super::report::Report;
@@ -8,7 +9,6 @@ use crate::help::dialect::Help;
 use crate::help::foreign::{self, child_path};
 use crate::help::{misplaced, programs};
 use crate::syntax::document::Entry;
-use crate::{FAULTS, Problem, System};
 
 impl Table<'_> {
     /// Reports every key that was never requested, or that the grammar does not list.

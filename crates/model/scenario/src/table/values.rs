@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use plan::diagnostic::unknown;
 use plan::keys::Limit;
+use plan::{
+    Bandwidth, Condition, Distribution, Duration, Failures, Latency, Problem, Range, Rate, Ratio, Selector, Size,
+    limits,
+};
 
 use super::Table;
 use super::report::Report;
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
-use crate::{
-    Bandwidth, Condition, Distribution, Duration, Failures, Latency, Problem, Range, Rate, Ratio, Selector, Size,
-    limits,
-};
 
 /// A type that can be read from a TOML value.
 pub(crate) trait Read: Sized {

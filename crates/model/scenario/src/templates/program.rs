@@ -1,10 +1,11 @@
 //! Writes the commented scenario of `odradek new --command`.
 
 use indexmap::IndexSet;
+use plan::Terms;
 use plan::write::{string_array, text};
 
 use crate::help::templates::{Lines, ProgramTemplate, TemplateParts};
-use crate::{Terms, systems};
+use crate::systems;
 
 const ORDERED_FLOW_COMMENT: &str =
     "# Each input needs an output with the same JSON field `id`, in the order of its key.";
@@ -28,13 +29,11 @@ impl ProgramTemplate {
 
     /// Like [`ProgramTemplate::render`], without flows. `address` is the port and the path for requests. With `has_sample`, the
     /// caller of this function adds the input.
-    #[doc(hidden)]
     pub fn render_for_learning(&self, address: Option<(u16, &str)>, has_sample: bool) -> String {
         self.render_parts(address, false, !has_sample).0 + "\n[expect]\n"
     }
 
     /// Adds the options with which Java or Node.js uses less CPU time. `None` for any other command.
-    #[doc(hidden)]
     pub fn with_runtime_options(command: &[String]) -> Option<Vec<String>> {
         super::runtimes::with_faster_start(command)
     }

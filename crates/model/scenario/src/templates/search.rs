@@ -1,10 +1,11 @@
 //! Writes the variant `search`, which `odradek new` adds to every scenario.
 
 use plan::write::string_array;
+use plan::{Plan, System};
 
 use crate::draw::swarm::{MARK_FAMILIES, families};
 use crate::help::templates::SearchVariant;
-use crate::{Plan, System, systems};
+use crate::systems;
 
 /// The text of [`System::search_variant`].
 pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
@@ -12,7 +13,6 @@ pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
 }
 
 /// The variant `search` for a scenario with programs, whose clients have their libraries' timeouts.
-#[doc(hidden)]
 pub fn search_variant_for_programs(plan: &Plan, keeps_cluster: bool) -> String {
     let outages = plan.system.catalogue().long_outages;
     let seconds = outages.request.max(outages.session).millis() / 1000 + 110;

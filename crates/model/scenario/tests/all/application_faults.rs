@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Scenario, System};
+use odradek_scenario::Scenario;
+use plan::System;
 
 use crate::support::assert_round_trips;
 

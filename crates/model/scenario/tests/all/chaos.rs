@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{FaultKind, Plan, Scenario, Selector, template};
+use odradek_scenario::{Scenario, template};
+use plan::{FaultKind, Plan, Selector};
 
 use crate::support::assert_round_trips;
 
@@ -106,7 +107,7 @@ fn settings_vary_within_their_ranges_and_the_command_line_wins() {
         assert!((2_000..=30_000).contains(&lag), "{lag}");
     }
     let text = format!("{}\n[chaos]\n{vary}\n", template("t"));
-    let options = odradek_scenario::Options { set: vec!["cluster.brokers=7".into()], ..Default::default() };
+    let options = plan::Options { set: vec!["cluster.brokers=7".into()], ..Default::default() };
     let scenario = Scenario::parse_with("t.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
     assert!((0..9).all(|seed| scenario.resolve(seed, None).unwrap().cluster.brokers == 7));
 }
@@ -145,7 +146,7 @@ fn half_of_all_seeds_enable_a_quarter_of_the_buggify_marks() {
     let marks: usize = plans.iter().map(|plan| plan.buggify.len()).sum();
     let has_family = |name: &str| name.starts_with("errors/") || name.starts_with("thresholds/");
     assert!(!plans.iter().flat_map(|plan| &plan.buggify).any(|mark| has_family(mark)));
-    let max = 200 * odradek_scenario::BUGGIFY.iter().filter(|mark| !has_family(mark.name)).count();
+    let max = 200 * plan::BUGGIFY.iter().filter(|mark| !has_family(mark.name)).count();
     assert!((max / 5..=max / 3).contains(&marks), "{marks} of {max}");
     assert!(self::plans("buggify = false", 60).iter().all(|plan| plan.buggify.is_empty()));
 }
@@ -165,7 +166,7 @@ fn the_same_seed_draws_different_marks_in_another_scenario() {
 fn a_broker_with_a_replaced_disk_stays_down_until_it_has_left_every_isr() {
     let downtime = |chaos: &str| {
         let plans = plans(chaos, 60);
-        let down = |fault: &odradek_scenario::Fault| match &fault.kind {
+        let down = |fault: &plan::Fault| match &fault.kind {
             FaultKind::ReplaceDisk { down, .. } => *down,
             _ => None,
         };
@@ -204,7 +205,7 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
     let mut cores = BTreeSet::new();
     for seed in 0..40 {
         let plan = scenario.resolve(seed, None).unwrap();
-        let odradek_scenario::Core::Nodes(names) = &plan.core else { panic!("{:?}", plan.core) };
+        let plan::Core::Nodes(names) = &plan.core else { panic!("{:?}", plan.core) };
         assert_eq!(names.iter().filter(|name| name.starts_with("controller-")).count(), 2);
         assert_eq!(names.iter().filter(|name| name.starts_with("broker-")).count(), 2);
         assert_round_trips(&plan);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use odradek_scenario::{Condition, Function, Metrics, Target};
+use plan::{Condition, Function, Metrics, Target};
 
 /// Fake metrics, keyed by the text of function and target.
 struct FakeMetrics(BTreeMap<&'static str, i64>);

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use formats::{Generator, Record};
-use odradek_scenario::{Options, Plan, Scenario};
+use odradek_scenario::Scenario;
+use plan::{Options, Plan};
 
 use crate::support::assert_round_trips;
 

@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use odradek_scenario as scenario;
-use odradek_scenario::{Scenario, System};
+use odradek_scenario::Scenario;
+use plan::System;
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../..")
@@ -106,7 +107,7 @@ fn entries(system: System, name: &str) -> Vec<Entry> {
     let catalogue = system.catalogue();
     let named = |name, meaning| Entry::new(name, name, meaning);
     match name {
-        "faults" => scenario::FAULTS.iter().map(fault_entry).collect(),
+        "faults" => plan::FAULTS.iter().map(fault_entry).collect(),
         "selectors" => catalogue.selectors.iter().map(|it| Entry::new(it.name, it.form, it.meaning)).collect(),
         "conditions" => catalogue.functions.iter().map(|it| Entry::new(it.name, it.example, it.meaning)).collect(),
         "marks" => catalogue.marks.iter().map(|it| named(it.slug, it.meaning)).collect(),
@@ -115,12 +116,11 @@ fn entries(system: System, name: &str) -> Vec<Entry> {
         "arguments" => scenario::QUEUE_ARGUMENTS.iter().map(argument_entry).collect(),
         "settings" => catalogue.settings.iter().copied().flatten().map(setting_entry).collect(),
         "client oracles" | "cluster oracles" => {
-            let is_listed =
-                |it: &&scenario::Oracle| it.implemented && it.number.is_empty() == (name == "client oracles");
+            let is_listed = |it: &&plan::Oracle| it.implemented && it.number.is_empty() == (name == "client oracles");
             catalogue.oracles.iter().filter(is_listed).map(|it| named(it.slug, it.meaning)).collect()
         }
         "allowances" => allowance_entries(system),
-        "flow anomalies" => scenario::Flow::ANOMALIES.iter().map(|it| named(it.slug, it.meaning)).collect(),
+        "flow anomalies" => plan::Flow::ANOMALIES.iter().map(|it| named(it.slug, it.meaning)).collect(),
         path => {
             let keys = system.keys_of(if path == "scenario" { "" } else { path });
             keys.map(|it| Entry::new(it.name, &format!("{} = {}", it.name, it.example), it.meaning)).collect()
@@ -128,8 +128,8 @@ fn entries(system: System, name: &str) -> Vec<Entry> {
     }
 }
 
-fn fault_entry(form: &scenario::FaultForm) -> Entry {
-    let parameter = |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
+fn fault_entry(form: &plan::FaultForm) -> Entry {
+    let parameter = |it: &plan::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
     let parameters = Vec::from_iter(form.parameters.iter().map(parameter));
     Entry::new(form.name, form.name, form.meaning).with_cell(parameters.join(" "))
 }
@@ -140,12 +140,12 @@ fn argument_entry(argument: &scenario::QueueArgument) -> Entry {
     Entry::new(argument.name, &example, argument.meaning).with_cell(types.join(", "))
 }
 
-fn setting_entry(setting: &scenario::Setting) -> Entry {
+fn setting_entry(setting: &plan::Setting) -> Entry {
     let default = match (setting.default.value(), setting.kind) {
-        (scenario::Value::Unset, _) => "none".to_owned(),
-        (value, scenario::Kind::Seconds) => format!("{value} s"),
-        (value, scenario::Kind::Milliseconds) => format!("{value} ms"),
-        (value, scenario::Kind::Bytes) => format!("{value} bytes"),
+        (plan::Value::Unset, _) => "none".to_owned(),
+        (value, plan::Kind::Seconds) => format!("{value} s"),
+        (value, plan::Kind::Milliseconds) => format!("{value} ms"),
+        (value, plan::Kind::Bytes) => format!("{value} bytes"),
         (value, _) => value.to_string(),
     };
     Entry::new(setting.name, setting.name, setting.meaning).with_cell(default)
@@ -154,7 +154,7 @@ fn setting_entry(setting: &scenario::Setting) -> Entry {
 fn allowance_entries(system: System) -> Vec<Entry> {
     let evidence = read(&root().join(format!("tests/external/originals/allowances/{system}.toml")));
     let evidence: toml::Table = evidence.parse().expect("the evidence is TOML");
-    let entry = |rule: &scenario::AllowanceRule| {
+    let entry = |rule: &plan::AllowanceRule| {
         let release = evidence.get(rule.slug).and_then(|row| row.get("release")?.as_str());
         let mut entry = Entry::new(rule.slug, rule.slug, rule.meaning);
         entry.cells.extend([rule.releases.to_string(), release.unwrap_or("unconfirmed").into()]);
@@ -219,12 +219,12 @@ fn generate_table(marker: &str) -> String {
     let (system, name) = of_system.unwrap_or((System::Kafka, name));
     match name {
         "limits" => {
-            let limits = scenario::limits::table();
+            let limits = plan::limits::table();
             table(&["what", "limit"], limits.iter().map(|(label, limit)| vec![label.to_string(), limit.to_string()]))
         }
         "effects" => {
-            let row = |it: &scenario::Effect| vec![it.name().into(), code_list(it.signatures().iter().copied())];
-            table(&["effect", "signatures"], scenario::Effect::ALL.iter().map(row))
+            let row = |it: &plan::Effect| vec![it.name().into(), code_list(it.signatures().iter().copied())];
+            table(&["effect", "signatures"], plan::Effect::ALL.iter().map(row))
         }
         _ => {
             let own = entries(system, name).into_iter().filter(|it| !is_common(name, it));

@@ -1,6 +1,6 @@
 //! `[[service]]`, ports, aliases and the placeholders that name them.
 
-use odradek_scenario::{Options, Plan};
+use plan::{Options, Plan};
 
 const SERVICES: &str = r#"
 schema = 1

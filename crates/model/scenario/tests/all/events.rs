@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Condition, Duration, Fault, FaultKind, Plan, Scenario, Selector, System, Trigger};
+use odradek_scenario::Scenario;
+use plan::{Condition, Duration, Fault, FaultKind, Plan, Selector, System, Trigger};
 
 use crate::support::{assert_round_trips, faults, resolve_seeds};
 

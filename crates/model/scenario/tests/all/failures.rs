@@ -1,6 +1,6 @@
 //! The grammar of records that a consumer cannot process.
 
-use odradek_scenario::{Duration, Reaction};
+use plan::{Duration, Reaction};
 
 use crate::groups::parse;
 

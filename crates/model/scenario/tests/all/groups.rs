@@ -1,6 +1,6 @@
 //! The grammar of the consumer protocol and of share groups.
 
-use odradek_scenario::{CommitOffset, Plan, Selector};
+use plan::{CommitOffset, Plan, Selector};
 
 use crate::support::{assert_round_trips, overrides};
 

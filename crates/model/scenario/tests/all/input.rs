@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use odradek_scenario::{Duration, Payload, Plan, Scenario, Size, limits};
+use odradek_scenario::Scenario;
+use plan::{Duration, Payload, Plan, Size, limits};
 
 use crate::support::{resolve, try_resolve};
 

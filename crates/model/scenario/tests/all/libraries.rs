@@ -1,6 +1,7 @@
 //! The key `client`: each library's defaults, its warnings, and its round trip through a plan.
 
-use odradek_scenario::{ClientLibrary, Config, Plan, Scenario, ScenarioError};
+use odradek_scenario::Scenario;
+use plan::{ClientLibrary, Config, Plan, ScenarioError};
 
 const BASE: &str = r#"schema = 1
 name = "t"

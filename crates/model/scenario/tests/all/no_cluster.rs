@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Continuation, FaultGroup, Plan, Scenario};
+use odradek_scenario::{Continuation, Scenario};
+use plan::{FaultGroup, Plan};
 
 use crate::support::{assert_round_trips, parse_text};
 

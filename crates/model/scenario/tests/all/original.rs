@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use odradek_scenario::{Destination, Original, Plan, Properties, Scenario, Scope, Trigger};
+use odradek_scenario::{Destination, Properties, Scenario};
+use plan::{Original, Plan, Scope, Trigger};
 
 use crate::support::overrides;
 

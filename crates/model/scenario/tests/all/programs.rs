@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{FaultKind, FlowKey, ProgramTemplate, Scenario, Selector, System};
+use odradek_scenario::{ProgramTemplate, Scenario};
+use plan::{FaultKind, FlowKey, Selector, System};
 
 use crate::support::{assert_round_trips, parse_text, resolve};
 

@@ -1,6 +1,7 @@
 //! Property tests: parsing never panics, and every parsed scenario round-trips through its plan.
 
-use odradek_scenario::{Condition, Duration, Options, Plan, Rate, Scenario, Selector, Size, explain, template};
+use odradek_scenario::{Scenario, explain, template};
+use plan::{Condition, Duration, Options, Plan, Rate, Selector, Size};
 use proptest::prelude::*;
 
 /// A plan that uses every part of the grammar that is supported.

@@ -1,6 +1,7 @@
 //! Tests `tls` and `[[user]]`.
 
-use odradek_scenario::{Plan, Scenario};
+use odradek_scenario::Scenario;
+use plan::Plan;
 
 use crate::support::assert_round_trips;
 
@@ -72,11 +73,11 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
 #[test]
 fn a_name_is_secret_by_its_words() {
     for name in ["PGPASSWORD", "PAYMENT_KEY", "apiKey", "X-Api-Key", "Authorization", "SECRET_KEY_BASE", "MYSQL_PWD"] {
-        assert!(odradek_scenario::is_secret_name(name), "{name}");
+        assert!(plan::secrets::is_secret_name(name), "{name}");
     }
     for name in ["key", "PWD", "ROUTING_KEY", "Idempotency-Key", "TOKEN_URL", "password_encryption", "BYPASS", "author"]
     {
-        assert!(!odradek_scenario::is_secret_name(name), "{name}");
+        assert!(!plan::secrets::is_secret_name(name), "{name}");
     }
 }
 

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use odradek_scenario as scenario;
-use odradek_scenario::{
-    ClusterView, Config, Distribution, Duration, Plan, Rate, Scenario, Scope, Selector, Size, Value, explain, template,
-};
+use odradek_scenario::{Scenario, explain, template};
+use plan::{ClusterView, Config, Distribution, Duration, Plan, Rate, Scope, Selector, Size, Value};
 
 #[test]
 fn quantities_parse_and_print_exactly() {
@@ -135,7 +134,7 @@ fn each_spelling_of_a_cleanup_policy_and_a_flush_interval_of_zero_are_accepted()
 
 #[test]
 fn every_default_is_valid_and_no_setting_name_is_a_prefix_of_another() {
-    let all: Vec<_> = scenario::settings().collect();
+    let all: Vec<_> = plan::all_settings().collect();
     for setting in &all {
         match setting.default.value() {
             Value::Unset => {}
@@ -192,7 +191,7 @@ fn the_schedule_seed_follows_the_seed_unless_it_is_given() {
     let schedule_seed_of = |seed, schedule| scenario.resolve(seed, schedule).expect("small seeds").schedule_seed;
     assert_eq!(schedule_seed_of(1, None), schedule_seed_of(1, None));
     assert_ne!(schedule_seed_of(1, None), schedule_seed_of(2, None));
-    assert!(schedule_seed_of(1, None) < scenario::SEED_LIMIT);
+    assert!(schedule_seed_of(1, None) < plan::SEED_LIMIT);
     assert_eq!(schedule_seed_of(1, Some(9)), 9);
 }
 
@@ -231,13 +230,13 @@ fn conflicting_settings_disable_default_idempotence() {
 
 #[test]
 fn flaws_have_all_numbers_unique_names_and_known_oracles() {
-    let numbers: BTreeSet<u32> = scenario::FLAWS.iter().map(|flaw| flaw.number).collect();
+    let numbers: BTreeSet<u32> = plan::FLAWS.iter().map(|flaw| flaw.number).collect();
     assert_eq!(numbers, (0..=82).collect(), "0 is ours, the canary");
-    let names: BTreeSet<&str> = scenario::FLAWS.iter().map(|flaw| flaw.name).collect();
-    assert_eq!(names.len(), scenario::FLAWS.len(), "names are unique");
-    for flaw in scenario::FLAWS {
+    let names: BTreeSet<&str> = plan::FLAWS.iter().map(|flaw| flaw.name).collect();
+    assert_eq!(names.len(), plan::FLAWS.len(), "names are unique");
+    for flaw in plan::FLAWS {
         for oracle in flaw.caught_by.split(", ") {
-            let known = scenario::ORACLES.iter().any(|entry| entry.number == oracle || entry.slug == oracle);
+            let known = plan::ORACLES.iter().any(|entry| entry.number == oracle || entry.slug == oracle);
             assert!(known, "{} is caught by {oracle}", flaw.name);
         }
     }
@@ -319,7 +318,7 @@ fn every_documented_key_is_known_to_the_reader() {
             "phases.settle" => format!("{{ {} = {} }}", key.name, key.example),
             _ => key.example.to_owned(),
         };
-        let options = scenario::Options { set: vec![format!("{path}={value}")], ..scenario::Options::default() };
+        let options = plan::Options { set: vec![format!("{path}={value}")], ..plan::Options::default() };
         if let Err(error) = Scenario::parse_with("t", &text, &options) {
             // Some keys exclude each other, or refer to names that the template lacks.
             let error = error.to_string();
@@ -333,23 +332,23 @@ fn every_documented_key_is_known_to_the_reader() {
 
 #[test]
 fn every_fault_kind_parses_with_its_required_parameters() {
-    for form in scenario::FAULTS {
+    for form in plan::FAULTS {
         let mut text = template("t");
         text.push_str(&format!("\n[[fault]]\nat = \"1s\"\nkind = \"{}\"\n", form.name));
         for parameter in form.parameters.iter().filter(|parameter| parameter.required) {
             let value = match (parameter.takes, parameter.name) {
-                (scenario::Takes::Selector, "to") => "\"other(brokers)\"",
-                (scenario::Takes::Selector, _) => "\"broker-1\"",
-                (scenario::Takes::Latency, _) => "{ p50 = \"1ms\", p99 = \"2ms\" }",
-                (scenario::Takes::Api, _) => "\"Fetch\"",
-                (scenario::Takes::Until | scenario::Takes::Duration, _) => "\"10s\"",
-                (scenario::Takes::Condition, _) => "\"in-sync()\"",
-                (scenario::Takes::Ratio, _) => "\"1%\"",
-                (scenario::Takes::Count, _) => "6",
-                (scenario::Takes::Counts, _) => "[1, 2]",
-                (scenario::Takes::Settings, _) => "{ min.insync.replicas = 1 }",
-                (scenario::Takes::Consumer, _) => "\"mail-service\"",
-                (scenario::Takes::Topic, _) => "\"orders\"",
+                (plan::Takes::Selector, "to") => "\"other(brokers)\"",
+                (plan::Takes::Selector, _) => "\"broker-1\"",
+                (plan::Takes::Latency, _) => "{ p50 = \"1ms\", p99 = \"2ms\" }",
+                (plan::Takes::Api, _) => "\"Fetch\"",
+                (plan::Takes::Until | plan::Takes::Duration, _) => "\"10s\"",
+                (plan::Takes::Condition, _) => "\"in-sync()\"",
+                (plan::Takes::Ratio, _) => "\"1%\"",
+                (plan::Takes::Count, _) => "6",
+                (plan::Takes::Counts, _) => "[1, 2]",
+                (plan::Takes::Settings, _) => "{ min.insync.replicas = 1 }",
+                (plan::Takes::Consumer, _) => "\"mail-service\"",
+                (plan::Takes::Topic, _) => "\"orders\"",
                 (_, "partition") => "\"orders/0\"",
                 (_, _) => "\"orders\"",
             };
@@ -365,11 +364,11 @@ fn every_fault_kind_parses_with_its_required_parameters() {
         if form.name == "lock-tables" {
             text += "[[server]]\nname = 'db'\npreset = 'postgres'\n";
         }
-        let in_group = form.parameters.iter().any(|parameter| matches!(parameter.takes, scenario::Takes::Consumer));
+        let in_group = form.parameters.iter().any(|parameter| matches!(parameter.takes, plan::Takes::Consumer));
         if in_group {
             text = text.replace("name   = \"mail-service\"\n", "name   = \"mail-service\"\ngroup  = \"mail\"\n");
         }
-        let options = scenario::Options { set: vec!["cluster.brokers=4".to_owned()], ..scenario::Options::default() };
+        let options = plan::Options { set: vec!["cluster.brokers=4".to_owned()], ..plan::Options::default() };
         match Scenario::parse_with("t.toml", &text, &options) {
             Ok(scenario) => {
                 let plan = scenario.resolve(0, None).expect("0 is a seed");
@@ -388,7 +387,7 @@ fn every_fault_kind_parses_with_its_required_parameters() {
 fn the_default_oracles_are_the_implemented_ones() {
     let selected_oracles = |always: &str| plan(|text| text.replace("[\"default\"]", always)).expect.oracles();
     let implemented: Vec<&str> =
-        scenario::ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug).collect();
+        plan::ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug).collect();
     assert_eq!(selected_oracles("[\"default\"]"), implemented);
     assert_eq!(selected_oracles("[\"lost-write\", \"log-shape\"]"), ["log-shape", "lost-write"]);
     assert_eq!(selected_oracles("[\"default\", \"-liveness\"]").len(), implemented.len() - 1);

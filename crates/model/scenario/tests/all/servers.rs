@@ -1,6 +1,7 @@
 //! Reading and writing `[[server]]`.
 
-use odradek_scenario::{Plan, Scenario};
+use odradek_scenario::Scenario;
+use plan::Plan;
 
 use crate::support::{assert_round_trips, summarize};
 

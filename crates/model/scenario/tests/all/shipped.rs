@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use odradek_scenario as scenario;
-use odradek_scenario::{Options, Plan, Scenario};
+use odradek_scenario::Scenario;
+use plan::{Options, Plan};
 
 /// Every scenario file, also in subfolders.
 fn files(folder: &Path) -> Vec<PathBuf> {

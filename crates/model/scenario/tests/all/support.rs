@@ -1,6 +1,7 @@
 //! Reads scenarios that a test holds in memory.
 
-use odradek_scenario::{Diagnostic, Fault, Options, Plan, Scenario, ScenarioError};
+use odradek_scenario::Scenario;
+use plan::{Diagnostic, Fault, Options, Plan, ScenarioError};
 
 /// The options with these values of `--set`.
 pub fn overrides(set: &[&str]) -> Options {

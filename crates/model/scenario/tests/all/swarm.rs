@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{ClientLibrary, Duration, Fault, Options, Plan, ProgramTemplate, Scenario, System, Trigger};
+use odradek_scenario::{ProgramTemplate, Scenario};
+use plan::{ClientLibrary, Duration, Fault, Options, Plan, System, Trigger};
 
 use crate::support::{assert_round_trips, overrides, resolve_seeds};
 
@@ -55,7 +56,7 @@ fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
 #[test]
 #[ignore = "slow"]
 fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
-    let flaw = odradek_scenario::FLAWS.iter().find(|it| it.implemented && it.needs_controllers()).unwrap();
+    let flaw = plan::FLAWS.iter().find(|it| it.implemented && it.needs_controllers()).unwrap();
     let plans = resolve_seeds(OPEN, &[&format!("cluster.flaws=[\"{}\"]", flaw.name)], 60);
     let sizes: BTreeSet<u32> = plans.iter().map(|plan| plan.cluster.controllers).collect();
     assert_eq!(sizes, BTreeSet::from([1, 3, 5]));

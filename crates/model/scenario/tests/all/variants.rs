@@ -1,6 +1,7 @@
 //! Variants with tables of their own, on other systems, and as the default.
 
-use odradek_scenario::{Options, Plan, Scenario, ScenarioError, System};
+use odradek_scenario::Scenario;
+use plan::{Options, Plan, ScenarioError, System};
 
 use crate::support::overrides;
 

@@ -1,6 +1,7 @@
 //! Legal but probably unintended input gets a warning before the run, with the line to change.
 
-use odradek_scenario::{Plan, Scenario, template};
+use odradek_scenario::{Scenario, template};
+use plan::Plan;
 
 /// The plan of the template with ZooKeeper for seed 1, after a change to its text.
 fn plan(change: impl Fn(String) -> String) -> Plan {
@@ -118,7 +119,7 @@ fn group_warnings(changes: &[(&str, &str)]) -> Vec<String> {
     });
     let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
     let warnings = scenario.resolve(1, None).expect("1 is a seed").warnings();
-    let summarize = |it: &odradek_scenario::Diagnostic| match &it.suggestion {
+    let summarize = |it: &plan::Diagnostic| match &it.suggestion {
         Some(help) => format!("{}: {} [{help}]", it.line, it.message),
         None => format!("{}: {}", it.line, it.message),
     };

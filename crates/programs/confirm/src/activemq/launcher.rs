@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use original::activemq::launcher::{self, HEAP, LOG_OPTIONS, SOURCES};
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 
 use super::release::{ActiveMq, classpath};

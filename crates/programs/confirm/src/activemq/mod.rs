@@ -14,8 +14,8 @@ use std::sync::Arc;
 use host::real::RealWorld;
 use original::activemq::observable;
 pub use original::activemq::release;
-use scenario::{Condition, Fault, Plan};
-use sim::Outcome;
+use outcome::Outcome;
+use plan::{Condition, Fault, Plan};
 use trace::Event;
 
 use self::release::ActiveMq;
@@ -37,8 +37,8 @@ const LABELS: Labels = Labels {
 };
 
 impl Release for ActiveMq {
-    fn system(&self) -> scenario::System {
-        scenario::System::ActiveMq
+    fn system(&self) -> plan::System {
+        plan::System::ActiveMq
     }
 
     fn version(&self) -> &str {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use host::real::RealWorld;
 use original::activemq::observer::Observer;
 use original::activemq::status::Status;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name, broker_name};
 
 use crate::machines::Machines;

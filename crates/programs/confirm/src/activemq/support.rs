@@ -1,6 +1,6 @@
 //! Lists the parts of a plan that real ActiveMQ over a local folder cannot follow.
 
-use scenario::{ClientKind, Fault, FaultKind, Plan, STORE_NODE, Selector};
+use plan::{ClientKind, Fault, FaultKind, Plan, STORE_NODE, Selector};
 use trace::{BrokerList, Event, EventKind};
 
 use super::release::ActiveMq;

@@ -1,6 +1,6 @@
 //! Compares the brokers that became the primary in the two runs.
 
-use scenario::Plan;
+use plan::Plan;
 use trace::{Event, EventKind, Name, broker_id};
 
 use crate::compare::Row;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use original::kafka::launch::{CLUSTER_ID, LOG4J, LOG4J2};
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 
 use super::properties::{Role, properties};

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use host::real::RealWorld;
 pub use original::kafka::release;
 use original::kafka::{groups, observable, properties};
-use scenario::{Condition, Plan};
-use sim::Outcome;
+use outcome::Outcome;
+use plan::{Condition, Plan};
 use trace::{Event, EventKind};
 
 use self::release::Kafka;
@@ -34,8 +34,8 @@ use crate::simulation::warmup;
 use crate::system::{Release, System};
 
 impl Release for Kafka {
-    fn system(&self) -> scenario::System {
-        scenario::System::Kafka
+    fn system(&self) -> plan::System {
+        plan::System::Kafka
     }
 
     fn version(&self) -> &str {

@@ -9,7 +9,7 @@ use host::real::RealWorld;
 use original::kafka::connection::{EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, Requests};
 use original::kafka::observer::{NodeEvents, ObservedState, Observer, Record};
 use original::kafka::properties::CONTROLLER_PORT;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name, broker_name};
 
 use crate::kafka::connection::Connection;

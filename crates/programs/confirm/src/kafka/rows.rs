@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::{Event, EventKind, Partition};
 
 use super::outage::startup_seconds;

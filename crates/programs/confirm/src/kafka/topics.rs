@@ -1,7 +1,7 @@
 //! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
 
 use plan::keys::Section;
-use scenario::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_TOPIC, Topic};
+use plan::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 

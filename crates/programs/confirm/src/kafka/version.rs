@@ -1,11 +1,11 @@
 //! Lists the settings of a plan that a release of Kafka cannot match.
 
+use ::plan::Plan;
 use original::kafka::release::Kafka;
 use original::kafka::version::{
     ELR, OLDEST_WITH_ELR, VERSION, elr_level, missing_zookeeper_mode, parse_version, planned_version, removed_setting,
     supported_version, unsupported_versions,
 };
-use scenario::Plan;
 
 use crate::error::ConfirmError;
 use crate::plan::Obstacle;
@@ -49,7 +49,7 @@ pub fn unsupported_settings(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
     if (parse_version(&planned_version(plan, 1)) >= OLDEST_WITH_MIN_ISR_CAP)
         != (parse_version(release) >= OLDEST_WITH_MIN_ISR_CAP)
     {
-        let has_too_few_replicas = |topic: scenario::Topic| {
+        let has_too_few_replicas = |topic: ::plan::Topic| {
             topic.effective_config(&plan.cluster).integer("min.insync.replicas") > i64::from(topic.replication)
         };
         for topic in plan.topics.iter().filter(|topic| plan.versions(topic).any(has_too_few_replicas)) {

@@ -1,7 +1,7 @@
 //! Finds the differences between two runs on a queue broker that chance or a slow machine has caused.
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::{Event, EventKind, Name, broker_id};
 
 use super::Labels;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::{Plan, Producer};
+use plan::{Plan, Producer};
 use trace::{Event, EventKind, Name, PublishFailure};
 
 use crate::outage::Interval;

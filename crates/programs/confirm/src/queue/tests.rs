@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use scenario::Plan;
-use sim::Outcome;
+use outcome::Outcome;
+use plan::Plan;
 use trace::{Event, EventKind, Name, broker_name};
 
 use crate::testing::{queue_plan, rabbitmq};

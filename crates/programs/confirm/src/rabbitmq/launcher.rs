@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use original::rabbitmq::config::{COOKIE, advanced_config, rabbitmq_conf};
-use scenario::Plan;
+use plan::Plan;
 
 use super::release::RabbitMq;
 use super::version::is_applied;

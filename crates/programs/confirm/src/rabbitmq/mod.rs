@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use host::real::RealWorld;
 pub use original::rabbitmq::release;
-use scenario::{Condition, Plan};
-use sim::Outcome;
+use outcome::Outcome;
+use plan::{Condition, Plan};
 use trace::Event;
 
 use self::release::RabbitMq;
@@ -36,8 +36,8 @@ const LABELS: Labels = Labels {
 const MARKS: [&str; 5] = ["leader-changed", "redelivered", "publish-nacked", "publish-returned", "retried"];
 
 impl Release for RabbitMq {
-    fn system(&self) -> scenario::System {
-        scenario::System::RabbitMq
+    fn system(&self) -> plan::System {
+        plan::System::RabbitMq
     }
 
     fn version(&self) -> &str {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use host::real::RealWorld;
 use original::rabbitmq::observer::Observer;
 use original::rabbitmq::status::Status;
-use scenario::Plan;
+use plan::Plan;
 use trace::{EventId, Name};
 
 use crate::machines::Machines;

@@ -1,7 +1,7 @@
 //! Compares the leaders of queues and their delivery limits in the two runs.
 
-use scenario::{Plan, Queue, QueueType};
-use sim::Outcome;
+use outcome::Outcome;
+use plan::{Plan, Queue, QueueType};
 use trace::{Event, broker_id};
 
 use super::LABELS;

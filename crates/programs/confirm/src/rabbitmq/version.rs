@@ -1,6 +1,6 @@
 //! Matches the plan to the installed release, and lists the parts that real RabbitMQ cannot follow.
 
-use scenario::{Plan, QueueType};
+use ::plan::{Plan, QueueType};
 use trace::BrokerList;
 
 use super::release::RabbitMq;

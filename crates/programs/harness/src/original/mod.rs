@@ -18,7 +18,7 @@ use std::rc::Rc;
 use harness::component::ExternalNodes;
 use harness::context::{Observer, RunContext};
 use host::{Framing, Host, LocalBoxFuture};
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
 use servers::inputs::Inputs;
 use servers::{Cache, InitialData};
 use sorted::Map;

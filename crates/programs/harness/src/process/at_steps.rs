@@ -90,7 +90,6 @@ impl Process<'_> {
             }
             Action::Output(output) => (Found::default(), Effect::Output(output)),
             Action::Synced(file) => (self.steps.in_sync(&file), Effect::Nothing),
-            _ => return ControlFlow::Continue(()),
         };
         let faults = self.steps.due_faults(&found, true);
         if faults.is_empty() {

@@ -25,7 +25,7 @@ use harness::judge::Finding;
 use harness::judge::Judge;
 use host::BoxFuture;
 use images::Container;
-use oracle::FreshRead;
+use judge::FreshRead;
 use plan::{Plan, Server};
 use processes::Input;
 use servers::{InitialData, Installation, presets};

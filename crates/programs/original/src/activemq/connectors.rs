@@ -3,7 +3,7 @@
 use activemq_harness::{
     JMS_PRODUCER_PORT, OPENWIRE_OPTIONS, OPENWIRE_PORT, STOMP_PORT, may_have_native_clients, uses_jms_producer_port,
 };
-use scenario::{Plan, WireProtocol};
+use plan::{Plan, WireProtocol};
 
 use super::release::ActiveMq;
 

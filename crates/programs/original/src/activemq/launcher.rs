@@ -5,8 +5,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use plan::Plan;
 use program_harness::original::{CachedFolder, Launch};
-use scenario::Plan;
 
 use super::connectors;
 use super::release::ActiveMq;

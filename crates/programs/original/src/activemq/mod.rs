@@ -12,7 +12,7 @@ mod store;
 mod support;
 
 use outcome::Warning;
-use scenario::{Condition, Plan, System};
+use plan::{Condition, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train, queue};

@@ -1,6 +1,6 @@
 //! Lists the conditions that can be evaluated on real ActiveMQ, from the observer's and the services' events.
 
-use scenario::{Condition, Plan, Target};
+use plan::{Condition, Plan, Target};
 
 use crate::queue;
 

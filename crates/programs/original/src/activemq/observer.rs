@@ -2,7 +2,7 @@
 //!
 //! [`super::observable`] lists the checks that these events support.
 
-use scenario::{Plan, Queue, STORE_NODE};
+use plan::{Plan, Queue, STORE_NODE};
 use sorted::Map;
 use trace::{BrokerList, EventKind, Name, QueueType};
 

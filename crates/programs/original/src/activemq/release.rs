@@ -14,7 +14,6 @@ const MIN_JAVA_VERSION: u32 = 17;
 
 /// The reason why ActiveMQ cannot be run.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ActiveMqError {
     /// The folder cannot be read.
     #[error("{0}: {1}; name a folder with the jars of ActiveMQ Classic")]
@@ -32,7 +31,6 @@ pub enum ActiveMqError {
 
 /// A release of ActiveMQ Classic on this machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct ActiveMq {
     /// The release's version, such as `6.3.3`.
     pub version: String,

@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
+use plan::{Plan, STORE_NODE};
 use program_harness::original::{Launch, Original, Probe};
-use scenario::{Plan, STORE_NODE, Scenario};
+use scenario::Scenario;
 use sorted::Map;
 use trace::{EventKind, Name, broker_id};
 

@@ -1,7 +1,7 @@
 //! Lists the parts of a plan that the original ActiveMQ follows only in part.
 
 use outcome::Warning;
-use scenario::{ClientKind, Plan};
+use plan::{ClientKind, Plan};
 
 /// A warning for each service that stands for the Java client. Such a service speaks AMQP, and only the built-in broker
 /// treats it as a client of OpenWire.

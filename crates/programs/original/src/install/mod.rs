@@ -7,7 +7,7 @@ mod tool;
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 
-use scenario::System;
+use plan::System;
 
 pub(crate) use self::maven::Artifact;
 use crate::kafka::version::parse_version;

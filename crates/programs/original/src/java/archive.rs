@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex};
 use harness::context::Observer;
 use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
+use plan::Plan;
 use program_harness::original::{CachedFolder, Launch, Original, Probe, folder_of};
-use scenario::Plan;
 use sorted::Set;
 use trace::{EventId, Name};
 

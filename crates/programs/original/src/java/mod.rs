@@ -53,7 +53,7 @@ pub fn jars(path: &Path) -> Result<Vec<PathBuf>, String> {
 ///
 /// # Errors
 /// If a plugin has no jar, with a line of `help:`.
-pub fn plugin_jars(plan: &scenario::Plan) -> Result<Vec<PathBuf>, String> {
+pub fn plugin_jars(plan: &plan::Plan) -> Result<Vec<PathBuf>, String> {
     let jars = plan.original.plugins.iter().map(|plugin| jars(Path::new(plugin))).collect::<Result<Vec<_>, _>>();
     let help = "give each entry of `original.plugins` the path of a jar or of a folder with jars";
     jars.map(|jars| jars.concat()).map_err(|error| format!("{error}\nhelp: {help}"))

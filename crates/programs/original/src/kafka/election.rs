@@ -25,7 +25,7 @@ pub(super) fn first_vote(run: &RunContext, role: Role) -> Option<(String, Vec<u8
 }
 
 /// Dedicated controllers come before the brokers, and combined ones are the first brokers.
-fn voters(plan: &scenario::Plan) -> Vec<Role> {
+fn voters(plan: &::plan::Plan) -> Vec<Role> {
     Role::all(plan).into_iter().take(plan.cluster.controllers as usize).collect()
 }
 

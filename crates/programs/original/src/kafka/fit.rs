@@ -1,6 +1,6 @@
 //! Decides whether a release of Kafka can run a plan.
 
-use scenario::Plan;
+use ::plan::Plan;
 
 use super::release::Kafka;
 use super::version::{

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use plan::Plan;
 use program_harness::original::CachedFolder;
-use scenario::Plan;
 
 use super::launch::{CLUSTER_ID, Runnable};
 use super::properties::Role;

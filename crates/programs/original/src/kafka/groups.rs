@@ -1,6 +1,6 @@
 //! Finds the groups of a plan and their types.
 
-use scenario::{Consumer, Plan};
+use plan::{Consumer, Plan};
 use sorted::Map;
 use trace::{GroupType, Name};
 

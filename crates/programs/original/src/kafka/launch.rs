@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use plan::Plan;
 use program_harness::original::Launch;
-use scenario::Plan;
 
 use super::format::Formatted;
 use super::properties::{Role, entries, render};

@@ -14,7 +14,7 @@ pub mod release;
 mod simulated;
 pub mod version;
 
-use scenario::{Condition, Plan, System};
+use plan::{Condition, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
-use scenario::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC};
+use plan::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC};
 
 use super::release::Kafka;
 use super::version::{self, VERSION};

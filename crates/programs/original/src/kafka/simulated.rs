@@ -7,9 +7,10 @@ use std::sync::Arc;
 use harness::context::Observer;
 use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
+use plan::{Options, Plan};
 use program_harness::original::{Launch, Original, Probe};
-use scenario::{Options, Plan, Scenario};
+use scenario::Scenario;
 use trace::{EventId, Name};
 
 use super::election::first_vote;

@@ -1,6 +1,6 @@
 //! Matches a release's protocol version, metadata version and features to the plan.
 
-use scenario::Plan;
+use ::plan::Plan;
 
 use super::release::Kafka;
 

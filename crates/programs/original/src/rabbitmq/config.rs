@@ -1,6 +1,6 @@
 //! Translates a scenario's settings to a node's `rabbitmq.conf` and `advanced.config`.
 
-use scenario::Plan;
+use plan::Plan;
 
 /// The secret that the nodes share. Nothing outside the run can reach them.
 pub const COOKIE: &str = "odradek-confirm";

@@ -1,6 +1,6 @@
 //! Builds the definitions file with which the first broker adds a plan's virtual hosts, users and policies.
 
-use scenario::{Plan, QueueType};
+use plan::{Plan, QueueType};
 use serde_json::json;
 
 /// The file's name in a node's working folder.

@@ -1,6 +1,6 @@
 //! Decides whether a release of RabbitMQ can run a plan in simulated time.
 
-use scenario::Plan;
+use plan::Plan;
 use trace::BrokerList;
 
 use super::release::RabbitMq;

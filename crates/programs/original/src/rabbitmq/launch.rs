@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use plan::Plan;
 use program_harness::original::{CachedFolder, Launch};
-use scenario::Plan;
 use tracer::WORKING_DIRECTORY;
 
 use super::config::{COOKIE, advanced_config, rabbitmq_conf};

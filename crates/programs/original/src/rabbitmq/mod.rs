@@ -12,7 +12,7 @@ mod simulated;
 pub mod status;
 mod training;
 
-use scenario::{Condition, Fault, FaultKind, Plan, System};
+use plan::{Condition, Fault, FaultKind, Plan, System};
 
 use crate::product::{Folders, Product};
 use crate::{NewOriginal, Train, queue};

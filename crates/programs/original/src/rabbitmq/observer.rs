@@ -2,7 +2,7 @@
 //!
 //! [`crate::queue`] lists the checks that these events support.
 
-use scenario::{Plan, Queueing};
+use plan::{Plan, Queueing};
 use sorted::Map;
 use trace::{BrokerList, Detector, EventKind, Name, QueueType};
 
@@ -88,7 +88,7 @@ impl Observer {
 
     /// A node names only the master of a mirrored queue, and the policy puts a mirror on every other node.
     fn add_mirrors(&self, status: &mut Status) {
-        for planned in self.queueing.queues.iter().filter(|it| it.queue_type == scenario::QueueType::Mirrored) {
+        for planned in self.queueing.queues.iter().filter(|it| it.queue_type == plan::QueueType::Mirrored) {
             if let Some(queue) = status.queues.get_mut(&Name::new(&planned.name)) {
                 (queue.queue_type, queue.brokers) = (QueueType::Mirrored, BrokerList::new(1..=self.brokers as i32));
             }

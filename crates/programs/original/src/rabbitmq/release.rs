@@ -9,7 +9,6 @@ const SCRIPTS: [&str; 3] =
 
 /// The reason why RabbitMQ cannot be run.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RabbitMqError {
     /// No folder was named, and the PATH leads to no installation.
     #[error(
@@ -30,7 +29,6 @@ pub enum RabbitMqError {
 
 /// An installation of RabbitMQ on this machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct RabbitMq {
     /// The release's version, such as `4.2.5`.
     pub version: String,
@@ -71,7 +69,6 @@ impl RabbitMq {
     }
 
     /// An installation without files, for tests.
-    #[doc(hidden)]
     pub fn without_files(version: &str) -> RabbitMq {
         RabbitMq { version: version.to_owned(), script: "rabbitmq-server".into(), erlang: "bin".into() }
     }

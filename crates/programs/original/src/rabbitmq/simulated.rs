@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use harness::context::RunContext;
 use host::{Host, LocalBoxFuture};
+use plan::Plan;
 use program_harness::original::{Launch, Original, Probe};
-use scenario::Plan;
 use sorted::Map;
 use trace::{Name, broker_id};
 

@@ -11,8 +11,9 @@ use std::sync::{Arc, Mutex};
 
 use harness::context::RunContext;
 use host::{Host, LocalBoxFuture};
+use plan::{Options, Plan, QueueType};
 use program_harness::original::{CachedFolder, Launch, Original, Probe, folder_of};
-use scenario::{Options, Plan, QueueType, Scenario};
+use scenario::Scenario;
 use sorted::Map;
 use trace::{Name, broker_name};
 

@@ -100,7 +100,6 @@ pub fn product(preset: ServerPreset) -> &'static Product {
         ServerPreset::OpenSearch => &search::OPENSEARCH.product,
         ServerPreset::Elasticsearch => &search::ELASTICSEARCH.product,
         ServerPreset::ClickHouse => &clickhouse::PRODUCT,
-        other => unreachable!("the preset {other} has no module"),
     }
 }
 
@@ -116,7 +115,6 @@ pub fn new(preset: ServerPreset, server: Server, installation: Installation) -> 
             Box::new(search::Search { server, installation, engine: &search::ELASTICSEARCH })
         }
         ServerPreset::ClickHouse => Box::new(clickhouse::ClickHouse { server, installation }),
-        other => unreachable!("the preset {other} has no module"),
     }
 }
 

@@ -85,7 +85,6 @@ impl Kind {
             ServerPreset::MySql => Some(Kind::MySql),
             ServerPreset::Redis => Some(Kind::Redis),
             ServerPreset::MongoDb => Some(Kind::MongoDb),
-            _ => None,
         }
     }
 

@@ -181,7 +181,6 @@ impl Program {
 
     /// For tests: saves a checkpoint in an empty file, kills the program and restores it. Returns the reason if the program could
     /// not be saved, and so goes on.
-    #[doc(hidden)]
     pub fn save_and_restore(&mut self, file: &File) -> io::Result<Option<String>> {
         let Kind::Live(program) = &mut self.0 else { return Err(io::ErrorKind::Unsupported.into()) };
         let mut output = BufWriter::new(file);

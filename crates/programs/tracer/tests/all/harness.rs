@@ -136,7 +136,6 @@ impl Run {
                 outputs.push(output);
                 ControlFlow::Break(())
             }
-            other => panic!("{other:?}"),
         })?;
         step.outputs.splice(..0, outputs);
         if self.stepping == Stepping::Restored && !matches!(step.next, Next::Exited(_)) {

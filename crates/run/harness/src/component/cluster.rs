@@ -1,7 +1,7 @@
 //! The operations that only a cluster of brokers has: its faults and its disks.
 
 use host::sim::WorldOptions;
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
 use plan::Plan;
 use state::ClusterState;
 use trace::{EventId, Name};

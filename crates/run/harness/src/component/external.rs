@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use host::{Host, LocalBoxFuture};
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
 use trace::{EventId, Name};
 
 use crate::context::RunContext;

@@ -13,7 +13,7 @@ use std::rc::Rc;
 
 use host::BoxFuture;
 pub use judge::FaultPeriod;
-use oracle::{Context, FreshRead};
+use judge::{Context, FreshRead};
 use plan::Plan;
 use trace::EventId;
 

@@ -1,7 +1,6 @@
 //! Gives each check of a plan its result, from the violations and the vacuous checks of its run.
 
-use judge::{Finding, FindingSubject};
-use oracle::Summary;
+use judge::{Finding, FindingSubject, Summary};
 use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
 use plan::{Plan, Query};
 

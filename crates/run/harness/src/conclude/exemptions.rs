@@ -1,6 +1,6 @@
 //! Decides which `eventually` conditions depend on a partition, queue or client that provably cannot recover.
 
-use oracle::LivenessExemption;
+use judge::LivenessExemption;
 use plan::{Comparison, Condition, Consumer, Plan, Producer, TRANSACTIONS_TOPIC, Target};
 
 use crate::topology::Topology;

@@ -25,8 +25,7 @@ pub mod warnings;
 
 use std::collections::BTreeMap;
 
-use judge::Finding;
-use oracle::{GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
+use judge::{Finding, GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use outcome::{
     CheckKind, CheckRecord, Conclusion, ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records,
     RunRecord, Verdict, ViolationRecord,

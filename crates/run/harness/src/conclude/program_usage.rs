@@ -1,6 +1,6 @@
 //! Compares the use that programs really made of the cluster with their declarations, and says what a run could not check.
 
-use oracle::Summary;
+use judge::Summary;
 use plan::{Plan, Terms};
 use sorted::Set;
 use state::ClusterState;
@@ -32,7 +32,7 @@ pub(super) fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary
             (plan.consumers.iter().find(|it| it.name == service), plan.producers.iter().find(|it| it.name == service));
         let nodes = || summary.programs.iter().filter(move |row| service_of(row.node) == service);
         let union =
-            |names: fn(&oracle::ProgramRow) -> &Set<Name>| nodes().flat_map(names).map(|name| name.as_str()).collect();
+            |names: fn(&judge::ProgramRow) -> &Set<Name>| nodes().flat_map(names).map(|name| name.as_str()).collect();
         let writes = summary.clients.iter().filter(|row| service_of(row.client) == service && row.records.acked > 0);
         // A program names its subscriptions to ActiveMQ's topics itself.
         let inputs =

@@ -1,6 +1,6 @@
 //! Formats the fates of acknowledged records for a run's record, digest, tables and verdict.
 
-use oracle::{Fate, FateRow};
+use judge::{Fate, FateRow};
 use outcome::{FateRecord, RunRecord};
 use plan::Terms;
 use sorted::Map;
@@ -13,7 +13,7 @@ pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
         reader: row.reader.to_string(),
         acked: row.acked,
         fates: row.counts.clone().into_iter().collect(),
-        causes: row.causes.iter().map(oracle::FateCause::line).collect(),
+        causes: row.causes.iter().map(judge::FateCause::line).collect(),
     };
     rows.iter().map(record).collect()
 }

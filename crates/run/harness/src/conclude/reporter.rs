@@ -1,6 +1,6 @@
 //! The sentences and tables that describe a run as a whole.
 
-use oracle::Summary;
+use judge::Summary;
 use outcome::{RunRecord, Warning};
 use plan::Plan;
 use state::story::ClosingLine;

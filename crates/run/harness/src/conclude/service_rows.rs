@@ -1,6 +1,7 @@
 //! Counts a run's records per service, summed over the service's instances.
 
-use oracle::{Fate, FateRow, Summary, Tally};
+use judge::{Fate, FateRow, Summary};
+use oracle::Tally;
 use outcome::{Activity, ServiceRow};
 use plan::Plan;
 use trace::Name;
@@ -46,7 +47,7 @@ fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
 
 fn producer(plan: &Plan, service: &str, topic: Name, tally: &Tally, summary: &Summary) -> ServiceRow {
     let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
-    let sum = |count: fn(&oracle::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
+    let sum = |count: fn(&judge::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
     let waits = instances().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic)));
     let (activity, duplicates, longest_wait_ns) = match plan.program(service) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use oracle::{Latency, RecordCounts, Summary};
+use judge::{Latency, RecordCounts, Summary};
 use outcome::{ErrorRecord, RunRecord, ViolationRecord};
 use plan::Terms;
 use state::Columns;

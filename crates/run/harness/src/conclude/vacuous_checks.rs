@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use oracle::Summary;
+use judge::Summary;
 use outcome::{CheckKind, CheckRecord};
 use plan::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
 use steps::StepKind;

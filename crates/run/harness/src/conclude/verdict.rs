@@ -1,6 +1,6 @@
 //! Says in one sentence why a run's checks give its verdict.
 
-use oracle::{AbortReason, FateRow, RecordCounts, Summary};
+use judge::{AbortReason, FateRow, RecordCounts, Summary};
 use outcome::{CheckRecord, Checks, Conclusion, EXPECTED_VIOLATION, ViolationRecord};
 use plan::{Plan, Terms};
 

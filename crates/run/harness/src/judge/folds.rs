@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use flows::FlowResult;
-use judge::Finding;
-use oracle::{Context, FateRow, Tally};
+use judge::{Context, FateRow, Finding};
+use oracle::Tally;
 use outcome::guarantees::{Guarantees, Requests};
 use plan::{Condition, Plan};
 use state::{ClusterState, DigestBuilder, Router};
@@ -32,7 +32,7 @@ pub(crate) struct Folds {
     pub served_readers: ServedReaders,
     pub flows: Vec<FlowResult>,
     /// `None` unless the checks of servers have run.
-    pub queries: Option<oracle::OracleReport>,
+    pub queries: Option<judge::OracleReport>,
     /// `None` unless the plan has programs.
     pub requests: Option<Requests>,
     /// `None` unless the run is measured.
@@ -48,13 +48,13 @@ pub struct JudgeResults {
     /// The final cluster state.
     pub(crate) state: ClusterState,
     /// One report per oracle.
-    pub(crate) reports: Vec<oracle::OracleReport>,
+    pub(crate) reports: Vec<judge::OracleReport>,
     /// The oracles that do not apply to the run's programs, and have no report.
     pub(crate) not_applicable: Vec<&'static str>,
     /// The fates of acknowledged records, by topic and reader.
-    pub fates: Vec<oracle::FateRow>,
+    pub fates: Vec<judge::FateRow>,
     /// Exemptions from the liveness check, with their proofs.
-    pub(crate) exemptions: Vec<oracle::LivenessExemption>,
+    pub(crate) exemptions: Vec<judge::LivenessExemption>,
     /// Record counts and latencies.
     pub tally: Tally,
     /// The digest without its closing lines, which need the verdict.

@@ -9,7 +9,7 @@ mod supervisor;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use oracle::{Context, FreshRead};
+use judge::{Context, FreshRead};
 use trace::{EventId, EventKind, Phase};
 
 use crate::component::{Cluster, Components, ExternalNodes, StartOrder};

@@ -1,6 +1,6 @@
 //! Ends a run: has the final checks made, stops the world, and collects the [`Recording`].
 
-use oracle::{EndOfRun, FreshRead};
+use judge::{EndOfRun, FreshRead};
 use trace::{EventId, EventKind};
 
 use super::Driver;

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use scenario::Plan;
+use plan::Plan;
 use tempfile::TempDir;
 
 use super::{
@@ -92,7 +92,7 @@ impl Draft {
     }
 
     /// Like [`Draft::save`], for a run in this process, whose directory belongs to no scenario.
-    pub fn save_outcome(self, plan: &Plan, outcome: &sim::Outcome) -> Result<(), CliError> {
+    pub fn save_outcome(self, plan: &Plan, outcome: &outcome::Outcome) -> Result<(), CliError> {
         self.write(PLAN, &stored_plan(plan, None))?;
         self.write(DIGEST, &plan.masker().hide(outcome.digest.render(false)))?;
         self.write(VERDICT, &super::record_line(&outcome.record, None, &[])?)?;
@@ -153,7 +153,7 @@ pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
     let normalize = |text: &str| {
         let mut plan = Plan::parse(PLAN, &plan::secrets::without_references(text)).ok()?;
-        plan.all_programs_mut().for_each(scenario::Program::clear_version);
+        plan.all_programs_mut().for_each(plan::Program::clear_version);
         Some(plan.document().anonymous())
     };
     text.is_some_and(|text| text == plan || normalize(&text).is_some_and(|stored| Some(stored) == normalize(plan)))

@@ -5,11 +5,10 @@ mod location;
 
 use std::path::Path;
 
-use outcome::Warning;
+use outcome::{Measures, RunRecord, Warning};
 use results::VerdictFile;
 use results::sweep::Line;
 use serde::Deserialize;
-use sim::{Measures, RunRecord};
 
 pub use draft::Draft;
 pub use location::{Location, continue_option, source_of};

@@ -10,7 +10,7 @@ use super::encoding;
 use crate::error::CliError;
 
 /// The size limit of a scenario, a plan, a properties file or a verdict, and of one line of a sweep's results, in bytes.
-pub const TEXT_LIMIT: u64 = scenario::limits::FILE_BYTES;
+pub const TEXT_LIMIT: u64 = plan::limits::FILE_BYTES;
 
 /// The inputs of this command.
 static INPUTS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());

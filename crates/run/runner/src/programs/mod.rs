@@ -7,11 +7,12 @@ use std::collections::BTreeMap;
 use std::mem::take;
 use std::time::SystemTime;
 
+use outcome::{RunRecord, Verdict};
+use plan::Plan;
 pub use processes::{BaseCheckout, has_dependencies};
+use program_harness::ProgramLog;
 use results::programs::{ProgramSummary, Warnings};
-use scenario::Plan;
 use serde::{Deserialize, Serialize};
-use sim::{ProgramLog, RunRecord, Verdict};
 use trace::NodeName;
 
 use self::files::Hashes;
@@ -54,7 +55,7 @@ pub struct ProgramReport {
     /// See [`files::installed`].
     pub installed: Hashes,
     /// The kinds of step that the programs made from the start of chaos on.
-    pub steps: Vec<sim::StepKind>,
+    pub steps: Vec<steps::StepKind>,
     /// Each service with each node that it exchanged bytes with in that time.
     #[serde(default)]
     pub peers: Vec<(String, String)>,

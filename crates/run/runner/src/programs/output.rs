@@ -3,8 +3,9 @@
 use std::fmt;
 use std::path::Path;
 
-use scenario::Plan;
-use sim::{OutputLine, ProgramLog, RunRecord, Verdict};
+use outcome::{RunRecord, Verdict};
+use plan::Plan;
+use program_harness::{OutputLine, ProgramLog};
 use state::one_line;
 use trace::{Event, EventKind};
 
@@ -61,7 +62,7 @@ impl Printed {
     fn parse(line: &str) -> Option<Printed> {
         let (head, text) = line.split_once(" | ")?;
         let (time, node) = head.trim_start().split_once(' ')?;
-        Some(Printed { at: scenario::Duration::parse(time).ok()?.nanos(), node: node.into(), text: text.into() })
+        Some(Printed { at: plan::Duration::parse(time).ok()?.nanos(), node: node.into(), text: text.into() })
     }
 }
 
@@ -122,7 +123,7 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     }
     let violation = main_violation(record).map(|(_, violation)| violation);
     // The time of a violation is rounded to milliseconds.
-    let until = violation.and_then(|it| scenario::Duration::parse(&it.at).ok()).map(|at| at.nanos() + 500_000);
+    let until = violation.and_then(|it| plan::Duration::parse(&it.at).ok()).map(|at| at.nanos() + 500_000);
     let is_crash = record.verdict == Verdict::Error || violation.is_some_and(|it| it.oracle == "program");
     let is_named = |node: &&String| record.reason.split([' ', ':', '`']).any(|word| word == *node);
     let node = log.nodes.keys().find(is_named).filter(|_| is_crash);

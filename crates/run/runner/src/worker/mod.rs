@@ -17,10 +17,10 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use plan::Plan;
 use processes::BaseCheckout;
 use processes::environment::SPIN_VARIABLE;
 use rustix::process::{Pid, Signal, kill_process};
-use scenario::Plan;
 use serde::{Deserialize, Serialize};
 use sim::cache::CacheUsage;
 use sim::retries::{Attempt, Retry, repeat};
@@ -75,7 +75,7 @@ pub struct Reached {
 
 impl Reached {
     /// Reads the progress of a run in this process.
-    pub fn of(progress: &sim::Progress) -> Reached {
+    pub fn of(progress: &harness::progress::Progress) -> Reached {
         Reached { time: progress.reached(), starting: progress.starting() }
     }
 }

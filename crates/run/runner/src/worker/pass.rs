@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use sim::Conclusion;
+use outcome::Conclusion;
 use sim::cache::CacheUsage;
 use sim::retries::{Attempt, Retry};
 

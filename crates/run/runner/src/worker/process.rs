@@ -6,14 +6,16 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use harness::options::{Extras, RunOptions};
+use harness::progress::Progress;
 use outcome::guarantees::Guarantees;
-use scenario::Plan;
+use plan::Plan;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 use sim::cache::Cache;
 use sim::retries::Attempt;
-use sim::{DetailedOutcome, Extras, Progress, References, RunError, RunOptions, RunRequest};
+use sim::{DetailedOutcome, References, RunError, RunRequest};
 
 use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
 use crate::checkpoints::CacheFolder;
@@ -81,7 +83,7 @@ pub fn serve() -> Result<Status, CliError> {
 fn end_with(signal: i32) {
     // The run fails without its folders, and must not report that as its result.
     let _replies = io::stdout().lock();
-    sim::remove_folders_and_exit(|| emulate_default_handler(signal).expect("the signal is known"));
+    program_harness::remove_folders_and_exit(|| emulate_default_handler(signal).expect("the signal is known"));
 }
 
 /// Writes a reply as one line, in a single write.

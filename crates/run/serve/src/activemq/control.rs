@@ -1,7 +1,7 @@
 //! Supplies the control API with the roles of ActiveMQ's brokers, and with its errors for faults.
 
 use oracle::Judge;
-use scenario::{FaultType, Selector, System};
+use plan::{FaultType, Selector, System};
 use state::ClusterState;
 
 use crate::Node;

@@ -1,6 +1,6 @@
 //! Formats ActiveMQ's events as log lines: the lock, the primary, queues and topics, limits and clients' errors.
 
-use scenario::System;
+use plan::System;
 use state::describe_on;
 use trace::EventKind;
 

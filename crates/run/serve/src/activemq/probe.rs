@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use amqp::v10::{Config, Connection, Disconnect, Output};
-use scenario::User;
+use plan::User;
 
 use crate::Node;
 use crate::probe::{connect, read_some};

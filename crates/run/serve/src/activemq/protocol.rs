@@ -4,7 +4,6 @@ use activemq_broker::{OPENWIRE_PORT, STOMP_PORT};
 
 /// A protocol with a port of its own on each broker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum ActiveMqProtocol {
     /// The protocol of ActiveMQ's Java client.
     OpenWire,

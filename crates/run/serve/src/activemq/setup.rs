@@ -10,7 +10,7 @@ use activemq_broker::{AMQP_PORT, Config};
 use activemq_store::{STORE_NODE, STORE_PORT, StoreConfig, run_private_store};
 use host::real::{Addresses, Limits, NodeOptions, NodeThread, ReservedPort};
 use host::{Address, NewTlsSession};
-use scenario::{System, User};
+use plan::{System, User};
 use tokio::sync::oneshot;
 use trace::BrokerList;
 

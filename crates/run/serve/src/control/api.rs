@@ -3,9 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use scenario::FaultType;
+use plan::FaultType;
 use serde::{Deserialize, Serialize};
-
 
 /// The route for faults: `POST` injects one, `DELETE` heals all.
 pub const FAULTS: &str = "/v1/faults";
@@ -147,7 +146,6 @@ pub struct State {
 
 /// One queue in the [`QueueStates`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QueueState {
     /// The queue's name; outside the default virtual host, `VHOST/NAME`. A subscription of ActiveMQ is `CLIENT_ID:LINK_NAME`.
     pub name: String,
@@ -168,7 +166,6 @@ pub struct QueueState {
 
 /// The fields of the response to `GET /v1/state` that only queue brokers have.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct QueueStates {
     /// The name of the node that leads the metadata store.
     pub metadata_leader: Option<String>,
@@ -178,7 +175,6 @@ pub struct QueueStates {
 
 /// The fields of the response to `GET /v1/state` that only ActiveMQ has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SharedStoreState {
     /// The name of the broker that became the primary last, unless it has stopped.
     pub primary: Option<String>,
@@ -190,7 +186,6 @@ pub struct SharedStoreState {
 
 /// The response to `GET /v1/state`: one object with the fields of all parts.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StateResponse {
     /// The nodes, faults and partitions.
     #[serde(flatten)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use host::real::LinkFault;
-use scenario::FaultType;
+use plan::FaultType;
 
 use crate::Node;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use host::real::{Latency, LinkEffect, LinkSelector};
-use scenario::{Direction, FaultGroup, FaultType};
+use plan::{Direction, FaultGroup, FaultType};
 
 use super::field_error;
 use crate::Node;
@@ -50,7 +50,7 @@ pub(super) fn link_fault(
 const MAX_LATENCY: Duration = Duration::from_secs(3600);
 
 fn parse_latency(text: &str) -> Result<Latency, String> {
-    let latency = Duration::from(scenario::Duration::parse(text).map_err(|problem| field_error("latency", problem))?);
+    let latency = Duration::from(plan::Duration::parse(text).map_err(|problem| field_error("latency", problem))?);
     if latency > MAX_LATENCY {
         return Err("latency: more than an hour is a `partition`".into());
     }

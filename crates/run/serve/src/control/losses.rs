@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::System;
+use plan::System;
 use state::ClusterState;
 use trace::Event;
 

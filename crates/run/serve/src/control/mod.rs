@@ -21,7 +21,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use host::real::{LinkFault, SharedRecorder};
-use scenario::{FaultType, Problem, Selector, System};
+use plan::{FaultType, Problem, Selector, System};
 use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, FaultTarget, Name, NodeList};
 
@@ -201,7 +201,7 @@ impl Control {
     fn inject(&mut self, request: &FaultRequest, cluster: &mut Cluster) -> Result<ActiveFault, String> {
         let until = match &request.lasts {
             Some(text) => {
-                let lasts = scenario::Duration::parse(text).map_err(|problem| field_error("for", problem))?;
+                let lasts = plan::Duration::parse(text).map_err(|problem| field_error("for", problem))?;
                 Some(Instant::now().checked_add(Duration::from(lasts)).ok_or("for: this is too long")?)
             }
             None => None,

@@ -1,7 +1,7 @@
 //! The interface between the control API and one kind of broker.
 
 use oracle::Judge;
-use scenario::{FaultType, Selector};
+use plan::{FaultType, Selector};
 use state::ClusterState;
 use trace::Event;
 

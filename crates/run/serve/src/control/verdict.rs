@@ -1,7 +1,7 @@
 //! Judges a served cluster by the events of its nodes.
 
 use oracle::{Finding, Judge};
-use scenario::System;
+use plan::System;
 use state::ClusterState;
 use trace::Event;
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 
 use super::entries::list;
 use super::manifest::MANIFEST;

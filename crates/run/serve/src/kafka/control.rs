@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use oracle::{Context, Judge};
-use scenario::OracleId;
+use judge::Context;
+use oracle::Judge;
+use plan::OracleId;
 use state::ClusterState;
 use trace::{Event, EventKind};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use host::Address;
 use host::real::{Addresses, ReservedPort};
-use scenario::System;
+use plan::System;
 use trace::Name;
 
 use crate::node::find;

@@ -228,7 +228,7 @@ fn loss(partition: Partition, guarantee: &str, cause: &str, records: u64, reason
 
 #[cfg(test)]
 mod tests {
-    use scenario::System;
+    use plan::System;
 
     use super::*;
     use crate::control::Allow;

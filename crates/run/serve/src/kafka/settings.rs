@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use broker::{ConfigError, GroupSettings, Settings};
 use host::real::Limits;
-use scenario::User;
+use plan::User;
 use zookeeper::MemberConfig;
 
 use crate::ServeError;

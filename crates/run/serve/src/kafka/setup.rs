@@ -4,7 +4,7 @@ use std::io;
 
 use host::NewTlsSession;
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
-use scenario::System;
+use plan::System;
 use tokio::sync::oneshot;
 
 use crate::control::api::TopicRequest;

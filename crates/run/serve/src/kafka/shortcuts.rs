@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use host::real::SharedRecorder;
-use scenario::System;
+use plan::System;
 
 use super::probe::{ReadCheck, poll};
 use crate::control::Control;

@@ -1,7 +1,8 @@
 //! Supplies the control API with the oracles of queue brokers, and with the state of their queues.
 
-use oracle::{Context, Judge, Visibility};
-use scenario::{QueueOracleId, System};
+use judge::{Context, Visibility};
+use oracle::Judge;
+use plan::{QueueOracleId, System};
 use state::ClusterState;
 use trace::{Name, broker_name};
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

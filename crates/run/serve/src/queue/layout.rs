@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use host::real::ReservedPort;
-use scenario::System;
+use plan::System;
 
 use crate::ports::{Sockets, fixed_port, host_and_port, pick_free_port};
 use crate::{Node, ServeError};

@@ -220,7 +220,7 @@ fn cause(promise: Promise, queue_type: Option<QueueType>, change: Change) -> (&'
 
 #[cfg(test)]
 mod tests {
-    use scenario::System;
+    use plan::System;
     use trace::{BrokerList, DeadLetter, RemovalReason};
 
     use super::*;

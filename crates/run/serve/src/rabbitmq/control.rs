@@ -1,7 +1,7 @@
 //! Decides for the control API when a RabbitMQ cluster is in sync.
 
 use oracle::Judge;
-use scenario::System;
+use plan::System;
 use state::ClusterState;
 
 use crate::Node;

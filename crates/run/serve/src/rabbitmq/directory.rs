@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 use serde::{Deserialize, Serialize};
 
 use crate::queue::directory::{self, QueueManifest};

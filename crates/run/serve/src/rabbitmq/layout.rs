@@ -2,8 +2,8 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use plan::System;
 use rabbitmq_broker::{AMQP_PORT, DISTRIBUTION_PORT};
-use scenario::System;
 
 use super::RabbitMqOptions;
 use crate::ServeError;

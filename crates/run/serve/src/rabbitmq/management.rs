@@ -4,8 +4,8 @@ use std::net::{IpAddr, TcpListener};
 use std::sync::Arc;
 
 use host::real::ReservedPort;
+use plan::System;
 use rabbitmq_broker::{AMQP_PORT, MANAGEMENT_PORT};
-use scenario::System;
 
 use crate::ports::{Sockets, check_distinct_ports, fixed_port, pick_free_port};
 use crate::queue::layout::Layout;

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use host::{Address, NewTlsSession};
+use plan::System;
 use rabbitmq_broker::{
     AMQP_PORT, Config, DISTRIBUTION_PORT, Definitions, MANAGEMENT_PORT, Ports, Settings, StartOptions, User, Version,
     check_definitions,
 };
-use scenario::System;
 use strings::percent_encode;
 use tokio::sync::oneshot;
 
@@ -103,7 +103,7 @@ impl RabbitMqSetup {
     ///
     /// # Errors
     /// If the nodes run in separate processes, whose protocol has no login.
-    pub fn with_users(mut self, users: &[scenario::User]) -> Result<RabbitMqSetup, ServeError> {
+    pub fn with_users(mut self, users: &[plan::User]) -> Result<RabbitMqSetup, ServeError> {
         if users.is_empty() {
             return Ok(self);
         }
@@ -301,7 +301,7 @@ mod tests {
         let options = RabbitMqOptions { settings: vec!["default_pass=secret".into()], ..RabbitMqOptions::default() };
         let setup = RabbitMqSetup::new(&options).unwrap().with_tls(true);
         assert_eq!(setup.urls_without_secrets()[0], "amqps://guest@127.0.0.1:5672/%2F");
-        let user = scenario::User::new("shop".into(), "secret".into()).unwrap();
+        let user = plan::User::new("shop".into(), "secret".into()).unwrap();
         assert_eq!(setup.with_users(&[user]).unwrap().urls()[0], "amqps://shop@127.0.0.1:5672/%2F");
     }
 }

@@ -1,12 +1,14 @@
 //! Tests the abstraction on written events, and its independence from the way in which a run is traced.
 
 use harness::coverage::{Collector, Coverage};
-use oracle::Context;
-use scenario::{Plan, Scenario};
+use harness::options::{Extras, RunOptions};
+use judge::Context;
+use plan::Plan;
+use scenario::Scenario;
 use trace::{BrokerList, Event, EventId, EventKind, Mode, Name, Partition, Phase, StopReason, broker_name};
 
 use crate::assemble::components;
-use crate::{Extras, RunOptions, run_plan_with_extras};
+use crate::run_plan_with_extras;
 
 fn plan() -> Plan {
     // The file is read when the test runs, so that editing it recompiles nothing.

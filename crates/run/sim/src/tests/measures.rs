@@ -1,9 +1,10 @@
 //! Tells each story in the events of Kafka and in those of queues, and requires the same measures from both.
 
 use harness::meter::Meter;
-use oracle::{Fate, FateRow, FreshRead};
+use judge::{Fate, FateRow, FreshRead};
 use outcome::Measures;
-use scenario::{Options, Plan, Scenario};
+use plan::{Options, Plan};
+use scenario::Scenario;
 use trace::{Event, EventId, EventKind, Name, Partition, PublishFailure, Text};
 
 use crate::assemble::components;

@@ -1,13 +1,16 @@
 //! Whole runs that check the services, the supervisor and the final read.
 
+use harness::options::RunOptions;
+use harness::services::user::UserServices;
+use outcome::{Outcome, Verdict};
 use scenario::Scenario;
 use trace::{DrainOutcome, EventKind, Mode};
 
-use crate::{Outcome, RunError, RunOptions, UserServices, Verdict};
+use crate::RunError;
 
 const SHOP: &str = r#"producer = [{ name = "shop", queue = "mail", rate = "5/s" }]"#;
 
-fn plan(tables: &str) -> scenario::Plan {
+fn plan(tables: &str) -> plan::Plan {
     let text = format!(
         "schema = 1\nname = 'it'\nintent = 'A test.'\ncluster = {{ system = 'rabbitmq', brokers = 3 }}\n\
          phases = {{ warmup = '2s', chaos = '6s', settle = '6s' }}\n{SHOP}\n{tables}"
@@ -16,7 +19,7 @@ fn plan(tables: &str) -> scenario::Plan {
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn run(plan: &scenario::Plan) -> Outcome {
+fn run(plan: &plan::Plan) -> Outcome {
     crate::run_plan(plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap()
 }
 

@@ -27,7 +27,6 @@ pub mod tour;
 pub mod view;
 mod welcome;
 
-#[doc(hidden)]
 pub use lessons::experiment_plans;
 pub use results::has_results;
 pub use settings::{Settings, ZOOMS};
@@ -130,7 +129,7 @@ pub struct App {
 
 impl App {
     /// Creates an app with no trace open.
-    pub fn new(mut settings: Settings, start: Start) -> App {
+    pub fn new(settings: Settings, start: Start) -> App {
         App {
             settings,
             session: None,

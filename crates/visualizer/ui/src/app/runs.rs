@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{Name, Partition};
 
 use crate::app::App;

@@ -55,6 +55,5 @@ pub use timeline::{
 pub use traffic::{Arrow, Burst, CutOff, SpaceTime, messages};
 pub use view::{Axis, Detail, Tick, View, format_time, grouped, ticks};
 
-
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Describes a record's fate in the terms of a run's report.
 
-use oracle::Fate;
+use judge::Fate;
 
 use crate::model::{Life, LifeEvent, ReaderFate};
 

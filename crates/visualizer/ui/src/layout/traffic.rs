@@ -1,6 +1,6 @@
 //! Lays out the space-time diagram of the frames between nodes.
 
-use scenario::FaultType;
+use plan::FaultType;
 use trace::{EventKind, FaultTarget, Name};
 
 use super::View;

@@ -1,6 +1,6 @@
 //! Indexes a trace of ActiveMQ, in which one primary serves all queues.
 
-use scenario::{STORE_NODE, System};
+use plan::{STORE_NODE, System};
 use trace::{Event, EventKind};
 
 use super::{Awaited, Indexing, Model, queue};

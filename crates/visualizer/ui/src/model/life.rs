@@ -1,6 +1,6 @@
 //! The life of one record: every step from its producer to its readers, or to its loss. `kafka/life.rs` builds it.
 
-use oracle::Fate;
+use judge::Fate;
 use trace::{EventKind, Name, Partition};
 
 use super::{LifeEvent, Model, RecordId};

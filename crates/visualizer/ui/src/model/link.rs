@@ -27,7 +27,7 @@ impl FromStr for At {
             }
             Some(("event", id)) => id.parse().map(|id| At::Event(EventId(id))).map_err(|_| invalid()),
             Some(_) => Err(invalid()),
-            None => scenario::Duration::parse(text.trim()).map(|time| At::Time(time.nanos())).map_err(|_| invalid()),
+            None => plan::Duration::parse(text.trim()).map(|time| At::Time(time.nanos())).map_err(|_| invalid()),
         }
     }
 }

@@ -41,7 +41,7 @@ use std::sync::{Arc, Mutex};
 
 use figures::kafka::Lag;
 use figures::outcome::Outcome;
-use scenario::{Plan, System};
+use plan::{Plan, System};
 use state::{Causes, ClusterState, KeyFrames};
 use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
@@ -75,7 +75,6 @@ pub use story::{Caption, CaptionKind};
 pub(crate) use system::Indexing;
 pub use tally::{Counted, Latency, Tallies};
 pub use traffic::*;
-
 
 use crate::system::Support;
 use effects::Effects;

@@ -1,7 +1,7 @@
 //! Collects the lists of the outline panel: violations, faults, nodes, topics and marks.
 
 use figures::journey::is_flow;
-use scenario::Plan;
+use plan::Plan;
 use trace::{Event, EventKind, Name, NodeName};
 
 use crate::system::Support;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::Plan;
+use plan::Plan;
 use trace::{Event, EventKind, Journey, Name};
 
 use super::Model;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use scenario::{FaultType, System};
+use plan::{FaultType, System};
 use trace::{DeadLetter, Event, EventId, EventKind, Name, Partition, QuorumRole, StopReason, ZabRole, message_id};
 
 use super::facts::{Class, Severity, classify, offsets_of};
@@ -190,7 +190,7 @@ impl FromStr for Query {
         if order == 0 || within <= order + 1 || within + 2 != words.len() {
             return Err("write A after B within 2s, or A before B within 2s".into());
         }
-        let window = scenario::Duration::parse(words[within + 1]).map_err(|problem| problem.message)?.nanos();
+        let window = plan::Duration::parse(words[within + 1]).map_err(|problem| problem.message)?.nanos();
         let relation = if words[order] == "after" { Order::After } else { Order::Before };
         let temporal_clause = Some((relation, terms(&words[order + 1..within])?, window));
         Ok(Query { terms: terms(&words[..order])?, temporal_clause, text })
@@ -272,7 +272,7 @@ fn one_of(value: &str, names: &[&str]) -> String {
 }
 
 fn time_range(value: &str) -> Result<Term, String> {
-    let time = |text: &str| match scenario::Duration::parse(text) {
+    let time = |text: &str| match plan::Duration::parse(text) {
         Ok(time) => Ok(time.nanos()),
         Err(_) => Err(format!("`{text}` is not a time: write 12.5s")),
     };

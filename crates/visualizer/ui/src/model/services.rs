@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use figures::kafka::Lag;
-use scenario::Plan;
+use plan::Plan;
 use state::{ClusterState, OUTAGE_THRESHOLD_NS};
 use trace::{Event, EventKind, Name, NodeName, Partition, Phase};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::PoisonError;
 
 use figures::story::{self, Entry};
-use scenario::Plan;
+use plan::Plan;
 use state::story::{Statement, StoryLine};
 use state::{ClusterState, DigestBuilder};
 use trace::{Event, EventKind, Phase};

@@ -1,6 +1,6 @@
 //! Finds the kind of broker that recorded a trace, and declares the indexing that depends on it.
 
-use scenario::{Plan, System, Terms};
+use plan::{Plan, System, Terms};
 use state::ClusterState;
 use trace::{Event, Name};
 

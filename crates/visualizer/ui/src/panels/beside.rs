@@ -11,7 +11,6 @@ use crate::model::{Divergence, Model};
 use crate::panels::Scene;
 use crate::typography::{Bold, size};
 
-
 const ROW_HEIGHT: f32 = 18.0;
 
 /// Describes the first difference, with a link to it.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use egui::{Key, Modifiers, RichText, Ui, WidgetInfo, accesskit::Role};
-use scenario::{FaultType, Plan};
+use plan::{FaultType, Plan};
 
 use crate::app::command::Command;
 use crate::app::runs::{ForkDialog, RunDialog, fault_targets};
@@ -206,7 +206,7 @@ fn show_programs(ui: &mut Ui, plan: &Plan) {
     }
     for program in plan.all_programs() {
         let command =
-            scenario::hide_secrets(&[program.described_words(), program.health.clone()].concat().join(" ")).to_string();
+            plan::hide_secrets(&[program.described_words(), program.health.clone()].concat().join(" ")).to_string();
         let command = if command.is_empty() { format!("the server {}", program.service) } else { command };
         ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
     }

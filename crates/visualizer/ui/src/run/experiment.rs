@@ -1,6 +1,6 @@
 //! Defines the changes that the rows of records and the lessons offer, each of which forks the run.
 
-use scenario::{Plan, Value};
+use plan::{Plan, Value};
 use trace::Name;
 
 use super::Job;
@@ -9,7 +9,6 @@ use crate::model::Model;
 
 /// A change to try.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Experiment {
     /// Start another instance of this consumer.
     AddConsumer(Name),

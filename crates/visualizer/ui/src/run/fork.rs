@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use scenario::{Diagnostic, Fault, Plan};
+use plan::{Diagnostic, Fault, Plan};
 use trace::{Name, Phase};
 
 use super::Job;
@@ -162,7 +162,7 @@ pub(crate) fn is_added_by_fork(fault_id: &str) -> bool {
 
 fn describe(fault: &Fault) -> String {
     let target = fault.kind.describe_action().unwrap_or_else(|| match fault.kind.selectors() {
-        (from, Some(to)) if fault.kind.fault_type() != scenario::FaultType::Isolate => format!("{from} to {to}"),
+        (from, Some(to)) if fault.kind.fault_type() != plan::FaultType::Isolate => format!("{from} to {to}"),
         (node, _) => node.to_string(),
     });
     format!("{} {target}", fault.kind.name())
@@ -170,7 +170,7 @@ fn describe(fault: &Fault) -> String {
 
 #[cfg(test)]
 mod tests {
-    use scenario::Trigger;
+    use plan::Trigger;
 
     use super::*;
 
@@ -211,7 +211,7 @@ mod tests {
         let crash = |node| QuickFault::Crash(Name::new(node));
         with_mail(|model| {
             let early = inject(model, 1, crash("broker-3")).unwrap();
-            assert_eq!(early.faults.last().unwrap().trigger, Trigger::At(scenario::Duration::ZERO));
+            assert_eq!(early.faults.last().unwrap().trigger, Trigger::At(plan::Duration::ZERO));
             assert!(inject(model, 50, crash("broker-3")).unwrap_err().contains("from 10.000s to 45.000s"));
             assert!(inject(model, 15, crash("broker-2")).unwrap_err().contains("broker-2 is not running"));
             assert!(inject(model, 15, crash("auditor")).unwrap_err().contains("not a node of the scenario"));

@@ -1,6 +1,6 @@
 //! Chooses the partition and the broker in the example of a fault for Kafka.
 
-use scenario::Plan;
+use plan::Plan;
 use trace::Partition;
 
 use super::template::{CountedPartition, FaultExamples};

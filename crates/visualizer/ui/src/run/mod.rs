@@ -21,4 +21,3 @@ pub use scenarios::Scenarios;
 pub(crate) use scenarios::Variant;
 pub use template::fault_template;
 pub(crate) use template::{FaultExamples, Targets};
-

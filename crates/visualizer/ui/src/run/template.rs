@@ -1,6 +1,6 @@
 //! Writes the example of a fault that the fork dialog starts with.
 
-use scenario::{Consumer, FaultForm, FaultGroup, FaultType, Plan, Takes};
+use plan::{Consumer, FaultForm, FaultGroup, FaultType, Plan, Takes};
 use trace::{Name, Partition};
 
 use super::fork::{CLIENT_OUTAGE, OUTAGE, is_client};

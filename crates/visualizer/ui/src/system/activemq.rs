@@ -1,6 +1,6 @@
 //! The app's support for ActiveMQ.
 
-use scenario::STORE_NODE;
+use plan::STORE_NODE;
 
 use super::{Support, Texts, queue};
 use crate::run::FaultExamples;

@@ -6,7 +6,7 @@ mod kafka;
 mod queue;
 mod rabbitmq;
 
-use scenario::System;
+use plan::System;
 
 use crate::app::Navigation;
 use crate::layout::Layouts;
@@ -34,7 +34,7 @@ impl Support {
     }
 }
 
-/// The titles and phrases that only the app has. Single words come from [`scenario::Terms`].
+/// The titles and phrases that only the app has. Single words come from [`plan::Terms`].
 pub(crate) struct Texts {
     /// The title of the panel that shows the contents of the brokers.
     pub contents_pane: &'static str,

@@ -5,7 +5,7 @@ use std::path::Path;
 use egui_kittest::kittest::Queryable as _;
 use figures::outcome::Outcome;
 use figures::story::{Entry, Kind};
-use scenario::System;
+use plan::System;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::story::Story;

@@ -9,8 +9,10 @@ use std::time::Duration;
 use client::{
     AcknowledgeError, AcknowledgeType, Producer, ProducerConfig, Record, ShareConfig, ShareConsumer, ShareRecord,
 };
+use harness::options::RunOptions;
+use harness::services::user::UserServices;
 use host::{Address, Host, Time};
-use sim::{Outcome, RunOptions, UserServices};
+use outcome::Outcome;
 use trace::{Mode, Name};
 
 pub const EXPLICIT: (&str, &str) = ("share.acknowledgement.mode", "explicit");
@@ -22,7 +24,7 @@ pub fn run(set: &[&str], script: impl AsyncFn(Clients) + Copy + Send + Sync + 's
     let finished = Arc::new(AtomicUsize::new(0));
     let (mut services, counter) = (UserServices::default(), finished.clone());
     services.services.insert("p".into(), Arc::new(|_| Box::pin(std::future::pending())));
-    let entry_point: sim::ServiceFn = Arc::new(move |host| {
+    let entry_point: harness::services::user::ServiceFn = Arc::new(move |host| {
         let counter = counter.clone();
         Box::pin(async move {
             script(Clients { producer: producer(&host, &[]), host, sequence: Cell::new(0) }).await;

@@ -5,7 +5,7 @@ mod coordinators;
 mod partitions;
 
 use harness::coverage::{AbstractStates, Processes, Reached};
-use oracle::Context;
+use judge::Context;
 use trace::Event;
 
 use self::cluster::Cluster;

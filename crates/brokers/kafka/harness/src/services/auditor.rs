@@ -9,7 +9,7 @@ use harness::context::RunContext;
 use harness::judge::Judge;
 use harness::judge::flows::{self, PartitionContents, StoredRecord};
 use host::{Address, Host};
-use oracle::FreshRead;
+use judge::FreshRead;
 use plan::{Core, Metrics, Plan, Topic};
 use sorted::Set;
 use state::ClusterState;

@@ -8,7 +8,7 @@ use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record}
 use harness::component::input::InputRecords;
 use harness::services::send_schedule::SendSchedule;
 use host::Host;
-use oracle::Tombstones;
+use judge::Tombstones;
 use plan::{ClientLibrary, Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::{EventId, EventKind, Name};

@@ -6,7 +6,7 @@ use harness::component::{Component, ServiceIndex, StartOrder};
 use harness::context::{RunContext, SharedState};
 use harness::judge::Judge;
 use host::{BoxFuture, Host, LocalBoxFuture};
-use oracle::FreshRead;
+use judge::FreshRead;
 use plan::Plan;
 use trace::{EventId, Name};
 

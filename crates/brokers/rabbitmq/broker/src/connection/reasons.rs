@@ -82,7 +82,6 @@ impl Context {
             SilentClose::Refused(exception) => {
                 self.emit_close(peer, &exception.to_method(0), text).unwrap_or(self.cause)
             }
-            _ => self.cause,
         };
     }
 }

@@ -18,7 +18,6 @@ const SECRETS: [&str; 2] = ["password", "password_hash"];
 
 /// The entities of a file that RabbitMQ exports and imports. `Debug` shows only their numbers.
 #[derive(Clone, PartialEq, Default)]
-#[non_exhaustive]
 pub struct Definitions {
     /// The virtual hosts.
     pub vhosts: Vec<VirtualHostEntry>,
@@ -42,7 +41,6 @@ pub struct Definitions {
 
 /// An entry of `vhosts`.
 #[derive(Clone, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct VirtualHostEntry {
     /// The name.
     pub name: String,
@@ -52,7 +50,6 @@ pub struct VirtualHostEntry {
 
 /// An entry of `exchanges`. Displays as in RabbitMQ's error texts.
 #[derive(Clone, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct ExchangeEntry {
     /// The virtual host.
     pub vhost: String,
@@ -72,7 +69,6 @@ pub struct ExchangeEntry {
 
 /// An entry of `queues`. Displays as in RabbitMQ's error texts.
 #[derive(Clone, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct QueueEntry {
     /// The virtual host.
     pub vhost: String,
@@ -88,7 +84,6 @@ pub struct QueueEntry {
 
 /// An entry of `bindings`. Displays with both ends.
 #[derive(Clone, PartialEq, Debug, Default)]
-#[non_exhaustive]
 pub struct BindingEntry {
     /// The virtual host.
     pub vhost: String,

@@ -32,7 +32,7 @@ pub fn results(report: &Report, verbose: bool) -> Screen {
         screen.blank();
     }
     changes::add(&mut screen, report, verbose);
-    let colour = match (gate.conclusion(assessment) == sim::Conclusion::Pass, assessment.findings.is_empty()) {
+    let colour = match (gate.conclusion(assessment) == outcome::Conclusion::Pass, assessment.findings.is_empty()) {
         (false, _) => AnsiColor::Red,
         (true, false) => AnsiColor::Yellow,
         (true, true) => AnsiColor::Green,

@@ -4,9 +4,10 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use plan::{Flaw, Plan, SEED_LIMIT};
 use runner::cpu;
 use runner::error::CliError;
-use scenario::{Flaw, Plan, SEED_LIMIT, Scenario};
+use scenario::Scenario;
 use search::Search;
 use serde::{Deserialize, Serialize};
 
@@ -132,7 +133,7 @@ mod tests {
 
     #[test]
     fn an_oracle_that_also_fails_without_the_flaw_detects_nothing() {
-        let flaw = scenario::flaw("hw-truncation-loss").unwrap();
+        let flaw = plan::flaw("hw-truncation-loss").unwrap();
         let control = run(&[("liveness", "liveness/x")]).findings;
         let caught = |findings| find_catch(flaw, &run(findings).findings, &control).map(|catch| catch.signature);
         assert_eq!(caught(&[("liveness", "liveness/y")]), None);

@@ -6,15 +6,15 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use ::plan::{Flaw, Plan};
+use outcome::{RunRecord, Verdict};
 use results::Key;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
 use runner::resume::key_of;
 use runner::{Job, Report, Worker, WorkerError, cpu};
-use scenario::{Flaw, Plan};
 use search::Observation;
 use serde::{Deserialize, Serialize};
-use sim::{RunRecord, Verdict};
 use sorted::Map;
 
 use crate::bench::score::findings;
@@ -154,7 +154,7 @@ mod tests {
 
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {
-        let flawed = with_flaw(&plan(), scenario::flaw("no-dir-fsync").unwrap()).unwrap();
+        let flawed = with_flaw(&plan(), ::plan::flaw("no-dir-fsync").unwrap()).unwrap();
         let flawed = Plan::parse("plan.toml", &flawed.to_toml()).unwrap();
         assert_eq!(flawed.cluster.flaws, ["no-dir-fsync"]);
         assert_eq!(flawed.cluster.config.value(KAFKA_VERSION), plan().cluster.config.value(KAFKA_VERSION));
@@ -162,6 +162,6 @@ mod tests {
 
     #[test]
     fn a_plan_with_zookeeper_cannot_have_a_flaw_of_kraft() {
-        assert!(with_flaw(&plan(), scenario::flaw("fenced-joins-isr").unwrap()).is_none());
+        assert!(with_flaw(&plan(), ::plan::flaw("fenced-joins-isr").unwrap()).is_none());
     }
 }

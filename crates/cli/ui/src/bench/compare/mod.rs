@@ -12,12 +12,12 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use plan::{Flaw, System};
 use results::Key;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
 use runner::resume::key_of;
 use runner::{Pool, Worker, pool};
-use scenario::{Flaw, System};
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 

@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use plan::System;
 use runner::error::CliError;
-use scenario::{Scenario, System};
+use scenario::Scenario;
 
 use crate::arguments::{Changes, SearchKind, Variants};
 use crate::bench::files;

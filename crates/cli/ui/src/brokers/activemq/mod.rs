@@ -5,8 +5,8 @@ mod report;
 pub mod serve;
 mod state;
 
+use ::plan::Plan;
 use confirm::{ActiveMq, Installation};
-use scenario::Plan;
 
 use super::{FoundInstallation, Profile, View, given_folder};
 use crate::arguments::Confirm;

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenario::{Plan, Subscription};
+use plan::{Plan, Subscription};
 
 /// Prints one line for each queue and topic, and for each destination of a topic.
 pub(super) fn print_topology(out: &mut dyn Write, Plan { queueing, .. }: &Plan) -> io::Result<()> {

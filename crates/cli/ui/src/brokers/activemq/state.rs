@@ -3,7 +3,7 @@
 use std::io;
 use std::io::Write;
 
-use scenario::{Plan, System};
+use plan::{Plan, System};
 use state::{ClusterState, QueueState, Router, limit_name};
 use trace::Name;
 

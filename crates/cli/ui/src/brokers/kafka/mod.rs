@@ -7,9 +7,9 @@ pub mod serve;
 mod state;
 pub mod topics;
 
+use ::plan::{Flaw, Plan, System};
 use ::state::ClusterState;
 use confirm::{Installation, Kafka};
-use scenario::{Flaw, Plan, System};
 
 pub use self::error_codes::explain_error_code;
 use super::{FoundInstallation, Profile, View};

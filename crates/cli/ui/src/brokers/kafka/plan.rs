@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenario::Plan;
+use plan::Plan;
 
 /// Prints one line for each topic.
 pub(super) fn print_topology(out: &mut dyn Write, plan: &Plan) -> io::Result<()> {

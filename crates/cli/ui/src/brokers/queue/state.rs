@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenario::{System, Terms};
+use plan::{System, Terms};
 use state::{ClientState, ClusterState};
 use trace::{Name, broker_name};
 

@@ -5,9 +5,9 @@ pub mod report;
 pub(crate) mod serve;
 mod state;
 
+use ::plan::Plan;
 use ::state::ClusterState;
 use confirm::{Installation, RabbitMq};
-use scenario::Plan;
 
 use super::{FoundInstallation, Profile, View, given_folder};
 use crate::arguments::Confirm;

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenario::{Binding, Plan, Queue};
+use plan::{Binding, Plan, Queue};
 
 /// Prints one line for each queue, exchange and binding.
 pub(super) fn print_topology(out: &mut dyn Write, plan @ Plan { queueing, .. }: &Plan) -> io::Result<()> {

@@ -3,7 +3,7 @@
 use std::io;
 use std::io::Write;
 
-use scenario::System;
+use plan::System;
 use state::{ClusterState, QueueState};
 use trace::{Name, QuorumRole};
 

@@ -6,10 +6,10 @@ mod simulated;
 use std::path::Path;
 
 use confirm::{Cluster, Comparison, ConfirmError, RealPlan};
+use harness::options::RunOptions;
+use plan::Plan;
 use runner::error::CliError;
 use runner::{Status, programs};
-use scenario::Plan;
-use sim::RunOptions;
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
@@ -57,8 +57,7 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     if !real.left_out.is_empty() {
         errln!("the answer will be \"not comparable\"; running the rest of the plan");
     }
-    let cluster =
-        Cluster::start(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
+    let cluster = Cluster::start(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
     let comparison = Comparison::new(&real, &ours, &theirs);

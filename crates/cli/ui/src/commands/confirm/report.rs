@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::io::Write;
 
 use confirm::{Answer, Comparison};
+use outcome::Outcome;
+use plan::Plan;
 use runner::Status;
 use runner::error::CliError;
 use runner::files::lines::json_line;
-use scenario::Plan;
 use serde::Serialize;
-use sim::Outcome;
 
 use crate::arguments::Confirm;
 use crate::output;
@@ -86,8 +86,8 @@ struct Record<'a> {
     not_comparable: Vec<Obstacle<'a>>,
     notes: &'a [String],
     rows: Vec<ComparedRow<'a>>,
-    simulated: &'a sim::RunRecord,
-    real: &'a sim::RunRecord,
+    simulated: &'a outcome::RunRecord,
+    real: &'a outcome::RunRecord,
 }
 
 #[derive(Serialize)]
@@ -147,7 +147,7 @@ impl<'a> Record<'a> {
 mod tests {
     use std::path::Path;
 
-    use sim::RunOptions;
+    use harness::options::RunOptions;
     use trace::Mode;
 
     use super::*;

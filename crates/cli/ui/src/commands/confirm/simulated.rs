@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use confirm::{Comparison, ConfirmError, RealPlan};
+use harness::options::RunOptions;
+use outcome::Outcome;
+use plan::Plan;
 use runner::Status;
 use runner::directory::Draft;
 use runner::error::CliError;
 use runner::progress::RunProgress;
 use runner::trace_spool::SpoolWriter;
-use scenario::Plan;
-use sim::{Outcome, RunOptions};
 use trace::Mode;
 
 use super::report;

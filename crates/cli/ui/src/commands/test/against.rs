@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use figures::review::{self, Figures, Judgement, Review, Side};
+use outcome::Conclusion;
+use plan::Plan;
 use results::crash_points::{Outcome, Table};
 use runner::directory::{self, Location};
 use runner::error::CliError;
 use runner::progress::SweepProgress;
 use runner::{Pool, Report, Worker, shell_quote};
-use scenario::Plan;
 use serde::Serialize;
-use sim::Conclusion;
 
 use super::base::Base;
 use super::case::job;

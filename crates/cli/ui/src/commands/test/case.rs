@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use plan::Plan;
 use runner::directory::Location;
 use runner::error::CliError;
 use runner::warnings::AllWarnings;
 use runner::{Job, Report, Worker, WorkerError, directory, shell_quote};
-use scenario::Plan;
 
 use super::result::{State, TestResult};
 use super::suite::Case;
@@ -58,7 +58,7 @@ fn judge(
         None | Some(WorkerError::TooLarge(_)) => report.finished()?,
         Some(error) => return Err(CliError::broken(format!("error: {error}"))),
     };
-    if report.record.conclusion() == sim::Conclusion::Fail {
+    if report.record.conclusion() == outcome::Conclusion::Fail {
         fixes::complete(worker, &case.plan, &mut report, None, job.timeout);
         result.explanation.clone_from(&report.explanation);
     }

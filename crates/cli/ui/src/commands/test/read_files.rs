@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use plan::{Plan, Program};
 use runner::Report;
 use runner::programs::files::hash;
 use runner::programs::has_dependencies;
-use scenario::{Plan, Program};
 
 /// The executables that run a project's sources as they are, without the version at the end of their names.
 const INTERPRETERS: [&str; 11] = ["python", "pypy", "node", "deno", "bun", "ruby", "php", "perl", "sh", "dash", "bash"];

@@ -59,7 +59,7 @@ pub fn write_junit(
     for review in reviews.iter().filter(|review| review.not_compared || review.judgement == Judgement::Worse) {
         let (label, body) = (review.label().to_lowercase(), super::terminal::review(review).render(false));
         let status = match review.conclusion(arguments) {
-            sim::Conclusion::Pass => {
+            outcome::Conclusion::Pass => {
                 let mut permitted = TestCaseStatus::skipped();
                 permitted.set_message("worse, which --fail-if-worse=false permits").set_description(printable(&body));
                 permitted
@@ -79,7 +79,7 @@ pub fn write_junit(
 /// Appends the totals and the differences to the summary of a GitHub job.
 pub fn append_markdown(tests: &[TestResult], summary: &Summary) {
     markdown::append(|| {
-        let verdict = summary.conclusion.min(sim::Conclusion::Fail).label();
+        let verdict = summary.conclusion.min(outcome::Conclusion::Fail).label();
         let mut parts = vec![format!("## odradek test: {verdict}"), format!("{}.", summary.line())];
         parts.extend(summary.help().map(str::to_owned));
         for test in tests.iter().filter(|test| !(test.is_good() && test.diff.is_empty() && test.warnings.is_empty())) {

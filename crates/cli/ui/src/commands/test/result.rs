@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use figures::review::Judgement;
+use outcome::{CheckKind, CheckRecord, Checks, Conclusion};
 use results::explanation::Explanation;
 use runner::Status;
 use runner::error::CliError;
 use serde::Serialize;
-use sim::{CheckKind, CheckRecord, Checks, Conclusion};
 
 use super::against::TestReview;
 use crate::arguments::Test;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use plan::{Plan, Program};
 use runner::programs::files::{self, hash};
-use scenario::{Plan, Program};
 
 use super::base::Base;
 use super::read_files::{ReadFiles, is_archive, is_in_package, is_named};

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use plan::Plan;
 use runner::error::CliError;
 use runner::programs::files::shorten;
-use scenario::{Plan, Scenario};
+use scenario::Scenario;
 
 use super::result::TestResult;
 use crate::arguments::command_line::program;

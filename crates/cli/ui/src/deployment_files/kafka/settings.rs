@@ -2,8 +2,9 @@
 
 use deployment::kafka::{Client, Cluster, Role};
 use deployment::{Deployment, Location, Message, Origin, Settings};
+use plan::{ClientLibrary, Scope};
 use runner::error::CliError;
-use scenario::{ClientLibrary, Destination, Properties, Property, Scope, Topology};
+use scenario::{Destination, Properties, Property, Topology};
 
 use super::{error, kafka_cluster, remarks};
 

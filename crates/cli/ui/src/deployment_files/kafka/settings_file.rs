@@ -6,9 +6,10 @@ use std::sync::{Arc, Once};
 
 use deployment::{Deployment, Message, Syntax};
 use plan::settings::affects_guarantees;
+use plan::{Original, ScenarioError, Scope};
 use runner::error::CliError;
 use runner::files::{encoding, input};
-use scenario::{Destination, Original, Properties, Scenario, ScenarioError, Scope};
+use scenario::{Destination, Properties, Scenario};
 use serve::ClusterSettings;
 
 use super::Imported;
@@ -188,5 +189,5 @@ impl SettingsFile {
 
 /// Whether `serve` has a setting that a scenario lacks, such as max.connections.
 fn is_serve_only(name: &str) -> bool {
-    ClusterSettings::has(name) && !scenario::setting(Scope::Cluster, name).is_some_and(scenario::Setting::implemented)
+    ClusterSettings::has(name) && !plan::setting(Scope::Cluster, name).is_some_and(plan::Setting::implemented)
 }

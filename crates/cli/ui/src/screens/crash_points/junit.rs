@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::time::Duration;
 
+use outcome::Conclusion;
 use quick_junit::{Report, TestCase, TestCaseStatus, TestSuite};
 use results::crash_points::{Outcome, Table};
 use results::page::Page;
 use runner::error::CliError;
 use runner::junit;
-use sim::Conclusion;
 use state::one_line;
 
 use super::text::screen;

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use anstyle::{AnsiColor, Style};
 use figures::text::counted;
+use outcome::{CheckKind, CheckResult};
 use results::crash_points::{CELLS, COLUMNS, Obstacle, Outcome, Table};
 use results::page::{GridRow, Page, Tone};
 use runner::resume::describe_reuse;
 use runner::shell_quote;
-use sim::{CheckKind, CheckResult};
 use state::one_line;
 
 use crate::output::Screen;

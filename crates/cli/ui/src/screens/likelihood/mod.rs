@@ -8,7 +8,7 @@
 mod plot;
 
 use plan::keys::Section;
-use scenario::{Duration, Plan, Reseed, System};
+use plan::{Duration, Plan, Reseed, System};
 use serde::Serialize;
 use state::describe_on;
 use trace::{Event, EventKind};

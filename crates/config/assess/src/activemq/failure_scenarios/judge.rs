@@ -1,6 +1,6 @@
 //! Reads the effect of a failure on a destination from the result of a run.
 
-use sim::Fate;
+use judge::Fate;
 
 use super::faults::Script;
 use super::{Cause, Subject};

@@ -6,9 +6,9 @@ mod scenario;
 
 use std::collections::BTreeMap;
 
-use ::scenario::ClientLibrary;
 use deployment::activemq::{Cluster, Setting};
 use deployment::kafka::Storage;
+use plan::ClientLibrary;
 
 pub(super) use self::faults::{Cause, causes_of_erasure};
 use super::shape::Shape;

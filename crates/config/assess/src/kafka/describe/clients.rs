@@ -2,7 +2,7 @@
 
 use deployment::kafka::{Client, Cluster};
 use deployment::{Origin, Sourced};
-use scenario::{ClientLibrary, Scope};
+use plan::{ClientLibrary, Scope};
 
 use super::{Line, group_by};
 use crate::kafka::effective::{client_setting, idempotence, is_transactional, number};

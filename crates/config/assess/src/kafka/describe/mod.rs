@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use deployment::kafka::{Cluster, Role};
 use deployment::{Message, Origin};
-use scenario::Scope;
+use plan::Scope;
 
 use super::effective::{brokers, is_internal};
 use crate::subject::{Describe, Simulate};
@@ -64,7 +64,7 @@ impl Describe for Cluster {
 
 fn version(cluster: &Cluster) -> Line {
     let version = &cluster.version.value;
-    let setting = scenario::setting(Scope::Broker, "inter.broker.protocol.version");
+    let setting = plan::setting(Scope::Broker, "inter.broker.protocol.version");
     let modelled = setting.and_then(|setting| setting.read(version).ok().flatten()).map(|value| value.to_string());
     let text = match modelled.filter(|modelled| !format!("{version}.").starts_with(&format!("{modelled}."))) {
         Some(modelled) => format!("Kafka {version}, simulated as {modelled}"),

@@ -2,7 +2,7 @@
 
 use deployment::Sourced;
 use deployment::kafka::{Cluster, Node};
-use scenario::Scope;
+use plan::Scope;
 
 use super::{Line, group_by};
 use crate::kafka::effective::{self, DEFAULT_REPLICATION, MIN_ISR, OFFSETS, TRANSACTIONS, UNCLEAN_ELECTION, brokers};

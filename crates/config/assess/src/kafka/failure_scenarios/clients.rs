@@ -1,7 +1,8 @@
 //! Chooses the producer and the consumer of a row, and checks their settings.
 
 use deployment::kafka::{Client, Cluster};
-use scenario::{ClientLibrary, Config, Scenario, Scope, Value};
+use plan::{ClientLibrary, Config, Scope, Value};
+use scenario::Scenario;
 
 use super::cluster_table::minimal_cluster_table;
 use super::settings::{config, config_line, seconds};

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use deployment::kafka::{Cluster, Role};
-use scenario::{Config, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC, Value};
+use plan::{Config, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC, Value};
 
 use super::Setup;
 use super::consumer_faults::WEEKEND_MS;
@@ -44,7 +44,7 @@ pub(super) fn shared_config(layout: &Layout<'_>) -> Result<Config, Error> {
 }
 
 fn modelled_version(cluster: &Cluster) -> Result<Value, Error> {
-    match scenario::setting(Scope::Broker, VERSION).map(|it| it.read(&cluster.version.value)) {
+    match plan::setting(Scope::Broker, VERSION).map(|it| it.read(&cluster.version.value)) {
         Some(Ok(Some(modelled))) => Ok(modelled),
         _ => Err(Error::Unsupported(format!("{}: the version of Kafka is not known", cluster.version.origin))),
     }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use judge::Fate;
+use outcome::{Activity, RunRecord, Verdict, ViolationRecord};
 use plan::Signature;
-use sim::{Activity, Fate, RunRecord, Verdict, ViolationRecord};
 
 use super::script::{Progress, Script};
 use super::workload::Workload;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use sim::Activity;
+use outcome::Activity;
 
 use super::judge::check_run;
 use super::settings::comment;

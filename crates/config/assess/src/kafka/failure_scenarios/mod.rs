@@ -21,7 +21,7 @@ mod timing;
 mod workload;
 
 use deployment::kafka::Cluster;
-use scenario::Config;
+use plan::Config;
 
 pub(super) use self::consumer_faults::weekend_rate;
 use self::layout::Layout;

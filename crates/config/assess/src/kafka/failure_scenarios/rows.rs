@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use deployment::kafka::{Client, Cluster};
-use scenario::{ClientLibrary, OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
+use plan::{ClientLibrary, OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
 use super::shape::Brokers;
 use crate::subject::RowSpec;

@@ -1,14 +1,14 @@
 //! Converts a deployment's settings to those of a scenario.
 
 use deployment::Settings;
-use scenario::{Config, Scope, Value};
+use plan::{Config, Scope, Value};
 
 /// The settings that `scope` has and `keep` accepts, as typed values.
 pub(super) fn config(settings: &Settings, scope: Scope, keep: impl Fn(&str) -> bool) -> Config {
     let mut config = Config::new(scope);
     for (name, entry) in settings.entries.iter().filter(|(name, _)| keep(name)) {
         // A cluster has only valid values. Names such as `group.id` are keys of a scenario, and no settings.
-        if let Some(Ok(Some(value))) = scenario::setting(scope, name).map(|setting| setting.read(&entry.value)) {
+        if let Some(Ok(Some(value))) = plan::setting(scope, name).map(|setting| setting.read(&entry.value)) {
             config.set(name, value);
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deployment::kafka::{Cluster, Node, Topic};
-use scenario::{Config, Scope};
+use plan::{Config, Scope};
 
 use super::consumer_faults::WEEKEND_MS;
 use super::settings::{config, config_line};

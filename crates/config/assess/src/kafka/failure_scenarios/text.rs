@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use scenario::{Config, Scope, Value};
+use plan::{Config, Scope, Value};
 
 use super::Setup;
 use super::consumer_faults::TIME_SCALE;

@@ -1,6 +1,6 @@
 //! Derives the lengths of phases and failures from the settings. All times are in seconds.
 
-use scenario::Config;
+use plan::Config;
 
 use super::clients::Clients;
 use super::layout::Layout;

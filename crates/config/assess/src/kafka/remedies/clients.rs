@@ -2,8 +2,8 @@
 
 use deployment::kafka::{Client, Cluster, Topic};
 use outcome::remedies::kafka::{self as safe, ALL_ACKS, EARLIEST_OFFSET, UNLIMITED_RETRIES};
-use scenario::ClientLibrary;
-use scenario::Scope::{Consumer, Producer};
+use plan::ClientLibrary;
+use plan::Scope::{Consumer, Producer};
 
 use super::draft::Draft;
 use super::metrics::of_client;

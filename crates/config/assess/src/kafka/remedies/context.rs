@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use deployment::kafka::{Client, Cluster, Topic};
 use deployment::{Origin, Settings, Sourced};
-use scenario::Scope;
+use plan::Scope;
 
 use crate::kafka::effective::{self, is_internal};
 use crate::subject::RowSpec;

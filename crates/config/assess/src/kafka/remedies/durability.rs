@@ -2,7 +2,7 @@
 
 use deployment::kafka::{Cluster, Node};
 use outcome::remedies::kafka::{CLEAN_ELECTIONS, SYNC_EACH_RECORD};
-use scenario::Scope;
+use plan::Scope;
 
 use super::draft::Draft;
 use super::rollout::{self, BOOTSTRAP};

@@ -1,7 +1,7 @@
 //! Names the metrics that depend on the version of Kafka, on its mode or on the client library.
 
 use deployment::kafka::{Client, Cluster};
-use scenario::ClientLibrary;
+use plan::ClientLibrary;
 
 use crate::kafka::effective::{has_zookeeper, is_at_least};
 

@@ -1,7 +1,7 @@
 //! Remedies for the number of replicas of topics, of consumer offsets and of the transaction log.
 
 use deployment::kafka::Cluster;
-use scenario::Scope;
+use plan::Scope;
 
 use super::draft::Draft;
 use super::settings::{Target, with_same_replication};

@@ -5,7 +5,7 @@ use std::fmt;
 
 use deployment::kafka::{Cluster, Node, Role, Topic};
 use deployment::{Edit, Origin, Settings, Sourced};
-use scenario::Scope;
+use plan::Scope;
 
 use super::context::{SET_BY_REMEDY, is_stand_in};
 use super::draft::{Draft, by_hand};

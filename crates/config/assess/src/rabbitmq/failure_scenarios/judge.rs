@@ -1,6 +1,6 @@
 //! Reads the effect of a failure on a queue from the result of a run.
 
-use sim::Fate;
+use judge::Fate;
 
 use super::Subject;
 use super::faults::Script;

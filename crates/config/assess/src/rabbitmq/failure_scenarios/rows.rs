@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use deployment::rabbitmq::{Cluster, Queue};
-use scenario::ClientLibrary;
+use plan::ClientLibrary;
 use toml::{Table, Value};
 
 use super::shape::Shape;

@@ -11,7 +11,7 @@ mod sites;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use scenario::Scope;
+use plan::Scope;
 
 use self::document::Document;
 use super::{File, Format, quarkus, spring};
@@ -66,7 +66,7 @@ fn recognises(file: &File<'_>) -> bool {
     // A file that a framework loads by its name may have only the application's own keys.
     let is_foreign = |key: &str| {
         matches!(key, "kind" | "bootstrap.servers")
-            || [Scope::Producer, Scope::Consumer, Scope::Cluster].iter().any(|it| scenario::setting(*it, key).is_some())
+            || [Scope::Producer, Scope::Consumer, Scope::Cluster].iter().any(|it| plan::setting(*it, key).is_some())
     };
     let has_no_foreign_key = |document: &Document| !document.entries.iter().any(|entry| is_foreign(&entry.key));
     has_extension

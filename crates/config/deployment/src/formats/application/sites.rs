@@ -38,8 +38,8 @@ impl<'a> Environment<'a> {
             return self.addition(&format!("{prefix}.{{name}}"), "{value}", beside);
         }
         // Each part of a name is a map of its own, so each name has its own path.
-        let is_client = |scope| matches!(scope, scenario::Scope::Producer | scenario::Scope::Consumer);
-        let names = scenario::settings().filter(|setting| is_client(setting.scope)).map(|setting| setting.name);
+        let is_client = |scope| matches!(scope, plan::Scope::Producer | plan::Scope::Consumer);
+        let names = plan::all_settings().filter(|setting| is_client(setting.scope)).map(|setting| setting.name);
         let cases = names.map(|name| (name, self.addition(&format!("{prefix}.{name}"), "{value}", beside)));
         let template = format!("set {prefix}.{{name}} to {{value}}");
         EditSite::new(beside.location.clone(), EditKind::Instruction, template).with_cases(cases)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::limits::NODES;
+use plan::limits::NODES;
 
 use super::container::Container;
 use super::editor::Editor;

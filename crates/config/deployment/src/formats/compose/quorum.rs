@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::limits::NODES;
+use plan::limits::NODES;
 
 use super::member::Member;
 use crate::kafka::quorum::{VOTERS, items};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use scenario::limits::NODES;
+use plan::limits::NODES;
 
 use super::declaration::{BlockId, Declaration, children, id_of};
 use super::mounts::Mounts;

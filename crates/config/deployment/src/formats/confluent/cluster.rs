@@ -1,6 +1,6 @@
 //! Derives the nodes and the version from a `Kafka` resource, and from the controllers or the ZooKeeper that it uses.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::{OPERATOR, overrides};
 use crate::formats::images::Reference;

@@ -1,6 +1,6 @@
 //! Reads `configOverrides.server`, a list of `name=value`.
 
-use scenario::Scope;
+use plan::Scope;
 
 use crate::edit::Operation;
 use crate::syntax::kubernetes::{self, find, instruction};

@@ -1,6 +1,6 @@
 //! Reads `KafkaTopic` resources, and finds their clusters.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::GROUP;
 use crate::Message;

@@ -1,6 +1,6 @@
 //! Reads the settings that reach Kafka as `KAFKA_CFG_` variables, which they do only before version 24 of the chart.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::values::{CHART, Values};
 use crate::edit::Operation;
@@ -64,7 +64,7 @@ pub(super) fn variables(list: &Entry) -> impl Iterator<Item = Variable<'_>> {
         let rest = entry.node.text()?.strip_prefix("KAFKA_")?;
         let prefixed = rest.strip_prefix("CFG_");
         let setting = prefixed.unwrap_or(rest).to_ascii_lowercase().replace('_', ".");
-        let is_setting = prefixed.is_some() || scenario::setting(Scope::Cluster, &setting).is_some();
+        let is_setting = prefixed.is_some() || plan::setting(Scope::Cluster, &setting).is_some();
         is_setting.then_some(Variable { entry, setting, has_prefix: prefixed.is_some(), item })
     })
 }
@@ -85,7 +85,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
                 Sourced::at(kubernetes::text(entry)?, entry.location.clone(), template)
                     .edited_by(values.set(&[setting.key], placeholder))
             }
-            None if scenario::setting(Scope::Cluster, setting.name).is_none() => continue,
+            None if plan::setting(Scope::Cluster, setting.name).is_none() => continue,
             None => Sourced::default_of(setting.default, CHART)
                 .with_site(Some(values.addition(&[setting.key], placeholder))),
         };
@@ -106,7 +106,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
             // Kubernetes accepts only text as a variable's value.
             let value = Syntax::QuotedYaml.sourced(text.to_owned(), value, false);
             kubernetes::insert(&mut settings, Scope::Cluster, &setting, value)?;
-        } else if item.get("valueFrom").is_some() && scenario::setting(Scope::Cluster, &setting).is_some() {
+        } else if item.get("valueFrom").is_some() && plan::setting(Scope::Cluster, &setting).is_some() {
             let text = format!("the value of {} is in another resource, which cannot be read", quote(name));
             return Err(Message::new(entry.location.clone(), text)
                 .help("write `value` instead of `valueFrom` in a copy of the file"));

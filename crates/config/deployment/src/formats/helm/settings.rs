@@ -1,6 +1,6 @@
 //! Builds the `server.properties` of one group of pods, in the order of the chart's templates.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::chart::{Chart, Generation};
 use super::environment;

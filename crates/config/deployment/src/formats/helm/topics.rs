@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::values::Values;
 use crate::Message;

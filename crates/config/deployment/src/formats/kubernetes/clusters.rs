@@ -85,7 +85,7 @@ pub(super) fn names_of(member: &Member<'_>) -> BTreeSet<String> {
 fn targets(member: &Member<'_>, members: &[Member<'_>], names: &[BTreeSet<String>]) -> BTreeSet<usize> {
     let own = member.container.workload;
     let mut found = BTreeSet::new();
-    for address in member.addresses.iter().take(scenario::limits::NODES as usize) {
+    for address in member.addresses.iter().take(plan::limits::NODES as usize) {
         let labels: Vec<&str> = host(address).split('.').collect();
         let is_named = |index: &usize| match is_remote(address) {
             true => names[*index].contains(labels[0]),

@@ -97,8 +97,8 @@ impl<'a> Container<'a> {
             let site = instruction(location, "add `replicas: {value}` to `spec`").edited_by(operation);
             Sourced { value: 1, origin: Origin::Line(location.clone()), site: Some(site) }
         });
-        if count.value > scenario::limits::NODES {
-            let text = format!("it has more than the limit of {} pods", scenario::limits::NODES);
+        if count.value > plan::limits::NODES {
+            let text = format!("it has more than the limit of {} pods", plan::limits::NODES);
             let location = count.origin.location().unwrap_or(location).clone();
             return Err(Message::new(location, text).help("assess a copy of the files with fewer pods"));
         }

@@ -1,6 +1,7 @@
 //! Turns the lines of a properties file into settings, and refuses the parts of a template that matter.
 
-use scenario::{Properties, Scope, parse_properties};
+use plan::Scope;
+use scenario::{Properties, parse_properties};
 
 use crate::edit::Operation;
 use crate::kafka::quorum::{BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT};
@@ -66,7 +67,7 @@ fn check_statements(input: &Input, stripped: &str) -> Result<(), Message> {
 
 fn matters(name: &str) -> bool {
     let scopes = [Scope::Cluster, Scope::Topic, Scope::Producer, Scope::Consumer];
-    scopes.into_iter().any(|scope| scenario::setting(scope, name).is_some())
+    scopes.into_iter().any(|scope| plan::setting(scope, name).is_some())
         || [ROLES, VOTERS, BOOTSTRAP_SERVERS, ZOOKEEPER_CONNECT].contains(&name)
         || name.starts_with("server.")
 }

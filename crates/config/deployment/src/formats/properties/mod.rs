@@ -4,7 +4,7 @@ mod kind;
 pub(super) mod lines;
 mod servers;
 
-use scenario::{ClientLibrary, Scope};
+use plan::{ClientLibrary, Scope};
 
 use self::kind::Kind;
 use super::{File, Format};

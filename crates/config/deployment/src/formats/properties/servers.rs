@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::limits::NODES;
+use plan::limits::NODES;
 
 use crate::kafka::quorum::{BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT};
 use crate::kafka::{Node, Part, Role, undescribed_node};

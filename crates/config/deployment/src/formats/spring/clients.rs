@@ -1,6 +1,6 @@
 //! Describes the clients of Spring for Apache Kafka: its template and its listener container.
 
-use scenario::{ClientLibrary, Scope};
+use plan::{ClientLibrary, Scope};
 
 use super::settings::{AUTO_COMMIT, Keys};
 use crate::formats::application::document::{Entry, relaxed};

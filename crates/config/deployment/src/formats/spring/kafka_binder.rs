@@ -1,6 +1,6 @@
 //! Describes the bindings of Spring Cloud Stream's Kafka binder, following `KafkaMessageChannelBinder`.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::bindings::{Binding, ROOT};
 use super::clients::{apply_container, client, members, topics};

@@ -1,6 +1,7 @@
 //! Translates Spring's keys to the settings of a Kafka client.
 
-use scenario::{Properties, Property, Scope};
+use plan::Scope;
+use scenario::{Properties, Property};
 
 use super::unbound;
 use crate::formats::application::document::Entry;
@@ -53,7 +54,7 @@ impl<'a, 'b> Keys<'a, 'b> {
         let is_known = |scope, name: &str, value: &str| {
             let own_keys: &[&str] =
                 if scope == Scope::Producer { &[TRANSACTIONAL_ID] } else { &[GROUP_ID, AUTO_COMMIT] };
-            scenario::setting(scope, name).is_some()
+            plan::setting(scope, name).is_some()
                 || scenario::is_harmless(scope, name, value)
                 || own_keys.contains(&name)
         };
@@ -78,7 +79,7 @@ impl<'a, 'b> Keys<'a, 'b> {
         });
         let properties = properties.filter(|property| !property.value.is_empty()).collect();
         let location = |index: usize| self.keys[index].0.location.clone();
-        let message = |index, problem: &scenario::Problem| Message {
+        let message = |index, problem: &plan::Problem| Message {
             help: problem.help.clone(),
             ..Message::new(location(index), &problem.message)
         };

@@ -12,7 +12,7 @@ use crate::{Message, Settings, Sourced};
 const POOLS_ANNOTATION: &str = "strimzi.io/node-pools";
 const KRAFT_ANNOTATION: &str = "strimzi.io/kraft";
 /// One pool for each broker and each controller of the largest cluster.
-const MAX_POOLS: usize = 2 * scenario::limits::NODES as usize;
+const MAX_POOLS: usize = 2 * plan::limits::NODES as usize;
 
 /// Reads a cluster without its topics.
 pub(super) fn read(kafka: Option<&Resource>, pools: &[&Resource], reader: &mut Reader<'_>) -> Result<Part, Message> {

@@ -1,6 +1,6 @@
 //! Reads `spec.kafka.config` as the operator passes it to the nodes.
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::resource::Resource;
 use crate::syntax::kubernetes::{instruction, quote};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::Scope;
+use plan::Scope;
 
 use super::resource::Resource;
 use crate::kafka::PartTopic;

@@ -56,7 +56,7 @@ fn topic(input: &Input, name: String, described: &DescribedTopic) -> PartTopic {
     let partitions = count(described.partitions, EditKind::Command, alter);
     let replication = count(u32::try_from(described.replication).unwrap_or(u32::MAX), EditKind::Instruction, reassign);
 
-    let entry = |(name, value): (&str, &scenario::Value)| {
+    let entry = |(name, value): (&str, &plan::Value)| {
         (name.to_owned(), Sourced { value: value.to_string(), origin: origin.clone(), site: None })
     };
     let site = Some(alter_command(location.clone(), &topic_selector(&name)));

@@ -2,7 +2,6 @@
 
 /// A group of signatures. No cause covers a signature outside these groups, such as `liveness/poison-record`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Effect {
     /// A producer's records or transactions do not complete.
     Writes,

@@ -24,7 +24,6 @@ pub struct Allowance {
 
 /// An [`Allowance`] with its limits.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct AllowanceRule {
     /// The name in `expect.allow`.
     pub slug: &'static str,
@@ -60,7 +59,6 @@ impl AllowanceRule {
 
 /// The releases of a system that have an anomaly. Versions are given by their major and minor number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Releases {
     /// Every modelled release.
     All,

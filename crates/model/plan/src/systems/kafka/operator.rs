@@ -28,7 +28,6 @@ impl FaultKind {
     }
 
     /// Describes the options of an operator's action. The text appears in traces, and no verdict depends on it.
-    #[doc(hidden)]
     pub fn action_details(&self) -> Option<String> {
         match self {
             FaultKind::DeleteTopic { recreate, .. } => recreate.map(|after| format!("created again after {after}")),

@@ -29,7 +29,6 @@ impl Plan {
     }
 
     /// The queues that a message of a producer may reach, directly or as a dead letter.
-    #[doc(hidden)]
     pub fn reachable_queues(&self) -> BTreeSet<&str> {
         let queueing = &self.queueing;
         let copies = self.failure_policies.values().flat_map(|policy| policy.destinations());

@@ -6,7 +6,6 @@ use crate::{Plan, Queue, Queueing};
 
 impl Plan {
     /// Derives [`Plan::queueing`] from the scenario's own tables and [`Plan::definitions`]. A repetition changes nothing.
-    #[doc(hidden)]
     pub fn apply_definitions(&mut self) {
         if self.definitions.is_empty() {
             return;

@@ -6,14 +6,12 @@ use crate::{Cluster, Plan};
 
 impl Cluster {
     /// RabbitMQ's `default_user`, `default_pass` and `default_vhost`.
-    #[doc(hidden)]
     pub fn amqp_login(&self) -> [String; 3] {
         ["default_user", "default_pass", "default_vhost"].map(|name| self.config.text(name).unwrap_or_default())
     }
 
     /// The names and passwords of the users that have every permission: these, and `default_user` if there are none or a
     /// setting configures it.
-    #[doc(hidden)]
     pub fn amqp_users(&self, users: &[crate::User]) -> Vec<(String, String)> {
         let [name, password, _] = self.amqp_login();
         let has_default = users.is_empty() || self.config.gives("default_user") || self.config.gives("default_pass");

@@ -28,7 +28,6 @@ impl ClientKind {
 
 /// A protocol of ActiveMQ other than AMQP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum WireProtocol {
     /// The protocol of the Java client.
     OpenWire,
@@ -44,7 +43,6 @@ impl WireProtocol {
 
 /// A built-in client of OpenWire or STOMP. Like [`ClientKind::Amqp`], it has no redelivery limit and suppresses no duplicates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NativeClient {
     /// The protocol.
     pub protocol: WireProtocol,
@@ -53,7 +51,7 @@ pub struct NativeClient {
 }
 
 impl NativeClient {
-    #[doc(hidden)]
+    /// A client that speaks this protocol.
     pub fn new(protocol: WireProtocol, is_transacted: bool) -> NativeClient {
         NativeClient { protocol, is_transacted }
     }
@@ -66,7 +64,6 @@ impl NativeClient {
 
 /// The options of a consumer on ActiveMQ, besides those of its [`Subscriber`](crate::Subscriber).
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Receiver {
     /// The consumer's name.
     pub name: String,
@@ -81,7 +78,7 @@ pub struct Receiver {
 }
 
 impl Receiver {
-    #[doc(hidden)]
+    /// A policy with these values.
     pub fn new(
         name: String,
         topics: Vec<String>,
@@ -98,7 +95,6 @@ impl Receiver {
     }
 
     /// The prefetch without a `prefetch` in the scenario. The Java client's are those of `ActiveMQPrefetchPolicy`.
-    #[doc(hidden)]
     pub fn default_prefetch(&self, client: ClientKind) -> u16 {
         match client {
             ClientKind::Amqp => 10,

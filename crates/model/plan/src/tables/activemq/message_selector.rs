@@ -11,7 +11,7 @@ use crate::Problem;
 pub struct MessageSelector(Selector);
 
 impl MessageSelector {
-    #[doc(hidden)]
+    /// Parses a JMS selector.
     pub fn parse(text: &str) -> Result<MessageSelector, Problem> {
         let invalid = |error: activemq_selector::ParseError| {
             Problem::with_help(error.to_string(), "write a condition on `headers`, such as \"region = 'eu'\"")
@@ -36,7 +36,6 @@ impl MessageSelector {
     }
 
     /// The names of the headers that the selector reads.
-    #[doc(hidden)]
     pub fn names(&self) -> BTreeSet<&str> {
         self.0.names()
     }

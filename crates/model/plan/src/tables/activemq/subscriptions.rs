@@ -15,7 +15,6 @@ use crate::{DEAD_LETTER_QUEUE, MessageSelector, Queue, QueueType, Queueing};
 /// exists only from the moment at which its node first attaches, and one that is not durable only while its node is
 /// attached. [`Queueing::route`] ignores this: the events of the queue tell whether it existed when a message was sent.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Subscription {
     /// The topic, which is also the link's name.
     pub topic: String,

@@ -13,7 +13,6 @@ pub use self::url::HttpUrl;
 declare_keys! {
     /// A built-in client that sends HTTP/1.1 requests at a fixed rate, until the producers stop.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Caller {
         /// The client's name.
         pub name: String,
@@ -82,7 +81,6 @@ declare_keys! {
 
 impl Caller {
     /// A caller of one node that sends GET requests, with the default of each other key.
-    #[doc(hidden)]
     pub fn new(name: String, url: String, rate: Rate) -> Caller {
         Caller { fact: name.clone(), name, url, method: "GET".to_owned(), rate, ..Caller::blank() }
     }

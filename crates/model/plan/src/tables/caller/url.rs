@@ -7,7 +7,6 @@ const DEFAULT_PORT: u16 = 80;
 
 /// The parts of a URL with the scheme `http`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct HttpUrl {
     /// The host name in lower case.
     pub host: String,
@@ -18,7 +17,7 @@ pub struct HttpUrl {
 }
 
 impl HttpUrl {
-    #[doc(hidden)]
+    /// Parses the `url` of a caller.
     pub fn parse(text: &str) -> Result<HttpUrl, Problem> {
         let invalid = |message: &str, help: &str| Problem::with_help(format!("`url` {message}"), help);
         let form = "write for example \"{url:api}/orders\", or \"http://api:8080/orders\"";

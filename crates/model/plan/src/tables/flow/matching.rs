@@ -47,7 +47,6 @@ pub struct Filter {
 
 /// An entry of `values`, `same_in_repeats` or `aggregates`: a condition on one field of each output.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum ValueCheck {
     /// The field passes tests as in `where`.
     Passes(Filter),
@@ -67,7 +66,6 @@ pub enum ValueCheck {
 
 /// The way in which many inputs give one value.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Aggregate {
     /// Each input adds its field, multiplied by the factor.
     Sum(Field, f64),
@@ -79,7 +77,6 @@ pub enum Aggregate {
 
 /// The value at which a sum or a count begins if the server's `init` leaves no row for it.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Initial {
     /// One value for all ids.
     Same(f64),
@@ -182,7 +179,6 @@ impl From<FlowKey> for Part {
 
 impl Flow {
     /// The entries of `aggregates`.
-    #[doc(hidden)]
     pub fn aggregates(&self) -> impl Iterator<Item = (&Field, &Aggregate)> {
         self.values.iter().filter_map(|check| match check {
             ValueCheck::Aggregate(field, aggregate) => Some((field, aggregate)),
@@ -191,7 +187,6 @@ impl Flow {
     }
 
     /// Whether the outputs hold sums, counts or last values, so that an input has no output of its own.
-    #[doc(hidden)]
     pub fn is_aggregate(&self) -> bool {
         self.aggregates().next().is_some()
     }
@@ -207,13 +202,11 @@ impl Flow {
     }
 
     /// The id at each of [`Flow::ends`].
-    #[doc(hidden)]
     pub fn part(&self, end: usize) -> Part {
         self.parts.get(end).cloned().unwrap_or_else(|| self.by.clone().into())
     }
 
     /// The flow's name, such as `orders to invoices or rejected`, followed by the values of `where_output`.
-    #[doc(hidden)]
     pub fn name(&self) -> String {
         let values = self.output_filters.iter().flat_map(|filter| &filter.one_of).cloned().collect::<Vec<_>>();
         let kind = if values.is_empty() { String::new() } else { format!(" ({})", values.join(", ")) };
@@ -221,18 +214,16 @@ impl Flow {
     }
 
     /// The end of the signatures of the flow's violations, such as `orders/invoices+rejected`.
-    #[doc(hidden)]
     pub fn signature_suffix(&self) -> String {
         format!("{}/{}", self.from, self.join_destinations("+"))
     }
 
-    #[doc(hidden)]
+    /// The flow's destinations as one text.
     pub fn join_destinations(&self, separator: &str) -> String {
         self.destinations().map(FlowEnd::to_string).collect::<Vec<_>>().join(separator)
     }
 
     /// The value of `by` in TOML.
-    #[doc(hidden)]
     pub fn by_to_toml(&self) -> String {
         let parts: Vec<String> = (0..self.ends().count()).map(|end| self.part(end).to_toml()).collect();
         match parts.iter().rposition(|part| *part != parts[parts.len() - 1]) {
@@ -243,7 +234,6 @@ impl Flow {
     }
 
     /// The value of `where` in TOML, if the flow has one.
-    #[doc(hidden)]
     pub fn where_to_toml(&self) -> Option<String> {
         table_unless_empty(self.filters.iter().map(Filter::to_toml))
     }
@@ -278,7 +268,6 @@ impl Flow {
     }
 
     /// The value of `initial` for a field of `aggregates`.
-    #[doc(hidden)]
     pub fn initial_value(&self, field: &Field) -> Option<&Initial> {
         self.initial_values.iter().find(|(own, _)| own == field).map(|(_, initial)| initial)
     }

@@ -10,7 +10,6 @@ use crate::{Allowance, Duration};
 declare_keys! {
     /// An expectation that each item of one place appears in another.
     #[derive(Clone, Debug, PartialEq)]
-    #[non_exhaustive]
     pub struct Flow {
         /// The place of the inputs.
         pub from: FlowEnd = FlowEnd::Messages(String::new()),
@@ -19,27 +18,20 @@ declare_keys! {
         /// The part of an item by which an output is matched with its input, if one key or field serves all ends.
         pub by: FlowKey = FlowKey::Value,
         /// The unit of input to which `times` applies.
-        #[doc(hidden)]
         pub per: matching::Per = keys::PER.default_value(),
         /// The further places at which an output counts, if `to` is a list.
         pub alternatives: Vec<FlowEnd>,
         /// The id at each of [`Flow::ends`]. Empty if `by` serves all.
-        #[doc(hidden)]
         pub parts: Vec<matching::Part>,
         /// The entries of `where`.
-        #[doc(hidden)]
         pub filters: Vec<matching::Filter>,
         /// The entries of `where_output`.
-        #[doc(hidden)]
         pub output_filters: Vec<matching::Filter>,
         /// The entries of `values`, `same_in_repeats` and `aggregates`.
-        #[doc(hidden)]
         pub values: Vec<matching::ValueCheck>,
         /// The fields of `aggregates` that have `initial`, with its value.
-        #[doc(hidden)]
         pub initial_values: Vec<(matching::Field, matching::Initial)>,
         /// The part of an input within whose values the outputs must keep the order of their inputs.
-        #[doc(hidden)]
         pub order: Option<matching::Field>,
     }
 
@@ -115,7 +107,7 @@ pub enum Times {
 }
 
 impl Flow {
-    #[doc(hidden)]
+    /// A flow whose other keys have their defaults.
     pub fn new(from: FlowEnd, to: FlowEnd, by: FlowKey, times: Times) -> Flow {
         Flow { from, to, by, times, ..Flow::blank() }
     }

@@ -7,7 +7,6 @@ use crate::values::toml::{inline_table, key, text};
 
 /// A JSON object whose texts are templates, in the order of the file.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Fields {
     /// The fields by their names.
     pub entries: IndexMap<String, Field>,
@@ -15,7 +14,6 @@ pub struct Fields {
 
 /// One value in [`Fields`].
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Field {
     /// JSON's null, which TOML lacks: `{ "$null" = true }`.
     Null,

@@ -10,13 +10,11 @@ use crate::keys::Choice;
 
 pub use fields::{Field, Fields};
 pub use placeholders::Placeholders;
-#[doc(hidden)]
 pub use responses::SetupResponse;
 
 /// The content of a producer's records, where [`Producer`](crate::Producer) cannot describe it. With `fields` or
 /// `samples`, the producer's `payload` serves only to estimate sizes.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Input {
     /// The fields of each value. They replace those of a sample.
     pub fields: Option<Fields>,
@@ -38,7 +36,6 @@ pub struct Input {
 
 /// The way in which the rendered text of a key or a value becomes bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Format {
     /// UTF-8.
     #[default]
@@ -85,7 +82,6 @@ impl Format {
 
 /// The schema of a producer's values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Schema {
     /// The content of an `.avsc` or `.proto` file.
     pub text: String,
@@ -94,7 +90,7 @@ pub struct Schema {
 }
 
 impl Schema {
-    #[doc(hidden)]
+    /// A schema, with the name of its message for Protobuf.
     pub fn new(text: String, message: Option<String>) -> Schema {
         Schema { text, message }
     }

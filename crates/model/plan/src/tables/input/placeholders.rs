@@ -48,7 +48,6 @@ impl Placeholders {
     }
 
     /// Adds `{response:PATH}`.
-    #[doc(hidden)]
     pub fn with_responses(self, responses: Vec<SetupResponse>) -> Placeholders {
         Placeholders { responses, ..self }
     }

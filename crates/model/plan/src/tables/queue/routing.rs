@@ -93,7 +93,6 @@ impl Queueing {
 
 impl Publisher {
     /// The numbers of the keys that may be routed differently, of a producer with so many `keys`.
-    #[doc(hidden)]
     pub fn examined_keys(&self, keys: u32) -> std::ops::Range<u32> {
         let varies = self.headers.values().chain([&self.routing_key]).any(|template| template.contains("{k}"));
         0..if varies { keys.min(EXAMINED_KEYS) } else { 1 }

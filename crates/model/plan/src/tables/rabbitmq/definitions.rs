@@ -221,13 +221,11 @@ fn values(table: &FieldTable) -> BTreeMap<String, Value> {
 
 impl Queue {
     /// The value of `x-queue-type`. A policy makes a classic queue mirrored.
-    #[doc(hidden)]
     pub fn kind(&self) -> Kind {
         if self.queue_type == QueueType::Quorum { Kind::Quorum } else { Kind::Classic }
     }
 
     /// The arguments as AMQP carries them, without `x-queue-type`.
-    #[doc(hidden)]
     pub fn argument_table(&self) -> FieldTable {
         let field = |value: &Value| match value {
             Value::Integer(number) => AMQPValue::LongLongInt(*number),
@@ -241,7 +239,6 @@ impl Queue {
 
 impl Queueing {
     /// The release whose rules for policies apply.
-    #[doc(hidden)]
     pub fn rabbitmq_version(&self) -> Version {
         if self.is_rabbitmq_3() { Version::V3_10 } else { Version::V4_2 }
     }

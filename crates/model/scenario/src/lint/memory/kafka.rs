@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plan::{Config, FaultKind, Plan, Topic};
+
 use super::{Estimate, Load, MIB, seconds};
-use crate::{Config, FaultKind, Plan, Topic};
 
 /// The heartbeats and empty fetches of one broker in a second.
 const IDLE_EVENTS: f64 = 70.0;

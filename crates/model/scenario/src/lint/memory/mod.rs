@@ -7,9 +7,10 @@
 pub(crate) mod kafka;
 pub(crate) mod queue;
 
+use plan::{Duration, Plan, Problem, Producer, Terms, limits};
+
 use super::warnings::Warnings;
 use crate::read::volume::{Volume, gibibytes, largest_producer};
-use crate::{Duration, Plan, Problem, Producer, Terms, limits};
 
 const MIB: f64 = (1 << 20) as f64;
 /// The resident memory of a process with an idle cluster.

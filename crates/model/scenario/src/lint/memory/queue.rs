@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use plan::{ClientKind, Plan, Producer, Queue, QueueType};
+
 use super::{Estimate, Load, MIB, seconds};
-use crate::{ClientKind, Plan, Producer, Queue, QueueType};
 
 /// The number of a producer's keys whose routes stand for all.
 const SAMPLED_KEYS: usize = 64;

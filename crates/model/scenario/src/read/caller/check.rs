@@ -2,10 +2,10 @@
 
 use plan::diagnostic::unknown;
 use plan::input::{Fields, SetupResponse};
+use plan::{Caller, Plan, Problem, limits};
 
 use crate::syntax::document::Item;
 use crate::table::report::Report;
-use crate::{Caller, Plan, Problem, limits};
 
 pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) {
     // A placeholder without a value has its own error.

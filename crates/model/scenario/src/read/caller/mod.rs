@@ -5,6 +5,7 @@ pub(super) mod check;
 use indexmap::IndexMap;
 use plan::input::Placeholders;
 use plan::tables::caller::keys;
+use plan::{Caller, Duration, Problem, Rate, limits};
 
 use super::clients::declare_client;
 use super::placeholders::check_placeholders;
@@ -15,7 +16,6 @@ use super::stubs;
 use crate::names::rules::check_name;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Caller, Duration, Problem, Rate, limits};
 
 /// The headers that delimit a request, which the caller writes itself.
 const FRAMING_HEADERS: [&str; 3] = ["content-length", "transfer-encoding", "connection"];

@@ -1,6 +1,7 @@
 //! Reads `expect.crash_points`.
 
-use crate::Problem;
+use plan::Problem;
+
 use crate::syntax::document::{Item, Node};
 use crate::table::report::Report;
 use crate::table::values::Read;

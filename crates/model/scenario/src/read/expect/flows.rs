@@ -5,6 +5,7 @@ use plan::keys::{Custom, TypedKey};
 use plan::matching::{Field, Filter, Part, ValueCheck};
 use plan::tables::expect;
 use plan::tables::flow::keys;
+use plan::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
 
 use super::matching::{self, BY_HELP};
 use crate::names::rules::check_name;
@@ -13,7 +14,6 @@ use crate::syntax::document::Node;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::Spanned;
-use crate::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
 
 pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
     let tables = expect.limited_tables(expect::keys::FLOWS, "flows", limits::FLOWS, &mut reader.report);

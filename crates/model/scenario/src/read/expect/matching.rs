@@ -1,12 +1,12 @@
 //! Reads a flow's `by`, `where`, `where_output` and `values`.
 
 use plan::matching::{Aggregate, Field, Filter, Initial, Literal, Part, ValueCheck};
+use plan::{FlowKey, Problem, limits};
 
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::{Read, report_wrong_type};
-use crate::{FlowKey, Problem, limits};
 
 pub(super) const BY_HELP: &str =
     "name the part that an input and its output share: by = \"key\", \"value\" or a JSON field such as \"order.id\"";

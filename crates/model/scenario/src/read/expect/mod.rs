@@ -9,7 +9,7 @@ mod schemas;
 use plan::diagnostic::unknown;
 use plan::keys::{Section as _, TypedKey};
 use plan::tables::expect::{eventually, keys};
-use plan::{Reference, check_suffix};
+use plan::{Eventually, Expect, Flow, Phases, Problem, Program, Reference, check_suffix};
 
 pub(crate) use self::crash_points::CrashPoints;
 use self::programs::{check_allowance, check_program_allowance, not_an_oracle};
@@ -20,7 +20,6 @@ use crate::help::foreign::Section;
 use crate::names::check_mark;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Eventually, Expect, Flow, Phases, Problem, Program};
 
 pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
     let Some(mut table) = root.table("expect", &mut reader.report) else { return (Expect::blank(), Vec::new()) };

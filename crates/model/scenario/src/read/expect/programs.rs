@@ -3,8 +3,7 @@
 //! Flows and programs are not oracles: each listed flow is checked whatever `always` says, and a program that fails ends the run.
 
 use plan::diagnostic::unknown;
-
-use crate::{Flow, Problem, Program};
+use plan::{Flow, Problem, Program};
 
 /// The problem with an entry that names the violations of flows or programs where only an oracle is valid.
 pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
@@ -12,7 +11,7 @@ pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
         Flow::SLUG | "flows" => {
             "each entry of `flows` is checked, whatever `always` says; violation = [\"flow\"] expects one to fail"
         }
-        crate::Query::SLUG => "each of a server's `checks` is judged, whatever `always` says",
+        plan::Query::SLUG => "each of a server's `checks` is judged, whatever `always` says",
         Program::SLUG => {
             "a program that does not keep running ends the run, which cannot be expected or allowed; \
              `allow` takes \"program/unavailable\" and \"program/stalled\""

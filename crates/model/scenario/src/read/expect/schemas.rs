@@ -1,10 +1,10 @@
 //! Reads `expect.schemas`.
 
 use indexmap::IndexMap;
+use plan::Problem;
 use plan::input::Schema;
 use plan::tables::expect::keys;
 
-use crate::Problem;
 use crate::read::input::content::content;
 use crate::read::reader::Reader;
 use crate::syntax::document::Entry;

@@ -2,12 +2,12 @@
 
 use formats::{EncodeError, Generator, Part, Record};
 use plan::input::Input;
+use plan::{Plan, Problem, Producer, Size, limits};
 
 use super::varies_by_record;
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 use crate::table::report::Report;
-use crate::{Plan, Problem, Producer, Size, limits};
 
 /// A time with as many digits as any time of a run, in milliseconds since 1970.
 const EXAMPLE_TIME: u64 = 1_999_999_999_999;

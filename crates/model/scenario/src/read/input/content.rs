@@ -1,9 +1,10 @@
 //! Reads a key whose value is a file or the file's content.
 
+use plan::{Problem, Size, limits};
+
 use crate::syntax::document::{Item, Node};
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Problem, Size, limits};
 
 /// Reads `"PATH"`, `{ file = "PATH" }` or `{ text = "CONTENT" }`, and returns the content with `\n` as its line ending.
 /// `read_more` reads the further keys of a table.

@@ -1,10 +1,10 @@
 //! Reads typed and nested `fields`.
 
 use indexmap::IndexMap;
+use plan::Problem;
 use plan::input::{Field, Fields};
 use plan::keys::{Custom, TypedKey};
 
-use crate::Problem;
 use crate::read::placeholders::check_placeholders;
 use crate::syntax::document::{Item, Node};
 use crate::table::Table;

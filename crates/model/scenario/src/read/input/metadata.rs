@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use plan::IDENTITY_HEADER;
 use plan::diagnostic::unknown;
 use plan::input::{Format, Placeholders};
 use plan::keys::{Custom, TypedKey};
 use plan::tables::producer::kafka;
 use plan::tables::queue::publisher;
+use plan::{IDENTITY_HEADER, Problem};
 
 use super::{input_of, varies_by_record};
-use crate::Problem;
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
 use crate::syntax::span::Span;

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 use plan::input::{Field, Fields, Format, Placeholders, Schema};
 use plan::tables::producer::{kafka, workload};
+use plan::{Payload, Problem, Size, limits};
 
 use super::content::content;
 use super::{GENERATED, fields, input_of, varies_by_record};
@@ -11,7 +12,6 @@ use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::Spanned;
-use crate::{Payload, Problem, Size, limits};
 
 /// Reads `key` and `key_format`, and returns the template of a key.
 pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> String {

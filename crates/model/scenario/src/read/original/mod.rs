@@ -7,6 +7,7 @@ use plan::diagnostic::unknown;
 use plan::keys::TypedKey;
 use plan::tables::chaos;
 use plan::tables::original::keys;
+use plan::{Problem, Topic};
 
 use self::settings::Owner;
 use super::reader::Reader;
@@ -15,7 +16,6 @@ use crate::syntax::overrides::flatten;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::{Spanned, report_wrong_type};
-use crate::{Problem, Topic};
 
 /// The path of the location of `[original]`.
 pub(crate) const TABLE: &str = "original";

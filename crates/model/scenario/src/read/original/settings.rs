@@ -1,8 +1,8 @@
 //! Passes the settings that the built-in brokers lack to the original.
 
-use plan::find_setting;
 use plan::keys::TypedKey;
 use plan::settings::Scope;
+use plan::{Config, Problem, Value, find_setting};
 use strsim::damerau_levenshtein;
 
 use super::PASSED;
@@ -16,7 +16,6 @@ use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::values::report_wrong_type;
-use crate::{Config, Problem, Value};
 
 /// The part of a scenario to which a setting belongs.
 #[derive(Clone, Copy)]

@@ -1,12 +1,12 @@
 //! Reads and checks the key `upgrade_to` of faults.
 
 use plan::tables::fault::keys::UPGRADE_TO;
+use plan::{FaultType, Plan, Problem, Selector};
 
 use crate::read::reader::Reader;
 use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{FaultType, Plan, Problem, Selector};
 
 /// The kinds of fault after which a node starts a new process.
 const RESTARTING: [FaultType; 6] = [

@@ -4,13 +4,13 @@ use plan::container::{Container, ImageName, digest_hex, signal_number};
 use plan::keys::TypedKey;
 use plan::tables::container::keys;
 use plan::tables::program::process;
+use plan::{Problem, Program};
 
 use super::{check_text, words};
 use crate::read::reader::Reader;
 use crate::syntax::document::Node;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Problem, Program};
 
 /// Reads the keys after the program's folders.
 pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use plan::tables::program::process;
+use plan::{Problem, Program, Server};
 
 use super::words;
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{Problem, Program, Server};
 
 pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
     program.health =

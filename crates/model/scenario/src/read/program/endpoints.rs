@@ -5,7 +5,7 @@ use std::fmt::Display;
 use plan::diagnostic::unknown;
 use plan::keys::TypedKey;
 use plan::tables::cluster;
-use plan::{Endpoint, placeholders};
+use plan::{Alias, Endpoint, Plan, Problem, limits, placeholders};
 
 use crate::names::rules::is_valid_name;
 use crate::read::reader::{AliasOwner, Mentions, Reader};
@@ -13,7 +13,6 @@ use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::Spanned;
-use crate::{Alias, Plan, Problem, limits};
 
 /// The longest name that DNS can carry.
 const MAX_HOST_BYTES: usize = 253;

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use plan::tables::program::{keys, process};
+use plan::{Problem, Program};
 
 use super::{check_text, texts};
 use crate::names::rules::check_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Problem, Program};
 
 pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
     let report = &mut reader.report;

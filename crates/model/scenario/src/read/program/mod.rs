@@ -11,6 +11,7 @@ use plan::tables::container::keys::IMAGE;
 use plan::tables::program::{keys, process};
 use plan::tables::service;
 use plan::write::{string_array, text};
+use plan::{Duration, Problem, Program, limits};
 
 use super::reader::Reader;
 use crate::names::rules::check_name;
@@ -19,7 +20,6 @@ use crate::syntax::words::split_command;
 use crate::table::Table;
 use crate::table::key::KeyName;
 use crate::table::values::Spanned;
-use crate::{Duration, Problem, Program, limits};
 
 /// Reads the program of a service that has `command` or `image`, and adds it to the reader's programs.
 pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str, count: u32) {

@@ -1,11 +1,11 @@
 //! Reads `[[service]]`: a program that declares no topics or queues.
 
 use plan::tables::service::keys;
+use plan::{Problem, Service};
 
 use crate::read::clients::client;
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{Problem, Service};
 
 /// Reads and declares the services. Their programs are added to the reader's.
 pub(crate) fn services(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Service> {

@@ -7,6 +7,7 @@ use plan::keys::TypedKey;
 use plan::tables::container;
 use plan::tables::program::process;
 use plan::tables::server::keys;
+use plan::{Problem, Server, ServerInit, ServerPreset, ServerReady, limits};
 
 use self::queries::queries;
 use super::program::{check_text, check_variable, command, dependencies, endpoints, process, texts};
@@ -16,7 +17,6 @@ use crate::syntax::document::{Entry, Item, Node};
 use crate::syntax::overrides;
 use crate::table::Table;
 use crate::table::values::{Spanned, one_of};
-use crate::{Problem, Server, ServerInit, ServerPreset, ServerReady, limits};
 
 /// The keys that have a meaning only with `preset`.
 const PRESET_KEYS: [&str; 5] =

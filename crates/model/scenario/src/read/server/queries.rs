@@ -4,6 +4,7 @@ use indexmap::IndexMap;
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
 use plan::tables::server::keys;
+use plan::{Problem, Query, ServerPreset, limits};
 
 use super::{check_database, check_line};
 use crate::names::rules::check_name;
@@ -11,7 +12,6 @@ use crate::read::program::{check_text, command};
 use crate::read::reader::Reader;
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
-use crate::{Problem, Query, ServerPreset, limits};
 
 /// Reads the table of queries under `key`, and declares their names as facts or as checks.
 pub(super) fn queries(

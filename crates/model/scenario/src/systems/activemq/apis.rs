@@ -4,9 +4,9 @@ use plan::activemq::STORE;
 use plan::activemq::events::TAKEOVER;
 use plan::events::Cause;
 use plan::queue::events::{CONSUMER_RESTART, any_of, message_period};
+use plan::{Plan, Problem, Selector};
 
 use crate::draw::generator::{Side, UsedApi};
-use crate::{Plan, Problem, Selector};
 
 const TO_STORE: [&str; 3] = ["Acquire", "Read", "Write"];
 const FROM_STORE: [&str; 2] = ["Granted", "Done"];

@@ -3,12 +3,12 @@
 use plan::activemq::STORE;
 use plan::events::Role;
 use plan::random::Stream;
+use plan::{
+    Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, STORE_NODE, Selector, Trigger, Until, limits,
+};
 
 use super::LEASE;
 use crate::draw::generator::{Generator, UsedApi, draw_kind, fault_stream, other, outer_peers, takes_machine_down};
-use crate::{
-    Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, STORE_NODE, Selector, Trigger, Until, limits,
-};
 
 /// Draws the faults of one plan.
 pub(crate) struct FaultGenerator<'a> {
@@ -49,7 +49,7 @@ impl Generator for FaultGenerator<'_> {
 
     fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
         let kind = FaultType::parse(kind)?;
-        self.needs_disk = kind.group() == crate::FaultGroup::Disk;
+        self.needs_disk = kind.group() == plan::FaultGroup::Disk;
         let kind = self.kind(plan, kind)?;
         let limited = match kind.selectors().0 {
             _ if kind.fault_type() == FaultType::KillClient => Some("clients"),

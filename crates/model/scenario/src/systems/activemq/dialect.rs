@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use plan::activemq::STORE;
 use plan::random::Stream;
+use plan::{Chaos, Cluster, FaultType, Plan, Problem, Selector, System};
 
 use super::chaos::{FaultGenerator, draw_core};
 use super::{apis, equivalents, faults, program_template, read, swarm, template, warnings};
@@ -26,7 +27,6 @@ use crate::syntax::span::Span;
 use crate::systems::queue::read::check_senders;
 use crate::systems::queue::warnings::UNREACHED;
 use crate::table::Table;
-use crate::{Chaos, Cluster, FaultType, Plan, Problem, Selector, System};
 
 pub(crate) struct ActiveMqDialect;
 

@@ -1,6 +1,6 @@
 //! Describes what faults do to an ActiveMQ cluster, for `odradek explain`.
 
-use crate::FaultType;
+use plan::FaultType;
 
 /// The faults whose general description does not tell their effect on ActiveMQ.
 #[rustfmt::skip] // one row per line
@@ -19,7 +19,7 @@ const EFFECTS: &[(&[FaultType], &str)] = &[
 
 /// The effect of a fault on ActiveMQ, or the reason why it is refused. `None` if its general description holds.
 pub(crate) fn describe(fault_type: FaultType) -> Option<String> {
-    let refusal = crate::System::ActiveMq.catalogue().refused_faults.iter().find(|(refused, _)| *refused == fault_type);
+    let refusal = plan::System::ActiveMq.catalogue().refused_faults.iter().find(|(refused, _)| *refused == fault_type);
     let effect = || EFFECTS.iter().find(|(kinds, _)| kinds.contains(&fault_type)).map(|(_, effect)| (*effect).into());
     refusal.map(|(_, reason)| format!("Not available: {reason}.")).or_else(effect)
 }

@@ -11,7 +11,7 @@ pub(crate) mod swarm;
 mod template;
 pub(crate) mod warnings;
 
-use crate::Duration;
+use plan::Duration;
 
 /// The time for which the store keeps the lock of a broker that it cannot reach.
 const LEASE: Duration = Duration::from_secs(90);

@@ -1,8 +1,9 @@
 //! Lists the families of settings that `[chaos] swarm` draws in an ActiveMQ cluster.
 
+use plan::{Duration, Plan};
+
 use crate::draw::swarm::{Draw, Step};
 use crate::systems::queue::swarm::{self, CLIENTS, TIMEOUTS, TOPOLOGY, cluster, draw_seconds};
-use crate::{Duration, Plan};
 
 pub(crate) static STEPS: &[Step] = &[
     Step::new(TOPOLOGY, "nodes", draw_nodes),

@@ -6,13 +6,13 @@ use plan::events::Role;
 use plan::kafka::profile;
 use plan::random::Stream;
 use plan::settings::Scope;
+use plan::{
+    Bandwidth, Chaos, Condition, Config, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, Value,
+};
 
 use super::{chaos_operators, used_apis};
 use crate::draw::generator::{
     Generator, UsedApi, all_or_one, draw_kind, fault_stream, other, outer_peers, takes_machine_down,
-};
-use crate::{
-    Bandwidth, Chaos, Condition, Config, Duration, Fault, FaultKind, FaultType, Plan, Selector, Trigger, Until, Value,
 };
 
 pub(crate) use plan::kafka::REBALANCE;
@@ -53,7 +53,7 @@ fn transactional_clients(plan: &Plan) -> Vec<&str> {
         return Vec::new();
     }
     let producers = plan.producers.iter().filter(|producer| producer.transactions.is_some());
-    let is_transactional = |consumer: &&crate::Consumer| consumer.output.as_ref().is_some_and(|it| it.exactly_once);
+    let is_transactional = |consumer: &&plan::Consumer| consumer.output.as_ref().is_some_and(|it| it.exactly_once);
     let processors = plan.consumers.iter().filter(is_transactional);
     producers.map(|it| it.name.as_str()).chain(processors.map(|it| it.name.as_str())).collect()
 }
@@ -235,7 +235,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws a consumer that has a group.
     fn consumer(&mut self, plan: &Plan) -> Option<Selector> {
-        let consumers: Vec<&crate::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
+        let consumers: Vec<&plan::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
         (!consumers.is_empty()).then(|| Selector::Group(self.stream.pick(&consumers).name.clone()))
     }
 
@@ -353,7 +353,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws an operator's action on a topic.
     fn operator_action(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
-        let topics: Vec<&crate::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
+        let topics: Vec<&plan::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
         let declared = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
         let topic = declared.name.clone();
         Some(match kind {
@@ -421,7 +421,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws a consumer that has a group, and returns the APIs of its protocol with their sender and receivers.
     fn group_requests(&mut self, plan: &Plan) -> (&'static [&'static str], Selector, Selector) {
-        let members: Vec<&crate::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
+        let members: Vec<&plan::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
         let member = *self.stream.pick(&members);
         let apis = match plan.share_group(&member.name) {
             Some(_) => SHARE_APIS,
@@ -464,8 +464,8 @@ impl<'a> FaultGenerator<'a> {
 
 /// The rate at which the producers write filler values.
 fn written_bits_per_second(plan: &Plan) -> u64 {
-    let of = |producer: &crate::Producer| match producer.payload {
-        crate::Payload::Bytes(size) => {
+    let of = |producer: &plan::Producer| match producer.payload {
+        plan::Payload::Bytes(size) => {
             (8 * size.0 * u64::from(producer.count)).saturating_mul(1_000_000)
                 / (producer.rate.interval().nanos() / 1_000).max(1)
         }

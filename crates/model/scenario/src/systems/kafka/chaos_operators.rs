@@ -2,10 +2,10 @@
 
 use plan::keys::Section;
 use plan::random::Stream;
+use plan::{Chaos, Config, Core, Duration, Fault, FaultKind, FaultType, Plan, Scope, Topic, Trigger};
 
 use super::chaos::FaultGenerator;
 use crate::draw::generator::Generator;
-use crate::{Chaos, Config, Core, Duration, Fault, FaultKind, FaultType, Plan, Scope, Topic, Trigger};
 
 /// Begins the name of a topic that no service uses, so that creating and deleting it changes no expectation.
 const SCRATCH_PREFIX: &str = "odradek-scratch-";
@@ -79,7 +79,7 @@ pub(crate) fn declare_scratch_topics(plan: &mut Plan) {
             // One broker may be fenced, and a topic cannot be created on fewer brokers than it has replicas.
             let replication = plan.cluster.brokers.saturating_sub(1).clamp(1, 3);
             let mut config = Config::new(Scope::Topic);
-            config.set("min.insync.replicas", crate::Value::Integer(1));
+            config.set("min.insync.replicas", plan::Value::Integer(1));
             let (name, partitions) = (name.to_owned(), SCRATCH_PARTITIONS);
             plan.topics.push(Topic { name, partitions, replication, config, ..Topic::blank() });
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use plan::diagnostic::unknown;
 use plan::settings::BROKER_DEFAULT_OF;
 use plan::tables::kafka::topic::is_internal;
+use plan::{Chaos, Comparison, Function, Payload, Plan, Problem, Scope, System, Target};
 
 use super::chaos::{FaultGenerator, adapt_settings};
 use super::properties::librdkafka::java_name;
@@ -23,7 +24,6 @@ use crate::names::{Names, UnknownNode};
 use crate::read::dialect::{Deployment, Reading};
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{Chaos, Comparison, Function, Payload, Plan, Problem, Scope, System, Target};
 
 pub(crate) struct KafkaDialect;
 

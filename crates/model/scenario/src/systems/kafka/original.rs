@@ -1,7 +1,8 @@
 //! Decides which settings can be passed to the original Kafka.
 
+use plan::Problem;
+
 use super::properties::harmless::is_zookeeper_setting;
-use crate::Problem;
 use crate::read::original::settings::refuse_controlled;
 
 /// The settings that make the nodes a cluster on the simulated network and disks.

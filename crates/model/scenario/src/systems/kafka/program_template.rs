@@ -1,9 +1,10 @@
 //! Writes Kafka's parts of the scenario of `odradek new --command`.
 
+use plan::OFFSETS_TOPIC;
 use plan::write::{string_array, text};
 
+use crate::ProgramTemplate;
 use crate::help::templates::{INPUT_RESTARTS, Lines, OUTPUT_WAITS, SERVICE_DIES, TemplateParts};
-use crate::{OFFSETS_TOPIC, ProgramTemplate};
 
 pub(super) static PARTS: TemplateParts = TemplateParts {
     cluster: "[cluster]\nbrokers     = 3\ncontrollers = \"combined\"",

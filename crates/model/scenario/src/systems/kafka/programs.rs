@@ -1,7 +1,8 @@
 //! Finds the conditions that a program on Kafka does not show, because they happen inside its client library.
 
+use plan::{Comparison, Function, Plan, Problem, Target};
+
 use crate::names::Names;
-use crate::{Comparison, Function, Plan, Problem, Target};
 
 /// Checks that a function does not count something inside a program, which its requests do not show.
 pub(super) fn check_observable(names: &Names, function: &Function, target: &Target) -> Result<(), Problem> {

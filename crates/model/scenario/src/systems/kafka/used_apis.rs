@@ -2,9 +2,9 @@
 
 use plan::events::Cause::{self, Traffic};
 use plan::kafka::profile::{self, COORDINATOR_FAILOVER, LATE_END_TXN, LEADER_FAILOVER, QUORUM_FAILOVER, REBALANCE};
+use plan::{Consumer, Duration, FaultType, Plan, Selector};
 
 use crate::draw::generator::{Side, UsedApi};
-use crate::{Consumer, Duration, FaultType, Plan, Selector};
 
 const BROKERS: &str = "brokers";
 const BROKER_RESTART: Cause = Cause::Restart(profile::broker);
@@ -157,7 +157,7 @@ fn add_consumer(plan: &Plan, consumer: &Consumer, apis: &mut Vec<UsedApi>) {
     }
     route.add(&["OffsetFetch"], MEMBER_RESTART);
     if profile::commits(plan, consumer) && !profile::is_exactly_once(consumer) {
-        let is_automatic = consumer.commit == crate::Commit::Auto || plan.program(&consumer.name).is_some();
+        let is_automatic = consumer.commit == plan::Commit::Auto || plan.program(&consumer.name).is_some();
         let period = if is_automatic { consumer.config.duration("auto.commit.interval.ms") } else { TRAFFIC_PERIOD };
         route.add_periodic("OffsetCommit", period);
     }

@@ -1,6 +1,7 @@
 //! Draws the faults of `[chaos]` on programs, stubs and the links between them.
 
 use plan::random::Stream;
+use plan::{Chaos, FaultGroup, FaultKind, FaultType, Plan, Selector, System};
 
 use super::NoCluster;
 use crate::draw::dialect::Drawing;
@@ -8,7 +9,6 @@ use crate::draw::generator::{Generator, draw_kind, fault_stream};
 use crate::draw::processes::{ProcessGenerator, Targets};
 use crate::draw::swarm::Step;
 use crate::draw::weights::Weights;
-use crate::{Chaos, FaultGroup, FaultKind, FaultType, Plan, Selector, System};
 
 static WEIGHTS: &[(&str, u32)] = &[
     (FaultType::Crash.name(), 3),

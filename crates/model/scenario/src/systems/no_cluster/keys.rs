@@ -2,14 +2,13 @@
 
 use plan::keys::Declaration;
 use plan::tables::{chaos, container, expect, phases, program, service};
-use plan::{placeholders, root};
+use plan::{FaultGroup, FaultType, System, placeholders, root};
 
 use super::needs_cluster;
 use crate::help::foreign;
 use crate::read::expect::programs::not_an_oracle;
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::report::Report;
-use crate::{FaultGroup, FaultType, System};
 
 /// The tables that a scenario without a cluster may have.
 #[rustfmt::skip]

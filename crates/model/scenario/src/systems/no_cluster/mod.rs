@@ -10,12 +10,13 @@ mod read;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
+use plan::{Plan, Problem};
+
 use crate::lint::dialect::Warning;
 use crate::lint::memory::Estimate;
 use crate::lint::warnings::Warnings;
 use crate::syntax::document::Item;
 use crate::syntax::programs::SERVICE_TABLES;
-use crate::{Plan, Problem};
 
 pub(crate) struct NoCluster;
 

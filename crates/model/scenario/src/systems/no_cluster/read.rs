@@ -3,6 +3,7 @@
 use plan::diagnostic::unknown;
 use plan::events::Role;
 use plan::keys::Section;
+use plan::{Argument, Cluster, Consumer, Function, Problem, Producer, Queueing, Selector, System, Target};
 
 use super::{NoCluster, keys, needs_cluster};
 use crate::names::dialect::Naming;
@@ -13,7 +14,6 @@ use crate::read::reader::Reader;
 use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Argument, Cluster, Consumer, Function, Problem, Producer, Queueing, Selector, System, Target};
 
 const NAME_A_NODE: &str = "name a program or a stub";
 

@@ -1,7 +1,8 @@
 //! The steps of `[chaos] swarm` that all queue brokers have.
 
+use plan::{Consumer, Duration, Plan, Producer};
+
 use crate::draw::swarm::Draw;
-use crate::{Consumer, Duration, Plan, Producer};
 
 /// The family with which a scenario may leave out its number of brokers.
 pub(crate) const TOPOLOGY: &str = "topology";

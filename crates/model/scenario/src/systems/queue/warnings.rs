@@ -1,6 +1,6 @@
 //! Warns about failures of consumers that cannot have their effect.
 
-use crate::{Ack, Failures, OnFailure, Plan, Problem, Subscriber};
+use plan::{Ack, Failures, OnFailure, Plan, Problem, Subscriber};
 
 /// Describes the queues to which nothing is routed.
 pub(crate) const UNREACHED: &str = "which no message of the scenario reaches";

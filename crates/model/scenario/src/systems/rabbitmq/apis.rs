@@ -3,9 +3,9 @@
 use plan::events::Cause;
 use plan::queue::events::{CONSUMER_RESTART, any_of, message_period};
 use plan::rabbitmq::events::{ELECTION, HANDOVER, OWNER_RECONNECTION, count_groups, count_owned, has_quorum_queue};
+use plan::{Failures, Plan, Selector};
 
 use crate::draw::generator::{Side, UsedApi, other};
-use crate::{Failures, Plan, Selector};
 
 pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
     let (period, mut apis) = (message_period(plan), Vec::new());

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use plan::diagnostic::unknown;
 use plan::settings::{Scope, Setting};
+use plan::{Fallback, Kind, Problem, QueueType, Value};
 
 use super::equivalents;
 use crate::help::arguments::QueueArgument;
@@ -12,7 +13,6 @@ use crate::syntax::document::{Entry, Item};
 use crate::syntax::overrides::flatten;
 use crate::systems::queue::read::check_short_string;
 use crate::table::report::Report;
-use crate::{Fallback, Kind, Problem, QueueType, Value};
 
 pub(super) const DEAD_LETTER_STRATEGY: &str = "x-dead-letter-strategy";
 pub(super) const OVERFLOW: &str = "x-overflow";
@@ -21,7 +21,7 @@ const CONSUMER_TIMEOUT: &str = "x-consumer-timeout";
 const DELIVERY_LIMIT: &str = "x-delivery-limit";
 
 /// Ten years, the longest time to live that RabbitMQ accepts.
-const MAX_MILLIS: i64 = crate::limits::TIME_TO_LIVE.millis() as i64;
+const MAX_MILLIS: i64 = plan::limits::TIME_TO_LIVE.millis() as i64;
 const ALL: &[QueueType] = &[QueueType::Quorum, QueueType::Classic, QueueType::Mirrored];
 const QUORUM: &[QueueType] = &[QueueType::Quorum];
 const CLASSIC: &[QueueType] = &[QueueType::Classic, QueueType::Mirrored];
@@ -53,7 +53,7 @@ pub static QUEUE_ARGUMENTS: &[QueueArgument] = &[
     argument("x-max-priority", Kind::Count, (0, 255), CLASSIC, "5", "The highest priority that the queue distinguishes. Without it, a classic queue ignores priorities."),
     argument("x-single-active-consumer", Kind::Boolean, NO_RANGE, ALL, "true", "Whether one consumer gets all messages, while the others wait to take over."),
     argument(CONSUMER_TIMEOUT, Kind::Milliseconds, (1, MAX_MILLIS), ALL, "\"2m\"", "Replaces the broker's `consumer_timeout` for this queue. Not in version 3.10."),
-    argument("x-quorum-initial-group-size", Kind::Count, (1, crate::limits::NODES as i64), QUORUM, "5", "The number of members, or all brokers if there are fewer; default: `quorum_queue.initial_cluster_size`."),
+    argument("x-quorum-initial-group-size", Kind::Count, (1, plan::limits::NODES as i64), QUORUM, "5", "The number of members, or all brokers if there are fewer; default: `quorum_queue.initial_cluster_size`."),
 ];
 
 /// Reads the entries of `arguments`.

@@ -2,12 +2,10 @@
 
 use plan::events::Role;
 use plan::random::Stream;
+use plan::{Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Queue, QueueType, Selector, Trigger, Until};
 
 use crate::draw::generator::{
     Generator, UsedApi, all_or_one, draw_kind, fault_stream, other, outer_peers, takes_machine_down,
-};
-use crate::{
-    Chaos, Condition, Duration, Fault, FaultKind, FaultType, Plan, Queue, QueueType, Selector, Trigger, Until,
 };
 
 /// Draws the faults of one plan.

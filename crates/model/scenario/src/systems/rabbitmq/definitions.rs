@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use plan::rabbitmq::{PlanDefinitions, qualified_name};
 use plan::tables::cluster::rabbitmq;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
+use plan::{Cluster, Consumer, ExchangeType, Problem, QueueType, Queueing, Size, limits};
 use rabbitmq_definitions::{Definitions, Kind, Version, VirtualHostEntry, table_to_json};
 
 use super::{arguments, policies};
@@ -12,7 +13,6 @@ use crate::read::reader::Reader;
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Cluster, Consumer, ExchangeType, Problem, QueueType, Queueing, Size, limits};
 
 /// The definitions before their references are checked.
 pub(super) struct Source {

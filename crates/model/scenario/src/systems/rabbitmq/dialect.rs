@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use plan::rabbitmq::methods;
+use plan::{Chaos, Plan, Problem, Selector, System};
 
 use super::chaos::FaultGenerator;
 use super::{equivalents, exits, program_template, read, swarm, template, warnings};
@@ -24,7 +25,7 @@ use crate::syntax::document::Entry;
 use crate::systems::queue::read::check_senders;
 use crate::systems::queue::warnings::UNREACHED;
 use crate::table::Table;
-use crate::{Chaos, Plan, Problem, QUEUE_ARGUMENTS, QueueArgument, Selector, System};
+use crate::{QUEUE_ARGUMENTS, QueueArgument};
 
 pub(crate) struct RabbitMqDialect;
 

@@ -14,7 +14,7 @@ pub(crate) mod swarm;
 mod template;
 pub(crate) mod warnings;
 
-use crate::{Duration, Plan};
+use plan::{Duration, Plan};
 
 /// The heartbeat timeout of each service; zero for none.
 fn heartbeats(plan: &Plan) -> impl Iterator<Item = Duration> {

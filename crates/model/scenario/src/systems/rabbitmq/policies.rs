@@ -2,6 +2,7 @@
 
 use plan::diagnostic::unknown;
 use plan::tables::rabbitmq::policy::keys;
+use plan::{Problem, Value};
 use rabbitmq_definitions::{ApplyTo, Definitions, Pattern, Policy, PolicyKind, Version};
 use serde_json::{Value as Json, json};
 
@@ -11,7 +12,6 @@ use crate::syntax::document::{Item, Node};
 use crate::systems::queue::read::{check_short_string, topology};
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Problem, Value};
 
 const DEFINITION_HELP: &str =
     "write keys such as message-ttl, without the `x-` of arguments; `odradek explain arguments` lists those";

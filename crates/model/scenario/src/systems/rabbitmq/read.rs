@@ -3,6 +3,7 @@
 use plan::rabbitmq::VERSIONS;
 use plan::tables::cluster::rabbitmq;
 use plan::tables::queue::topology::rabbitmq_queue;
+use plan::{Problem, Queue, QueueType, Queueing};
 
 use super::{arguments, definitions};
 use crate::read::dialect::Deployment;
@@ -11,7 +12,6 @@ use crate::syntax::document::Node;
 use crate::systems::queue::read::{clients, cluster, draws_topology, topology};
 use crate::table::Table;
 use crate::table::values::Read;
-use crate::{Problem, Queue, QueueType, Queueing};
 
 /// Reads `[cluster]`, the queues with their routes, and the services, in the order in which they refer to each other.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {

@@ -1,9 +1,10 @@
 //! Lists the families of settings that `[chaos] swarm` draws in a RabbitMQ cluster.
 
+use plan::{Duration, Plan};
+
 use super::arguments::DEAD_LETTER_STRATEGY;
 use crate::draw::swarm::{Draw, Step};
 use crate::systems::queue::swarm::{self, CLIENTS, TIMEOUTS, TOPOLOGY, cluster, draw_seconds};
-use crate::{Duration, Plan};
 
 const DEAD_LETTER_RETRY: &str = "dead_letter_worker_publisher_confirm_timeout";
 

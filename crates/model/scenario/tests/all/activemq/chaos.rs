@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Duration, Fault, FaultGroup, FaultType, Plan, System};
+use plan::{Duration, Fault, FaultGroup, FaultType, Plan, System};
 
 use super::SHOP;
 use crate::support::{assert_round_trips, faults, resolve_seeds};

@@ -1,6 +1,7 @@
 //! Errors, with their positions and their advice.
 
-use odradek_scenario::{Options, Scenario, System};
+use odradek_scenario::Scenario;
+use plan::{Options, System};
 
 use super::{fault, parse};
 use crate::support::summarize;

@@ -5,7 +5,8 @@ mod errors;
 mod plans;
 mod warnings;
 
-use odradek_scenario::{Plan, Scenario, ScenarioError};
+use odradek_scenario::Scenario;
+use plan::{Plan, ScenarioError};
 
 use crate::rabbitmq::fault;
 use crate::support::{parse_text, resolve};

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use odradek_scenario::{
-    ClientKind, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Scenario, Selector, Source, System,
-    explain,
-};
+use ::plan::{ClientKind, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Selector, Source, System};
+use odradek_scenario::{Scenario, explain};
 
 use super::{fault, parse, plan};
 use crate::support::assert_round_trips;

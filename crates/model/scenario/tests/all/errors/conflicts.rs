@@ -1,6 +1,7 @@
 //! Errors in values that are valid alone but conflict with the rest of the scenario.
 
-use odradek_scenario::{Plan, Scenario};
+use odradek_scenario::Scenario;
+use plan::Plan;
 
 use super::{VALID_SCENARIO, assert_error};
 

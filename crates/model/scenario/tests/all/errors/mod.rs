@@ -5,7 +5,8 @@ mod names;
 mod overrides;
 mod syntax;
 
-use odradek_scenario::{Scenario, ScenarioError};
+use odradek_scenario::Scenario;
+use plan::ScenarioError;
 
 const VALID_SCENARIO: &str = r#"schema = 1
 name = "good"
@@ -66,7 +67,7 @@ fn assert_error(old: &str, new: &str, expected: &str) {
     assert_eq!(found, [expected], "after `{old}` became `{new}`");
 }
 
-fn summarize(diagnostic: &odradek_scenario::Diagnostic) -> String {
+fn summarize(diagnostic: &plan::Diagnostic) -> String {
     let location = match diagnostic.line {
         0 => diagnostic.file.clone(),
         line => format!("{line}:{}", diagnostic.column),

@@ -1,6 +1,7 @@
 //! `--set`, `[control]` and variants: their precedence and their errors.
 
-use odradek_scenario::{self as scenario, Options, Plan, Scenario, Scope};
+use odradek_scenario::Scenario;
+use plan::{Options, Plan, Scope};
 
 use super::{VALID_SCENARIO, assert_error, errors, summarize};
 use crate::support::try_resolve;
@@ -33,8 +34,8 @@ fn set_changes_a_scenario_by_path() {
 
 #[test]
 fn every_setting_of_the_cluster_can_be_set_by_its_name() {
-    for setting in scenario::settings().filter(|it| Scope::Cluster.accepts(it.scope) && it.implemented()) {
-        let unset = setting.default == scenario::Fallback::Unset;
+    for setting in plan::all_settings().filter(|it| Scope::Cluster.accepts(it.scope) && it.implemented()) {
+        let unset = setting.default == plan::Fallback::Unset;
         let value = if unset { "a".to_owned() } else { setting.default.value().to_string() };
         let flag = format!("cluster.config.{}={value}", setting.name);
         if let Err(error) = set(&[&flag]) {

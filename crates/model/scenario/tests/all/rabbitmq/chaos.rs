@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{Duration, FaultType, Plan, QueueType, Selector, System};
+use plan::{Duration, FaultType, Plan, QueueType, Selector, System};
 
 use super::MAIL;
 use crate::support::{assert_round_trips, faults, resolve_seeds};

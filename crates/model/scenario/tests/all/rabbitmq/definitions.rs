@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use odradek_scenario::{Plan, QueueType, System};
+use ::plan::{Plan, QueueType, System};
 
 use super::{parse, plan};
 use crate::support::{assert_round_trips, summarize};

@@ -1,6 +1,7 @@
 //! The message and help of errors.
 
-use odradek_scenario::{Options, Scenario, System};
+use odradek_scenario::Scenario;
+use plan::{Options, System};
 
 use super::{MAIL, fault, parse};
 use crate::support::summarize;

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use odradek_scenario::{
-    Ack, ClusterView, Condition, Config, Core, Duration, Failures, OnFailure, Options, QUEUE_ARGUMENTS, QueueType,
-    Scenario, Selector, System, Value, explain,
+use ::plan::{
+    Ack, ClusterView, Condition, Config, Core, Duration, Failures, OnFailure, Options, QueueType, Selector, System,
+    Value,
 };
+use odradek_scenario::{QUEUE_ARGUMENTS, Scenario, explain};
 
 use super::{MAIL, fault, parse, plan};
 use crate::support::assert_round_trips;
@@ -195,7 +196,7 @@ fn a_live_core_is_a_majority_of_the_brokers() {
 #[test]
 fn every_setting_has_a_valid_default_and_a_name_that_kafka_lacks() {
     for setting in System::RabbitMq.catalogue().settings.iter().copied().flatten() {
-        assert!(odradek_scenario::settings().all(|other| other.name != setting.name), "{}", setting.name);
+        assert!(::plan::all_settings().all(|other| other.name != setting.name), "{}", setting.name);
         if setting.default.value() != Value::Unset {
             Config::new(setting.scope).set(setting.name, setting.default.value()); // panics if it does not fit
         }

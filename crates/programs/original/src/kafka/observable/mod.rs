@@ -5,7 +5,7 @@
 
 pub(super) mod simulated;
 
-use scenario::{Comparison, Condition, Plan, Target};
+use plan::{Comparison, Condition, Plan, Target};
 
 const FUNCTIONS: [&str; 11] = [
     "isr",

@@ -1,7 +1,7 @@
 //! Lists the conditions and oracles that can be evaluated in simulated time, where the observer also reads the brokers'
 //! files, log lines and responses. All lists are allowlists.
 
-use scenario::{Comparison, Condition, Plan, Target, Topic};
+use ::plan::{Comparison, Condition, Plan, Target, Topic};
 
 /// The functions in addition to those of real time.
 const FUNCTIONS: [&str; 3] = ["leo", "cleaned", "refused"];
@@ -113,7 +113,7 @@ pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use scenario::System;
+    use ::plan::System;
 
     use super::*;
     use crate::testing::plan;

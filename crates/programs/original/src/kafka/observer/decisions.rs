@@ -1,6 +1,6 @@
 //! Completes the events of polls with the decisions that log lines, responses and markers have shown.
 
-use scenario::OFFSETS_TOPIC;
+use plan::OFFSETS_TOPIC;
 use sorted::{Map, Set};
 use trace::{BrokerList, EventKind, Name, Partition, broker_name};
 

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-use oracle::ScannedBatch;
+use judge::ScannedBatch;
 use wire::batch::{Batch, BatchHeader, HEADER_LENGTH};
 
 #[derive(Clone, Debug)]

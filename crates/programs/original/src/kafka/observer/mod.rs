@@ -17,7 +17,7 @@ mod transactions;
 
 use std::cell::RefCell;
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use trace::{GroupType, Name};
 use wire::kafka::messages::describe_quorum_request::{PartitionData, TopicData};

@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use harness::context::RunContext;
 use host::Host;
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
+use plan::Plan;
 use program_harness::original::folder_of;
-use scenario::Plan;
 use sorted::Set;
 use trace::{EventId, EventKind, GroupState, GroupType, Name, broker_id, broker_name};
 use wire::kafka::messages::MetadataResponse;

@@ -1,6 +1,6 @@
 //! Turns the responses of Kafka's processes into the events that simulated nodes emit. Only changes become events.
 
-use scenario::OFFSETS_TOPIC;
+use plan::OFFSETS_TOPIC;
 use sorted::{Map, Set};
 use trace::{BrokerList, EventKind, GroupState, Name, Partition, QuorumRole, ZabRole, broker_name};
 use wire::kafka::messages::{ListOffsetsResponse, MetadataResponse, OffsetFetchResponse};

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use oracle::ScannedReplica;
+use judge::ScannedReplica;
 use sorted::Map;
 use trace::{EventKind, Partition, broker_name};
 use wire::batch::BatchHeader;

@@ -5,7 +5,7 @@ mod load;
 mod rate;
 mod work;
 
-use oracle::Summary;
+use judge::Summary;
 use outcome::{CheckKind, CheckRecord, Warning, open_entries};
 use plan::Plan;
 

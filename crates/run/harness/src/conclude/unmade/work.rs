@@ -3,7 +3,7 @@
 //! Such a program may acknowledge every message and do nothing. The test follows the topics, queues and connections that the
 //! run has used, so it does not see which table of a database a program writes.
 
-use oracle::Summary;
+use judge::Summary;
 use outcome::{CheckKind, CheckRecord};
 use plan::{FlowEnd, Plan, Program, Terms};
 use sorted::Set;

@@ -1,7 +1,7 @@
 //! Warns of producers, consumers and callers that did not work as the scenario suggests.
 
 use callers::MAX_OPEN_CALLS;
-use oracle::FateRow;
+use judge::FateRow;
 use outcome::Warning;
 use plan::Plan;
 

@@ -6,7 +6,7 @@ mod manifest;
 
 use std::path::Path;
 
-use scenario::System;
+use plan::System;
 
 use self::compatibility::RequestedCluster;
 use self::contents::Contents;

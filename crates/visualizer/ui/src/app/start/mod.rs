@@ -96,7 +96,7 @@ impl App {
         let is_second = second.is_some();
         let Some(session) = second.or(self.session.as_ref()) else { return };
         let (model, now) = (&session.model, session.view.focus.event);
-        let has_programs = model.plan().is_some_and(scenario::Plan::has_processes);
+        let has_programs = model.plan().is_some_and(plan::Plan::has_processes);
         let (job, text) = match build(model, now) {
             Ok(forked) => forked,
             Err(problem) => return self.fail(problem),
@@ -111,7 +111,7 @@ impl App {
             return self.start_run(job);
         }
         // The dialog names the programs before they start.
-        let kind = text.split('"').nth(1).and_then(scenario::fault_form).map_or("", |form| form.name);
+        let kind = text.split('"').nth(1).and_then(plan::fault_form).map_or("", |form| form.name);
         self.session.iter_mut().for_each(|session| session.view.playing = false);
         self.dialogs().fork = Some(ForkDialog { kind, text, problem: None });
     }

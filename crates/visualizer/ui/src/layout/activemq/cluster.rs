@@ -62,7 +62,7 @@ pub fn chips(state: &ClusterState, broker: Name, selected: Option<Name>) -> Vec<
         (
             *topic != selected_topic,
             *topic,
-            chip.member.map(|(name, _)| (Some(name) != selected, name.as_str() == scenario::DEAD_LETTER_QUEUE)),
+            chip.member.map(|(name, _)| (Some(name) != selected, name.as_str() == plan::DEAD_LETTER_QUEUE)),
         )
     });
     chips.extend(destinations.into_iter().map(|(_, chip)| chip));

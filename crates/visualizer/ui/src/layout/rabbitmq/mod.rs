@@ -4,7 +4,7 @@ pub(crate) mod cluster;
 mod rows;
 mod subject;
 
-use scenario::ExchangeType;
+use plan::ExchangeType;
 
 use super::{Layouts, map, queue};
 

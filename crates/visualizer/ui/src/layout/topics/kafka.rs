@@ -87,7 +87,7 @@ fn describe_group(name: Name, group: Option<&ConsumerGroup>) -> Phrase {
     }
 }
 
-fn experiments(at: Instant, plan: &scenario::Plan, topic: Name, service: Option<Name>) -> Vec<(String, Experiment)> {
+fn experiments(at: Instant, plan: &plan::Plan, topic: Name, service: Option<Name>) -> Vec<(String, Experiment)> {
     let mut experiments = Vec::from_iter(service.map(|it| ("+ consumer".to_owned(), Experiment::AddConsumer(it))));
     let partitions = partitions_of(at, topic).count() as u32 + 1;
     experiments.push(("+ partition".to_owned(), Experiment::AddPartition(topic, partitions)));

@@ -23,7 +23,7 @@ pub(crate) const CONTENTS: Contents = Contents {
 
 fn lines(at: Instant) -> Vec<Line> {
     let is_used =
-        |name: &Name| at.model.queues().entries.contains_key(name) || name.as_str() != scenario::DEAD_LETTER_QUEUE;
+        |name: &Name| at.model.queues().entries.contains_key(name) || name.as_str() != plan::DEAD_LETTER_QUEUE;
     let queues =
         at.state.queueing.queues.iter().filter(|(name, it)| !it.deleted && it.queue_type.is_some() && is_used(name));
     queues.flat_map(|(name, _)| [Line::Heading(*name, None), Line::Row(Channel::Queue(*name), None)]).collect()

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use oracle::Fate;
+use judge::Fate;
 use trace::{Abandonment, Event, EventKind, Name, Partition, ShareOutcome, broker_name};
 
 use crate::model::{Life, LifeEvent, LifeStep, Model, ReaderFate, RecordId, service_of};

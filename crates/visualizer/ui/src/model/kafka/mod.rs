@@ -5,7 +5,7 @@ pub(super) mod history;
 mod life;
 pub(super) mod transactions;
 
-use scenario::System;
+use plan::System;
 use state::ClusterState;
 
 use super::{Indexing, Model};

@@ -12,7 +12,7 @@ pub(crate) mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use scenario::Plan;
+use plan::Plan;
 use state::{ClusterState, QueueState, Router, queue_change};
 use trace::{Event, EventKind, Name, QuorumRole};
 

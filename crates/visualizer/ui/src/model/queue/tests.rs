@@ -1,6 +1,6 @@
 //! Tests of the indexes of queues, on a synthetic trace with one event per second.
 
-use scenario::System;
+use plan::System;
 use trace::{BrokerList, DeadLetter, EventKind as K, Name, QueueType, RemovalReason, StopReason, Text, message_id};
 
 use crate::model::tests::TraceBuilder;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::DEAD_LETTER_QUEUE;
+use plan::DEAD_LETTER_QUEUE;
 use trace::Name;
 
 use super::{Channel, Placement, Traffic};

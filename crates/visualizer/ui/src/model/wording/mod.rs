@@ -3,7 +3,7 @@
 pub(crate) mod kafka;
 pub(crate) mod node;
 
-use scenario::System;
+use plan::System;
 use state::Change;
 use trace::{Event, EventKind, FrameInfo, Protocol};
 

@@ -49,7 +49,7 @@ pub(crate) fn label(model: &Model, node: Name) -> &'static str {
 /// Names a fault on a node. The kind `partition` alone would read as one of a topic.
 fn describe_fault(kind: impl std::fmt::Display) -> String {
     match kind.to_string() {
-        kind if kind == scenario::FaultType::Partition.name() => "fault: link cut".to_owned(),
+        kind if kind == plan::FaultType::Partition.name() => "fault: link cut".to_owned(),
         kind => format!("fault: {kind}"),
     }
 }

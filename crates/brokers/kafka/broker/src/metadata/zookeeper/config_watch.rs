@@ -7,7 +7,6 @@ use host::Notify;
 
 /// Whether brokers with ZooKeeper watch for changed settings and quotas. By default they always do, like Kafka's.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct ConfigWatch {
     is_deferred: Rc<Cell<bool>>,
     has_started: Rc<Notify>,

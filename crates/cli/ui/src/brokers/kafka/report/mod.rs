@@ -6,8 +6,8 @@ mod leaders;
 
 use figures::outcome::Outcome;
 use maud::{Markup, html};
-use scenario::Plan;
-use sim::RunRecord;
+use outcome::RunRecord;
+use plan::Plan;
 use trace::Event;
 
 use crate::report::lanes::Lanes;

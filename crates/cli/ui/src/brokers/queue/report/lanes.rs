@@ -1,6 +1,6 @@
 //! Builds the timeline lanes of a queue broker from a trace: alarms, each queue's depth, and the broker's own lanes.
 
-use scenario::Plan;
+use plan::Plan;
 use sorted::Map;
 use state::{ClusterState, QueueState, queue_change};
 use trace::{Event, EventKind, Name, Phase};

@@ -5,8 +5,8 @@ mod lanes;
 use figures::text::format_time;
 use maud::{Markup, html};
 use oracle::{MessageHistory, message_of};
-use scenario::{Plan, Terms};
-use sim::RunRecord;
+use outcome::RunRecord;
+use plan::{Plan, Terms};
 use trace::{Event, EventKind, RemovalReason};
 
 pub use self::lanes::ServerLanes;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::limits::{ALIASES, NAME_LENGTH};
+use plan::limits::{ALIASES, NAME_LENGTH};
 
 use super::Inspected;
 use super::roles::Kind;

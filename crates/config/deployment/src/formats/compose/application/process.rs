@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use plan::limits::PROGRAM_NODES;
 use plan::placeholders;
-use scenario::limits::PROGRAM_NODES;
 
 use super::file_system::FileSystem;
 use super::unapplied::{self, Runtime};

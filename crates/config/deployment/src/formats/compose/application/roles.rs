@@ -1,6 +1,6 @@
 //! Decides what runs in a service, by its image, its name and its command.
 
-use scenario::ServerPreset;
+use plan::ServerPreset;
 
 use super::file_system::FileSystem;
 use super::{Inspected, servers, startup};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use scenario::ServerPreset::{self, ClickHouse, Elasticsearch, MongoDb, MySql, OpenSearch, Postgres, Redis};
+use plan::ServerPreset::{self, ClickHouse, Elasticsearch, MongoDb, MySql, OpenSearch, Postgres, Redis};
 
 use super::Inspected;
 use super::roles::Kind;

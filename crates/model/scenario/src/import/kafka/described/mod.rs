@@ -9,9 +9,10 @@ use std::fmt::Write;
 use plan::settings::Scope;
 use plan::tables::kafka::topic::is_internal;
 use plan::write::{settings, text};
+use plan::{Config, OFFSETS_TOPIC, Problem, Value, limits};
 
 use self::topics::{no_topics, read};
-use crate::{Config, OFFSETS_TOPIC, Problem, Scenario, Value, limits};
+use crate::Scenario;
 
 pub use self::topics::DescribedTopic;
 

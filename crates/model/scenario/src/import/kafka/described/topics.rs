@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use plan::secrets::hide_secrets;
-use plan::setting;
 use plan::settings::Scope;
 use plan::tables::kafka::topic::is_internal;
+use plan::{Config, Problem, Value, limits, setting};
 
 use super::lines::{Record, records};
 use crate::systems::kafka::properties::harmless::is_harmless;
-use crate::{Config, Problem, Value, limits};
 
 /// A topic as it was described.
 #[derive(Clone, PartialEq, Debug)]

@@ -1,7 +1,9 @@
 //! Compares a properties file with its scenario, for the Kafka settings whose equivalent is a key of the scenario.
 
+use plan::{Commit, Consumer, Diagnostic, OFFSETS_TOPIC, Problem, Producer, TRANSACTIONS_TOPIC};
+
 use super::{AUTO_COMMIT, GROUP_ID, Properties, TRANSACTIONAL_ID};
-use crate::{Commit, Consumer, Diagnostic, OFFSETS_TOPIC, Problem, Producer, Scenario, TRANSACTIONS_TOPIC};
+use crate::Scenario;
 
 /// A line of the file that the scenario contradicts.
 pub(super) struct Conflict {

@@ -11,16 +11,15 @@ mod unknown;
 use std::collections::BTreeMap;
 
 use plan::secrets::{continuations, hide_secrets};
-use plan::setting;
 use plan::settings::Scope;
 use plan::write::text;
+use plan::{Diagnostic, Problem, ScenarioError, Value, limits, setting};
 
 use self::spring::Translation;
 use crate::systems::kafka::properties::format::{self, Property};
 use crate::systems::kafka::properties::harmless::is_harmless;
 use crate::systems::kafka::properties::librdkafka;
 use crate::systems::kafka::read::client_config::broker_at;
-use crate::{Diagnostic, Problem, ScenarioError, Value, limits};
 
 pub use self::topology::Topology;
 
@@ -274,7 +273,7 @@ impl Properties {
         warnings
     }
 
-    /// The overrides for a scenario, in the format of [`Options::set`](crate::Options::set).
+    /// The overrides for a scenario, in the format of [`Options::set`](plan::Options::set).
     pub fn changes(&self, path: &str) -> impl Iterator<Item = String> {
         self.named_changes(path).map(|(_, change)| change)
     }

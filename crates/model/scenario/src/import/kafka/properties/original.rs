@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use plan::secrets::hide_secrets;
 use plan::settings::Scope;
 use plan::write::{inline_table, key, text};
+use plan::{Diagnostic, Original};
 
 use super::{Destination, Properties, unknown};
 use crate::read::original::settings::{check_name, is_mistake};
 use crate::systems::kafka::dialect::KafkaDialect;
 use crate::systems::kafka::properties::format::Property;
 use crate::systems::kafka::properties::harmless::is_listed;
-use crate::{Diagnostic, Original};
 
 /// The settings that need the keys, logins or services of the file's own cluster, and would stop a simulated one.
 const OF_OWN_CLUSTER: &str = "
@@ -20,7 +20,7 @@ const OF_OWN_CLUSTER: &str = "
 
 impl Properties {
     /// Moves the settings that are not simulated, and that the original can take, into `original`. Returns the override
-    /// that gives a scenario this table, in the format of [`Options::set`](crate::Options::set). `None` if the file has no
+    /// that gives a scenario this table, in the format of [`Options::set`](plan::Options::set). `None` if the file has no
     /// such setting.
     pub fn pass_to(&self, destination: Destination<'_>, original: &mut Original) -> Option<String> {
         let passed = self.passed(destination.scope);

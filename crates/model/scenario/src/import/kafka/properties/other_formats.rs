@@ -1,6 +1,7 @@
 //! Recognises files in other formats. Java's grammar accepts almost any text, and would read a part of their settings.
 
-use crate::Problem;
+use plan::Problem;
+
 use crate::systems::kafka::properties::format::Property;
 
 /// Checks the first line of each property for signs of another format.

@@ -1,11 +1,10 @@
 //! Translates the `spring.kafka.*` keys of Spring Boot's application.properties to Kafka's names.
 
-use plan::setting;
 use plan::settings::{Kind, Scope};
+use plan::{Duration, Problem, setting};
 
 use crate::systems::kafka::properties::format::Property;
 use crate::systems::kafka::properties::harmless::is_listed;
-use crate::{Duration, Problem};
 
 const PREFIX: &str = "spring.kafka.";
 

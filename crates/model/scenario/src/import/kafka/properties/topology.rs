@@ -1,6 +1,7 @@
 //! Infers the metadata nodes from a server.properties or a zoo.cfg.
 
-use crate::Cluster;
+use plan::Cluster;
+
 use crate::systems::kafka::properties::format::Property;
 
 /// The ZooKeeper ensemble or the KRaft quorum that a file describes.

@@ -1,11 +1,10 @@
 //! Explains the names in a properties file that are unknown in its scope.
 
-use plan::setting;
 use plan::settings::{BROKER_DEFAULT_OF, Scope};
+use plan::{Problem, setting};
 use strsim::damerau_levenshtein;
 
 use super::{GROUP_ID, topology};
-use crate::Problem;
 use crate::systems::kafka::properties::format::Property;
 use crate::systems::kafka::properties::harmless::is_harmless;
 use crate::systems::kafka::properties::librdkafka;

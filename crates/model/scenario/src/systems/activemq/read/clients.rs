@@ -8,6 +8,10 @@ use plan::tables::failures::keys;
 use plan::tables::queue::connection;
 use plan::tables::queue::publisher::{self, activemq_destination};
 use plan::tables::queue::subscriber::{self, activemq_source};
+use plan::{
+    Ack, ClientKind, Consumer, MessageSelector, NativeClient, OnFailure, Problem, Producer, Publisher, Queueing,
+    Receiver, RedeliveryPolicy, Subscriber, WireProtocol, limits,
+};
 
 use crate::read::clients::{client, workload};
 use crate::read::reader::Reader;
@@ -18,10 +22,6 @@ use crate::systems::queue::read::clients::{
 use crate::systems::queue::read::{headers, require_destination, require_one_of};
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{
-    Ack, ClientKind, Consumer, MessageSelector, NativeClient, OnFailure, Problem, Producer, Publisher, Queueing,
-    Receiver, RedeliveryPolicy, Subscriber, WireProtocol, limits,
-};
 
 /// The properties of a message in AMQP 1.0 that a producer may set. `type` is the subject, which JMS calls `JMSType`.
 const PROPERTIES: [&str; 5] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id"];

@@ -9,6 +9,7 @@ use plan::tables::activemq::VERSION;
 use plan::tables::activemq::subscriptions::{shared_queue, topic};
 use plan::tables::cluster;
 use plan::tables::queue::topology::queue;
+use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Problem, Queueing, STORE_NODE};
 
 use crate::names::rules::check_name;
 use crate::read::config::setting_span;
@@ -18,9 +19,8 @@ use crate::syntax::span::Span;
 use crate::systems::queue::read::topology::tables;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Problem, Queueing, STORE_NODE};
 
-/// Reads `[cluster]`, the queues, the topics and the services. [`Plan::derive_routes`](crate::Plan::derive_routes)
+/// Reads `[cluster]`, the queues, the topics and the services. [`Plan::derive_routes`](plan::Plan::derive_routes)
 /// completes them.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deployment {
     let default_brokers = crate::systems::queue::read::draws_topology(root).then_some(2);

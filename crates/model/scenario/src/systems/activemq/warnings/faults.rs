@@ -1,10 +1,10 @@
 //! Warns about faults that hit nothing, or from which the cluster has too little time to recover.
 
 use plan::activemq::{STORE, lock_interval};
+use plan::{Fault, FaultGroup, FaultKind, FaultType, Plan, Problem, STORE_NODE, Selector};
 
 use crate::lint::warnings::Warnings;
 use crate::names::program_faults::find_named;
-use crate::{Fault, FaultGroup, FaultKind, FaultType, Plan, Problem, STORE_NODE, Selector};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // An optional fault is allowed to have no effect, as drawn faults often do.

@@ -6,7 +6,8 @@ mod settings;
 mod throughput;
 
 pub(crate) use self::faults::check as check_faults;
-use crate::Plan;
+use plan::Plan;
+
 use crate::lint::warnings::Warnings;
 
 /// Adds the warnings about the cluster, its queues and its services.

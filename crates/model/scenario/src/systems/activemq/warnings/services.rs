@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use plan::tables::activemq::subscriptions::virtual_topic_of;
-
-use crate::lint::warnings::Warnings;
-use crate::systems::queue::warnings::ineffective_failures;
-use crate::{
+use plan::{
     Consumer, DEAD_LETTER_QUEUE, Failures, OnFailure, Plan, Problem, Producer, Queue, Receiver, RedeliveryPolicy,
     Subscriber,
 };
+
+use crate::lint::warnings::Warnings;
+use crate::systems::queue::warnings::ineffective_failures;
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let queueing = &plan.queueing;

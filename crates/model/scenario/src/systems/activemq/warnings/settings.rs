@@ -1,7 +1,8 @@
 //! Warns about settings of brokers that no service of the scenario can notice.
 
+use plan::{ClientKind, Plan, Problem, WireProtocol};
+
 use crate::lint::warnings::Warnings;
-use crate::{ClientKind, Plan, Problem, WireProtocol};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let queueing = &plan.queueing;

@@ -2,8 +2,9 @@
 //!
 //! ActiveMQ reads a connection's next message only after the previous persistent one is synced.
 
+use plan::{ClientKind, Latency, Plan, Problem, Producer};
+
 use crate::lint::warnings::Warnings;
-use crate::{ClientKind, Latency, Plan, Problem, Producer};
 
 const SECOND_NS: u64 = 1_000_000_000;
 

@@ -1,8 +1,7 @@
 //! Checks a client's settings for the conflicts that Kafka's Java client rejects, and sets version-dependent defaults.
 
-use crate::is_idempotent;
 use crate::read::reader::Reader;
-use crate::{ClientLibrary, Config, Problem, Value};
+use plan::{ClientLibrary, Config, Problem, Value, is_idempotent};
 
 /// Gives the clients of a KRaft cluster the default of Kafka 4.0: rebootstrap when no known broker responds.
 pub(crate) fn apply_version_defaults(reader: &Reader, config: &mut Config) {

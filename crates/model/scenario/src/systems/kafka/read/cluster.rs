@@ -3,6 +3,7 @@
 use plan::keys::Section;
 use plan::settings::Scope;
 use plan::tables::cluster::{broker, kafka, keys, machines};
+use plan::{BrokerOverride, Cluster, Problem};
 
 use super::version::{self, ELR};
 use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
@@ -14,7 +15,6 @@ use crate::syntax::document::Node;
 use crate::systems::kafka::swarm::TOPOLOGY;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{BrokerOverride, Cluster, Problem};
 
 pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
     let mut cluster = Cluster { brokers: 3, zookeepers: 3, ..Cluster::blank() };

@@ -8,6 +8,9 @@ use plan::tables::failures::topics::RETRY_TOPICS;
 use plan::tables::kafka::client;
 use plan::tables::kafka::groups::has_consumer_protocol;
 use plan::tables::kafka::topic::is_internal;
+use plan::{
+    ClientLibrary, Commit, CommitOffset, Config, Consumer, ConsumerOptions, Duration, Problem, Reaction, Value, limits,
+};
 
 use super::client_config::{apply_version_defaults, group_conflicts, unknown_address};
 use super::groups::{membership, protocol_conflicts};
@@ -19,9 +22,6 @@ use crate::read::failures::{self, Source};
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::{Spanned, one_of};
-use crate::{
-    ClientLibrary, Commit, CommitOffset, Config, Consumer, ConsumerOptions, Duration, Problem, Reaction, Value, limits,
-};
 
 const ACKNOWLEDGEMENT_MODE: &str = "share.acknowledgement.mode";
 

@@ -4,12 +4,12 @@ use plan::diagnostic::unknown;
 use plan::settings::Scope;
 use plan::tables::consumer::kafka_source;
 use plan::tables::kafka::groups::{has_consumer_protocol, keys};
+use plan::{ClientLibrary, Cluster, Config, Group, Problem};
 
 use crate::read::config::{config, setting_span};
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{ClientLibrary, Cluster, Config, Group, Problem};
 
 /// The settings that brokers bound, as the kind of group and the rest of the name.
 const BOUNDED: [(&str, &str); 5] = [

@@ -4,11 +4,11 @@ use plan::keys::Choice;
 use plan::settings::{Fallback, Scope};
 use plan::tables::kafka::client::keys;
 use plan::tables::kafka::groups::has_consumer_protocol;
+use plan::{ClientLibrary, Config, Value};
 
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::one_of;
-use crate::{ClientLibrary, Config, Value};
 
 type Defaults = &'static [(&'static str, Fallback)];
 

@@ -11,7 +11,8 @@ pub(crate) mod producers;
 mod topics;
 mod version;
 
-use crate::Queueing;
+use plan::Queueing;
+
 use crate::read::dialect::Deployment;
 use crate::read::reader::Reader;
 use crate::table::Table;

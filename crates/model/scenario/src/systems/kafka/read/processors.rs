@@ -2,6 +2,7 @@
 
 use plan::settings::Scope;
 use plan::tables::consumer::processor;
+use plan::{ClientLibrary, Commit, Config, Consumer, Output, Problem, Value};
 
 use super::client_config::{
     apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts, unknown_address,
@@ -13,7 +14,6 @@ use crate::read::config::{self, config};
 use crate::read::failures::{self, Source};
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{ClientLibrary, Commit, Config, Consumer, Output, Problem, Value};
 
 pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
     root.tables("processor", &mut reader.report).into_iter().filter_map(|table| processor(reader, table)).collect()

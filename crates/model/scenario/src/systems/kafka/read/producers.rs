@@ -1,6 +1,7 @@
 //! Reads the `[[producer]]` tables of a Kafka scenario.
 
 use plan::tables::producer::{kafka, kafka_destination, workload};
+use plan::{Payload, Problem, Producer, Scope, Transactions, limits};
 
 use super::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts, unknown_address};
 use super::libraries::{apply_library, library};
@@ -9,7 +10,6 @@ use crate::read::config::{self, config};
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::{Payload, Problem, Producer, Scope, Transactions, limits};
 
 pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Producer> {
     root.tables("producer", &mut reader.report).into_iter().filter_map(|table| producer(reader, table)).collect()

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use plan::tables::kafka::topic::keys;
+use plan::{Cluster, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
 use crate::names::rules::is_valid_name;
 use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{Cluster, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
 pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Topic> {
     let mut topics: Vec<Topic> = Vec::new();

@@ -1,12 +1,12 @@
 //! Resolves the Kafka version that a cluster behaves like, and the features that depend on it.
 
 use plan::tables::cluster::keys;
+use plan::{Cluster, Problem, Value};
 
 use super::groups::bound_conflicts;
 use crate::read::config::setting_span;
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{Cluster, Problem, Value};
 
 /// The version of Kafka that brokers behave like.
 const VERSION: &str = "inter.broker.protocol.version";

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use plan::kafka::profile::LATE_END_TXN;
+use plan::{ClientLibrary, Consumer, Plan};
 
 use super::parts::{ClientConfig, members, readers, writers};
 use crate::draw::swarm::Draw;
-use crate::{ClientLibrary, Consumer, Plan};
 
 const COOPERATIVE: &str = "cooperative-sticky";
 const STRATEGY: &str = "partition.assignment.strategy";
@@ -116,7 +116,7 @@ pub(super) fn draw_libraries(plan: &Plan, draw: &mut Draw<'_>) {
         let library = *draw.stream.pick(&ClientLibrary::ALL);
         let choice = draw.choice().set_text(format!("{}.client", settings.service), library.name());
         // librdkafka's timer commits the record in progress (`rd_kafka_cgrp_offset_commit_tmr_cb`).
-        if library == ClientLibrary::Librdkafka && consumer.commit == crate::Commit::Auto {
+        if library == ClientLibrary::Librdkafka && consumer.commit == plan::Commit::Auto {
             choice.allow(&["unprocessed/committed/auto-commit"]);
         }
         if library != ClientLibrary::Librdkafka && draw.stream.one_in(2) {

@@ -1,7 +1,8 @@
 //! The family `counters`: epochs and sequence numbers that start near their limits, as in a cluster that has run for long.
 
+use plan::Plan;
+
 use super::parts::{cluster, writers};
-use crate::Plan;
 use crate::draw::swarm::Draw;
 
 /// The highest epoch that a coordinator gives to a producer.
@@ -18,7 +19,7 @@ pub(super) fn draw(plan: &Plan, draw: &mut Draw<'_>) {
         let distance = draw.stream.between(0, 200);
         draw.choice().set(cluster("odradek.initial.fetch.session.epoch"), LAST_NUMBER - distance);
     }
-    for writer in writers(plan).iter().filter(|it| !it.is_transactional && crate::is_idempotent(it.settings.config)) {
+    for writer in writers(plan).iter().filter(|it| !it.is_transactional && plan::is_idempotent(it.settings.config)) {
         if draw.stream.one_in(2) {
             let distance = draw.stream.log_uniform(4, 256);
             draw.choice().set(writer.settings.path("odradek.initial.sequence"), LAST_NUMBER - distance);

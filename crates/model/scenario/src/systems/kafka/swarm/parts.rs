@@ -1,6 +1,6 @@
 //! Finds the parts of a plan whose settings the steps draw, with the paths of those settings.
 
-use crate::{Config, Consumer, Duration, Plan};
+use plan::{Config, Consumer, Duration, Plan};
 
 /// The path of a setting of the cluster.
 pub(super) fn cluster(setting: &str) -> String {

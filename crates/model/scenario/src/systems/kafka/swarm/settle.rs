@@ -1,8 +1,9 @@
 //! Derives the length of the settle phase from a plan's timeouts, for a scenario that gives none.
 
+use plan::{Commit, Duration, Plan};
+
 use super::parts::{is_kraft, members, readers, writers};
 use crate::draw::swarm::Draw;
-use crate::{Commit, Duration, Plan};
 
 /// The time for elections, backoffs and backlogs, which no timeout bounds.
 const MARGIN: Duration = Duration::from_secs(15);

@@ -1,7 +1,8 @@
 //! The family `snapshots`: sizes and intervals so small that a short run writes snapshots, rolls segments and fetches in parts.
 
+use plan::Plan;
+
 use super::parts::{cluster, has_groups, is_kraft, readers};
-use crate::Plan;
 use crate::draw::swarm::Draw;
 
 pub(super) fn draw(plan: &Plan, draw: &mut Draw<'_>) {
@@ -47,7 +48,7 @@ fn draw_segments(plan: &Plan, draw: &mut Draw<'_>) {
     let largest_batch = super::parts::writers(plan).iter().map(|it| it.settings.config.integer("batch.size")).max();
     let values = plan.producers.iter().filter_map(|it| match it.payload {
         // A fetch ends at a segment's end, so a consumer catches up only if a segment holds a second of records or more.
-        crate::Payload::Bytes(size) => Some(size.0 * 1_000_000_000u64.div_ceil(it.rate.interval().nanos().max(1))),
+        plan::Payload::Bytes(size) => Some(size.0 * 1_000_000_000u64.div_ceil(it.rate.interval().nanos().max(1))),
         _ => None,
     });
     let min = values.chain(largest_batch.map(|bytes| bytes as u64)).max().unwrap_or(0).max(1_024) * 2;

@@ -1,7 +1,8 @@
 //! The settings of the family `thresholds`: limits that a short run does not reach with their defaults.
 
+use plan::Plan;
+
 use super::parts::{cluster, has_groups};
-use crate::Plan;
 use crate::draw::swarm::Draw;
 
 pub(super) fn draw(plan: &Plan, draw: &mut Draw<'_>) {

@@ -2,9 +2,10 @@
 //!
 //! No timeout is drawn above Kafka's default, so a settle phase that suffices for the defaults suffices for every seed.
 
+use plan::{Duration, Plan};
+
 use super::parts::{Writer, cluster, has_groups, has_transactions, is_kraft, members, readers, writers};
 use crate::draw::swarm::Draw;
-use crate::{Duration, Plan};
 
 /// A third of a timeout: the usual interval of heartbeats.
 fn third(timeout: Duration) -> Duration {
@@ -81,7 +82,7 @@ pub(super) fn draw_clients(plan: &Plan, draw: &mut Draw<'_>) {
         if poll < 20_000 {
             draw.duration(settings.path("max.poll.interval.ms"), poll, 20_000);
         }
-        if consumer.commit == crate::Commit::Auto {
+        if consumer.commit == plan::Commit::Auto {
             draw.duration(settings.path("auto.commit.interval.ms"), 500, 5_000);
         }
     }
@@ -132,9 +133,8 @@ pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
         .allow(&["transaction-atomicity/torn/aborted/id-expired"]);
     }
     // A group without offsets starts over (scenarios/hazards/offsets-expire.toml), which is harmless only for a plain reader.
-    let starts_over = |it: &crate::Consumer| {
-        it.output.is_none() && it.config.text("auto.offset.reset").as_deref() == Some("earliest")
-    };
+    let starts_over =
+        |it: &plan::Consumer| it.output.is_none() && it.config.text("auto.offset.reset").as_deref() == Some("earliest");
     if members(plan).next().is_some() && members(plan).all(|(it, _)| starts_over(it)) && draw.stream.one_in(2) {
         let interval = draw.stream.duration(1_000, 5_000);
         let choice = draw.choice().set(cluster("offsets.retention.minutes"), 1).allow(&["redelivery"]);

@@ -1,8 +1,9 @@
 //! The family `topology`: the nodes, the version of Kafka, and the numbers of partitions and log directories.
 
+use plan::{Cluster, Plan};
+
 use super::parts::{cluster, has_groups, has_transactions, is_kraft};
 use crate::draw::swarm::Draw;
-use crate::{Cluster, Plan};
 
 /// Draws the metadata nodes and the number of brokers.
 pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {

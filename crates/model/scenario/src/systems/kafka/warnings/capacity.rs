@@ -1,8 +1,9 @@
 //! Warns about settings that the cluster cannot satisfy.
 
+use plan::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC};
+
 use super::Warnings;
 use crate::lint::warnings::cluster_setting_paths;
-use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     check_racks(plan, warnings);

@@ -1,8 +1,9 @@
 //! Warns about the size of the ZooKeeper ensemble or KRaft quorum, and about session timeouts that ZooKeeper clamps.
 
+use plan::{Duration, MetadataNodes, Plan, Problem};
+
 use super::Warnings;
 use crate::lint::warnings::cluster_setting_paths;
-use crate::{Duration, MetadataNodes, Plan, Problem};
 
 /// An ensemble of even size tolerates no more failures than the next smaller one. ZooKeeper clamps session timeouts to
 /// between 2 and 20 ticks by default.

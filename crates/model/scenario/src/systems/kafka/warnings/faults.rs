@@ -1,8 +1,9 @@
 //! Warns about faults that cannot have their intended effect.
 
+use plan::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
+
 use super::ensemble::session_timeouts;
 pub(super) use crate::lint::faults::duration;
-use crate::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
 
 /// The kinds of node that a selector can resolve to.
 #[derive(Clone, Copy, Default, PartialEq)]

@@ -1,8 +1,9 @@
 //! Warns about settings under which a consumer group cannot work.
 
+use plan::{ClientLibrary, Consumer, Duration, Group, OFFSETS_TOPIC, Plan, Problem, SHARE_STATE_TOPIC};
+
 use super::Warnings;
 use crate::lint::warnings::cluster_setting_paths;
-use crate::{ClientLibrary, Consumer, Duration, Group, OFFSETS_TOPIC, Plan, Problem, SHARE_STATE_TOPIC};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // A program has settings of its own, and may be in a group that the scenario does not name.

@@ -1,7 +1,8 @@
 //! Warns about settings with which the run differs from a service on the real client library.
 
+use plan::{ClientLibrary, Config, Consumer, Plan, Problem};
+
 use super::Warnings;
-use crate::{ClientLibrary, Config, Consumer, Plan, Problem};
 
 /// The name of a setting, and the warning about it.
 type Finding = (&'static str, Problem);

@@ -10,8 +10,9 @@ mod sasl;
 mod topics;
 mod unapplied;
 
+use plan::{Fault, Plan, Problem};
+
 use crate::lint::warnings::Warnings;
-use crate::{Fault, Plan, Problem};
 
 /// Adds the warnings about the settings of the cluster, its topics and its clients.
 pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use plan::{Config, Consumer, Direction, Duration, Fault, FaultKind, Plan, Problem, Selector, Topic};
+
 use super::{Warnings, faults};
 use crate::lint::warnings::cluster_setting_paths;
-use crate::{Config, Consumer, Direction, Duration, Fault, FaultKind, Plan, Problem, Selector, Topic};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // Listing a consumer's nodes scans every fault, so do it once.

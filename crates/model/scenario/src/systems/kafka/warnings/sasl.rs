@@ -1,7 +1,8 @@
 //! Warns about a `sasl.enabled.mechanisms` that has no effect, or that names a mechanism that is not served.
 
+use plan::{Config, Plan, Problem, Scope};
+
 use super::Warnings;
-use crate::{Config, Plan, Problem, Scope};
 
 const SETTING: &str = "sasl.enabled.mechanisms";
 

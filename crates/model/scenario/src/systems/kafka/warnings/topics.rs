@@ -1,7 +1,8 @@
 //! Warns about topic settings that conflict with the replication factor or with a producer.
 
+use plan::{ClientLibrary, Payload, Plan, Problem, Size, Topic};
+
 use super::Warnings;
-use crate::{ClientLibrary, Payload, Plan, Problem, Size, Topic};
 
 pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
     for topic in &plan.topics {
@@ -9,7 +10,7 @@ pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
         let replicas = i64::from(topic.replication);
         let writers =
             || plan.producers.iter().filter(|producer| producer.direct.is_none() && producer.topic == topic.name);
-        let acks_of = |producer: &crate::Producer| producer.config.text("acks").unwrap_or_default();
+        let acks_of = |producer: &plan::Producer| producer.config.text("acks").unwrap_or_default();
         if min > replicas {
             let version = plan.cluster.config.text("inter.broker.protocol.version").unwrap_or_default();
             let message = format!("min.insync.replicas {min} is above replication {replicas}: ");

@@ -2,9 +2,9 @@
 //! setting has one.
 
 use plan::settings::Scope;
+use plan::{Cluster, Config, FaultKind, Plan, Problem};
 
 use super::Warnings;
-use crate::{Cluster, Config, FaultKind, Plan, Problem};
 
 /// Prefixes of the settings that Kafka applies only with KRaft.
 const KRAFT_ONLY: [&str; 9] = [
@@ -70,7 +70,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 fn reason(name: &str, cluster: &Cluster) -> Option<&'static str> {
     let is_kraft = cluster.controllers > 0;
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
-    if is_kraft && (is_among(&ZOOKEEPER_ONLY) || crate::setting(Scope::ZooKeeper, name).is_some()) {
+    if is_kraft && (is_among(&ZOOKEEPER_ONLY) || plan::setting(Scope::ZooKeeper, name).is_some()) {
         return Some("in a cluster with controllers");
     }
     if !is_kraft && is_among(&KRAFT_ONLY) {

@@ -3,6 +3,7 @@
 use plan::tables::failures::keys;
 use plan::tables::queue::publisher::{self, rabbitmq_destination};
 use plan::tables::queue::{connection, subscriber};
+use plan::{Consumer, Problem, Producer, Publisher, Queue, Queueing, Subscriber};
 
 use super::{check_short_string, headers, require_destination, with_largest_key};
 use crate::read::clients::{client, workload};
@@ -12,7 +13,6 @@ use crate::read::reader::Reader;
 use crate::read::{failures, input};
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Consumer, Problem, Producer, Publisher, Queue, Queueing, Subscriber};
 
 /// The properties of a message in AMQP 0-9-1 that a producer may set.
 const PROPERTIES: [&str; 6] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id", "app_id"];

@@ -9,13 +9,13 @@ use plan::keys::TypedKey;
 use plan::settings::Scope;
 use plan::tables::cluster::{broker, keys, machines};
 use plan::tables::queue::publisher::rabbitmq_destination;
+use plan::{BrokerOverride, Cluster, Problem, Selector, limits};
 
 use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
 use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::{BrokerOverride, Cluster, Problem, Selector, limits};
 
 /// Whether `[chaos] swarm` draws the number of brokers.
 pub(crate) fn draws_topology(root: &mut Table<'_>) -> bool {

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use plan::keys::TypedKey;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
 use plan::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
+use plan::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
 
 use super::{check_short_string, headers, require_one_of};
 use crate::names::rules::check_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
-use crate::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
 
 /// Reads and checks the keys of `[[queue]]` that depend on the kind of broker.
 pub(crate) type QueueReader<'a> = dyn Fn(&mut Reader, &mut Table<'_>, &mut Queue) + 'a;

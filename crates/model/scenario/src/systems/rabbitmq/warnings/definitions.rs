@@ -2,11 +2,11 @@
 
 use plan::settings::affects_guarantees;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
+use plan::{Plan, Problem};
 use rabbitmq_definitions::{Policy, PolicyKind, Target, unsupported_key};
 
 use crate::lint::warnings::Warnings;
 use crate::systems::rabbitmq::policies::path;
-use crate::{Plan, Problem};
 
 const FILE: &str = "cluster.definitions";
 

@@ -1,8 +1,9 @@
 //! Warns about faults that hit nothing, or from which the cluster has too little time to recover.
 
+use plan::{Duration, Fault, FaultType, Plan, Problem, QueueType, Selector, Trigger};
+
 use crate::lint::faults::duration;
 use crate::lint::warnings::Warnings;
-use crate::{Duration, Fault, FaultType, Plan, Problem, QueueType, Selector, Trigger};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // An optional fault is allowed to have no effect, as drawn faults often do.

@@ -6,8 +6,9 @@ mod queues;
 mod services;
 
 pub(crate) use self::faults::check as check_faults;
+use plan::{Plan, Problem};
+
 use crate::lint::warnings::Warnings;
-use crate::{Plan, Problem};
 
 /// Adds the warnings about the cluster, its queues and its services.
 pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {

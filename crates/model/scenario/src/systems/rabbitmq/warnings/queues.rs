@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use plan::{ExchangeType, Plan, Problem, Queue, QueueType, Queueing};
+
 use crate::lint::warnings::Warnings;
 use crate::systems::rabbitmq::arguments::{
     DEAD_LETTER_EXCHANGE, DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY, OVERFLOW,
 };
-use crate::{ExchangeType, Plan, Problem, Queue, QueueType, Queueing};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for queue in &plan.queueing.queues {

@@ -1,8 +1,9 @@
 //! Warns about messages that reach no queue, and about failures of consumers that cannot have their effect.
 
+use plan::{Payload, Plan, Problem, Producer, Publisher, Size};
+
 use crate::lint::warnings::Warnings;
 use crate::systems::queue::warnings::ineffective_failures;
-use crate::{Payload, Plan, Problem, Producer, Publisher, Size};
 
 /// The default of `max_message_size` in version 3.10.
 const MAX_MESSAGE_BYTES_3: i64 = 128 << 20;

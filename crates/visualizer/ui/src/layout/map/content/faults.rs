@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::{FaultKind, FaultType, Plan};
+use plan::{FaultKind, FaultType, Plan};
 use state::ClusterState;
 use trace::{Arrow, FaultTarget, Name};
 

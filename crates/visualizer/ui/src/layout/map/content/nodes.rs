@@ -1,6 +1,6 @@
 //! Sorts the nodes into the map's columns, and describes each node's status, role and trouble.
 
-use scenario::FaultType;
+use plan::FaultType;
 use state::{ClusterState, NodeState};
 use trace::{Name, NodeName, Phase, StopReason, broker_id};
 

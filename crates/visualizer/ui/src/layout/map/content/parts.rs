@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use scenario::StubPreset;
+use plan::StubPreset;
 use trace::Name;
 
 use super::MapQuery;

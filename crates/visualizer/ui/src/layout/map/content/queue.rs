@@ -1,6 +1,6 @@
 //! Describes the queues, exchanges and publishers of a queue broker for the map.
 
-use scenario::ExchangeType;
+use plan::ExchangeType;
 use state::ClusterState;
 use trace::{Name, QueueType, QuorumRole, broker_id};
 
