@@ -53,7 +53,7 @@ impl Generator {
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Result<Option<Generator>, EncodeError> {
         let mut input = match plan.inputs.get(&producer.name) {
             Some(input) => input.clone(),
-            None if plan.sends_odd_inputs => Input::default(),
+            None if plan.phases.sends_odd_inputs => Input::default(),
             None => return Ok(None),
         };
         input.headers.extend(plan.queueing.publisher(&producer.name).into_iter().flat_map(|it| it.headers.clone()));

@@ -23,7 +23,7 @@ pub fn ways(plan: &Plan, journeys: &[&Journey]) -> Vec<Vec<Stop>> {
         let label = Vec::from_iter(flow.destinations().map(|to| plan.describe_end(to))).join(" or ");
         Stop { label, failure: message.map(|it| state::one_line(&format!("{}: {}", it.id, it.result)).into_owned()) }
     };
-    let (mut ways, mut remaining) = (Vec::<Vec<Stop>>::new(), Vec::from_iter(&plan.flows));
+    let (mut ways, mut remaining) = (Vec::<Vec<Stop>>::new(), Vec::from_iter(&plan.expect.flows));
     while !remaining.is_empty() {
         let first = remaining.iter().position(|flow| !remaining.iter().any(|earlier| follows(flow, earlier)));
         let mut chain = vec![remaining.remove(first.unwrap_or(0))];

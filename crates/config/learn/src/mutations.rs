@@ -89,8 +89,11 @@ impl<'a> FlowsToPlace<'a> {
         let to = link.ends[1].0;
         let initial = to.entries.iter().flatten().filter_map(|row| initial_row(link, row, before)).collect();
         let stops = |end: &'a FlowEnd| checks.ends.iter().filter(move |(it, _)| it == end).map(|(_, stop)| *stop);
-        let ending_there =
-            plan.flows.iter().filter(|flow| !flow.is_aggregate() && stops(&flow.to).any(|stop| std::ptr::eq(stop, to)));
+        let ending_there = plan
+            .expect
+            .flows
+            .iter()
+            .filter(|flow| !flow.is_aggregate() && stops(&flow.to).any(|stop| std::ptr::eq(stop, to)));
         let flows = ending_there.flat_map(|flow| stops(&flow.from).map(move |from| (flow, from)));
         let mut to_place = FlowsToPlace { plan, to, initial, flows: Vec::new() };
         to_place.flows = flows.filter(|(flow, from)| to_place.holds(flow, from, &to.entries.concat())).collect();

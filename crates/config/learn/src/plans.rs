@@ -72,7 +72,7 @@ fn sustainable_rate(scenario: &Plan) -> Rate {
 pub fn with_repeats(scenario: &Plan) -> Plan {
     let mut plan = with_few_inputs(scenario);
     // The fault must be active when the first input is sent.
-    plan.inputs_start = Some(INTERVAL);
+    plan.phases.inputs_start = Some(INTERVAL);
     let sources = plan.input_sources().map(|name| Selector::Group(name.clone())).collect();
     add_fault(&mut plan, FaultKind::RepeatInput { node: Selector::List(sources), lasts: None });
     plan
@@ -83,8 +83,8 @@ pub fn with_held_input(scenario: &Plan) -> Option<Plan> {
     let mut plan = scenario.undisturbed(1, RATE);
     plan.producers.iter().find(|producer| plan.program(&producer.name).is_none())?;
     plan.callers.iter_mut().for_each(|caller| caller.delay = LONG_ARRIVAL.plus(START));
-    plan.inputs_start = Some(START);
-    plan.inputs_stop = Some(START.plus(Duration::from_millis(500)));
+    plan.phases.inputs_start = Some(START);
+    plan.phases.inputs_stop = Some(START.plus(Duration::from_millis(500)));
     plan.phases.chaos = LONG_ARRIVAL.plus(INTERVAL);
     plan.phases.settle = plan.phases.warmup.plus(ARRIVAL);
     let programs = plan.lasting_programs().iter().map(|program| Selector::Group(program.service.clone())).collect();
@@ -96,6 +96,7 @@ fn add_fault(plan: &mut Plan, kind: FaultKind) {
     plan.faults.push(Fault {
         id: "probe".into(),
         trigger: Trigger::At(Duration::ZERO),
+        step: None,
         kind,
         optional: true,
         max_down: None,
@@ -108,10 +109,10 @@ pub fn with_aborts(scenario: &Plan, writes: &[&ProgramStep]) -> Plan {
     for (index, write) in (1..).zip(writes) {
         let (id, trigger) = (format!("abort-{index}"), Trigger::At(Duration::from_secs(2 * index)));
         let kind = FaultKind::ResetConnections { from: Selector::emitter(), to: Selector::Node(write.peer.clone()) };
-        plan.fault_steps.insert(id.clone(), AtStep::new(write.service.clone(), write.name.to_string(), true, 1));
-        plan.faults.push(Fault { id, trigger, kind, optional: true, max_down: None });
+        let step = Some(AtStep::new(write.service.clone(), write.name.to_string(), true, 1));
+        plan.faults.push(Fault { id, trigger, step, kind, optional: true, max_down: None });
     }
     let inputs = Duration::from_secs((2 * writes.len() + INPUTS_AFTER_ABORTS) as u64);
-    (plan.inputs_stop, plan.phases.chaos) = (Some(inputs), inputs.plus(INTERVAL));
+    (plan.phases.inputs_stop, plan.phases.chaos) = (Some(inputs), inputs.plus(INTERVAL));
     plan
 }

@@ -72,8 +72,12 @@ impl Runner for Application<'_> {
             };
             inventory.steps.extend((!peer.is_empty()).then_some(step));
         }
-        let failures =
-            plan.flows.iter().filter(|it| it.name() == self.failing).map(|it| (it.name(), "it is late".to_owned()));
+        let failures = plan
+            .expect
+            .flows
+            .iter()
+            .filter(|it| it.name() == self.failing)
+            .map(|it| (it.name(), "it is late".to_owned()));
         let violated = [self.failing.to_owned()].into_iter().filter(|_| self.failing.contains("orders")).collect();
         Ok(RunResult { inventory, failures: failures.collect(), violated, ..RunResult::default() })
     }

@@ -90,7 +90,8 @@ fn add_reference(document: &mut Document, Observations { varying, exclusions, ..
 }
 
 fn has_check(plan: &Plan, name: &str) -> bool {
-    plan.flows.iter().any(|flow| flow.name() == name) || plan.servers.iter().any(|it| it.checks.contains_key(name))
+    plan.expect.flows.iter().any(|flow| flow.name() == name)
+        || plan.servers.iter().any(|it| it.checks.contains_key(name))
 }
 
 fn warnings(

@@ -199,7 +199,8 @@ fn keep_real_time_checks(plan: &mut Plan) -> Vec<Obstacle> {
     expect.sometimes.clear();
     expect.allow.retain(|entry| Signature(entry).oracle() != Flow::SLUG);
     obstacles.extend(
-        plan.flows
+        plan.expect
+            .flows
             .drain(..)
             .map(|flow| Obstacle::new(format!("flow {}", flow.name()), "it needs events from inside the brokers")),
     );

@@ -45,7 +45,7 @@ pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), rep
         return;
     };
     let is_provisional = kind == "queue" && plan.provisional_queues.iter().any(|it| it == name);
-    if is_provisional && (plan.programs_start.is_some() || world.now_ns() < plan.phases.chaos_starts().nanos()) {
+    if is_provisional && (plan.phases.programs_start.is_some() || world.now_ns() < plan.phases.chaos_starts().nanos()) {
         run.programs().conflicting_queue.replace(Some(name.to_owned()));
     }
     let remedy = match kind {

@@ -295,13 +295,13 @@ impl Node {
 
     /// Whether `restart_limit` keeps the program down while a fault is active.
     pub fn has_reached_restart_limit(&self, plan: &Plan) -> bool {
-        plan.restart_limit.is_some_and(|limit| self.crashes_in_fault.get() >= limit)
+        plan.phases.restart_limit.is_some_and(|limit| self.crashes_in_fault.get() >= limit)
     }
 
     /// The time by which `restart_backoff` postpones the next start, in nanoseconds.
     pub fn backoff(&self, plan: &Plan) -> u64 {
         let (exits, usual) = (self.exits_without_input.get(), self.program.restart.nanos());
-        plan.restart_backoff.map_or(0, |limit| processes::restart_delay(exits, usual, limit.nanos()) - usual)
+        plan.phases.restart_backoff.map_or(0, |limit| processes::restart_delay(exits, usual, limit.nanos()) - usual)
     }
 
     /// Ends the run if the program keeps printing this line's error. Only warns after a fault, whose healing may end the loop.
@@ -318,7 +318,7 @@ impl Node {
         let RunContext { world, plan, .. } = run;
         let uptime = if world.is_up(self.name) { world.now_ns() - self.launched_at.get() } else { 0 };
         // Outside a live core, faults stay.
-        let is_healed = plan.core == Core::All;
+        let is_healed = plan.phases.core == Core::All;
         if is_healed
             && !self.is_stopping()
             && !self.has_finished.get()

@@ -176,7 +176,7 @@ impl<'a> ProcessSteps<'a> {
     }
 
     pub fn on_closed(&mut self, id: ConnectionId) {
-        if self.readers.remove(&id).is_some() && !self.run.plan.flows.is_empty() {
+        if self.readers.remove(&id).is_some() && !self.run.plan.expect.flows.is_empty() {
             self.run.state.steps.log.borrow_mut().add_close(self.host.started(), id.0);
         }
     }

@@ -12,7 +12,7 @@ use crate::HasPrograms;
 pub fn of_refused_requests(run: &RunContext) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for ((stub, fact, status), count) in run.programs().refused_requests.borrow().iter() {
-        if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == FlowEnd::Facts(fact.to_string())) {
+        if run.plan.expect.flows.iter().flat_map(Flow::destinations).any(|to| *to == FlowEnd::Facts(fact.to_string())) {
             let message = format!(
                 "{stub} responded with status {status} to {count} of the requests of fact({fact}), so they are no outputs. \
                  If they should count, give their route accepted = true."

@@ -49,7 +49,7 @@ pub fn trials<'a>(base: &'a BaseRun, kind: &'a StepKind, position: Position<'a>,
     // A response follows its request, so that of another kind of input has the request's index.
     let mut occurrences = BTreeSet::from([base.chosen(if position.follows.is_some() { kind } else { step }, position)]);
     if matches!(failure, Failure::RequestLost | Failure::Error)
-        && base.plan.flows.iter().any(|flow| flow.order.is_some())
+        && base.plan.expect.flows.iter().any(|flow| flow.order.is_some())
     {
         // The first request of a backlog has the most that can overtake its retry.
         occurrences.insert(base.first(step, position));
@@ -96,7 +96,7 @@ impl<'a> Point<'a> {
                 // A prompt restart meets a lease or a lock that the step has just taken.
                 let mut trial = self.trial.clone().after().with(kill(if is_single { Some(RESTART) } else { down }));
                 // A timer that a restart sets may repeat an output much later.
-                trial.plan.ends_early = !(is_single && self.is_likeliest(failure, |_| true));
+                trial.plan.phases.ends_early = !(is_single && self.is_likeliest(failure, |_| true));
                 vec![trial]
             }
             Failure::Sigterm => vec![self.with(FaultKind::Shutdown { node, down })],
@@ -355,7 +355,7 @@ impl<'a> Point<'a> {
     /// The declared topics or queues of the flows that the step may write, or else read.
     fn destinations(&self) -> impl Iterator<Item = &'a String> {
         let (plan, is_write) = (&self.base.plan, self.kind.role == StepRole::Write);
-        let ends = plan.flows.iter().map(|flow| if is_write { &flow.to } else { &flow.from });
+        let ends = plan.expect.flows.iter().map(|flow| if is_write { &flow.to } else { &flow.from });
         let names = ends.filter_map(|end| if let FlowEnd::Messages(name) = end { Some(name) } else { None });
         names.filter(|name| !plan.undeclared.contains(name)).collect::<BTreeSet<_>>().into_iter()
     }

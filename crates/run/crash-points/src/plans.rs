@@ -43,7 +43,7 @@ pub fn check(plan: &Plan) -> Result<(), String> {
             plan.name
         ));
     }
-    if plan.flows.is_empty() && plan.expect.unchecked_services.is_empty() {
+    if plan.expect.flows.is_empty() && plan.expect.unchecked_services.is_empty() {
         return Err(format!(
             "{} has no flow, so nothing would notice a lost message\n\
              help: add flows = [{{ from = \"orders\", to = \"invoices\", by = \"id\" }}] to [expect]; \
@@ -61,9 +61,9 @@ pub fn without_faults(scenario: &Plan) -> Plan {
     // These make the table incomplete, and must not keep it from finding failures; see `left_out`.
     plan.expect.undecided.clear();
     plan.expect.ignored_settings.clear();
-    (plan.restart_grid, plan.ends_early) = (plan.restart_grid.or(Some(RESTART_GRID)), true);
-    plan.restart_backoff = plan.restart_backoff.or(Some(RESTART_BACKOFF));
-    plan.restart_limit = plan.restart_limit.or(Some(RESTART_LIMIT));
+    (plan.phases.restart_grid, plan.phases.ends_early) = (plan.phases.restart_grid.or(Some(RESTART_GRID)), true);
+    plan.phases.restart_backoff = plan.phases.restart_backoff.or(Some(RESTART_BACKOFF));
+    plan.phases.restart_limit = plan.phases.restart_limit.or(Some(RESTART_LIMIT));
     plan.expect
         .never
         .retain(|condition| condition.comparisons().iter().all(|it| it.function.argument != Argument::Fault));
@@ -119,7 +119,8 @@ pub fn with_second_instance(plan: &Plan, service: &str) -> Option<Plan> {
 
 /// Stops the inputs of a plan with a backlog after its burst. `None` unless a check sees only a final state, which later inputs may repair.
 pub fn with_last_backlog(backlog: &Plan) -> Option<Plan> {
-    let mut plan = Plan { inputs_stop: Some(RESTART), ..backlog.clone() };
+    let mut plan = backlog.clone();
+    plan.phases.inputs_stop = Some(RESTART);
     // The trials with the other loads show the recovery.
     plan.expect.allow.extend(["flow/idle", Program::UNAVAILABLE].map(String::from));
     let has_checks = plan.servers.iter().any(|server| !server.checks.is_empty());
@@ -132,7 +133,7 @@ pub fn with_odd_inputs(base: &Plan) -> Option<Plan> {
         return None;
     }
     let mut plan = with_inputs(base, formats::INPUTS_WITH_ODD_ONES);
-    plan.sends_odd_inputs = true;
+    plan.phases.sends_odd_inputs = true;
     // A service may reject an odd input, or store it in any form. The flows show whether the others get through.
     let rejections = plan.oracles().contains(&"unprocessed").then_some("unprocessed/rejected");
     let queries = plan.servers.iter().any(|server| !server.checks.is_empty()).then_some(Query::SLUG);
@@ -170,7 +171,7 @@ pub fn is_scheduled_job(plan: &Plan, service: &str) -> bool {
 /// The time for which a service stays down if it is stopped `at` this time of chaos.
 pub fn downtime(plan: &Plan, at: Duration) -> Duration {
     // A limit on a delay was written for a prompt restart.
-    if plan.expect.never.iter().any(limits_delay) || plan.flows.iter().any(|flow| flow.within.is_some()) {
+    if plan.expect.never.iter().any(limits_delay) || plan.expect.flows.iter().any(|flow| flow.within.is_some()) {
         return RESTART;
     }
     Duration::from_millis(SHARED_RESTART.millis().saturating_sub(at.millis())).max(RESTART)
@@ -182,7 +183,14 @@ pub fn with_restart(plan: &Plan, service: &str, at: Duration) -> Plan {
     let kind = FaultKind::Shutdown { node: Selector::Group(service.into()), down: Some(down) };
     // A scheduled job is usually not running then, and starts again by itself.
     let optional = is_scheduled_job(&plan, service);
-    plan.faults.push(Fault { id: "restart".into(), trigger: Trigger::At(at), kind, optional, max_down: None });
+    plan.faults.push(Fault {
+        id: "restart".into(),
+        trigger: Trigger::At(at),
+        step: None,
+        kind,
+        optional,
+        max_down: None,
+    });
     plan.phases.chaos = at.plus(down);
     plan
 }

@@ -143,7 +143,7 @@ impl Runs<'_> {
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Run, CliError> {
         let location = Location::below(self.options.out, &plan.name, self.variant, plan.seed, source_of(self.file));
-        let full = Plan { ends_early: false, ..plan.clone() };
+        let full = plan.with_full_settle();
         let location = location.labelled(label).or_with_suffix(self.options.out, &full.to_toml());
         let again = format!("odradek replay {}", shell_quote(&location.directory.display().to_string()));
         let draft = Mutex::new(None);
@@ -225,8 +225,9 @@ impl Runs<'_> {
             match directory {
                 None => {
                     // A second round needs only the new steps. Its faults could delay a first start beyond that of the inputs.
-                    steps
-                        .retain(|kind| plan.programs_start.is_none() && base.kind(&kind.service, &kind.name).is_none());
+                    steps.retain(|kind| {
+                        plan.phases.programs_start.is_none() && base.kind(&kind.service, &kind.name).is_none()
+                    });
                     result.recoveries.push(Recovery {
                         trial,
                         fingerprint: record.fingerprint,

@@ -35,12 +35,12 @@ impl<'a> Trial<'a> {
     /// A trial whose faults fire before a step. `None` if the run lacks that occurrence.
     pub fn new(base: &BaseRun, kind: &'a StepKind, index: usize, failure: Failure) -> Option<Trial<'a>> {
         let (occurrence, mut plan) = (kind.occurrences.get(index)?, base.plan.clone());
-        plan.ends_early = true;
+        plan.phases.ends_early = true;
         plan.expect.allow = allowed_in_trial(&plan.expect.allow);
         plan.expect.never.retain(|condition| !(failure.is_long() && limits_delay(condition)));
         let id = if plan.faults.is_empty() { failure.slug() } else { format!("then-{}", failure.slug()) };
         if plan.faults.is_empty() {
-            plan.phases.chaos = plan.inputs_stop.map_or(Duration::ZERO, |stop| stop.plus(MARGIN));
+            plan.phases.chaos = plan.phases.inputs_stop.map_or(Duration::ZERO, |stop| stop.plus(MARGIN));
         }
         let step = AtStep::new(kind.service.clone(), kind.name.clone(), true, index as u32 + 1);
         let at = Duration::from_millis(occurrence.at_ns / 1_000_000 + 1);
@@ -85,7 +85,7 @@ impl<'a> Trial<'a> {
     /// Adds a fault at the start of chaos, after which the programs first start. The inputs begin after `inputs_delay`.
     pub fn before_first_start(mut self, kind: FaultKind, inputs_delay: Duration) -> Self {
         self.at = Duration::ZERO;
-        (self.plan.programs_start, self.plan.inputs_start) = (Some(RESTART), Some(inputs_delay));
+        (self.plan.phases.programs_start, self.plan.phases.inputs_start) = (Some(RESTART), Some(inputs_delay));
         self.then(Duration::ZERO, kind).lasting(inputs_delay)
     }
 
@@ -99,8 +99,11 @@ impl<'a> Trial<'a> {
     pub fn with_pause_of_inputs(mut self) -> Self {
         let end =
             Duration::from_millis(self.plan.phases.chaos.millis().saturating_sub(INPUTS_AT_END.plus(MARGIN).millis()));
-        let pause = (self.at.plus(INPUTS_AT_START), end);
-        self.plan.inputs_pause = Some(pause).filter(|(start, end)| start < end && self.plan.inputs_stop.is_none());
+        let start = self.at.plus(INPUTS_AT_START);
+        let phases = &mut self.plan.phases;
+        let has_pause = start < end && phases.inputs_stop.is_none();
+        phases.inputs_pause = has_pause.then_some(start);
+        phases.inputs_resume = has_pause.then_some(end);
         self
     }
 
@@ -124,8 +127,14 @@ impl<'a> Trial<'a> {
         self.added += 1;
         let id = if self.added == 1 { self.id.clone() } else { format!("{}-{}", self.id, self.added) };
         let end = delay.plus(kind.lasts().unwrap_or(Duration::ZERO));
-        self.plan.fault_steps.extend(step.map(|step| (id.clone(), step)));
-        self.plan.faults.push(Fault { id, trigger: Trigger::At(at), kind, optional: self.added > 1, max_down: None });
+        self.plan.faults.push(Fault {
+            id,
+            trigger: Trigger::At(at),
+            step,
+            kind,
+            optional: self.added > 1,
+            max_down: None,
+        });
         self.lasting(end)
     }
 }
@@ -148,6 +157,6 @@ mod tests {
         let (kind, node) = (serde_json::from_value(kind).unwrap(), Selector::emitter());
         let trial = Trial::new(&base, &kind, 0, Failure::RequestLost).unwrap();
         let plan = trial.with(FaultKind::ResetConnections { from: node.clone(), to: node }).plan;
-        assert!(plan.inputs_stop.is_some_and(|stop| stop < plan.phases.chaos));
+        assert!(plan.phases.inputs_stop.is_some_and(|stop| stop < plan.phases.chaos));
     }
 }

@@ -186,7 +186,7 @@ impl<'a> RunRequest<'a> {
         let world_options =
             if self.user_services.services.is_empty() { world_options } else { world_options.with_madsim_start_time() };
         // A run that may be repeated keeps its events until its end, so that the sink receives those of one run.
-        let sink = self.sink.clone().filter(|_| plan.flows.is_empty() || plan.max_extension().nanos() == 0);
+        let sink = self.sink.clone().filter(|_| plan.expect.flows.is_empty() || plan.max_extension().nanos() == 0);
         let (RunRequest { user_services, extras, cache, inspection, .. }, progress) =
             (self.clone(), self.options.progress.clone());
         let (original, mode) = (original.cloned(), if is_batched { JudgeMode::Batched } else { JudgeMode::Immediate });
@@ -290,7 +290,7 @@ pub fn hide_secrets(plan: &Plan) -> impl Fn(&mut [trace::Event]) + Send + use<> 
 fn may_batch(plan: &Plan, options: &RunOptions, extras: Extras) -> bool {
     // A run with coverage is one of a search, in which most runs pass even with a flaw.
     let expects_no_violation = (plan.cluster.flaws.is_empty() || extras.coverage) && plan.expect.violation.is_empty();
-    let is_plain = plan.notes.is_empty() && plan.flows.is_empty() && !plan.has_processes();
+    let is_plain = plan.notes.is_empty() && plan.expect.flows.is_empty() && !plan.has_processes();
     options.trace == Mode::None && expects_no_violation && is_plain
 }
 
@@ -299,7 +299,7 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
     let bytes_per_second = |bandwidth: plan::Bandwidth| (bandwidth.0 / 8).max(1);
     WorldOptions {
         seed: plan.warmup_seed(),
-        schedule_seed: if plan.warmups.is_some() { plan.warmup_seed() } else { plan.schedule_seed },
+        schedule_seed: if plan.phases.warmups.is_some() { plan.warmup_seed() } else { plan.schedule_seed },
         trace: options.trace,
         latency: latency(&plan.network.latency),
         bandwidth: plan.network.bandwidth.map(|bandwidth| bandwidth.0 / 8),

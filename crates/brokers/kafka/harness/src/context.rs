@@ -128,7 +128,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     context.programs = programs;
     context.recovery = recovery::spec(plan, &context);
     context.bounds.settle_ns = plan.phases.settle.nanos();
-    if let Core::Nodes(names) = &plan.core {
+    if let Core::Nodes(names) = &plan.phases.core {
         context.core = Some(names.iter().map(|name| Name::new(name)).collect());
     }
     context

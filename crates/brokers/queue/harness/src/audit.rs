@@ -63,7 +63,7 @@ pub struct Audit<'a> {
 impl<'a> Audit<'a> {
     /// Begins the final read of the plan's queues.
     pub fn new(host: &'a Host, plan: &Plan) -> Audit<'a> {
-        let is_in_core = |id: &u32| match &plan.core {
+        let is_in_core = |id: &u32| match &plan.phases.core {
             Core::Nodes(names) => names.iter().any(|name| name == broker_name(*id as i32).as_str()),
             Core::All | Core::Random => true,
         };

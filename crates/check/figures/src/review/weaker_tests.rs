@@ -61,7 +61,7 @@ fn removed_faults([base, new]: [&Plan; 2]) -> Vec<&Fault> {
 /// The names of a plan's checks. Those of a flow that `other` lacks are left out, since the flow itself has a row.
 fn checks(plan: &Plan, other: &Plan) -> BTreeSet<String> {
     let mut checks = BTreeSet::new();
-    for flow in plan.flows.iter().filter(|flow| other.flows.iter().any(|it| it.name() == flow.name())) {
+    for flow in plan.expect.flows.iter().filter(|flow| other.expect.flows.iter().any(|it| it.name() == flow.name())) {
         checks.extend(flow.values.iter().map(|check| format!("flow {}: value of {}", flow.name(), check.field())));
     }
     for server in &plan.servers {

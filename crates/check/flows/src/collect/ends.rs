@@ -12,7 +12,7 @@ use crate::item::{End, Item, Progress};
 
 /// The topics or queues at which a flow begins or ends.
 pub fn ends(plan: &Plan) -> Set<Name> {
-    let ends = plan.flows.iter().flat_map(Flow::ends).filter_map(|end| match end {
+    let ends = plan.expect.flows.iter().flat_map(Flow::ends).filter_map(|end| match end {
         FlowEnd::Messages(name) => Some(Name::new(name)),
         FlowEnd::Facts(_) => None,
     });

@@ -21,7 +21,7 @@ pub fn inputs(run: &FinishedRun<'_>, flow: &Flow) -> End {
         // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
         if flow.is_aggregate() {
             rows::remove_initial(&mut inputs);
-        } else if run.plan.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
+        } else if run.plan.expect.flows.iter().flat_map(Flow::destinations).any(|to| *to == flow.from) {
             rows::make_initial_optional(&mut inputs, &reader);
         }
     }
@@ -44,7 +44,7 @@ fn make_uncertain_optional(inputs: &mut End, flow: &Flow) {
 /// The ids of the inputs that other flows lead to one of this flow's destinations.
 pub fn other_inputs(run: &FinishedRun<'_>, flow: &Flow) -> BTreeSet<Bytes> {
     let mut ids = BTreeSet::new();
-    for other in &run.plan.flows {
+    for other in &run.plan.expect.flows {
         if other.from == flow.from && other.filters == flow.filters {
             continue;
         }

@@ -17,7 +17,7 @@ pub struct OddInputs {
 impl OddInputs {
     /// `None` in a run without odd inputs.
     pub fn of(run: &FinishedRun<'_>) -> Option<OddInputs> {
-        if !run.plan.sends_odd_inputs {
+        if !run.plan.phases.sends_odd_inputs {
             return None;
         }
         let sent = run.contents.odd_inputs.borrow();

@@ -14,7 +14,7 @@ use crate::item::{End, Item, Location, Progress, Stamp};
 /// `visited` has the queries whose rows are not used, which ends a cycle of flows.
 pub fn add_origins(run: &FinishedRun<'_>, query: &FlowEnd, rows: &mut [Item], visited: &mut Vec<FlowEnd>) {
     visited.push(query.clone());
-    for flow in &run.plan.flows {
+    for flow in &run.plan.expect.flows {
         let Some(index) = flow.destinations().position(|to| to == query) else { continue };
         let origins = first_arrivals(run, flow, visited);
         let reader = IdReader::new(flow.part(1 + index));

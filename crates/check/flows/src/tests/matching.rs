@@ -24,8 +24,8 @@ fn flow(keys: &str) -> Flow {
     );
     let read = |text: &str| Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap();
     let mut plan = read(&text);
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap().flows, plan.flows);
-    plan.flows.remove(0)
+    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap().expect.flows, plan.expect.flows);
+    plan.expect.flows.remove(0)
 }
 
 fn ids(by: &str, item: &Item) -> Result<Vec<String>, NoId> {

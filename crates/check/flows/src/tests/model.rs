@@ -160,7 +160,7 @@ fn a_flow_fails_only_if_no_explanation_of_its_rows_is_correct_and_holds_only_if_
             let plan = plan(id, times, per);
             for seed in 0..SEEDS {
                 let sample = sample(seed, id != "id");
-                let (result, explanations) = (sample.judge(&plan), sample.explanations(&plan.flows[0]));
+                let (result, explanations) = (sample.judge(&plan), sample.explanations(&plan.expect.flows[0]));
                 let (fails, holds) = (!result.findings.is_empty(), result.success.is_some());
                 let context = format!("seed {seed}, {times} per {per}: {sample:?} {:?}", result.findings);
                 assert_eq!(fails, !explanations.contains(&true), "{context}");

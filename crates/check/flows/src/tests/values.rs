@@ -12,9 +12,9 @@ pub(super) fn flow_with(keys: &str, outputs: &[Item]) -> Example {
     );
     let plan = Scenario::parse("it.toml", &text).unwrap().resolve(1, None).unwrap();
     let written = Scenario::parse("plan.toml", &plan.to_toml()).unwrap().resolve(1, None).unwrap();
-    assert_eq!(written.flows, plan.flows, "a plan keeps the keys");
+    assert_eq!(written.expect.flows, plan.expect.flows, "a plan keeps the keys");
     let inputs = [with_value(done("a", 10), r#"{"id":"o-1","amount":10}"#)];
-    Example { flow: plan.flows[0].clone(), ..example(Times::AtLeastOnce, &inputs, outputs) }
+    Example { flow: plan.expect.flows[0].clone(), ..example(Times::AtLeastOnce, &inputs, outputs) }
 }
 
 pub(super) fn message(value: &'static str) -> Item {

@@ -46,7 +46,7 @@ fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
     let odd_inputs = OddInputs::of(run);
     let mut detours = Detours::new();
     let mut results = Vec::new();
-    for flow in &run.plan.flows {
+    for flow in &run.plan.expect.flows {
         let circumstances = Circumstances::new(run, flow, detours.clone());
         let mut inputs = collect::inputs(run, flow);
         let mut outputs = collect::outputs(run, flow);

@@ -60,7 +60,7 @@ impl<'a> Circumstances<'a> {
             stops: history.stops.iter().filter(is_relevant).copied().collect(),
             faults: &history.faults,
             queries: flow.ends().filter(|end| run.is_query(end)).collect(),
-            destinations: plan.flows.iter().flat_map(Flow::destinations).collect(),
+            destinations: plan.expect.flows.iter().flat_map(Flow::destinations).collect(),
             last_work: if has_rows_as_outputs { history.last_consumed } else { None },
             refusal: refusal.map(|(node, refusal)| format!("a broker refused a request of {node}: {}", refusal.reason)),
             backlog: run.backlog.clone(),

@@ -136,7 +136,7 @@ impl Context {
             expected: plan.expect.violation.iter().cloned().collect(),
             named: plan.expect.named_oracles().map(str::to_owned).collect(),
             bounds: Bounds { settle_ns: plan.phases.settle.nanos(), liveness_ns: 0 },
-            core: match &plan.core {
+            core: match &plan.phases.core {
                 Core::Nodes(names) => Some(names.iter().map(|name| Name::new(name)).collect()),
                 Core::All | Core::Random => None,
             },

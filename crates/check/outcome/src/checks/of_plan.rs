@@ -16,6 +16,7 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
         sometimes,
         eventually,
         violation,
+        flows,
         reference: _,
         allow: _,
         unchecked: _,
@@ -26,7 +27,7 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
         max_growth: _,
         schemas: _,
     } = &plan.expect;
-    let mut checks: Vec<_> = plan.flows.iter().map(|flow| CheckRecord::held(CheckKind::Flow, flow.name())).collect();
+    let mut checks: Vec<_> = flows.iter().map(|flow| CheckRecord::held(CheckKind::Flow, flow.name())).collect();
     checks.extend(plan.reference().map(|_| CheckRecord::held(CheckKind::Flow, Reference::CHECK)));
     let queries = plan.servers.iter().flat_map(|server| server.checks.keys());
     checks.extend(queries.map(|name| CheckRecord::held(CheckKind::Query, name)));

@@ -7,7 +7,7 @@ use super::{Guarantees, switch};
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     let (yes_if, millis) = (|it: bool| if it { "yes" } else { "no" }, |it: Duration| it.nanos() / 1_000_000);
-    for flow in &plan.flows {
+    for flow in &plan.expect.flows {
         let subject = format!("flow {}", flow.name());
         all.add(&subject, CHECKED, "yes");
         all.add(&subject, MISSING_OUTPUT, yes_if(flow.times == Times::AtMostOnce));

@@ -73,7 +73,7 @@ impl DigestBuilder {
     #[must_use]
     pub fn with_plan(mut self, plan: &plan::Plan) -> DigestBuilder {
         self.stalls = Some(Box::new(Stalls::new(plan)));
-        self.with_core(&plan.core)
+        self.with_core(&plan.phases.core)
     }
 
     /// Whether an event at this time must be observed even if it is traffic, which otherwise may be left out.

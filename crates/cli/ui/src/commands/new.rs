@@ -55,7 +55,8 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     if arguments.command.is_empty() {
         writeln!(out, "try:   {} run {}", program(), path.display())?;
     } else {
-        if Scenario::parse("", &text).and_then(|it| it.resolve(1, None)).is_ok_and(|plan| plan.flows.is_empty()) {
+        if Scenario::parse("", &text).and_then(|it| it.resolve(1, None)).is_ok_and(|plan| plan.expect.flows.is_empty())
+        {
             writeln!(out, "next:  switch on `facts` and `flows` in the file, so that the service's work is checked")?;
         }
         writeln!(out, "try:   {} sweep {} --crash-points", program(), path.display())?;

@@ -92,17 +92,17 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result
         };
         let lasts = fault.kind.lasts().map_or(", until settle".to_owned(), |lasts| format!(", for {lasts}"));
         let optional = if fault.optional { " (optional)" } else { "" };
-        let step = plan.fault_steps.get(&fault.id).map(|step| format!(", {step} from then on")).unwrap_or_default();
+        let step = fault.step.as_ref().map(|step| format!(", {step} from then on")).unwrap_or_default();
         let upgrade = plan.original.upgrades.get(&fault.id).map(|it| format!(", upgrades to {it}")).unwrap_or_default();
         let (kind, target) = (fault.kind.name(), target(&fault.kind));
         writeln!(out, "{when:>10}  {}: {kind} {target}{lasts}{step}{upgrade}{optional}", fault.id)?;
     }
-    let healed = match &plan.core {
+    let healed = match &plan.phases.core {
         Core::Nodes(names) => format!("only {} healed, other faults stay", names.join(", ")),
         Core::All | Core::Random => "everything healed and restarted".to_owned(),
     };
     writeln!(out, "{:>10}  settle: {healed}", phases.settle_starts().to_string())?;
-    let latest = if plan.ends_early { " at the latest" } else { "" };
+    let latest = if plan.phases.ends_early { " at the latest" } else { "" };
     writeln!(out, "{:>10}  producers stop{latest}", plan.end_of_inputs().to_string())?;
     writeln!(out, "{:>10}  end{latest}", phases.end().to_string())?;
     if plan.latest_end() > phases.end() {
@@ -164,7 +164,7 @@ fn print_programs(out: &mut impl Write, plan: &plan::Plan) -> std::io::Result<()
         let line = format!("{}: {} {url} at {} as fact({})", it.name, it.method, it.rate, it.fact);
         writeln!(out, "caller    {}", state::one_line(&line))?;
     }
-    for flow in &plan.flows {
+    for flow in &plan.expect.flows {
         let by = if flow.parts.is_empty() { flow.by.to_string() } else { flow.by_to_toml() };
         let filters = flow.where_to_toml().map(|filters| format!(" where {filters}")).unwrap_or_default();
         let line = format!("{}{filters} -> {} by {by}, {}", flow.from, flow.join_destinations(" or "), flow.times);

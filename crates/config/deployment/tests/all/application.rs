@@ -362,7 +362,7 @@ fn the_examples_are_valid_without_their_comment_signs() {
     let (head, body) = text.split_once("schema = 1").unwrap();
     let plan = parse(&format!("{head}schema = 1{}", body.replace("\n# ", "\n")));
     assert_eq!(
-        (plan.flows.len(), &plan.servers[0].queries["stored"]),
+        (plan.expect.flows.len(), &plan.servers[0].queries["stored"]),
         (2, &Query::Text("select id from orders".into()))
     );
 }

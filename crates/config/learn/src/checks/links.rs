@@ -60,7 +60,8 @@ impl<'a> Checks<'a> {
         if self.add_flow(&ends, subject, &remark, &keys) && has_other_outputs {
             self.document.allow(&format!("flow/unexpected/{}/{}", ends[0], ends[1]));
         }
-        let own = Vec::from_iter(self.plan.flows.iter().filter(|flow| [&flow.from, &flow.to] == ends.each_ref()));
+        let own =
+            Vec::from_iter(self.plan.expect.flows.iter().filter(|flow| [&flow.from, &flow.to] == ends.each_ref()));
         if !own.is_empty() && own.iter().all(|flow| link.is_stricter_than(flow)) {
             let reason = "checks less than a learned one would; remove it and learn again";
             self.partly_covered.push(format!("{}: your flow {} {reason}", to.label, own[0].name()));

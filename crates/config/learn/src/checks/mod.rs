@@ -232,8 +232,8 @@ impl<'a> Checks<'a> {
     /// Adds a flow, unless the user has one between its ends. Returns whether it did.
     fn add_flow(&mut self, [from, to]: &[FlowEnd; 2], subject: Subject, remark: &str, keys: &str) -> bool {
         let keys = format!("from = {}\nto = {}\n{keys}", text(&from.to_string()), text(&to.to_string()));
-        let is_new =
-            self.plan.flows.iter().all(|flow| (&flow.from, &flow.to) != (from, to)) && self.flows.insert(keys.clone());
+        let is_new = self.plan.expect.flows.iter().all(|flow| (&flow.from, &flow.to) != (from, to))
+            && self.flows.insert(keys.clone());
         if is_new {
             self.document.add_flow(remark, &keys);
             self.subjects.push(subject);

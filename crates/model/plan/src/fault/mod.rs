@@ -22,6 +22,8 @@ pub struct Fault {
     pub id: String,
     /// The time or condition at which the fault fires.
     pub trigger: Trigger,
+    /// The step of a program at which the fault fires. Steps count from the time of the trigger.
+    pub step: Option<crate::AtStep>,
     /// The kind of fault, with its parameters.
     pub kind: FaultKind,
     /// Whether a run may pass even if the fault never fired or hit nothing.

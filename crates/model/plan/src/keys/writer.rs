@@ -53,6 +53,11 @@ impl Writer {
         }
     }
 
+    /// Leaves a key out, whatever its value.
+    pub(crate) fn omit<T>(&mut self, key: &TypedKey<T>) {
+        self.entry(key.name(), None);
+    }
+
     /// Writes settings, unless there are none.
     pub(crate) fn config(&mut self, key: &TypedKey<Config>, config: &Config) {
         if !config.is_empty() {

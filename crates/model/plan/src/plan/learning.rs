@@ -35,7 +35,7 @@ impl StoredTable {
 impl Plan {
     /// Whether a run keeps the contents of messages and steps.
     pub fn keeps_contents(&self) -> bool {
-        !self.flows.is_empty() || self.learning.is_some()
+        !self.expect.flows.is_empty() || self.learning.is_some()
     }
 
     /// Whether a run reads every topic, queue and table at its end.

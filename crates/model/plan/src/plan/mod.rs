@@ -97,45 +97,17 @@ declare_keys! {
         pub undeclared: Vec<String>,
         /// The queues that have `provisional = true`.
         pub provisional_queues: Vec<String>,
-        /// The entries of `expect.flows`.
-        pub flows: Vec<crate::Flow>,
-        /// Set by `odradek new --learn`, and not a part of the plan's text.
+                /// Set by `odradek new --learn`, and not a part of the plan's text.
         pub learning: Option<crate::Learning>,
         /// The default properties of links.
         pub network: Network = Network::blank(),
         /// The default properties of disks.
         pub disk: Disk = Disk::blank(),
-        /// The duration of each phase.
+        /// The duration of each phase, and the timing of inputs and programs.
         pub phases: Phases = Phases::blank(),
-        /// Whether settle ends as soon as the services are idle.
-        pub ends_early: bool,
-        /// The time from the start of chaos at which producers and callers stop, if that is not the middle of settle.
-        pub inputs_stop: Option<crate::Duration>,
-        /// The time from the start of chaos at which built-in producers and callers begin. With `None` they begin in the warm-up.
-        pub inputs_start: Option<crate::Duration>,
-        /// The times from the start of chaos between which built-in producers and callers send nothing at their rate.
-        pub inputs_pause: Option<(crate::Duration, crate::Duration)>,
-        /// The value of `phases.odd_inputs`.
-        pub sends_odd_inputs: bool,
-        /// The time from the start of chaos at which the services' programs first start. With `None` they start in the warm-up.
-        pub programs_start: Option<crate::Duration>,
-        /// The period at whose multiples the programs that faults start begin, so that similar runs share their boots.
-        pub restart_grid: Option<crate::Duration>,
-        /// The longest delay of the restart of a program that keeps exiting during a fault. With `None` the delay does not grow.
-        pub restart_backoff: Option<crate::Duration>,
-        /// The number of crashes during a fault after which a program stays down until all faults are healed.
-        pub restart_limit: Option<u32>,
-        /// The number of warm-ups that all seeds share; see [`Plan::warmup_seed`].
-        pub warmups: Option<u32>,
-        /// The value of `phases.extension`; see [`Plan::max_extension`].
-        pub extension: Option<crate::Duration>,
-        /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
-        pub core: Core,
-        /// The faults, in file order.
+                /// The faults, in file order.
         pub faults: Vec<Fault>,
-        /// The `step` of each fault that has one, by the fault's id.
-        pub fault_steps: BTreeMap<String, crate::AtStep>,
-        /// The points at which random streams restart from another seed, in time order.
+                /// The points at which random streams restart from another seed, in time order.
         pub reseeds: Vec<Reseed>,
         /// The author's comments for the story.
         pub notes: Vec<Note>,
@@ -201,17 +173,25 @@ impl Plan {
     /// Whether a later input may correct an aggregate of a flow: a last value, or a sum over rows, which may be computed again.
     pub fn has_repairable_aggregate(&self) -> bool {
         let is_query = |end: &FlowEnd| matches!(end, FlowEnd::Facts(name) if self.servers.iter().any(|server| server.queries.contains_key(name)));
-        self.flows.iter().any(|flow| {
+        self.expect.flows.iter().any(|flow| {
             flow.aggregates().any(|(_, aggregate)| matches!(aggregate, Aggregate::Last(_)) || is_query(&flow.from))
         })
     }
 
     /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.
     pub fn remove_faults(&mut self) {
-        (self.faults, self.fault_steps, self.reseeds, self.notes, self.buggify) = Default::default();
-        (self.programs_start, self.inputs_start, self.inputs_stop, self.warmups, self.bursts) = Default::default();
+        (self.faults, self.reseeds, self.notes, self.buggify, self.bursts) = Default::default();
         (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
-        (self.core, self.inputs_pause) = (Core::All, None);
+        self.phases = Phases {
+            core: Core::All,
+            programs_start: None,
+            inputs_start: None,
+            inputs_pause: None,
+            inputs_resume: None,
+            inputs_stop: None,
+            warmups: None,
+            ..self.phases
+        };
     }
 
     /// Whether a fault creates this topic, which then does not exist at the start.

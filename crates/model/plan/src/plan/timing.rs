@@ -1,12 +1,11 @@
 //! Derives the times at which the inputs and programs of a run start and stop, and the seed of its warm-up.
 
 use crate::Plan;
-use crate::tables::phases;
 
 impl Plan {
     /// The time from the start of the run at which producers and callers are planned to stop.
     pub fn end_of_inputs(&self) -> crate::Duration {
-        self.inputs_stop.map_or(self.phases.producers_stop(), |at| self.phases.chaos_starts().plus(at))
+        self.phases.inputs_stop.map_or(self.phases.producers_stop(), |at| self.phases.chaos_starts().plus(at))
     }
 
     /// The time from the start of the run before which no built-in producer or caller sends.
@@ -14,18 +13,18 @@ impl Plan {
         if self.learning == Some(crate::Learning::Start) {
             return crate::values::limits::PHASE;
         }
-        self.inputs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+        self.phases.inputs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
     }
 
     /// The times of `inputs_pause` from the start of the run, in nanoseconds. Empty without a pause.
     pub fn pause_of_inputs(&self) -> std::ops::Range<u64> {
         let nanos = |at| self.phases.chaos_starts().plus(at).nanos();
-        self.inputs_pause.map_or(0..0, |(start, end)| nanos(start)..nanos(end))
+        self.phases.inputs_pause.zip(self.phases.inputs_resume).map_or(0..0, |(start, end)| nanos(start)..nanos(end))
     }
 
     /// The time from the start of the run before which no service's program starts.
     pub fn start_of_programs(&self) -> crate::Duration {
-        self.programs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
+        self.phases.programs_start.map_or(crate::Duration::ZERO, |at| self.phases.chaos_starts().plus(at))
     }
 
     /// The seed of the warm-up and of the inputs' content. With `warmups`, the plan's own seeds take over at the start of chaos.
@@ -35,21 +34,31 @@ impl Plan {
 
     /// The [`Plan::warmup_seed`] that this plan would have with another seed.
     pub fn warmup_seed_of(&self, seed: u64) -> u64 {
-        self.warmups.map_or(seed, |count| seed % u64::from(count))
+        self.phases.warmups.map_or(seed, |count| seed % u64::from(count))
     }
 
     /// The time by which each half of settle may get longer, if an application has not recovered yet.
     pub fn max_extension(&self) -> crate::Duration {
-        let default = phases::keys::EXTENSION.default_value();
-        if self.has_application() { self.extension.unwrap_or(default) } else { crate::Duration::ZERO }
+        if self.has_application() {
+            self.phases.extension.unwrap_or(crate::Phases::EXTENSION)
+        } else {
+            crate::Duration::ZERO
+        }
     }
 
     /// The time by which the second half of settle is extended for an input of a program that waits for a retry, a lease or a schedule.
     pub fn max_wait(&self) -> crate::Duration {
         const DEFAULT: crate::Duration = crate::Duration::from_secs(600);
-        let limit = self.flows.iter().map(|flow| flow.within.unwrap_or(DEFAULT)).max().unwrap_or(DEFAULT);
+        let limit = self.expect.flows.iter().map(|flow| flow.within.unwrap_or(DEFAULT)).max().unwrap_or(DEFAULT);
         let may_wait = !self.programs.is_empty() && self.max_extension().nanos() > 0;
         if may_wait { limit.max(self.max_extension()) } else { self.max_extension() }
+    }
+
+    /// The same plan, whose settle does not end early.
+    pub fn with_full_settle(&self) -> Plan {
+        let mut plan = self.clone();
+        plan.phases.ends_early = false;
+        plan
     }
 
     /// The total duration of the run if both halves of settle are extended.

@@ -17,13 +17,13 @@ impl Plan {
         plan.remove_faults();
         plan.remove_checks();
         plan.learning = Some(Learning::Inputs);
-        plan.ends_early = false;
-        plan.sends_odd_inputs = false;
+        plan.phases.ends_early = false;
+        plan.phases.sends_odd_inputs = false;
         plan.network.short_reads = false;
 
         let end_of_inputs = Duration::from_nanos(rate.interval().nanos() * u64::from(inputs - 1)).plus(MARGIN);
-        plan.inputs_start = Some(Duration::ZERO);
-        plan.inputs_stop = Some(end_of_inputs);
+        plan.phases.inputs_start = Some(Duration::ZERO);
+        plan.phases.inputs_stop = Some(end_of_inputs);
         plan.phases.chaos = end_of_inputs.plus(Duration::from_secs(1));
         plan.phases.settle = ARRIVAL;
         for producer in plan.producers.iter_mut().filter(|producer| self.program(&producer.name).is_none()) {
@@ -41,7 +41,7 @@ impl Plan {
 
     /// The value of `expect.reference`, unless the run has odd inputs. A service may treat their neighbours differently too.
     pub fn reference(&self) -> Option<&Reference> {
-        if self.sends_odd_inputs { None } else { self.expect.reference.as_ref() }
+        if self.phases.sends_odd_inputs { None } else { self.expect.reference.as_ref() }
     }
 
     /// The run that `expect.reference` compares with. All trials of a table of crash points have the same one.
@@ -56,7 +56,6 @@ impl Plan {
     }
 
     fn remove_checks(&mut self) {
-        self.flows.clear();
         self.expect = crate::Expect { always: self.expect.always.clone(), ..crate::keys::Section::blank() };
         self.original = crate::Original::default();
         for server in &mut self.servers {

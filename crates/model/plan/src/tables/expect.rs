@@ -1,7 +1,7 @@
 //! The table `[expect]`.
 
 use crate::keys::{Custom, declare_keys};
-use crate::{Condition, Duration, Oracle, Reference};
+use crate::{Condition, Duration, Flow, Oracle, Reference};
 
 declare_keys! {
     /// The expectations by which a run passes or fails.
@@ -19,6 +19,8 @@ declare_keys! {
         pub eventually: Vec<Eventually>,
         /// Violations that must all occur; any other fails the run.
         pub violation: Vec<String>,
+        /// The outputs that each input must have.
+        pub flows: Vec<Flow>,
         /// The comparison with an undisturbed run, if there is one.
         pub reference: Option<Reference>,
         /// The schemas of bodies without a registry, by the name of their topic, queue or fact.

@@ -4,11 +4,13 @@ use crate::Duration;
 use crate::keys::declare_keys;
 
 declare_keys! {
-    /// The duration of each phase of a run.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    /// The duration of each phase of a run, and the timing of its inputs and programs.
+    #[derive(Clone, Debug, PartialEq)]
     pub struct Phases {
         /// The recovery phase. Faults are healed at its start, and liveness deadlines run.
         pub settle: Duration = keys::SETTLE.default_value(),
+        /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
+        pub core: Core,
     }
 
     /// The keys of the table.
@@ -23,41 +25,41 @@ declare_keys! {
         /// With programs: producers stop after 5s of settle if they and the callers have recovered and no `eventually`
         /// is open, and the run ends once all brokers have rejoined, no message waits, and no program has worked for
         /// 3s. A service that waits longer before a retry then fails; default: false.
-        ENDS_EARLY("ends_early", example = "true"): bool = false;
+        ENDS_EARLY("ends_early", example = "true"): bool = false => ends_early;
         /// With programs: the time from the start of chaos at which they first start, so that a fault can meet their
         /// first start; default: in the warm-up.
-        PROGRAMS_START("programs_start", example = r#""1s""#): Duration;
+        PROGRAMS_START("programs_start", example = r#""1s""#): Option<Duration> = None => programs_start;
         /// With programs: the time from the start of chaos at which built-in producers and callers begin; default: in
         /// the warm-up.
-        INPUTS_START("inputs_start", example = r#""5s""#): Duration;
+        INPUTS_START("inputs_start", example = r#""5s""#): Option<Duration> = None => inputs_start;
         /// With programs: the time from the start of chaos at which built-in producers and callers pause, which makes a
         /// long outage cheaper. Bursts are still sent; default: no pause.
-        INPUTS_PAUSE("inputs_pause", example = r#""10s""#): Duration;
+        INPUTS_PAUSE("inputs_pause", example = r#""10s""#): Option<Duration> = None => inputs_pause;
         /// With `inputs_pause`: the time from the start of chaos at which they go on.
-        INPUTS_RESUME("inputs_resume", example = r#""55s""#): Duration;
+        INPUTS_RESUME("inputs_resume", example = r#""55s""#): Option<Duration> = None => inputs_resume;
         /// With programs: the time from the start of chaos at which producers and callers stop, so that no later input
         /// repairs the state before the final queries; default: the middle of settle.
-        INPUTS_STOP("inputs_stop", example = r#""10s""#): Duration;
+        INPUTS_STOP("inputs_stop", example = r#""10s""#): Option<Duration> = None => inputs_stop;
         /// With programs: every second of the first inputs is odd. It lacks a field, has a field of another type or a
         /// large value, or does not parse. Flows then judge only the other inputs; default: false.
-        ODD_INPUTS("odd_inputs", example = "true"): bool = false;
+        ODD_INPUTS("odd_inputs", example = "true"): bool = false => sends_odd_inputs;
         /// With programs: one that starts after a fault waits for the next multiple of this time, and for twice as long
         /// gets each response after at least 30ms, so that similar runs share its boot. Crash points set it; default:
         /// none.
-        RESTART_GRID("restart_grid", example = r#""2s""#): Duration;
+        RESTART_GRID("restart_grid", example = r#""2s""#): Option<Duration> = None => restart_grid;
         /// With programs: if one exits more than three times during a fault and gets no request or message of a queue
         /// in between, the delay of each restart doubles up to this time. It restarts at once when all faults are
         /// healed. Crash points set it; default: none.
-        RESTART_BACKOFF("restart_backoff", example = r#""60s""#): Duration;
+        RESTART_BACKOFF("restart_backoff", example = r#""60s""#): Option<Duration> = None => restart_backoff;
         /// With programs: if one crashes this often during a fault and gets no request or message of a queue in between,
         /// it stays down until all faults are healed. Crash points set it; default: none.
-        RESTART_LIMIT("restart_limit", example = "3"): u32;
+        RESTART_LIMIT("restart_limit", example = "3"): Option<u32> = None => restart_limit;
         /// With programs: the number of warm-ups that all seeds share, so that a sweep starts the programs only that
         /// often. A seed's own randomness begins with chaos; default: one for each seed.
-        WARMUPS("warmups", example = "4"): u32;
+        WARMUPS("warmups", example = "4"): Option<u32> = None => warmups;
         /// With programs or callers: the most by which each half of settle gets longer, if a caller or a flow has not
         /// recovered by its end. With "0s" they must recover within `settle`; default: 120s.
-        EXTENSION("extension", example = r#""5m""#): Duration = Duration::from_secs(120), always;
+        EXTENSION("extension", example = r#""5m""#): Option<Duration> = None => extension;
     }
 
     /// The keys of `settle` if it is a table.
@@ -83,6 +85,9 @@ pub enum Core {
 }
 
 impl Phases {
+    /// The default of [`Phases::extension`].
+    pub const EXTENSION: Duration = Duration::from_secs(120);
+
     /// The start of chaos, from the start of the run.
     pub fn chaos_starts(&self) -> Duration {
         self.warmup

@@ -4,10 +4,9 @@ use crate::keys::Writer;
 use crate::tables::expect::{eventually, keys};
 use crate::tables::flow;
 use crate::values::toml::{multiline_array, quoted, string_array};
-use crate::{Eventually, Flow, Plan};
+use crate::{Eventually, Expect, Flow};
 
-pub(super) fn write(out: &mut Writer, plan: &Plan) {
-    let expect = &plan.expect;
+pub(super) fn write(out: &mut Writer, expect: &Expect) {
     out.header("expect");
     out.key(keys::ALWAYS, &expect.always);
     out.key(keys::NEVER, &expect.never);
@@ -21,8 +20,8 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
     out.literal(keys::EVENTUALLY, format!("[{}]", entries.join(", ")));
     out.key(keys::VIOLATION, &expect.violation);
     out.fields(expect);
-    if !plan.flows.is_empty() {
-        let flows = plan.flows.iter().map(|flow| out.inline("expect.flows", |out| write_flow(out, flow)));
+    if !expect.flows.is_empty() {
+        let flows = expect.flows.iter().map(|flow| out.inline("expect.flows", |out| write_flow(out, flow)));
         out.literal(keys::FLOWS, multiline_array(flows));
     }
     if let Some(reference) = &expect.reference {

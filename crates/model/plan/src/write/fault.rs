@@ -27,7 +27,7 @@ fn write_fault(out: &mut Writer, plan: &Plan, fault: &Fault) {
     out.header("fault");
     out.key(keys::ID, &fault.id);
     write_trigger(out, &fault.trigger);
-    if let Some(step) = plan.fault_steps.get(&fault.id) {
+    if let Some(step) = &fault.step {
         out.literal(keys::STEP, out.inline("fault.step", |out| write_step(out, step)));
     }
     out.literal(keys::KIND, text(fault.kind.name()));

@@ -79,7 +79,7 @@ fn write_plan(out: &mut Writer, plan: &Plan) {
     }
     phases::write(out, plan);
     fault::write(out, plan);
-    expect::write(out, plan);
+    expect::write(out, &plan.expect);
     if !plan.control.is_empty() {
         let changes: Vec<String> =
             plan.control.iter().map(|(path, value)| format!("{} = {value}", text(path))).collect();

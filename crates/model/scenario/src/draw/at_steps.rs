@@ -22,7 +22,6 @@ pub(super) fn draw(chaos: &Chaos, plan: &mut Plan) {
         // A control request shows that the program recovers from the fault before.
         let name = if number > 1 && stream.one_in(3) { AtStep::ANY_CONTROL_REQUEST } else { AtStep::ANY_REQUEST };
         let step = AtStep::new(service, name.into(), stream.one_in(2), stream.between(1, 5) as u32);
-        plan.fault_steps.insert(id.clone(), step);
         let max_down = match kind {
             // The peer's group is not known before the run.
             FaultKind::Crash { .. } | FaultKind::Shutdown { .. } => chaos.max_down.values().min().copied(),
@@ -30,7 +29,7 @@ pub(super) fn draw(chaos: &Chaos, plan: &mut Plan) {
             _ => None,
         };
         let pause = kind.lasts().filter(|_| !stream.one_in(4)).unwrap_or(Duration::ZERO);
-        plan.faults.push(Fault { id, trigger: Trigger::At(at), kind, optional: true, max_down });
+        plan.faults.push(Fault { id, trigger: Trigger::At(at), step: Some(step), kind, optional: true, max_down });
         at = at.plus(pause).plus(stream.duration(1, 20_000));
         if at >= plan.phases.chaos {
             break;

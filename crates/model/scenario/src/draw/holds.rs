@@ -36,8 +36,14 @@ impl Drawer<'_> {
         // A hold ends at a time that counts from its start, and not from its frame.
         let until = Until::Elapsed(Duration::from_millis(wait_ms + delay_ms));
         let kind = FaultKind::Hold { api: api.to_owned(), from, to, nth, until, response };
-        let hold =
-            Fault { id: slot.id.to_owned(), trigger: Trigger::At(slot.at), kind, optional: true, max_down: None };
+        let hold = Fault {
+            id: slot.id.to_owned(),
+            trigger: Trigger::At(slot.at),
+            step: None,
+            kind,
+            optional: true,
+            max_down: None,
+        };
         // Simultaneous faults fire in the plan's order, so the hold is in place before its cause.
         Some([hold].into_iter().chain(provocation.fault).chain(inner).collect())
     }

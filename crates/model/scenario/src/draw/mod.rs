@@ -110,8 +110,8 @@ fn draw_further(
 
 /// Draws the machines of a random live core.
 pub(crate) fn draw_core(dialect: &dyn Drawing, plan: &mut Plan) {
-    if plan.core == Core::Random {
-        plan.core = Core::Nodes(dialect.draw_core(plan, &mut Stream::new(plan.seed, "chaos/core")));
+    if plan.phases.core == Core::Random {
+        plan.phases.core = Core::Nodes(dialect.draw_core(plan, &mut Stream::new(plan.seed, "chaos/core")));
     }
 }
 

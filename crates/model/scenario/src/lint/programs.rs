@@ -35,10 +35,11 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for (name, problem) in
         plan.undeclared.iter().filter_map(|it| Some((it, crate::names::undeclared::misspelling(plan, it)?)))
     {
-        let flow = plan.flows.iter().position(|flow| flow.ends().any(|end| *end == FlowEnd::Messages(name.clone())));
+        let flow =
+            plan.expect.flows.iter().position(|flow| flow.ends().any(|end| *end == FlowEnd::Messages(name.clone())));
         warnings.add(&[flow.map_or_else(|| name.clone(), |index| format!("expect.flows.{index}"))], problem);
     }
-    for (index, flow) in plan.flows.iter().enumerate() {
+    for (index, flow) in plan.expect.flows.iter().enumerate() {
         for problem in flow.ends().filter_map(|end| unreported_fact(plan, end)) {
             warnings.add(&[format!("expect.flows.{index}")], problem);
         }

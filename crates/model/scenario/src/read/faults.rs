@@ -119,8 +119,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     reader.report.check(kind_span, crate::names::program_faults::check(&kind, &reader.plan.programs, &is_stub));
     let on_server = crate::names::program_faults::check_servers(&kind, &|name| is_server(reader, name));
     reader.report.check(kind_span, on_server);
-    reader.plan.fault_steps.extend(step.map(|step| (id.clone(), step)));
-    Some(Fault { id, trigger: trigger?, kind, optional, max_down })
+    Some(Fault { id, trigger: trigger?, step, kind, optional, max_down })
 }
 
 fn is_server(reader: &Reader, name: &str) -> bool {

@@ -99,14 +99,14 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
         let help = "use the faults `full-disk` and `slow-disk` for a program or a server";
         reader.report.error(table.key_span("disk"), Problem::with_help(message, help));
     }
-    phases::phases(reader, &mut table);
-    let phases = reader.plan.phases;
+    let phases = phases::phases(reader, &mut table);
+    reader.plan.phases = phases.clone();
     reader.plan.faults = faults::faults(reader, &mut table, &phases);
     reader.plan.reseeds = faults::reseeds(reader, &mut table, &phases);
     let chaos = chaos::chaos(reader, &mut table, is_plan);
     let variants = variants::variants(reader, &mut table, is_plan);
     reader.plan.notes = faults::notes(reader, &mut table, &phases);
-    (reader.plan.expect, reader.plan.flows) = expect::expect(reader, &mut table, &phases, is_plan);
+    reader.plan.expect = expect::expect(reader, &mut table, &phases, is_plan);
     reader.plan.control = variants::control(reader, &mut table);
     table.finish(&mut reader.report);
     if !reader.report.is_empty() {

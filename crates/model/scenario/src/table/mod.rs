@@ -69,6 +69,13 @@ impl<'d> Table<'d> {
         self.find(name)
     }
 
+    /// Marks keys as known. The help for an unknown key lists keys in the order in which they became known.
+    pub(crate) fn list_first(&mut self, names: &[&'static str]) {
+        for name in names {
+            self.entry(*name);
+        }
+    }
+
     fn find(&self, name: &str) -> Option<&'d Entry> {
         self.entries.iter().find(|entry| entry.key == name)
     }

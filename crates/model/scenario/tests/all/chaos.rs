@@ -205,7 +205,7 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
     let mut cores = BTreeSet::new();
     for seed in 0..40 {
         let plan = scenario.resolve(seed, None).unwrap();
-        let plan::Core::Nodes(names) = &plan.core else { panic!("{:?}", plan.core) };
+        let plan::Core::Nodes(names) = &plan.phases.core else { panic!("{:?}", plan.phases.core) };
         assert_eq!(names.iter().filter(|name| name.starts_with("controller-")).count(), 2);
         assert_eq!(names.iter().filter(|name| name.starts_with("broker-")).count(), 2);
         assert_round_trips(&plan);

@@ -65,7 +65,7 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
             plan.nodes().last_chunk(),
             Some(&["shop-0", "billing-0", "billing-1", "payments"].map(String::from))
         );
-        assert_eq!(plan.flows[0].by, FlowKey::Field(vec!["key".into()]));
+        assert_eq!(plan.expect.flows[0].by, FlowKey::Field(vec!["key".into()]));
         assert_eq!(plan.stubs[0].routes[0].method.as_deref(), Some("POST"));
         plan.programs[1].hashes.insert("lib/a \"b\".py".into(), "9f86".into());
         assert_round_trips(&plan);
@@ -203,7 +203,7 @@ fn a_generated_scenario_for_requests_has_a_service_with_a_caller_and_a_flow_to_i
         let generated = resolve(&template.render_for_requests(8080, "orders"), &[]);
         assert_eq!((generated.services.len(), generated.programs[0].port), (1, Some(8080)));
         assert_eq!(
-            (&*generated.callers[0].url, generated.flows[0].name()),
+            (&*generated.callers[0].url, generated.expect.flows[0].name()),
             ("{url:shop}/orders", "fact(accepted) to orders".into())
         );
         assert_eq!(generated.warnings(), []);
@@ -222,7 +222,10 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_says
         let template = ProgramTemplate { system, name: "billing".into(), command, dir: "..".into(), reads, writes };
         let text = template.render();
         let generated = resolve(&text, &[]);
-        assert_eq!((&generated.programs[0].command, generated.flows.len()), (&template.command, has_flow.into()));
+        assert_eq!(
+            (&generated.programs[0].command, generated.expect.flows.len()),
+            (&template.command, has_flow.into())
+        );
         assert_eq!(generated.warnings(), [], "{text}");
         assert_eq!(text.contains("# Nothing checks the service's work yet"), !has_flow, "{text}");
         // A kill would repair a client that the restart of a broker has left stuck.

@@ -43,7 +43,7 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     while !(node.is_stopping() || (is_due() && readiness::may_start(&run, &node))) {
         host.sleep(SETUP_POLL_INTERVAL).await;
     }
-    let grid = run.plan.restart_grid.filter(|_| run.state.has_had_faults.get());
+    let grid = run.plan.phases.restart_grid.filter(|_| run.state.has_had_faults.get());
     let boot = grid.map(|grid| Boot::new(host.now().as_nanos(), grid.nanos()));
     if let Some(boot) = &boot {
         host.sleep_until(Time::from_nanos(boot.now())).await;
@@ -151,7 +151,7 @@ pub fn record_inputs(programs: &Programs, node: &Node, folder: &Folder) {
 
 /// Whether later runs are likely to repeat the current steps.
 fn is_shared_by_runs(RunContext { world, plan, state, .. }: &RunContext) -> bool {
-    let has_own_seed = plan.warmups.is_some() && world.now_ns() >= plan.phases.chaos_starts().nanos();
+    let has_own_seed = plan.phases.warmups.is_some() && world.now_ns() >= plan.phases.chaos_starts().nanos();
     !has_own_seed && !state.has_had_faults.get()
 }
 

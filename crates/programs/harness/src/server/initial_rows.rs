@@ -20,7 +20,8 @@ pub type Rows = BTreeMap<String, Vec<String>>;
 
 /// The queries whose initial rows a flow needs, with their placeholders replaced.
 pub fn needed_queries(plan: &Plan, server: &Server) -> IndexMap<String, Query> {
-    let is_end = |name: &String| plan.flows.iter().flat_map(Flow::ends).any(|end| *end == FlowEnd::Facts(name.clone()));
+    let is_end =
+        |name: &String| plan.expect.flows.iter().flat_map(Flow::ends).any(|end| *end == FlowEnd::Facts(name.clone()));
     let expand = |query: &Query| match query {
         Query::Command(words) => Query::Command(words.iter().map(|word| plan.expand(word, &server.name)).collect()),
         other => other.clone(),

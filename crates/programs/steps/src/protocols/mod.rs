@@ -126,7 +126,8 @@ impl Kind {
 /// Creates the reader of a connection with the service, server, stub or caller `peer`. `is_accepted` means that the peer opened it.
 pub fn reader(plan: &Plan, peer: &str, is_accepted: bool) -> Box<dyn StepReader> {
     let reader = Reader::new(Kind::of_peer(plan, peer).filter(|_| !is_accepted), peer, is_accepted);
-    let has_fault_at_data = plan.fault_steps.values().any(|step| reader.unknown.has_step(&step.name));
+    let has_fault_at_data =
+        plan.faults.iter().flat_map(|fault| &fault.step).any(|step| reader.unknown.has_step(&step.name));
     Box::new(Reader { has_fault_at_data, ..reader })
 }
 

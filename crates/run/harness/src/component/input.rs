@@ -23,7 +23,7 @@ impl InputRecords {
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Option<InputRecords> {
         let generator = Generator::new(plan, producer, instance);
         let generator = generator.unwrap_or_else(|error| panic!("producer {}: {error}", producer.name))?;
-        Some(InputRecords { generator, first: None, times: Vec::new(), sends_odd_inputs: plan.sends_odd_inputs })
+        Some(InputRecords { generator, first: None, times: Vec::new(), sends_odd_inputs: plan.phases.sends_odd_inputs })
     }
 
     /// Fixes the time of record `n`, unless it has one. Records are created in the order of their numbers.

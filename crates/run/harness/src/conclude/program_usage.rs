@@ -74,7 +74,7 @@ impl Usage<'_> {
             return self.read.is_empty().then(|| format!("it read no {record} of {}", list(&self.declared_inputs)));
         }
         // A flow may judge the program by its facts, and has its own test of evidence.
-        let is_idle = self.read.is_empty() && self.written.is_empty() && plan.flows.is_empty();
+        let is_idle = self.read.is_empty() && self.written.is_empty() && plan.expect.flows.is_empty();
         is_idle.then(|| format!("it read no {record} and wrote none"))
     }
 

@@ -74,7 +74,7 @@ pub(crate) fn effects<'a>(plan: &'a Plan, recording: &'a Recording) -> impl Iter
     // If faults create all topics, the scenario itself puts other faults before the load.
     let is_delayed = plan.producers.iter().all(|producer| plan.is_created_by_a_fault(&producer.topic));
     // The late start of programs is the load that a fault is meant to meet.
-    let programs_began = plan.programs_start.map_or(u64::MAX, |_| plan.start_of_programs().nanos());
+    let programs_began = plan.phases.programs_start.map_or(u64::MAX, |_| plan.start_of_programs().nanos());
     let load_began = recording.results.tally.first_sent_at().filter(|_| !is_delayed).map(|at| at.min(programs_began));
     plan.faults.iter().zip(&recording.effects).map(move |(fault, effect)| {
         let ended = recording.results.state.faults.get(&Name::new(&fault.id)).and_then(|state| state.ended);
@@ -101,7 +101,7 @@ fn faults(plan: &Plan, recording: &Recording) -> Vec<Vacuity> {
     let vacuous = required.filter_map(|(fault, effect)| match effect {
         Effect::Hit => None,
         Effect::NeverFired => {
-            let reason = plan.fault_steps.get(&fault.id).map(|step| describe_unreached(step, &recording.steps));
+            let reason = fault.step.as_ref().map(|step| describe_unreached(step, &recording.steps));
             Some(Vacuity::of(
                 CheckKind::Fault,
                 &fault.id,
@@ -170,7 +170,7 @@ fn oracles(plan: &Plan, recording: &Recording) -> Vec<Vacuity> {
 /// Reports that a run without a cluster, which has no oracles, had no check or nothing to apply its checks to.
 fn without_oracles(plan: &Plan, Recording { results, components, .. }: &Recording) -> Option<Vacuity> {
     let has_conditions = !(plan.expect.never.is_empty() && plan.expect.eventually.is_empty());
-    if plan.flows.is_empty() && !has_conditions && !results.has_user_checks && !queries::can_fail(plan) {
+    if plan.expect.flows.is_empty() && !has_conditions && !results.has_user_checks && !queries::can_fail(plan) {
         return Some(Vacuity::of(
             CheckKind::Run,
             "checks",

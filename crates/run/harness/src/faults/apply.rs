@@ -88,7 +88,7 @@ impl Injector {
                 return;
             }
             FaultKind::ErrorResponse { .. } | FaultKind::RepeatInput { .. } => {
-                let is_at_step = self.run.plan.fault_steps.contains_key(&fault.id);
+                let is_at_step = fault.step.is_some();
                 HealAction::Requests(self.run.state.request_faults.begin(&fault.kind, first, second, is_at_step))
             }
             FaultKind::LockTables { .. } => {

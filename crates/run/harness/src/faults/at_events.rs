@@ -41,11 +41,13 @@ impl Injector {
         self.judge.catch_up();
         self.judge.triggers().run_due_actions();
         while let Some(reached) = self.run.state.steps.triggers.pop_reached() {
-            let (fault_index, id) = (reached.fault_index, &self.fault(reached.fault_index).id);
+            let fault_index = reached.fault_index;
+            let fault = self.fault(fault_index);
+            let stall = fault.step.as_ref().and_then(|step| step.stall);
             let firing = Firing { cause: reached.event, emitter: Some(reached.node) };
-            self.peers.borrow_mut().extend(reached.peer.map(|it| (id.clone(), it.to_string())));
+            self.peers.borrow_mut().extend(reached.peer.map(|it| (fault.id.clone(), it.to_string())));
             self.step.replace(Some(reached));
-            self.on_event_trigger(fault_index, firing, self.run.plan.fault_steps[id].stall.unwrap_or(Duration::ZERO));
+            self.on_event_trigger(fault_index, firing, stall.unwrap_or(Duration::ZERO));
             self.step.take();
         }
         self.is_waiting()

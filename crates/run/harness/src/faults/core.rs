@@ -15,7 +15,7 @@ impl Injector {
         self.run.state.steps.triggers.disarm();
         let plan = &self.run.plan;
         let groups = self.components.node_groups(plan).into_iter();
-        let is_in_core = |node: &Name| match &plan.core {
+        let is_in_core = |node: &Name| match &plan.phases.core {
             Core::Nodes(core) => core.iter().any(|it| it == node.as_str()),
             Core::All | Core::Random => true,
         };

@@ -144,7 +144,7 @@ impl Injector {
         let mut timed = Vec::new();
         for (fault_index, fault) in self.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
-                Trigger::At(after) if let Some(step) = self.run.plan.fault_steps.get(&fault.id) => {
+                Trigger::At(after) if let Some(step) = &fault.step => {
                     // The names of steps have no secrets.
                     let name = self.run.plan.masker().hide_in_name(&step.name).unwrap_or_else(|| step.name.clone());
                     let step = plan::AtStep::new(step.service.clone(), name, step.is_before, step.nth);
@@ -329,9 +329,9 @@ impl Injector {
         }
     }
 
-    fn effect(&self, Fault { id, kind, .. }: &Fault, active: &ActiveFault) -> Effect {
+    fn effect(&self, Fault { step, kind, .. }: &Fault, active: &ActiveFault) -> Effect {
         let world = &self.run.world;
-        let follows_stall = self.run.plan.fault_steps.get(id).is_some_and(|step| step.stall.is_some());
+        let follows_stall = step.as_ref().is_some_and(|step| step.stall.is_some());
         let links = |cuts: &[EventId]| match cuts.iter().any(|cut| world.links_hit(*cut) > 0) {
             true => Effect::Hit,
             false => Effect::Nothing("nothing was sent over these links while it lasted".into()),

@@ -126,11 +126,11 @@ impl Driver {
 
     async fn chaos(&self) {
         let RunContext { world, plan, .. } = &self.run;
-        if plan.warmups.is_some() {
+        if plan.phases.warmups.is_some() {
             world.reseed(plan.seed.rotate_left(32) ^ plan.schedule_seed);
         }
         self.injector.start(self.begin(Phase::Chaos));
-        if plan.inputs_stop.is_some() {
+        if plan.phases.inputs_stop.is_some() {
             let (run, components) = (self.run.clone(), self.components.clone());
             world.spawn(async move {
                 run.world.sleep_until(run.plan.end_of_inputs().nanos()).await;
@@ -153,7 +153,7 @@ impl Driver {
         self.run.world.disable_buggify();
         self.injector.settle();
         self.begin(Phase::Settle);
-        if self.run.plan.inputs_stop.is_some() {
+        if self.run.plan.phases.inputs_stop.is_some() {
             self.judge.set_input_time(0);
         } else {
             self.wait_for_end_of_inputs().await;

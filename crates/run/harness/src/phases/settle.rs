@@ -87,7 +87,7 @@ impl Driver {
     /// Waits until `deadline`, in nanoseconds. Returns true if the plan has `ends_early`, and `is_done` ended the wait before that.
     async fn wait(&self, deadline: u64, mut is_done: impl FnMut() -> bool) -> bool {
         let RunContext { world, plan, .. } = &self.run;
-        while plan.ends_early && world.now_ns() + POLL_INTERVAL.nanos() < deadline {
+        while plan.phases.ends_early && world.now_ns() + POLL_INTERVAL.nanos() < deadline {
             if is_done() {
                 return true;
             }

@@ -21,8 +21,10 @@ pub struct BurstProgress {
 impl BurstProgress {
     pub(crate) fn new(world: &World, plan: &Plan) -> BurstProgress {
         BurstProgress {
-            world: (!plan.bursts.is_empty() || plan.inputs_start.is_some() || plan.inputs_pause.is_some())
-                .then(|| world.clone()),
+            world: (!plan.bursts.is_empty()
+                || plan.phases.inputs_start.is_some()
+                || plan.phases.inputs_pause.is_some())
+            .then(|| world.clone()),
             sent: RefCell::default(),
         }
     }

@@ -17,7 +17,6 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use plan::Plan;
 use processes::BaseCheckout;
 use processes::environment::SPIN_VARIABLE;
 use rustix::process::{Pid, Signal, kill_process};
@@ -214,8 +213,7 @@ impl Process {
         self.runs += 1;
         let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, timeout, .. } = pass.job.clone();
         let (learning, variant, cache) = (plan.learning, variant.map(str::to_owned), pass.cache.clone());
-        let plan =
-            if pass.has_full_settle { Plan { ends_early: false, ..plan.clone() }.to_toml() } else { plan.to_toml() };
+        let plan = if pass.has_full_settle { plan.with_full_settle().to_toml() } else { plan.to_toml() };
         let request = Request {
             plan,
             learning,

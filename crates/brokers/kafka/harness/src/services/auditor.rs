@@ -89,7 +89,7 @@ fn audit_timeout(plan: &Plan) -> Duration {
 /// respond, which would only cost time.
 fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
     let is_in = |names: &[String], broker: &Address| names.iter().any(|name| name == broker.host.as_str());
-    match &plan.core {
+    match &plan.phases.core {
         Core::Nodes(names) => all.into_iter().filter(|it| is_in(names, it)).map(|it| vec![it]).collect(),
         Core::All | Core::Random => vec![all],
     }

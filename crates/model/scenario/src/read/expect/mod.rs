@@ -21,8 +21,8 @@ use crate::names::check_mark;
 use crate::table::Table;
 use crate::table::values::Spanned;
 
-pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> (Expect, Vec<Flow>) {
-    let Some(mut table) = root.table("expect", &mut reader.report) else { return (Expect::blank(), Vec::new()) };
+pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> Expect {
+    let Some(mut table) = root.table("expect", &mut reader.report) else { return Expect::blank() };
     let flows = self::flows::flows(reader, &mut table);
     let has_flows = !flows.is_empty();
     let mut expect: Expect = table.section(&mut reader.report);
@@ -120,7 +120,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         reader.report.error(table.value_span(keys::VIOLATION), Problem::new(problem));
     }
     table.finish(&mut reader.report);
-    (expect, flows)
+    Expect { flows, ..expect }
 }
 
 fn reference(reader: &mut Reader, expect: &mut Table<'_>) -> Option<Reference> {

@@ -121,7 +121,7 @@ impl Generator for FaultGenerator<'_> {
             kind => kind,
         };
         let max_down = self.max_down(&kind);
-        Some(Fault { id: self.id.clone(), trigger, kind, optional: true, max_down })
+        Some(Fault { id: self.id.clone(), trigger, step: None, kind, optional: true, max_down })
     }
 
     /// Draws a broker or, less often, a metadata node.

@@ -20,7 +20,7 @@ pub(super) fn draw(
     (at, lasts): (Duration, Duration),
 ) -> Vec<Fault> {
     // A live core may lack the brokers that an action needs.
-    if plan.core != Core::All {
+    if plan.phases.core != Core::All {
         return Vec::new();
     }
     let weight = |kind: FaultType| chaos.weights.get(kind.name()).copied();
@@ -48,8 +48,14 @@ pub(super) fn draw(
             continue;
         }
         let topic = format!("{SCRATCH_PREFIX}{id}");
-        let action =
-            |id, offset_ms, kind| Fault { id, trigger: trigger_after(offset_ms), kind, optional: true, max_down: None };
+        let action = |id, offset_ms, kind| Fault {
+            id,
+            trigger: trigger_after(offset_ms),
+            step: None,
+            kind,
+            optional: true,
+            max_down: None,
+        };
         faults.push(action(id.clone(), offset_ms, FaultKind::CreateTopic { topic: topic.clone() }));
         let next = match stream.below(3) {
             0 => FaultKind::AddPartitions { topic, partitions: SCRATCH_PARTITIONS + 1 },

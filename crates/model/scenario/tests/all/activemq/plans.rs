@@ -167,7 +167,11 @@ fn selectors_resolve_to_the_primary_its_standbys_and_the_store() {
 #[test]
 fn a_live_core_has_the_store_and_a_broker() {
     let plan = plan("", &["phases.settle={ for = '60s', core = 'random' }"]);
-    assert!(matches!(&plan.core, Core::Nodes(nodes) if nodes.len() == 2 && nodes[1] == "store-1"), "{:?}", plan.core);
+    assert!(
+        matches!(&plan.phases.core, Core::Nodes(nodes) if nodes.len() == 2 && nodes[1] == "store-1"),
+        "{:?}",
+        plan.phases.core
+    );
     assert_round_trips(&plan);
     for core in ["['broker-1', 'broker-2']", "['store-1']"] {
         assert!(parse("", &[&format!("phases.settle={{ for = '60s', core = {core} }}")]).is_err(), "{core}");

@@ -188,7 +188,7 @@ fn the_example_of_every_function_and_every_mark_round_trips() {
 #[test]
 fn a_live_core_is_a_majority_of_the_brokers() {
     let plan = plan("", &["phases.settle={ for = '60s', core = 'random' }"]);
-    assert!(matches!(&plan.core, Core::Nodes(nodes) if nodes.len() == 2), "{:?}", plan.core);
+    assert!(matches!(&plan.phases.core, Core::Nodes(nodes) if nodes.len() == 2), "{:?}", plan.phases.core);
     assert_round_trips(&plan);
     assert!(parse("", &["phases.settle={ for = '60s', core = ['broker-1'] }"]).is_err());
 }

@@ -50,7 +50,7 @@ impl CallerHistory {
 
     /// A caller that was never accepted has a vacuity that says so. After a late start, the faults may be the cause.
     fn is_judged(&self, plan: &Plan) -> bool {
-        (self.last_accepted().is_some() || plan.programs_start.is_some()) && !is_allowed(plan, &self.signature())
+        (self.last_accepted().is_some() || plan.phases.programs_start.is_some()) && !is_allowed(plan, &self.signature())
     }
 
     /// The beginning of the latest accepted request, in nanoseconds.

@@ -19,7 +19,7 @@ pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -
     let extension = match unrecovered {
         // Further inputs would only add to those that wait.
         _ if may_still_finish(context, flow, timeline) => Some(Extension::SecondHalf),
-        Some(_) if context.plan.inputs_stop.is_none() => Some(Extension::BothHalves),
+        Some(_) if context.plan.phases.inputs_stop.is_none() => Some(Extension::BothHalves),
         _ => None,
     };
     let has_long_limit = extension == Some(Extension::SecondHalf) && flow.within > Some(context.plan.max_extension());

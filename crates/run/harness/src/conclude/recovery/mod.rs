@@ -54,7 +54,7 @@ impl<'a> FinalContext<'a> {
         let mut lasting = state.faults.values().filter(|fault| fault.ended.is_none());
         let on_program = lasting.find(|fault| nodes.iter().any(|node| fault.scope.contains(*node)));
         let on_program = on_program.map(|fault| format!("the fault {} {} stays", fault.kind, fault.target));
-        let obstacle = exemption.map(str::to_owned).or(on_program).filter(|_| plan.core != Core::All);
+        let obstacle = exemption.map(str::to_owned).or(on_program).filter(|_| plan.phases.core != Core::All);
         FinalContext { plan, period: fault_period(view), end: Stamp { event: state.last, at: state.at }, obstacle }
     }
 
@@ -81,8 +81,8 @@ pub(crate) fn judge(
     let (plan, mut extensions) = (context.plan, Vec::from_iter(may_wait.then_some(Extension::Wait)));
     let mut findings: Vec<Finding> = callers.iter_mut().filter_map(|caller| caller.judge(context)).collect();
     // A caller has had its extension already. A plan that ends early accepts that a slow service fails.
-    let may_extend = findings.is_empty() && !plan.ends_early && plan.max_extension().nanos() > 0;
-    for (flow, result) in plan.flows.iter().zip(results) {
+    let may_extend = findings.is_empty() && !plan.phases.ends_early && plan.max_extension().nanos() > 0;
+    for (flow, result) in plan.expect.flows.iter().zip(results) {
         extensions.extend(flows::judge(context, flow, result));
         let stall = stalls::find_stall(readers, plan, flow, &result.timeline);
         let stall = stall.filter(|stall| findings.iter().all(|it| it.signature != stall.signature));

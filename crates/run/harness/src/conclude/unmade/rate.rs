@@ -14,7 +14,7 @@ const START_NS: u64 = 1_000_000_000;
 const TRANSACTIONAL_START_NS: u64 = 3 * START_NS;
 
 pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Vec<Shortfall> {
-    let stop = recording.services.stopped_at.filter(|_| plan.ends_early).unwrap_or(plan.end_of_inputs().nanos());
+    let stop = recording.services.stopped_at.filter(|_| plan.phases.ends_early).unwrap_or(plan.end_of_inputs().nanos());
     // The user's code sets its own rate, and a direct call never waits for an earlier one.
     let is_checked = |it: &&Producer| {
         let is_built_in = plan.program(&it.name).is_none() && !recording.user_services.contains(&it.name);
@@ -76,5 +76,5 @@ fn shortfall(
 fn has_limits(plan: &Plan) -> bool {
     !plan.expect.never.is_empty()
         || !plan.expect.eventually.is_empty()
-        || plan.flows.iter().any(|flow| flow.within.is_some())
+        || plan.expect.flows.iter().any(|flow| flow.within.is_some())
 }

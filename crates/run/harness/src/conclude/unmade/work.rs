@@ -68,7 +68,11 @@ fn services<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary: &'a Sum
 fn checked_services<'a>(plan: &'a Plan, services: &[Service<'a>], recording: &Recording) -> Set<&'a str> {
     let has_reference = plan.reference().is_some();
     let is_checked_fact = |fact: &str| {
-        plan.flows.iter().flat_map(|flow| flow.ends()).any(|end| matches!(end, FlowEnd::Facts(name) if name == fact))
+        plan.expect
+            .flows
+            .iter()
+            .flat_map(|flow| flow.ends())
+            .any(|end| matches!(end, FlowEnd::Facts(name) if name == fact))
     };
     let has_checked_fact =
         |program: &Program| program.facts.keys().chain(program.files.keys()).any(|it| is_checked_fact(it));
@@ -88,7 +92,7 @@ fn checked_services<'a>(plan: &'a Plan, services: &[Service<'a>], recording: &Re
         checked.extend(services.iter().map(|service| service.name).filter(|name| are_peers(name, &stub.name)));
     }
     let mut checked_topics: Set<&str> = Set::new();
-    for flow in &plan.flows {
+    for flow in &plan.expect.flows {
         checked_topics.extend(flow.destinations().filter_map(topic_of));
         // The outputs of a flow can only come from the only reader of its inputs, by whichever route.
         let readers = services.iter().filter(|it| topic_of(&flow.from).is_some_and(|topic| it.read.contains(&topic)));

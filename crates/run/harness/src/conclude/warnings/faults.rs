@@ -33,11 +33,10 @@ fn no_fault(reason: &str) -> Warning {
 pub(super) fn unknown_steps(plan: &Plan, recording: &Recording) -> Vec<Warning> {
     let kinds = &recording.steps;
     let warning = |fault: &plan::Fault| {
-        let step = plan.fault_steps.get(&fault.id).filter(|step| fault.optional && !step.is_wildcard())?;
+        let step = fault.step.as_ref().filter(|step| fault.optional && !step.is_wildcard())?;
         let alternatives =
             plan.faults.iter().filter(|it| it.optional && (&it.trigger, &it.kind) == (&fault.trigger, &fault.kind));
-        let mut steps =
-            alternatives.filter_map(|it| plan.fault_steps.get(&it.id)).filter(|it| it.service == step.service);
+        let mut steps = alternatives.filter_map(|it| it.step.as_ref()).filter(|it| it.service == step.service);
         let is_known =
             steps.any(|step| kinds.iter().any(|kind| kind.service == step.service && kind.name == step.name));
         let message = format!("the fault {} did not fire: {}", fault.id, describe_unreached(step, kinds));
