@@ -142,11 +142,11 @@ fn another_folder_serves_as_the_base_and_an_unknown_name_is_refused() {
 
 #[test]
 #[ignore = "slow"]
-fn a_snapshot_without_guarantees_is_incomplete_until_accept_adds_them() {
+fn a_snapshot_without_guarantees_has_changed_until_accept_adds_them() {
     let folder = committed("review-earlier", TINY);
     let current = folder.read("snapshots/a.snap");
     folder.write("snapshots/a.snap", format!("{}PASS\n", current.split("guarantees\n").next().unwrap()));
-    assert_contains(&assert_status(&folder, "test", 1), &["INCOMPLETE", "lists no guarantees"]);
+    assert_contains(&assert_status(&folder, "test", 1), &["CHANGED", "guarantees"]);
     assert_status(&folder, "test --accept", 0);
     assert_eq!(folder.read("snapshots/a.snap"), current);
 }

@@ -193,7 +193,7 @@ fn a_field_that_an_output_has_lost_changes_the_snapshot_and_is_weaker() {
 
     let earlier: String = current.split_inclusive('\n').filter(|line| !line.starts_with("output of")).collect();
     folder.write("snapshots/s.snap", earlier);
-    assert_contains(&assert_status(&folder, "test", 1), &["INCOMPLETE", "lists no keys, headers and fields"]);
+    assert_contains(&assert_status(&folder, "test", 1), &["CHANGED", "output of flow"]);
 
     folder.write("snapshots/s.snap", current);
     folder.write("src/lib.sh", body(r#"{"total":1}"#));

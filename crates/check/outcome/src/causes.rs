@@ -21,9 +21,6 @@ pub struct Cause {
     /// For a service that has stopped working, its last failed request and the error that it has printed, as sentences.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<String>,
-    /// The name that 0.4.0 gave this cause, if it differs. Files of accepted findings may have it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub former_name: Option<String>,
     /// The line of the user's project that has the setting behind the mistake, or at which its default applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setting: Option<SettingLine>,

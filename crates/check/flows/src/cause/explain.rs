@@ -74,21 +74,16 @@ pub fn explain_with(
     let decisive = decisive::find(&diagnosis, anomaly);
 
     let mut cause = named_cause(&diagnosis, anomaly, decisive.as_ref(), proof.as_ref());
-    if anomaly == Anomaly::Reordered {
-        cause.former_name = Some(named_cause(&diagnosis, anomaly, None, None).name);
-    }
     cause.library_bug = libraries::find(&diagnosis, anomaly, standstill.is_some());
     cause.diagnosis = standstill.map(|standstill| standstill.diagnosis.clone());
     if let Some(bug) = &cause.library_bug {
-        let name = Cause::name_of(&[&cause.service, &bug.id]);
-        rename(&mut cause, name);
+        cause.name = Cause::name_of(&[&cause.service, &bug.id]);
         cause.explained_by = None;
         proof = None;
     } else if proof.is_none()
         && let Some(request) = standstill.and_then(|standstill| standstill.failed_request.as_ref())
     {
-        let name = Cause::name_of(&[&cause.service, anomaly.slug(), request.as_str()]);
-        rename(&mut cause, name);
+        cause.name = Cause::name_of(&[&cause.service, anomaly.slug(), request.as_str()]);
     }
     cause.marks = marks::find(&diagnosis, anomaly, decisive.as_ref(), &cause.service);
     // An input that was never delivered lacks all steps, which explains nothing.
@@ -106,10 +101,6 @@ pub fn explain_with(
     };
     cause.mistake = proof.map(|proof| proof.into_mistake(context));
     cause
-}
-
-fn rename(cause: &mut Cause, name: String) {
-    cause.former_name = Some(std::mem::replace(&mut cause.name, name));
 }
 
 /// A cause with its service, its step and its names.

@@ -26,8 +26,7 @@ impl HeldInput {
             inputs.filter(|(_, input)| input.progress == Progress::Pending).min_by_key(|(_, it)| it.stored)?;
         let case = Case::new(Anomaly::Unfinished, id, input);
         let example = Example::of(run, comparison, &case);
-        let mut cause = cause::explain(inquiry, &example);
-        cause.former_name.get_or_insert(Cause::name_of(&[&cause.service, Anomaly::Unfinished.slug()]));
+        let cause = cause::explain(inquiry, &example);
         let journey = describe::journey(run, flow.name(), comparison, &example, &[input.stored], cause.mistake.clone());
         Some(HeldInput { place: input.location.place(), cause, journey })
     }

@@ -1,7 +1,6 @@
 //! Decides one flow from the items at its ends.
 
 use judge::{Finding, FindingSubject};
-use outcome::causes::Cause;
 use plan::Flow;
 use plan::allowances::covers_signature;
 use trace::EventId;
@@ -205,11 +204,8 @@ fn add_cause_of_aggregate(result: &mut FlowResult, violation: &Violation<'_>, fl
     if !inquiry.may_accuse {
         return;
     }
-    let Some((example, mut cause)) = cause::explain_uncounted(inquiry, violation.example) else { return };
+    let Some((example, cause)) = cause::explain_uncounted(inquiry, violation.example) else { return };
     let signature = signature(flow, violation.example.anomaly);
-    // A finding without a cause is named after its signature, and may be accepted under that name.
-    let parts: Vec<&str> = std::iter::once(cause.service.as_str()).chain(signature.split('/')).collect();
-    cause.former_name = Some(Cause::name_of(&parts));
     let mistake = cause.mistake.clone();
     let journey =
         describe::journey(inquiry.run, flow.name(), inquiry.comparison, &example, &violation.evidence, mistake);

@@ -2,13 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use outcome::guarantees::Guarantees;
 use runner::error::CliError;
 use runner::files::encoding;
 use runner::files::input::{TEXT_LIMIT, peek};
 use runner::programs;
 
-use super::{diff, flows, guarantees, table};
+use super::{diff, guarantees, table};
 use crate::output;
 
 pub const SNAPSHOT: output::Kind = output::Kind("a snapshot", |file| read(file).is_some());
@@ -64,42 +63,14 @@ impl Comparison {
         self.stored.is_none()
     }
 
-    /// Whether the texts are equal, apart from what depends on timing, and what the release of the stored one did not write.
+    /// Whether the texts are equal, apart from what depends on timing, and from the cells that a quick table leaves out.
     pub fn matches(&self) -> bool {
-        let Some(stored) = &self.stored else { return false };
-        let mut current = self.current.clone();
-        if self.lacks_guarantees() {
-            current = guarantees::remove(&current);
-        }
-        if self.lacks_outputs() {
-            current = flows::remove_outputs(&current);
-        }
-        *stored == current || flows::matches_earlier_format(stored, &current) || table::matches(stored, &current)
+        self.stored.as_ref().is_some_and(|stored| *stored == self.current || table::matches(stored, &self.current))
     }
 
-    /// Says which changes the stored text cannot show, if it holds less than the current one.
-    pub fn describe_gap(&self) -> Option<&'static str> {
-        if self.lacks_guarantees() {
-            Some("the snapshot lists no guarantees, so a weaker one would pass")
-        } else if self.lacks_outputs() {
-            Some("the snapshot lists no keys, headers and fields of outputs, so a change to them would pass")
-        } else if self.stored.as_ref().is_some_and(|stored| table::lacks_cells(stored, &self.current)) {
-            Some("the snapshot is that of a quick sweep and lists no crash points, so a change to them would pass")
-        } else if self.stored.as_ref().is_some_and(|stored| table::is_older(stored, &self.current)) {
-            Some("the snapshot is of a release that tried fewer crash points, so a new step would pass")
-        } else {
-            None
-        }
-    }
-
-    fn lacks_outputs(&self) -> bool {
-        flows::has_outputs(&self.current) && self.stored.as_ref().is_some_and(|stored| !flows::has_outputs(stored))
-    }
-
-    /// Whether the stored text is of a release that wrote no guarantees.
-    fn lacks_guarantees(&self) -> bool {
-        let has_guarantees = |text| Guarantees::parse(text).is_some();
-        has_guarantees(&self.current) && self.stored.as_ref().is_some_and(|stored| !has_guarantees(stored))
+    /// Whether the stored text is of a quick table, and the current one of a whole table.
+    pub fn lacks_cells(&self) -> bool {
+        self.stored.as_ref().is_some_and(|stored| table::lacks_cells(stored, &self.current))
     }
 
     /// Describes each guarantee that is weaker than the stored one.

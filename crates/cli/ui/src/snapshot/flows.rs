@@ -1,14 +1,8 @@
-//! Writes the lines of a snapshot about flows, and compares with snapshots of releases that wrote none.
+//! Writes the lines of a snapshot about flows.
 
 use std::collections::BTreeSet;
 
 use outcome::FlowRecord;
-
-/// The end of the line of a flow in which each input has one output.
-const EXACTLY_ONCE: &str = ": without output none, repeated none";
-
-/// The beginning of the line about a flow's outputs.
-const OUTPUT: &str = "output of flow ";
 
 /// Names the key, the headers and the fields of a flow's outputs.
 pub fn output_line(flow: &FlowRecord) -> Option<String> {
@@ -17,22 +11,13 @@ pub fn output_line(flow: &FlowRecord) -> Option<String> {
         if names.is_empty() { "none".to_owned() } else { Vec::from_iter(names.clone()).join(", ") }
     };
     let line = format!(
-        "{OUTPUT}{}: key {}; headers {}; fields {}",
+        "output of flow {}: key {}; headers {}; fields {}",
         flow.flow,
         shape.describe_key(),
         list(&shape.headers),
         list(&shape.fields)
     );
     Some(state::one_line(&line).into_owned())
-}
-
-pub fn has_outputs(text: &str) -> bool {
-    text.lines().any(|line| line.starts_with(OUTPUT))
-}
-
-/// Returns a snapshot's text without the results of [`output_line`].
-pub fn remove_outputs(text: &str) -> String {
-    Vec::from_iter(text.lines().filter(|line| !line.starts_with(OUTPUT))).join("\n")
 }
 
 /// Describes a flow without counts, which depend on the machine.
@@ -45,23 +30,15 @@ pub fn line(flow: &FlowRecord) -> String {
     format!("flow {}: without output {}, repeated {}", flow.flow, share(flow.without_output), share(flow.duplicates))
 }
 
-/// Whether a snapshot without lines about flows stands for this text. It does if each input has one output.
-pub fn matches_earlier_format(stored: &str, current: &str) -> bool {
-    stored.lines().eq(current.lines().filter(|line| !line.ends_with(EXACTLY_ONCE)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_without_flows_matches_until_an_output_is_repeated() {
-        let text = |duplicates| {
-            let mut flow = FlowRecord::default();
-            (flow.inputs, flow.duplicates) = (10, duplicates);
-            format!("title\n{}\nPASS", line(&flow))
-        };
-        assert_eq!([0, 1, 20].map(|count| matches_earlier_format("title\nPASS", &text(count))), [true, false, false]);
-        assert!(text(1).contains("repeated some") && text(20).contains("repeated most"));
+    fn repeated_outputs_are_described_by_their_share_of_the_inputs() {
+        for (duplicates, share) in [(0, "none"), (1, "some"), (5, "some"), (6, "most")] {
+            let flow = FlowRecord { flow: "a".into(), inputs: 10, duplicates, ..FlowRecord::default() };
+            assert_eq!(line(&flow), format!("flow a: without output none, repeated {share}"));
+        }
     }
 }

@@ -6,7 +6,6 @@ use outcome::guarantees::Guarantees;
 use plan::Plan;
 use runner::Report;
 
-const WARNING: &str = "warning: ";
 /// The kinds of a run's warnings that do not depend on the timing of its programs.
 const STABLE_WITH_PROGRAMS: [&str; 3] = ["unchecked/", "shared-group/", "shared-queue/"];
 /// These warnings describe Odradek and not the scenario, so a new one must not change a snapshot.
@@ -27,16 +26,8 @@ pub fn lines(plan: &Plan, report: &Report) -> Vec<String> {
     let of_plan = of_plan.filter(|text| plan.all_programs().all(|program| !text.contains(&program.dir)));
     let warnings = BTreeSet::from_iter(of_plan.chain(of_run))
         .into_iter()
-        .map(|text| format!("{WARNING}{}", state::one_line(&text)));
+        .map(|text| format!("warning: {}", state::one_line(&text)));
     [Guarantees::HEADING.to_owned()].into_iter().chain(report.guarantees.lines()).chain(warnings).collect()
-}
-
-/// Returns a snapshot's text without the result of [`lines`].
-pub fn remove(text: &str) -> String {
-    let before = text.lines().take_while(|line| *line != Guarantees::HEADING);
-    let after =
-        text.lines().skip(before.clone().count() + 1).skip_while(|it| it.starts_with(' ') || it.starts_with(WARNING));
-    Vec::from_iter(before.chain(after)).join("\n")
 }
 
 /// Describes each guarantee that is weaker in the current text.
@@ -53,9 +44,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_guarantees_and_warnings_are_removed() {
+    fn only_a_lowered_guarantee_is_weaker() {
         let text = "title\n   fenced\nguarantees\n   a: acks=1\n      weak: b\nwarning: c\nPASS";
-        assert_eq!(remove(text), "title\n   fenced\nPASS");
         assert_eq!(weaker(&text.replace("=1", "=all"), text).len(), 1);
         assert!(weaker(text, &text.replace("=1", "=all")).is_empty());
     }

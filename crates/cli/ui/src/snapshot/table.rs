@@ -8,22 +8,8 @@ pub const TITLE_END: &str = ": crash points, format 2";
 /// The same for a quick table, whose snapshot has only the steps.
 pub const STEPS_TITLE_END: &str = ": steps, format 2";
 
-/// The end of the titles since tables have rows for replication, and errors of more servers. A snapshot without it lacks those cells.
-const FORMAT: &str = ", format 2";
-/// The cell of a fault that was not tried at a step.
-const NOT_APPLICABLE: &str = "-";
-
-fn title(text: &str) -> &str {
-    text.lines().next().unwrap_or_default()
-}
-
 fn has_title(text: &str, end: &str) -> bool {
-    title(text).trim_end_matches(FORMAT).ends_with(end.trim_end_matches(FORMAT))
-}
-
-/// Whether the stored snapshot is of a release that tried fewer crash points.
-pub fn is_older(stored: &str, current: &str) -> bool {
-    title(current).strip_suffix(FORMAT) == Some(title(stored))
+    text.lines().next().is_some_and(|title| title.ends_with(end))
 }
 
 /// Whether two snapshots of tables agree in all that both hold.
@@ -32,8 +18,6 @@ pub fn matches(stored: &str, current: &str) -> bool {
         has_steps(current, stored)
     } else if lacks_cells(current, stored) {
         has_steps(stored, current)
-    } else if is_older(stored, current) {
-        keep_stored_cells(stored, current).is_some_and(|kept| has_same_cells(stored, &kept))
     } else {
         has_title(current, TITLE_END) && has_same_cells(stored, current)
     }
@@ -50,22 +34,6 @@ fn has_steps(whole: &str, quick: &str) -> bool {
     let is_row_of =
         |step: &str, row: &str| row.strip_prefix(step).is_some_and(|cells| cells.is_empty() || cells.starts_with("  "));
     quick.lines().skip(1).filter(|step| !step.is_empty()).all(|step| rows.any(|row| is_row_of(step, row)))
-}
-
-/// The name of a row, followed by its cells. A name has no two spaces in a row.
-fn fields(line: &str) -> Vec<&str> {
-    line.split("  ").map(str::trim).filter(|field| !field.is_empty()).collect()
-}
-
-/// The current snapshot without the rows and the cells that the stored one lacks. `None` if a stored row is gone.
-fn keep_stored_cells(stored: &str, current: &str) -> Option<String> {
-    let mut rows = current.lines().skip(1).map(fields);
-    let mut kept = vec![title(stored)];
-    for of_stored in stored.lines().skip(1).map(fields).filter(|fields| !fields.is_empty()) {
-        let row = rows.find(|row| row.first() == of_stored.first() && row.len() == of_stored.len())?;
-        kept.extend(of_stored.into_iter().zip(row).map(|(old, new)| if old == NOT_APPLICABLE { old } else { new }));
-    }
-    Some(kept.join(" "))
 }
 
 /// Whether two tables differ at most in which cells repeat an output. That depends on the timing, which any change to a program or
@@ -89,14 +57,10 @@ mod tests {
     }
 
     #[test]
-    fn an_older_snapshot_is_compared_only_on_the_cells_that_it_holds() {
-        let older = "a: crash points\n\napp\n  SET key to cache  fine  -";
-        let table = |rows| format!("a{TITLE_END}\n\napp\n{rows}");
-        let wider = table("  change from db  twice  -\n  SET key to cache  fine  fine");
-        assert!(matches(older, &wider));
-        assert!(!matches(&table("  SET key to cache  fine  -"), &wider));
-        assert!(!matches(older, &table("  SET key to cache  twice  fine")));
-        assert!(!matches(older, &table("  GET key to cache  fine  -")));
+    fn a_snapshot_of_an_earlier_format_does_not_match() {
+        let rows = "\n\napp\n  SET key to cache  fine  -";
+        assert!(!matches(&format!("a: crash points{rows}"), &format!("a{TITLE_END}{rows}")));
+        assert!(!matches(&format!("a: crash points{rows}"), &format!("a{STEPS_TITLE_END}\n\napp")));
     }
 
     #[test]

@@ -121,11 +121,8 @@ impl Accepted {
 
     fn covers_cause(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
         let leader = &violation.leader(&trial.violations).cause;
-        // An entry of 0.4.0 lists no cells for a cause that it has taken for a mistake.
-        let had_name = leader.former_name.as_ref() == Some(&self.name) && !self.cells.contains_key(&self.name);
-        let is_named = leader.is_identified() && (leader.name == self.name || had_name);
-        let mut names = std::iter::once(&violation.cause.name).chain(&violation.cause.former_name);
-        let is_listed = names.any(|name| self.cells.get(name).is_some_and(|cells| cells.contains(cell)));
+        let is_named = leader.is_identified() && leader.name == self.name;
+        let is_listed = self.cells.get(&violation.cause.name).is_some_and(|cells| cells.contains(cell));
         self.violations.contains(&violation.signature) && (is_named || is_listed)
     }
 }

@@ -188,12 +188,10 @@ fn an_effect_of_another_finding_joins_it_and_is_accepted_only_in_its_own_cell() 
 }
 
 #[test]
-fn a_finding_that_was_accepted_under_its_former_name_stays_accepted() {
+fn a_finding_that_was_accepted_under_another_name_is_new_even_if_a_stored_table_has_that_name() {
     let old = violation(FLOW, "", "", "o-1");
     let accepted = accept_all(&table(&[(Failure::Error, vec![old.clone()])], &[]));
     let mut renamed = violation(FLOW, "", "offsetfetch", "o-1");
-    assert_eq!(new_findings(&table(&[(Failure::Error, vec![renamed.clone()])], &accepted)).len(), 1);
     renamed["cause"]["former_name"] = old["cause"]["name"].clone();
-    assert!(new_findings(&table(&[(Failure::Error, vec![renamed.clone()])], &accepted)).is_empty());
-    assert_eq!(new_findings(&table(&[(Failure::KillBefore, vec![renamed])], &accepted)).len(), 1);
+    assert_eq!(new_findings(&table(&[(Failure::Error, vec![renamed])], &accepted)), ["billing/missing/offsetfetch"]);
 }

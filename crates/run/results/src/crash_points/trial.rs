@@ -89,7 +89,7 @@ impl Violation {
                 }
                 _ => Explanation::of_record(record, it),
             });
-            let explained: Vec<_> = causes.map(|cause| plain.with_cause(cause)).collect();
+            let explained: Vec<_> = causes.map(|cause| Violation { cause: cause.clone(), ..plain.clone() }).collect();
             all.extend(if explained.is_empty() { vec![plain] } else { explained });
         }
         if all.is_empty() {
@@ -118,15 +118,6 @@ impl Violation {
             accepted_as: None,
             inexact: None,
         }
-    }
-
-    fn with_cause(&self, cause: &Cause) -> Violation {
-        let mut violation = Violation { cause: cause.clone(), ..self.clone() };
-        // 0.4.0 named the violation of an oracle by its signature.
-        if !self.is_of_flow() {
-            violation.cause.former_name = Some(self.cause.name.clone());
-        }
-        violation
     }
 
     /// The harm with the cause, the fix and the steps, but without a command.

@@ -88,14 +88,13 @@ pub fn compare(
         result.diff = if comparison.is_new() { Vec::new() } else { comparison.diff() };
         return remove_pending(path);
     }
-    // `--accept` also replaces a matching snapshot that holds less than the current text.
-    let gap = comparison.describe_gap();
-    let is_current = comparison.matches() && !(accepts && gap.is_some());
+    // `--accept` also replaces the matching snapshot of a quick table by that of a whole one.
+    let is_current = comparison.matches() && !(accepts && comparison.lacks_cells());
     if is_current || !accepts {
         comparison.update_pending()?;
     }
-    if is_current && let Some(gap) = gap {
-        result.add_snapshot_gap(gap, arguments.allow_incomplete);
+    if is_current && comparison.lacks_cells() {
+        result.add_uncompared_cells(arguments.allow_incomplete);
     }
     if !is_current {
         result.state = if comparison.is_new() { State::New } else { State::Changed };

@@ -135,9 +135,10 @@ impl TestResult {
         }
     }
 
-    /// Notes that the stored snapshot holds too little for a whole comparison.
-    pub fn add_snapshot_gap(&mut self, gap: &str, allows_incomplete: bool) {
-        let reason = format!("{gap}; --accept adds them");
+    /// Makes the test of a whole table incomplete, because its snapshot is that of a quick one.
+    pub fn add_uncompared_cells(&mut self, allows_incomplete: bool) {
+        let reason = "the snapshot is that of a quick sweep and lists no crash points, so a change to them would pass; \
+                      --accept adds them";
         if !self.incomplete {
             self.reason = format!("INCOMPLETE: {reason}");
         }
