@@ -5,7 +5,6 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use original::CachedFolder;
 use outcome::{Checks, Conclusion};
 use plan::Plan;
 use results::crash_points::{Cell, Failure, Obstacle, Row, Table, name_of};
@@ -16,7 +15,6 @@ use runner::{Checkpoints, Pool};
 use scenario::Scenario;
 
 use crate::base_run::BaseRun;
-use crate::class_archives;
 use crate::cost::Cost;
 use crate::fill::Stage;
 use crate::journal::{CellResult, Journal};
@@ -35,8 +33,6 @@ pub struct Search<'a> {
     pub(super) changed: Vec<String>,
     /// The failures that have been printed while the trials ran.
     pub(super) printed_signatures: BTreeSet<String>,
-    /// The folders that the plan's commands name. One that the cache could not take is removed with its last owner.
-    class_archives: Vec<CachedFolder>,
 }
 
 /// The workers of a round, and their cache.
@@ -61,8 +57,8 @@ impl<'a> Search<'a> {
         table.is_quick = options.filter.is_quick;
         table.earlier_findings = options.filter.earlier_findings(&table);
         let runs = Runs { options, file, plan, variant, count: AtomicU64::new(0), accepted };
-        let (warnings, recovery_rows, cost, changed, printed_signatures, class_archives) = Default::default();
-        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost, changed, printed_signatures, class_archives })
+        let (warnings, recovery_rows, cost, changed, printed_signatures) = Default::default();
+        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost, changed, printed_signatures })
     }
 
     /// The result so far.
@@ -83,10 +79,6 @@ impl<'a> Search<'a> {
 
     /// Records the steps, and tries the cells of this shard.
     pub fn first_round(&mut self, pool: &mut Pool, journal: &mut Journal) -> Result<(), CliError> {
-        let options = self.runs.options;
-        if self.table.filter.is_empty() && options.shard.1 == 1 {
-            self.class_archives = class_archives::add(&mut self.runs.plan, options.timeout);
-        }
         self.round(pool, journal, Search::try_recorded_steps)
     }
 

@@ -11,7 +11,6 @@ pub mod accepted;
 mod base_run;
 mod base_runs;
 mod cells;
-mod class_archives;
 mod cost;
 mod explore;
 mod faults;

@@ -18,7 +18,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use processes::BaseCheckout;
-use processes::environment::SPIN_VARIABLE;
 use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
 use sim::cache::CacheUsage;
@@ -92,15 +91,9 @@ enum Reply {
 #[derive(Default)]
 pub struct Worker {
     process: Option<Process>,
-    spin_limit: Option<Duration>,
 }
 
 impl Worker {
-    /// A worker whose programs may compute for this long without a system call, as with `ODRADEK_SPIN_SECONDS`.
-    pub fn with_spin_limit(limit: Duration) -> Worker {
-        Worker { process: None, spin_limit: Some(limit) }
-    }
-
     /// Runs a job. A run that hangs or aborts gets a report with the verdict `ERROR`.
     ///
     /// # Errors
@@ -148,7 +141,7 @@ impl Worker {
         retries: &[Retry],
         on_progress: &mut dyn FnMut(Reached),
     ) -> Result<Attempt<Report>, CliError> {
-        let mut process = self.process.take().map_or_else(|| Process::start(self.spin_limit), Ok)?;
+        let mut process = self.process.take().map_or_else(Process::start, Ok)?;
         let mut report = match process.run(pass, retries, on_progress) {
             // The signal may have reached the run's programs, so its result does not count.
             _ if interrupt::is_requested() => return Err(CliError::broken("error: interrupted")),
@@ -188,13 +181,12 @@ struct Process {
 
 impl Process {
     /// Spawns `odradek worker`.
-    fn start(spin_limit: Option<Duration>) -> Result<Process, CliError> {
+    fn start() -> Result<Process, CliError> {
         let mut child = Command::new(crate::build::executable()?)
             .arg("worker")
             // The next run needs about as much memory as the last one. Returning it to the operating system in between
             // costs up to 10 % of a run.
             .env("MIMALLOC_PURGE_DELAY", "-1")
-            .envs(spin_limit.map(|limit| (SPIN_VARIABLE, limit.as_secs().to_string())))
             .envs(BASE_CHECKOUT.get().map(|file| (BaseCheckout::VARIABLE, file)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
