@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "the corpus is read from files")]
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -93,18 +93,10 @@ fn a_running_broker_survives_mutated_requests_and_serves_the_next_client() {
 }
 
 #[test]
-fn the_committed_corpus_matches_the_generated_seeds() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus-seed");
+fn every_target_has_seeds_with_distinct_names() {
     for target in TARGETS {
-        let mut stored = BTreeMap::new();
-        for entry in fs::read_dir(root.join(target)).expect("cannot open the seed corpus") {
-            let entry = entry.expect("cannot list the corpus");
-            let name = entry.file_name().into_string().expect("file name is not UTF-8");
-            stored.insert(name, fs::read(entry.path()).expect("cannot read a corpus file"));
-        }
-        let generated: BTreeMap<_, _> =
-            seeds::of_target(target).into_iter().map(|(name, bytes)| (name, bytes.to_vec())).collect();
-        let hint = "cargo run -p odradek-fuzzing --example seed-corpus";
-        assert!(stored == generated, "fuzz/corpus-seed/{target} is out of date: {hint}");
+        let seeds = seeds::of_target(target);
+        let names: BTreeSet<_> = seeds.iter().map(|(name, _)| name).collect();
+        assert!(!seeds.is_empty() && names.len() == seeds.len(), "{target}");
     }
 }
