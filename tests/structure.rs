@@ -232,8 +232,7 @@ fn each_module_of_the_harness_uses_only_earlier_ones() {
 
 #[test]
 fn each_module_of_the_command_line_uses_only_earlier_ones() {
-    let modules =
-        "output deployment_files arguments input report brokers snapshot screens shrinking assess bench commands";
+    let modules = "output deployment_files arguments input report brokers snapshot screens shrinking assess commands";
     assert_layers("crates/cli/ui/src", modules);
 }
 

@@ -1,16 +1,12 @@
-//! Tests the tools for investigating and sharing a failure (reseeding, `likelihood`, `report`, `export`), and the flaw
-//! bench.
+//! Tests the tools for investigating and sharing a failure (reseeding, `likelihood`, `report`, `export`).
 
-use std::fs;
 use std::process::Output;
 
 use ::plan::{Options, Plan};
 use serde_json::Value;
 use trace::{Event, EventKind};
 
-use crate::support::{
-    Folder, assert_contains, assert_exit, command, file, odradek, parse_plan, plan, printed, run_traced,
-};
+use crate::support::{Folder, assert_contains, assert_exit, command, odradek, parse_plan, plan, printed, run_traced};
 
 /// Two brokers. A network partition and then a crash of the leader lose records written with acks=1. The slow link is
 /// irrelevant.
@@ -239,104 +235,6 @@ fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
     );
 }
 
-/// Writes a chaos set with one small scenario, whose only kind of fault is power loss.
-fn write_small_set(folder: &Folder) {
-    let mut text =
-        PLANTED.replace("seed = 3\n", "").replace("acks = \"1\"", "acks = \"all\"").replace("\"planted\"", "\"small\"");
-    text = text.replace("unclean.leader.election.enable = true", "log.flush.interval.messages = 1");
-    text = text.replace("assignment = [[1, 2]]", "config = { segment.bytes = \"1KiB\" }");
-    text.truncate(text.find("[[fault]]").expect("the plan has faults"));
-    text +=
-        "[chaos]\nkinds = \"1..1\"\ngap = \"2s\"\nweights = { power-loss = 1 }\n[expect]\nalways = [\"recovery\"]\n";
-    folder.write("set/chaos/small.toml", text);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
-    let folder = Folder::new("bench");
-    write_small_set(&folder);
-    let bench = |more: &[&str]| {
-        let common = [
-            "flaws",
-            "no-dir-fsync",
-            "--bench",
-            "--scenarios",
-            "set",
-            "--seeds",
-            "0..6",
-            "--ranges",
-            "2",
-            "--attempts",
-            "30",
-        ];
-        odradek(&folder.0, &[&common[..], more].concat())
-    };
-    let output = bench(&["--json", "--jobs", "2"]);
-    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
-    let score: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let found = score["ranges"].as_array().unwrap().iter().find(|range| !range["found"].is_null());
-    let found = found.unwrap_or_else(|| panic!("{score}"));
-    assert_eq!(
-        (&found["found"]["catch"]["oracle"], &found["found"]["catch"]["by_known_oracle"]),
-        (&"recovery".into(), &true.into())
-    );
-    assert_eq!(score["shrunk"]["kinds"], serde_json::json!(["power-loss"]), "{score}");
-    let kept = folder.read("runs/flaw-bench/runs.jsonl");
-    let again = bench(&["--json", "--jobs", "1", "--markdown", "bench.md"]);
-    assert_eq!(output.stdout, again.stdout, "finished runs are reused, whatever the number of jobs");
-    assert_eq!(folder.read("runs/flaw-bench/runs.jsonl"), kept);
-    let page = folder.read("bench.md");
-    assert_contains(&page, &["| 28 no-dir-fsync | - | - |", "--seeds 0..6 --ranges 2"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn searches_at_equal_cpu_time_find_a_flaw_share_flawless_runs_and_resume() {
-    let folder = Folder::new("bench-cpu");
-    write_small_set(&folder);
-    fs::create_dir_all(folder.0.join("set/search")).unwrap();
-    fs::copy(folder.0.join("set/chaos/small.toml"), folder.0.join("set/search/small.toml")).unwrap();
-    let bench = |flaw: &str, cpu: &str| {
-        let output =
-            assert_exit(&folder.0, &["flaws", flaw, "--bench", "--scenarios", "set", "--cpu", cpu, "--json"], 0);
-        serde_json::from_slice::<Value>(&output.stdout).unwrap()
-    };
-    let read = |name: &str| fs::read_to_string(folder.0.join("runs/flaw-bench").join(name)).unwrap();
-    let row = bench("no-dir-fsync", "5m");
-    assert!((0..3).all(|search| row["searches"][search]["found"]["catch"]["oracle"] == "recovery"), "{row}");
-    assert!(read("no-dir-fsync/guided.toml").contains("no-dir-fsync"));
-    assert!(read("table.md").contains("| found within 300 s | 1 of 1 | 1 of 1 | 1 of 1 |"));
-    let runs = read("no-dir-fsync/runs.jsonl");
-    bench("no-dir-fsync", "6m");
-    assert_eq!(read("no-dir-fsync/runs.jsonl"), runs, "finished runs are reused");
-    // Each search ends after its first plan, which has no group.
-    assert!(bench("sync-never-arrives", "1ms")["searches"][0]["found"].is_null());
-    let flawless = read("flawless.jsonl");
-    bench("load-stale-cache", "1ms");
-    assert_eq!((read("flawless.jsonl"), read("load-stale-cache/runs.jsonl")), (flawless, String::new()));
-}
-
-#[test]
-fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
-    let folder = Folder::new("bench-usage");
-    write_small_set(&folder);
-    for (arguments, word) in [
-        (&["no-such", "--bench"][..], "unknown flaw `no-such`"),
-        (&["torn-hw-read", "--bench"], "not implemented yet"),
-        (&["canary", "--bench", "--scenarios", "nowhere"], "nowhere"),
-        (&["canary", "--bench", "--scenarios", "set", "--ranges", "0"], "--ranges 0"),
-        (&["canary"], "--bench"),
-        (&["canary", "--bench", "--cpu", "0s"], "more than 0s"),
-        (&["canary", "--bench", "--cpu", "1s", "--seeds", "5"], "--seeds"),
-        (&["canary", "--bench", "--cpu", "1s", "--scenarios", "set"], "set/search"),
-        (&["no-producer-audit", "--bench"], "with --cpu"),
-    ] {
-        let output = assert_exit(&folder.0, &[&["flaws"][..], arguments].concat(), 2);
-        assert!(printed(&output).contains(word), "{arguments:?}: {}", printed(&output));
-    }
-}
-
 #[test]
 #[ignore = "slow"]
 fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
@@ -349,7 +247,6 @@ fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
     assert!(oracles(79, &options).iter().any(|oracle| oracle == "high-watermark"));
     assert_eq!(oracles(80, &options), Vec::<String>::new());
     assert_eq!(oracles(79, &Options::default()), Vec::<String>::new(), "off by default");
-    assert!(file("docs/measurements/flaw-bench.toml").exists());
 }
 
 #[test]

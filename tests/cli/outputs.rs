@@ -193,8 +193,6 @@ fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
         "assess server.properties --html a.toml",
         "assess server.properties --sarif a.toml",
         "assess server.properties --patch a.toml",
-        "flaws --bench --markdown a.toml",
-        "flaws --bench --cpu 1s --markdown a.toml",
         "serve --scenario tiny.toml --trace a.toml",
     ] {
         let text = assert_status(&folder, arguments, 2);

@@ -13,7 +13,6 @@ use allocator as _;
 
 mod arguments;
 mod assess;
-mod bench;
 mod brokers;
 mod commands;
 mod deployment_files;
@@ -107,8 +106,7 @@ fn dispatch(command: Command) -> Result<Status, CliError> {
         Command::Scenarios(scenarios) => commands::scenarios::scenarios(&scenarios),
         Command::New(new) => commands::new::new(&new),
         Command::Explain(explain) => commands::explain::explain(&explain),
-        Command::Flaws(flaws) if flaws.bench => commands::bench::bench(&flaws),
-        Command::Flaws(_) => commands::flaws::flaws(),
+        Command::Flaws => commands::flaws::flaws(),
         Command::Diff(diff) => commands::diff::diff(&diff),
         Command::Completions(completions) => commands::completions::completions(&completions),
         Command::Worker => worker::serve(),

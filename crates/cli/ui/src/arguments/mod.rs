@@ -16,7 +16,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
-use serde::{Deserialize, Serialize};
 
 pub use self::assess::{Assess, FailOn};
 pub use self::original::{Install, Release};
@@ -110,7 +109,7 @@ pub enum Command {
     /// Explain a key, a setting, an error or a word of the output.
     Explain(Explain),
     /// List the historical bugs that can be switched on.
-    Flaws(Flaws),
+    Flaws,
     /// Print a script for shell completion.
     Completions(Completions),
     /// Runs plans from standard input, one JSON object a line.
@@ -340,80 +339,6 @@ pub struct Likelihood {
     /// Print one JSON object instead of a plot.
     #[arg(long)]
     pub json: bool,
-}
-
-/// `odradek flaws`
-#[derive(Args)]
-pub struct Flaws {
-    /// With --bench, the flaws to measure; default: all that can be switched on.
-    #[arg(value_name = "NAME", requires = "bench")]
-    pub names: Vec<String>,
-    /// Measure how soon random faults find each flaw. Repeat the command to resume.
-    #[arg(long)]
-    pub bench: bool,
-    /// Compare search methods instead, and give each this much CPU time per flaw, such as 5m.
-    #[arg(long, value_name = "TIME", value_parser = duration, requires = "bench")]
-    #[arg(conflicts_with_all = ["seeds", "ranges", "attempts", "reasons"])]
-    pub cpu: Option<Duration>,
-    /// With --cpu, the searches to compare, separated by commas; default: all.
-    #[arg(long, value_name = "SEARCH", value_enum, value_delimiter = ',', requires = "cpu")]
-    pub search: Vec<SearchKind>,
-    /// With --cpu, the seed at which each search begins.
-    #[arg(long, value_name = "SEED", value_parser = seed, default_value_t = 0, requires = "cpu")]
-    pub first_seed: u64,
-    /// The seeds to run with the scenarios in chaos/. 100, 0..100, 0..=99 and 0-99 all mean 0 to 99.
-    #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "0..1000")]
-    pub seeds: Range<u64>,
-    /// The number of disjoint seed ranges to search.
-    #[arg(long, value_name = "N", default_value_t = 5)]
-    pub ranges: usize,
-    /// The number of worker processes; default: one per core.
-    #[arg(long, short, value_name = "N")]
-    pub jobs: Option<usize>,
-    /// Stop a run after this much real time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
-    pub timeout: Duration,
-    /// How many smaller runs to try at most when shrinking a failure. 0 turns shrinking off.
-    #[arg(long, value_name = "N", default_value_t = 400)]
-    pub attempts: usize,
-    /// The folder that holds chaos/*.toml, search/*.toml and flaws/NAME.toml.
-    #[arg(long, value_name = "DIR", default_value = "scenarios")]
-    pub scenarios: PathBuf,
-    /// Where results are kept, instead of runs/flaw-bench.
-    #[arg(long, value_name = "DIR")]
-    pub out: Option<PathBuf>,
-    /// Write the table as a Markdown page.
-    #[arg(long, value_name = "FILE")]
-    pub markdown: Option<PathBuf>,
-    /// A file that explains the missed flaws for --markdown; default: docs/measurements/flaw-bench.toml, if it exists.
-    #[arg(long, value_name = "FILE")]
-    pub reasons: Option<PathBuf>,
-    /// Print one JSON object per flaw instead of a table.
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// A search that the flaw bench measures.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, clap::ValueEnum)]
-#[serde(rename_all = "lowercase")]
-pub enum SearchKind {
-    /// Run consecutive seeds of chaos/*.toml, or of SYSTEM/chaos.toml.
-    Chaos,
-    /// Run consecutive seeds of search/*.toml, which vary more settings.
-    Wide,
-    /// Run the guided search on search/*.toml.
-    Guided,
-}
-
-impl SearchKind {
-    /// The value on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            SearchKind::Chaos => "chaos",
-            SearchKind::Wide => "wide",
-            SearchKind::Guided => "guided",
-        }
-    }
 }
 
 #[derive(Args)]

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use confirm::Installation;
 use outcome::RunRecord;
-use plan::{Flaw, Plan, System};
+use plan::{Plan, System};
 pub use runner::report::cluster_system;
 use state::ClusterState;
 use trace::Event;
@@ -54,11 +54,6 @@ pub struct Profile {
     pub find_installation: fn(&Confirm, &Plan) -> FoundInstallation,
     /// The version of the original that the plan's built-in brokers follow.
     pub modelled_release: fn(&Plan) -> &'static str,
-
-    /// The file or folder with the chaos scenarios, below the folder of all scenarios.
-    pub chaos_scenarios: &'static str,
-    /// Keeps the defaults of a plan that switching a flaw on would change. `None` if its cluster cannot have the flaw.
-    pub prepare_for_flaw: fn(Plan, &Flaw) -> Option<Plan>,
 }
 
 impl Profile {

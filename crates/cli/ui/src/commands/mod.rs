@@ -2,7 +2,6 @@
 
 pub mod accept;
 pub mod assess;
-pub mod bench;
 pub mod check;
 pub mod completions;
 pub mod confirm;

@@ -35,8 +35,6 @@ pub static PROFILE: Profile = Profile {
     installation_option: |arguments| arguments.activemq.clone(),
     find_installation,
     modelled_release: |_| "6.3.3",
-    chaos_scenarios: "activemq/chaos.toml",
-    prepare_for_flaw: |plan, _| Some(plan),
 };
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {

@@ -7,19 +7,13 @@ pub mod serve;
 mod state;
 pub mod topics;
 
-use ::plan::{Flaw, Plan, System};
+use ::plan::Plan;
 use ::state::ClusterState;
 use confirm::{Installation, Kafka};
 
 pub use self::error_codes::explain_error_code;
 use super::{FoundInstallation, Profile, View};
 use crate::arguments::Confirm;
-
-/// The setting whose default depends on whether a Kafka plan has flaws.
-pub const KAFKA_VERSION: &str = "inter.broker.protocol.version";
-
-/// The systems that the flaw bench over ranges of seeds supports.
-pub const SEED_RANGE_BENCH: &[System] = &[System::Kafka];
 
 pub static PROFILE: Profile = Profile {
     view: View {
@@ -42,20 +36,9 @@ pub static PROFILE: Profile = Profile {
         0 => "3.6.1",
         _ => "4.3.2",
     },
-    chaos_scenarios: "chaos",
-    prepare_for_flaw,
 };
 
 fn find_installation(arguments: &Confirm, Plan { name, .. }: &Plan) -> FoundInstallation {
     let help = || format!("{name} is for Kafka: name an unpacked release of Apache Kafka with --kafka DIR");
     Ok(Installation::Kafka(Kafka::find(arguments.kafka.as_ref().ok_or_else(help)?)?))
-}
-
-fn prepare_for_flaw(mut plan: Plan, flaw: &Flaw) -> Option<Plan> {
-    if flaw.needs_controllers() && plan.cluster.controllers == 0 {
-        return None;
-    }
-    let version = plan.cluster.config.value(KAFKA_VERSION);
-    plan.cluster.config.set(KAFKA_VERSION, version);
-    Some(plan)
 }

@@ -36,8 +36,6 @@ pub static PROFILE: Profile = Profile {
     installation_option: |arguments| arguments.rabbitmq.clone(),
     find_installation,
     modelled_release: |plan| if plan.queueing.is_rabbitmq_3() { "3.10.8" } else { "4.2.5" },
-    chaos_scenarios: "rabbitmq/chaos.toml",
-    prepare_for_flaw: |plan, _| Some(plan),
 };
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::cache::{FlawRunner, StoredRun, with_flaw};
 use super::sets::ScenarioSet;
 use crate::arguments::SearchKind;
-use crate::bench::score::Catch;
+use crate::score::Catch;
 
 /// The result of one search for one flaw.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -129,7 +129,7 @@ fn find_catch(flaw: &Flaw, findings: &[(String, String)], control: &[(String, St
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::score::tests::run;
+    use crate::score::tests::run;
 
     #[test]
     fn an_oracle_that_also_fails_without_the_flaw_detects_nothing() {

@@ -6,7 +6,7 @@ use runner::error::CliError;
 use serde::Deserialize;
 use sorted::{Map, Set};
 
-use super::score::Score;
+use crate::score::Score;
 
 /// Remarks for the Markdown page, by flaw name, from the `--reasons` file.
 #[derive(Default, Deserialize)]
@@ -130,7 +130,7 @@ pub fn markdown(scores: &[Score], reasons: &Reasons, info: &BenchInfo<'_>) -> St
     let BenchInfo { command, commit, seeds, ranges, scenarios } = info;
     let mut page = format!(
         "# Flaw bench\n\nWritten by `{command}` at commit {commit}. Do not edit: the remarks come from\n\
-         `docs/measurements/flaw-bench.toml`.\n\n{}.\n\n",
+         `benches/flaws/reasons.toml`.\n\n{}.\n\n",
         summary(scores)
     );
     page += "| ";
@@ -162,7 +162,7 @@ fn escape_cell(cell: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::score::tests::score;
+    use crate::score::tests::score;
 
     #[test]
     fn the_table_marks_ranges_without_a_detection_as_missed() {

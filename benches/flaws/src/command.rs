@@ -1,62 +1,62 @@
-//! `odradek flaws --bench`: measures how soon each historical flaw is detected.
+//! Runs the bench that the arguments select, and writes its table.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use plan::{Flaw, System};
+use plan::{Flaw, SEED_LIMIT, System};
 use runner::error::CliError;
 use runner::files::lines::json_line;
-use runner::{Status, build, shell_quote};
+use runner::{Status, shell_quote};
 
-use crate::arguments::{Flaws, SearchKind};
-use crate::bench::compare::CompareOptions;
-use crate::bench::parts::{BenchOptions, run_benches};
-use crate::bench::score::Score;
-use crate::bench::table::BenchInfo;
-use crate::bench::{Bench, compare, table};
-use crate::output;
+use crate::arguments::{Arguments, SearchKind};
+use crate::bench::Bench;
+use crate::compare::CompareOptions;
+use crate::parts::{BenchOptions, run_benches};
+use crate::score::Score;
+use crate::table::BenchInfo;
+use crate::{compare, table};
+use runner::files::output;
 
-pub const PAGE: output::Kind = output::Kind("a table of flaws", |file| {
-    output::start_of(file).trim_start_matches("# Flaw bench\n\nWritten by ").starts_with("`odradek flaws ")
+const PAGE: output::Kind = output::Kind("a table of flaws", |file| {
+    output::start_of(file).trim_start_matches("# Flaw bench\n\nWritten by ").starts_with("`flaw-bench ")
 });
 
-pub const ROWS: output::Kind =
+const ROWS: output::Kind =
     output::Kind("a table of flaws", |file| output::start_of(file).starts_with("{\"type\":\"searches\""));
 
 /// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
-pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
-    let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
+pub fn run(arguments: &Arguments) -> Result<Status, CliError> {
+    let out = &arguments.out;
     if let Some(budget) = arguments.cpu {
-        return compare_searches(arguments, budget, &out);
+        return compare_searches(arguments, budget, out);
     }
     // All input is checked before anything runs.
-    let flaws = select_flaws(&arguments.names, crate::brokers::kafka::SEED_RANGE_BENCH)?;
+    let flaws = select_flaws(&arguments.names, &[System::Kafka])?;
     let benches =
         flaws.into_iter().map(|(_, flaw)| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
-    let ranges = split(&arguments.seeds, arguments.ranges)?;
+    let seeds = arguments.first_seed..SEED_LIMIT.min(arguments.first_seed + arguments.seeds);
+    let ranges = split(&seeds, arguments.ranges)?;
     let reasons = match &arguments.reasons {
         Some(path) => table::reasons(path)?,
-        None => Some(Path::new("docs/measurements/flaw-bench.toml"))
+        None => Some(Path::new("benches/flaws/reasons.toml"))
             .filter(|path| path.exists())
             .map_or(Ok(Default::default()), table::reasons)?,
     };
     arguments.markdown.as_deref().map(|path| output::check(path, PAGE)).transpose()?;
-    let scores = run_benches(&benches, &BenchOptions { ranges: &ranges, arguments, out: &out })?;
-    let mut stdout = output::stdout();
-    if arguments.json {
-        scores.iter().try_for_each(|score| output::write_json(&mut stdout, score))?;
-    } else {
-        stdout.write_all(table::text(&scores).as_bytes())?;
-    }
+    let scores = run_benches(&benches, &BenchOptions { ranges: &ranges, arguments, out })?;
+    let text =
+        if arguments.json { scores.iter().map(json_line).collect::<Result<_, _>>()? } else { table::text(&scores) };
+    io::stdout().write_all(text.as_bytes())?;
     // Write the file last, so that the scores are printed even if this fails.
     if let Some(path) = &arguments.markdown {
         let info = BenchInfo {
             command: &command(arguments),
-            commit: build::commit(),
-            seeds: &format!("{}..{}", arguments.seeds.start, arguments.seeds.end),
+            commit: &commit(),
+            seeds: &format!("{}..{}", seeds.start, seeds.end),
             ranges: arguments.ranges,
             scenarios: benches.iter().map(|bench| bench.chaos.len()).max().unwrap_or(0),
         };
@@ -67,7 +67,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
 }
 
 /// Compares the searches at equal CPU time. Prints the table, and writes it to `out` as Markdown and as JSON Lines.
-fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<Status, CliError> {
+fn compare_searches(arguments: &Arguments, budget: Duration, out: &Path) -> Result<Status, CliError> {
     if budget.is_zero() {
         return Err(CliError::input("error: --cpu must be more than 0s"));
     }
@@ -80,8 +80,8 @@ fn compare_searches(arguments: &Flaws, budget: Duration, out: &Path) -> Result<S
     let rows = compare::compare(&flaws, &CompareOptions { searches: &searches, budget, arguments, out })?;
     let json: String = rows.iter().map(json_line).collect::<Result<_, _>>()?;
     let text = if arguments.json { json.clone() } else { compare::table::text(&rows, &searches) };
-    output::stdout().write_all(text.as_bytes())?;
-    let page = compare::table::markdown(&rows, &searches, &command(arguments), build::commit());
+    io::stdout().write_all(text.as_bytes())?;
+    let page = compare::table::markdown(&rows, &searches, &command(arguments), &commit());
     output::write(&rows_path, ROWS, &json)?;
     output::write(&page_path, PAGE, &page)?;
     Ok(Status::Good)
@@ -117,17 +117,26 @@ fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, CliError> 
     Ok((0..parts).map(|part| at(part)..at(part + 1)).collect())
 }
 
-fn command(arguments: &Flaws) -> String {
-    let mut args = vec!["odradek flaws".to_owned()];
+fn command(arguments: &Arguments) -> String {
+    let mut args = vec!["flaw-bench".to_owned()];
     args.extend(arguments.names.iter().map(|name| shell_quote(name)));
+    args.push(format!("--first-seed {}", arguments.first_seed));
     if let Some(budget) = arguments.cpu {
-        args.push(format!("--bench --cpu {}s --first-seed {}", budget.as_secs_f64(), arguments.first_seed));
+        args.push(format!("--cpu {}s", budget.as_secs_f64()));
         args.extend(arguments.search.iter().map(|search| format!("--search {}", search.name())));
     } else {
-        args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
+        args.push(format!("--seeds {}", arguments.seeds));
         args.push(format!("--ranges {}", arguments.ranges));
     }
     args.join(" ")
+}
+
+/// The commit of the clone in which the bench runs.
+fn commit() -> String {
+    match Command::new("git").args(["rev-parse", "--short=12", "HEAD"]).output() {
+        Ok(output) if output.status.success() => String::from_utf8_lossy(&output.stdout).trim().to_owned(),
+        _ => "unknown".to_owned(),
+    }
 }
 
 #[cfg(test)]

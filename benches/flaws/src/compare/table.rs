@@ -71,8 +71,8 @@ pub fn markdown(rows: &[Row], searches: &[SearchKind], command: &str, commit: &s
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::compare::attempt::Found;
-    use crate::bench::score::Catch;
+    use crate::compare::attempt::Found;
+    use crate::score::Catch;
 
     #[test]
     fn totals_count_detections_within_each_limit_and_the_fastest_gives_the_signature() {

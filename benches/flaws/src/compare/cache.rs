@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use ::plan::{Flaw, Plan};
+use ::plan::{Flaw, Plan, System};
 use outcome::{RunRecord, Verdict};
 use results::Key;
 use runner::error::CliError;
@@ -17,8 +17,10 @@ use search::Observation;
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 
-use crate::bench::score::findings;
-use crate::brokers::Profile;
+use crate::score::findings;
+
+/// The setting whose default depends on whether a Kafka plan has flaws.
+const KAFKA_VERSION: &str = "inter.broker.protocol.version";
 
 /// The result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -141,7 +143,14 @@ impl FlawRunner<'_> {
 
 /// Returns the plan with `flaw` switched on and nothing else changed, or `None` if its cluster cannot have the flaw.
 pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
-    let mut plan = (Profile::of(plan.system).prepare_for_flaw)(plan.clone(), flaw)?;
+    let mut plan = plan.clone();
+    if plan.system == System::Kafka {
+        if flaw.needs_controllers() && plan.cluster.controllers == 0 {
+            return None;
+        }
+        let version = plan.cluster.config.value(KAFKA_VERSION);
+        plan.cluster.config.set(KAFKA_VERSION, version);
+    }
     plan.cluster.flaws.push(flaw.name.to_owned());
     Some(plan)
 }
@@ -149,8 +158,7 @@ pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::brokers::kafka::KAFKA_VERSION;
-    use crate::input::examples::plan;
+    use crate::examples::plan;
 
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {

@@ -146,7 +146,7 @@ impl Score {
 #[cfg(test)]
 pub mod tests {
     use super::*;
-    use crate::input::examples::plan;
+    use crate::examples::plan;
 
     /// A run with these findings.
     pub fn run(findings: &[(&str, &str)]) -> Run {

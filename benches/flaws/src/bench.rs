@@ -1,21 +1,14 @@
-//! Measures which of Kafka's historical flaws the simulator detects, and after how many runs.
+//! Reads the scenarios that measure one of Kafka's flaws.
 //!
 //! For each flaw, the bench runs its directed scenario with and without the flaw, and the frozen chaos set with the
-//! flaw over disjoint ranges of seeds. A range stops at its first detection. Results are cached by plan and build, so
-//! an interrupted bench resumes. With `--cpu`, [`compare`] measures general searches instead.
-
-pub mod compare;
-pub mod parts;
-pub mod score;
-pub mod table;
+//! flaw over disjoint ranges of seeds. A range stops at its first detection.
 
 use std::path::{Path, PathBuf};
 
 use plan::{Flaw, Options};
 use runner::error::CliError;
+use runner::files::{input, output};
 use scenario::Scenario;
-
-use crate::{input, output};
 
 pub const PLAN: output::Kind = output::Kind("a plan", |file| plan::Plan::parse("", &output::text_of(file)).is_ok());
 
@@ -33,9 +26,14 @@ pub struct Bench {
 }
 
 /// Returns the plan of a scenario's first seed, unless it runs on an original.
-fn without_original(scenario: &Scenario) -> Result<plan::Plan, CliError> {
+pub fn without_original(scenario: &Scenario) -> Result<plan::Plan, CliError> {
     let plan = scenario.resolve(0, None)?;
-    crate::input::originals::refuse(&plan, "only the built-in ones have flaws", "move it out of the folder")?;
+    if plan.original.is_selected() {
+        return Err(CliError::input(format!(
+            "error: {} runs on an original broker, but only the built-in ones have flaws\nhelp: move it out of the folder",
+            plan.name
+        )));
+    }
     Ok(plan)
 }
 
@@ -79,7 +77,7 @@ impl Bench {
 }
 
 /// Lists the TOML files of a folder, sorted by name.
-fn files(folder: &Path) -> Result<Vec<PathBuf>, CliError> {
+pub fn files(folder: &Path) -> Result<Vec<PathBuf>, CliError> {
     let entries = std::fs::read_dir(folder).map_err(|error| CliError::file(folder, "read the folder", &error))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use outcome::Verdict;
@@ -11,15 +11,15 @@ use plan::{Flaw, Plan};
 use runner::directory::PLAN;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
+use runner::files::output;
 use runner::resume::key_of;
 use runner::{Job, Pool, Worker};
-use shrink::ShrinkTarget;
+use shrink::{Runner, Search, ShrinkTarget};
 use sorted::Map;
 
-use super::score::{Catch, Detection, RangeScore, Run, Score, Shrunk};
-use super::{Bench, DIRECTED_SEEDS};
-use crate::arguments::Flaws;
-use crate::{output, shrinking};
+use crate::arguments::Arguments;
+use crate::bench::{self, Bench, DIRECTED_SEEDS};
+use crate::score::{Catch, Detection, RangeScore, Run, Score, Shrunk};
 
 /// The file of finished runs.
 const RUNS: &str = "runs.jsonl";
@@ -31,7 +31,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub struct BenchOptions<'a> {
     /// The disjoint ranges of seeds to search.
     pub ranges: &'a [Range<u64>],
-    pub arguments: &'a Flaws,
+    pub arguments: &'a Arguments,
     /// The folder for results.
     pub out: &'a Path,
 }
@@ -197,7 +197,7 @@ impl PartRunner<'_> {
 
 /// Shrinks the first detection of every flaw.
 fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliError> {
-    let Flaws { jobs, timeout, attempts, .. } = *options.arguments;
+    let Arguments { jobs, timeout, attempts, .. } = *options.arguments;
     let mut cached = Map::new();
     let mut file = JsonLines::open(&options.out.join(SHRUNK), |it: Shrunk| {
         cached.insert(it.key.clone(), it);
@@ -212,12 +212,18 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         }
         errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
         let target = ShrinkTarget { wanted, schedules: 1 };
-        let (mut pool, shared) = (Pool::new(jobs), shrinking::Shared::new());
-        let mut search = shrinking::search(target, timeout, &mut pool, attempts, &shared, None)?;
+        let (mut pool, error) = (Pool::new(jobs), OnceLock::new());
+        let runners = pool.workers(attempts).iter_mut().map(|worker| Candidates { worker, timeout, error: &error });
+        let mut search = Search::new(target, runners.collect(), attempts)
+            .map_err(|error| CliError::input(format!("error: {error}")))?;
         let shrunk_plan = search.shrink(found.plan.clone());
+        drop(search);
+        if let Some(error) = error.into_inner() {
+            return Err(error);
+        }
         let path = options.out.join(score.flaw).join(PLAN);
-        output::check(&path, super::PLAN)?;
-        output::write(&path, super::PLAN, shrunk_plan.to_toml())?;
+        output::check(&path, bench::PLAN)?;
+        output::write(&path, bench::PLAN, shrunk_plan.to_toml())?;
         let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
         let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
         errln!("   {} faults are left; {}", shrunk.faults, path.display());
@@ -225,4 +231,24 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         score.shrunk = Some(shrunk);
     }
     Ok(())
+}
+
+/// Runs the candidates of shrinking in one worker.
+struct Candidates<'a> {
+    worker: &'a mut Worker,
+    timeout: Duration,
+    /// The first error of any worker.
+    error: &'a OnceLock<CliError>,
+}
+
+impl Runner for Candidates<'_> {
+    fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
+        match self.worker.run(&Job::new(plan, self.timeout)) {
+            Ok(report) => report.fails_with(wanted),
+            Err(error) => {
+                self.error.get_or_init(|| error);
+                false
+            }
+        }
+    }
 }

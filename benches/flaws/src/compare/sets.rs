@@ -2,14 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::System;
+use plan::{Options, System};
 use runner::error::CliError;
+use runner::files::input;
 use scenario::Scenario;
 
-use crate::arguments::{Changes, SearchKind, Variants};
-use crate::bench::files;
-use crate::brokers::Profile;
-use crate::input;
+use crate::arguments::SearchKind;
+use crate::bench::{files, without_original};
 
 /// The scenarios that one search runs for all flaws of one system, unchanged.
 pub struct ScenarioSet {
@@ -27,10 +26,8 @@ impl ScenarioSet {
         let is_file = path.extension().is_some_and(|extension| extension == "toml");
         for file in if is_file { vec![path.clone()] } else { files(&path)? } {
             let text = input::text(&file)?;
-            for scenario in
-                input::variants(&file, &Changes::default(), &Variants { variant: None, all_variants: false })?
-            {
-                let plan = crate::bench::without_original(&scenario)?;
+            for scenario in variants(&file.display().to_string(), &text)? {
+                let plan = without_original(&scenario)?;
                 if plan.system == system {
                     set.text += &text;
                     set.scenarios.push(scenario);
@@ -44,9 +41,24 @@ impl ScenarioSet {
     }
 }
 
+/// The default variant of a scenario, or all its variants if none is the default.
+fn variants(name: &str, text: &str) -> Result<Vec<Scenario>, CliError> {
+    let scenario = Scenario::parse_with(name, text, &Options::default())?;
+    if scenario.default_variant().is_some() || scenario.variants.is_empty() {
+        return Ok(vec![scenario]);
+    }
+    let mut all = Vec::new();
+    for variant in &scenario.variants {
+        let options = Options { variant: Some(variant.name.clone()), ..Options::default() };
+        all.push(Scenario::parse_with(name, text, &options)?);
+    }
+    Ok(all)
+}
+
 fn location(folder: &Path, system: System, search: SearchKind) -> PathBuf {
     match search {
-        SearchKind::Chaos => folder.join(Profile::of(system).chaos_scenarios),
+        SearchKind::Chaos if system == System::Kafka => folder.join("chaos"),
+        SearchKind::Chaos => folder.join(format!("{system}/chaos.toml")),
         SearchKind::Wide | SearchKind::Guided => folder.join("search"),
     }
 }

@@ -1,4 +1,4 @@
-//! Compares searches by the CPU time that each needs to detect a flaw (`flaws --bench --cpu`).
+//! Compares searches by the CPU time that each needs to detect a flaw (`--cpu`).
 //!
 //! A search is the same for all flaws of a system: it proposes plans without a flaw, and only the run switches the flaw
 //! on. Each worker process takes one flaw at a time.
@@ -24,16 +24,16 @@ use sorted::Map;
 use self::attempt::Attempt;
 use self::cache::{FlawRunner, RunStore};
 use self::sets::ScenarioSet;
-use crate::arguments::{Flaws, SearchKind};
+use crate::arguments::{Arguments, SearchKind};
 use crate::bench::PLAN;
-use crate::output;
+use runner::files::output;
 
 /// The settings of one comparison.
 pub struct CompareOptions<'a> {
     pub searches: &'a [SearchKind],
     /// The CPU time of one search for one flaw.
     pub budget: Duration,
-    pub arguments: &'a Flaws,
+    pub arguments: &'a Arguments,
     /// The folder for results.
     pub out: &'a Path,
 }
@@ -105,7 +105,7 @@ impl Comparison<'_> {
         flaw: &'static Flaw,
         sets: &[ScenarioSet],
     ) -> Result<Vec<Attempt>, CliError> {
-        let CompareOptions { budget, out, arguments: &Flaws { first_seed, timeout, .. }, .. } = *self.options;
+        let CompareOptions { budget, out, arguments: &Arguments { first_seed, timeout, .. }, .. } = *self.options;
         let key = |set: &ScenarioSet| {
             key_of(&format!("{} {} {first_seed} {budget:?} {}", flaw.name, set.search.name(), set.text), None)
         };
