@@ -56,8 +56,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     let allow = Allow::default().with(setup.system(), &arguments.allow);
     let allow = allow.map_err(|problem| CliError::input(format!("error: --allow: {problem}")))?;
     let options = VerdictOptions { allow, has_other_nodes: nodes.len() < setup.nodes().len() };
-    let listen =
-        |address| Control::listen_for(setup.system(), address, token, nodes.clone(), recorder.clone(), options);
+    let listen = |address| Control::listen(setup.system(), address, token, nodes.clone(), recorder.clone(), options);
     let control = arguments.control.map(listen);
     let mut control = control.transpose().map_err(to_cli_error)?;
     let data = DataDirectory::open(arguments.data.as_deref()).map_err(to_cli_error)?;

@@ -60,7 +60,7 @@ impl Control {
     ///
     /// # Errors
     /// If the address cannot be bound, or a required token is missing.
-    pub fn listen_for(
+    pub fn listen(
         system: System,
         address: SocketAddr,
         token: Option<String>,

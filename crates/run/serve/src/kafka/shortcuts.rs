@@ -1,29 +1,7 @@
 //! The methods of shared types that imply a Kafka cluster.
 
-use std::net::SocketAddr;
-
-use host::real::SharedRecorder;
-use plan::System;
-
 use super::probe::{ReadCheck, poll};
-use crate::control::Control;
 use crate::{ClusterSettings, DataDirectory, Layout, Node, Probe, ServeError};
-
-impl Control {
-    /// Starts listening at `address` for requests about the `nodes` of a Kafka cluster. Any address other than loopback
-    /// requires a `token`.
-    ///
-    /// # Errors
-    /// If the address cannot be bound, or a required token is missing.
-    pub fn listen(
-        address: SocketAddr,
-        token: Option<String>,
-        nodes: Vec<Node>,
-        recorder: SharedRecorder,
-    ) -> Result<Control, ServeError> {
-        Control::listen_for(System::Kafka, address, token, nodes, recorder, crate::control::VerdictOptions::default())
-    }
-}
 
 impl DataDirectory {
     /// Checks that a Kafka cluster may start on the directory, and records the cluster in the manifest. `nodes` are the nodes
