@@ -20,7 +20,7 @@ const LISTING: char = '/';
 /// The end of a name that stands for the existence, the type and the size of a path.
 pub const STATUS: char = '?';
 /// The status of a path that does not exist.
-const ABSENT: &str = "absent";
+pub const ABSENT: &str = "absent";
 /// The number of absent paths in a folder above which its listing stands for them. Each new file was absent before.
 const MAX_ABSENT: usize = 50;
 

@@ -28,7 +28,7 @@ pub use self::folder::{
     Folder, Root, TEMPORARY, cache_folder, has_dependencies, remove_folders_and_exit, volume_error,
 };
 pub use self::growth::{Growth, Usage};
-pub use self::inputs::{Input, hash, path_state, settled_version};
+pub use self::inputs::{ABSENT, Input, hash, path_state, settled_version};
 pub use self::installed::InstalledPaths;
 pub use self::locations::Locations;
 pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};

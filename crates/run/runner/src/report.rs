@@ -139,7 +139,7 @@ impl Report {
         }
     }
 
-    /// Hides the secrets in every text. The plan and the paths of the programs' files stay, since further runs depend on them.
+    /// Hides the secrets in every text. The plan and the paths of the programs' existing files stay, since further runs depend on them.
     pub(crate) fn hide_secrets(&mut self, masker: &Masker) {
         if masker.is_empty() && self.programs.is_none() {
             return;

@@ -136,8 +136,9 @@ impl EarlierRun {
     fn redact_trace(&self, masker: &Masker) -> Result<bool, CliError> {
         let path = self.folder.join(TRACE);
         let write_error = |error: std::io::Error| CliError::file(&path, "write", &error);
-        let file = std::fs::File::open(&path).map_err(|error| CliError::file(&path, "read", &error))?;
-        let reader = TraceReader::new(file).map_err(|error| CliError::invalid(&path, error))?;
+        // The trace is replaced, so it must not count as an input.
+        let bytes = peek(&path, u64::MAX).unwrap_or_default();
+        let reader = TraceReader::new(bytes.as_slice()).map_err(|error| CliError::invalid(&path, error))?;
         let mut header: Header = reader.header().clone();
         header.plan = Document::new(header.plan, &[]).masked();
         masker.hide_in(&mut header);

@@ -91,19 +91,24 @@ impl ProgramReport {
         Unmasked {
             plan: take(&mut self.plan),
             output: take(&mut self.output),
-            files: take(&mut self.summary.files),
+            files: take_existing(&mut self.summary.files),
             files_by_service: take(&mut self.files_by_service),
-            installed: take(&mut self.installed),
+            installed: take_existing(&mut self.installed),
         }
     }
 
     pub(crate) fn restore(&mut self, Unmasked { plan, output, files, files_by_service, installed }: Unmasked) {
         self.plan = plan;
         self.output = output;
-        self.summary.files = files;
+        self.summary.files.extend(files);
         self.files_by_service = files_by_service;
-        self.installed = installed;
+        self.installed.extend(installed);
     }
+}
+
+/// Leaves the paths that a program has looked for in vain, since it may have tried any text as a path.
+fn take_existing(paths: &mut Hashes) -> Hashes {
+    paths.extract_if(.., |_, state| state != processes::ABSENT).collect()
 }
 
 /// See [`ProgramReport::take_unmasked`].
