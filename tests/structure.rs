@@ -212,6 +212,13 @@ fn each_module_of_flows_uses_only_earlier_ones() {
     assert_layers("crates/check/flows/src", modules);
 }
 
+#[test]
+fn each_module_of_state_uses_only_earlier_ones() {
+    let modules =
+        "table fold causes text columns describe obstacles dialect explain difference divergence story stalls digest";
+    assert_layers("crates/check/state/src", modules);
+}
+
 /// `System::catalogue` is a method, so no import shows that it leads to the last module.
 #[test]
 fn no_module_before_plan_reaches_a_catalogue() {

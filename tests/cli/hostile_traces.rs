@@ -30,10 +30,11 @@ static VALID_TRACE: LazyLock<Vec<u8>> = LazyLock::new(|| {
 fn read_all(bytes: &[u8]) -> usize {
     let Ok(reader) = TraceReader::new(bytes) else { return 0 };
     let events: Vec<_> = reader.map_while(Result::ok).collect();
+    let system = state::system_of(&events);
     let mut state = ClusterState::default();
     for event in &events {
         state.apply(event);
-        assert!(!describe(&event.kind).is_empty());
+        assert!(!describe(system, &event.kind).is_empty());
     }
     if let Some(last) = events.last() {
         assert!(!Causes::new(&events).why(last.id).is_empty());

@@ -38,7 +38,7 @@ fn summary(event: &Event) -> &str {
 /// Describes the root cause of the event, which is the last line of `--why`.
 fn root_cause(outcome: &Outcome, event: &Event) -> String {
     let why = Causes::new(&outcome.events).why(event.id);
-    state::describe(&why.last().expect("the event itself at least").kind)
+    state::describe(state::system_of(&outcome.events), &why.last().expect("the event itself at least").kind)
 }
 
 #[test]

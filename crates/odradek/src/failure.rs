@@ -124,8 +124,9 @@ fn explain_violation(outcome: &Outcome) -> Option<String> {
     let signature = outcome.record.signature()?;
     let matches_signature = |event: &&trace::Event| matches!(&event.kind, EventKind::Violation { signature: found, .. } if found.as_str() == signature);
     let violation = outcome.events.iter().find(matches_signature)?;
-    let history = render_record_history(&outcome.events, violation.cause).unwrap_or_default();
-    Some(format!("{history}Why:\n{}", shorten(&state::explain_event(&outcome.events, violation.id)?)))
+    let system = state::system_of(&outcome.events);
+    let history = render_record_history(system, &outcome.events, violation.cause).unwrap_or_default();
+    Some(format!("{history}Why:\n{}", shorten(&state::explain_event(system, &outcome.events, violation.id)?)))
 }
 
 /// Leaves out the middle of a long chain. A service that sends one record after another has all of them in its chain.

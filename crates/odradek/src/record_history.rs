@@ -1,11 +1,12 @@
 //! Shows what readers did with the record behind a fact. The chain of causes ends at the record's producer, and so
 //! cannot explain an outcome that is missing.
 
+use plan::System;
 use trace::{Event, EventId, EventKind};
 
 /// Renders each poll of the record whose acknowledgement caused `fact`, with that reader's next commit past the record
 /// and its next stop. Returns `None` if no acknowledgement caused the fact.
-pub fn render_record_history(events: &[Event], fact: EventId) -> Option<String> {
+pub fn render_record_history(system: System, events: &[Event], fact: EventId) -> Option<String> {
     let find = |id| events.iter().find(|event| event.id == id);
     let acknowledgement = find(find(fact)?.cause)?;
     let EventKind::RecordAcked { partition, offset, .. } = acknowledgement.kind else { return None };
@@ -26,7 +27,7 @@ pub fn render_record_history(events: &[Event], fact: EventId) -> Option<String> 
     }
     history.sort_by_key(|event| event.id);
     history.dedup_by_key(|event| event.id);
-    let lines: String = history.into_iter().map(|event| state::format_event(event) + "\n").collect();
+    let lines: String = history.into_iter().map(|event| state::format_event(system, event) + "\n").collect();
     Some(match lines.is_empty() {
         true => format!("No service polled the record {partition}:{offset}.\n\n"),
         false => format!("The readers of the record {partition}:{offset}:\n{lines}\n"),

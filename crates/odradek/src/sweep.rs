@@ -70,7 +70,11 @@ pub fn assert_deterministic(cluster: &Cluster, seed: u64) {
     }
     let divergence = first.events.iter().zip(&second.events).find(|(one, other)| one != other);
     let difference = divergence.map_or("one run ends before the other".to_owned(), |(one, other)| {
-        format!("first   {}\nsecond  {}", state::format_event(one), state::format_event(other))
+        format!(
+            "first   {}\nsecond  {}",
+            state::format_event(plan.system, one),
+            state::format_event(plan.system, other)
+        )
     });
     panic!(
         "seed {seed} is not deterministic: two runs differ. A service may use the real clock, a thread, or \

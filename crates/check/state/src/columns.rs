@@ -19,9 +19,9 @@ impl Columns {
         columns
     }
 
-    /// Adds a row. Its cells are escaped by [`one_line`](crate::one_line).
+    /// Adds a row. Its cells are escaped by [`one_line`](crate::text::one_line).
     pub fn add(&mut self, row: impl IntoIterator<Item = String>) {
-        self.rows.push(row.into_iter().map(|cell| crate::one_line(&cell).into_owned()).collect());
+        self.rows.push(row.into_iter().map(|cell| crate::text::one_line(&cell).into_owned()).collect());
     }
 
     /// The table, with a line ending after each row.

@@ -6,21 +6,18 @@ use plan::System;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Phase};
 
-use crate::{Causes, describe_on, kafka, one_line, system_of};
+use crate::causes::{Causes, kafka};
+use crate::dialect::describe;
+use crate::text::one_line;
 
 /// Formats an event as one line with its id, time, node, description and cause.
-pub fn format_event(event: &Event) -> String {
-    format_event_on(System::default(), event)
-}
-
-/// Like [`format_event`], in the words of this system.
-pub fn format_event_on(system: System, event: &Event) -> String {
+pub fn format_event(system: System, event: &Event) -> String {
     let seconds = event.at as f64 / 1e9;
     let line = format!(
         "{:>8} {seconds:>12.6}s {:<18} {} (because of {})",
         event.id,
         event.node,
-        describe_on(system, &event.kind),
+        describe(system, &event.kind),
         event.cause
     );
     one_line(&line).into_owned()
@@ -28,13 +25,7 @@ pub fn format_event_on(system: System, event: &Event) -> String {
 
 /// Formats an event's causal chain, from the event back to the fault behind it. `None` if `events` does not contain the
 /// event.
-pub fn explain_event(events: &[Event], of: EventId) -> Option<String> {
-    explain_event_on(system_of(events), events, of)
-}
-
-/// Like [`explain_event`], in the words of this system.
-pub fn explain_event_on(system: System, events: &[Event], of: EventId) -> Option<String> {
-    let format_event = |event| format_event_on(system, event);
+pub fn explain_event(system: System, events: &[Event], of: EventId) -> Option<String> {
     let causes = Causes::new(events);
     let (chain, suspect) = causes.explain(of);
     if chain.is_empty() {
@@ -42,12 +33,12 @@ pub fn explain_event_on(system: System, events: &[Event], of: EventId) -> Option
     }
     let mut out = format_chain(system, events, &chain);
     if let Some(fault) = suspect {
-        out += &format!("the last fault before it:\n{}\n", format_event(fault));
+        out += &format!("the last fault before it:\n{}\n", format_event(system, fault));
     }
     for (proof, fault) in causes.other_evidence(of) {
-        out += &format!("and what else proves it:\n{}\n", format_event(proof));
+        out += &format!("and what else proves it:\n{}\n", format_event(system, proof));
         if fault.id != proof.id {
-            out += &format!("{}\n", format_event(fault));
+            out += &format!("{}\n", format_event(system, fault));
         }
     }
     Some(out)
@@ -67,7 +58,7 @@ fn format_chain(system: System, events: &[Event], chain: &[&Event]) -> String {
             continue;
         }
         out += &flush_transport(system, &mut transport);
-        out += &format!("{}\n", format_event_on(system, event));
+        out += &format!("{}\n", format_event(system, event));
     }
     out += &flush_transport(system, &mut transport);
     if !before.is_empty() && before.len() < chain.len() {
@@ -86,7 +77,7 @@ fn is_transport(kind: &EventKind) -> bool {
 fn flush_transport(system: System, transport: &mut Vec<&Event>) -> String {
     let text = match transport.as_slice() {
         [] => String::new(),
-        [one] => format!("{}\n", format_event_on(system, one)),
+        [one] => format!("{}\n", format_event(system, one)),
         [first, .., last] => {
             let nodes: Set<&str> = transport.iter().map(|event| event.node.as_str()).collect();
             let nodes = nodes.into_iter().collect::<Vec<_>>().join(", ");

@@ -2,10 +2,7 @@
 //!
 //! Fault triggers, oracles, `odradek show` and the visualizer share one fold, so they cannot disagree.
 
-mod activemq;
-mod blocked;
-mod causality;
-mod cluster;
+mod causes;
 mod columns;
 mod describe;
 mod dialect;
@@ -13,43 +10,39 @@ mod difference;
 mod digest;
 mod divergence;
 mod explain;
-mod kafka;
-mod key_frames;
-mod obstacle;
-mod program;
-mod queue;
-mod rabbitmq;
-pub mod resources;
-mod silence;
+mod fold;
+mod obstacles;
 mod stalls;
 pub mod story;
 mod table;
+#[cfg(test)]
+mod tests;
 mod text;
 
-pub use activemq::{SharedStore, limit_name};
-pub use blocked::{Blocked, OUTAGE_THRESHOLD_NS};
-pub use causality::{Causes, chain};
-pub use cluster::{ClusterState, FaultState, NodeState};
+pub use causes::{Causes, chain, may_silence};
 pub use columns::{Columns, SCREEN_WIDTH};
-pub use describe::{describe, describe_on};
-pub use dialect::system_of;
+pub use describe::activemq::limit_name;
+pub use describe::kafka::explain_error;
+pub use describe::program::{describe_program_warning, program_warning_help};
+pub use describe::resources;
+pub use dialect::{describe, system_of};
 pub use difference::{Change, difference};
-pub use digest::{Chapter, Digest, DigestBuilder, Line};
+pub use digest::DigestBuilder;
 pub use divergence::{Divergence, Side, StoryDivergence, divergence, story_divergence};
-pub use explain::{explain_event, explain_event_on, format_event, format_event_on};
-pub use kafka::{
-    BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember,
-    LISTED_WHEN_TRUNCATED, MAX_LISTED, MemberState, Membership, PartitionState, QuorumMember, ReplicaRole,
-    ReplicaState, Roles, SessionState, Transaction, is_internal, partition_for,
+pub use explain::{explain_event, format_event};
+pub use fold::kafka::{
+    BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember, MemberState,
+    Membership, PartitionState, QuorumMember, ReplicaRole, ReplicaState, Roles, SessionState, ShareGroup,
+    SharePartition, Transaction, gives_up, is_internal, partition_for,
 };
-pub use kafka::{ShareGroup, SharePartition, explain_error, gives_up};
-pub use key_frames::KeyFrames;
-pub use obstacle::Obstacle;
-pub use program::{describe_program_warning, program_warning_help};
-pub use queue::{
+pub use fold::queue::{
     BrokerView, PublisherState, QueueCluster, QueueConsumer, QueueCopy, QueueState, RaftGroup, RaftMember, Router,
     queue_change,
 };
-pub use silence::may_silence;
+pub use fold::{
+    Blocked, ClusterState, FaultState, KeyFrames, NodeState, OUTAGE_THRESHOLD_NS, ResourceState, SharedStore,
+};
+pub use obstacles::Obstacle;
+pub use story::{Chapter, Digest, Line};
 pub use table::{Hints, MixHasher, Table};
-pub use text::{is_error_line, is_unprintable, one_line, printable};
+pub use text::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_error_line, is_unprintable, one_line, printable};

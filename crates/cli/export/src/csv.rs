@@ -1,7 +1,7 @@
 //! Writes events as comma-separated values (RFC 4180), one per line.
 
 use plan::System;
-use state::{describe_on, one_line};
+use state::{describe, one_line};
 use trace::Event;
 
 /// The first line of the file, which names the columns.
@@ -10,7 +10,7 @@ pub const HEADER: &str = "id,at_ns,node,cause,kind,description,fields";
 /// Formats an event as a row. `fields` is the kind's JSON, as in the trace file.
 pub fn row(system: System, event: &Event) -> String {
     let fields = serde_json::to_string(&event.kind).expect("every kind of event can be written as JSON");
-    let [node, description, fields] = [event.node.as_str(), &describe_on(system, &event.kind), &fields].map(cell);
+    let [node, description, fields] = [event.node.as_str(), &describe(system, &event.kind), &fields].map(cell);
     format!("{},{},{node},{},{},{description},{fields}\r\n", event.id, event.at, event.cause, event.kind.name())
 }
 

@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use plan::System;
 use serde_json::json;
 use sorted::Map;
-use state::describe_on;
+use state::describe;
 use trace::{Event, EventId, EventKind, Name, Partition, Subsystem};
 
 use super::queue::{Depths, track_name};
@@ -128,7 +128,7 @@ impl<'a> Writer<'a> {
                 self.begin(event, Track::Partition(*partition), format!("follows {leader}, epoch {leader_epoch}"), None)
             }
             EventKind::QueueLeaderStarted { queue, .. } => {
-                self.begin(event, Track::Queue(*queue), describe_on(self.system, &event.kind), None)
+                self.begin(event, Track::Queue(*queue), describe(self.system, &event.kind), None)
             }
             EventKind::QueueLeaderStopped { queue } => self.end((node, Track::Queue(*queue))),
             EventKind::PrimaryChanged { is_primary: true } => self.begin(event, Track::Role, "primary".into(), None),
@@ -188,7 +188,7 @@ impl<'a> Writer<'a> {
     /// Ends an entry with the description of its event.
     fn arguments(&mut self, event: &Event) -> io::Result<()> {
         write!(self.out, r#","args":{{"event":{},"cause":{},"what":"#, event.id.0, event.cause.0)?;
-        serde_json::to_writer(&mut self.out, &describe_on(self.system, &event.kind))?;
+        serde_json::to_writer(&mut self.out, &describe(self.system, &event.kind))?;
         self.out.write_all(b"}}")
     }
 

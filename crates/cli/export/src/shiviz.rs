@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use plan::System;
 use serde_json::{Map, Value};
-use state::{describe_on, one_line};
+use state::{describe, one_line};
 use trace::{Event, EventId, Name};
 
 /// The regular expression that parses the log, written as its first line.
@@ -30,7 +30,7 @@ pub fn log(system: System, events: &[Event]) -> String {
         }
         let numbers: Map<String, Value> =
             clock.iter().map(|(node, count)| (node.to_string(), (*count).into())).collect();
-        let description = describe_on(system, &event.kind);
+        let description = describe(system, &event.kind);
         let (node, description) = (one_line(event.node.as_str()), one_line(&description));
         text += &format!("{node} {}\n{:.6}s {description}\n", Value::Object(numbers), event.at as f64 / 1e9);
         at_event.insert(event.id, (event.node, clock.clone()));

@@ -6,7 +6,7 @@
 
 use plan::System;
 use sorted::Map;
-use state::describe_on;
+use state::describe;
 use trace::{Event, EventId, EventKind, FrameInfo};
 
 use super::{escape_xml, nodes};
@@ -82,7 +82,7 @@ pub fn diagram(system: System, title: &str, events: &[Event]) -> String {
             "<circle class=\"{class}\" cx=\"{own_x}\" cy=\"{y}\" r=\"3\"><title>event {}, because of {}</title></circle>\n",
             event.id, event.cause
         );
-        let description = format!("{} {}", event.node, describe_on(system, &event.kind));
+        let description = format!("{} {}", event.node, describe(system, &event.kind));
         svg += &format!(
             "<text class=\"{class}\" x=\"{description_x}\" y=\"{}\">{}</text>\n",
             y + 4,

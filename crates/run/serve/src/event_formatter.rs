@@ -18,15 +18,16 @@ pub(crate) type EventLog = Box<dyn FnMut(&[Event]) -> Vec<String> + Send + Sync 
 
 /// Selects the events that matter to an operator, and formats each as a log line.
 pub struct EventFormatter {
+    system: System,
     pub(crate) log: EventLog,
     /// The time at which each recent refusal was logged, by its peer and reason.
     pub(crate) refusals: BTreeMap<(Name, Box<str>), u64>,
 }
 
 impl EventFormatter {
-    /// Creates a formatter that uses the words of `system`. The default suits Kafka and RabbitMQ.
+    /// Creates a formatter that uses the words of `system`.
     pub fn for_system(system: System) -> EventFormatter {
-        EventFormatter { log: (Profile::of(system).new_log)(), refusals: BTreeMap::new() }
+        EventFormatter { system, log: (Profile::of(system).new_log)(), refusals: BTreeMap::new() }
     }
 
     /// Formats the events as lines with the time since the start, the node and a message.
@@ -44,17 +45,21 @@ impl EventFormatter {
         self.refusals.retain(|_, at| event.at < *at + REFUSAL_INTERVAL_NS);
         let Entry::Vacant(entry) = self.refusals.entry((*peer, reason.clone())) else { return None };
         entry.insert(event.at);
-        Some(line(event, &describe(&event.kind)))
+        Some(line(event, &describe(self.system, &event.kind)))
     }
 }
 
 /// The lines for the starts and stops of nodes, and for the events for which `broker_message` returns a message.
-pub(crate) fn lines(events: &[Event], mut broker_message: impl FnMut(&EventKind) -> Option<String>) -> Vec<String> {
+pub(crate) fn lines(
+    system: System,
+    events: &[Event],
+    mut broker_message: impl FnMut(&EventKind) -> Option<String>,
+) -> Vec<String> {
     let mut message = |kind: &EventKind| match kind {
         EventKind::NodeStarted { .. }
         | EventKind::NodeStopped { .. }
         | EventKind::NodePanicked { .. }
-        | EventKind::FatalError { .. } => Some(describe(kind)),
+        | EventKind::FatalError { .. } => Some(describe(system, kind)),
         _ => broker_message(kind),
     };
     events.iter().filter_map(|event| Some(line(event, &message(&event.kind)?))).collect()

@@ -62,7 +62,7 @@ impl MessageHistory {
         let mut steps: Vec<HistoryStep> = life.steps.iter().map(|step| history_step(broker, life, step)).collect();
         // A loss can be decided by an event that names no message, such as a broker's stop.
         if let Some(event) = decisive.filter(|event| steps.iter().all(|step| step.event != event.id)) {
-            let text = state::describe_on(system, &event.kind);
+            let text = state::describe(system, &event.kind);
             steps.push(HistoryStep { event: event.id, at: event.at, node: event.node, text, is_failure: true });
             sorted::sort_by_key(&mut steps, |step| step.event);
         }

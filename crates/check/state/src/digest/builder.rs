@@ -4,11 +4,10 @@ use plan::FaultType;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Phase};
 
-use super::Digest;
 use super::changes::{ChapterChanges, Granularity};
-use crate::ClusterState;
+use crate::fold::ClusterState;
 use crate::stalls::Stalls;
-use crate::story::{FaultHeading, Statement, Story, StoryChapter, StoryLine};
+use crate::story::{Digest, FaultHeading, Statement, Story, StoryChapter, StoryLine};
 
 /// The heading of the current chapter.
 struct Heading {
@@ -109,7 +108,8 @@ impl DigestBuilder {
                 self.on_fault_began(event, *fault, *kind, *target, state);
             }
             EventKind::StepReached { step, is_before } => {
-                self.step = Some((event.id, format!(", {}", crate::program::describe_step(*step, *is_before))));
+                self.step =
+                    Some((event.id, format!(", {}", crate::describe::program::describe_step(*step, *is_before))));
             }
             EventKind::FaultEnded { fault } => {
                 let number = self.fault_numbers.get(fault).copied().unwrap_or(0);
@@ -188,7 +188,7 @@ impl DigestBuilder {
             self.changes.render(Granularity::Net, state).into_iter().map(|(_, statement)| statement).collect();
         for (at, index) in self.shown_notes.drain(..) {
             let text = self.notes.get(index as usize).map_or("", String::as_str);
-            let note = Statement::Note { index, text: crate::one_line(text).into_owned() };
+            let note = Statement::Note { index, text: crate::text::one_line(text).into_owned() };
             net.push(note.clone());
             lines.push(StoryLine::new(at, note));
         }

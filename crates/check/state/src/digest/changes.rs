@@ -4,13 +4,14 @@
 use sorted::Map;
 use trace::{Event, EventKind, Name};
 
+use super::activemq::ActiveMqChanges;
+use super::kafka::KafkaChanges;
+use super::program::ProgramChanges;
+use super::queue::QueueChanges;
 use super::reasons::BrokerReasons;
 use super::timeline::{Collapsible, Step, Timeline, collapse, group_by_burst};
-use crate::ClusterState;
-use crate::activemq::ActiveMqChanges;
-use crate::kafka::KafkaChanges;
-use crate::program::ProgramChanges;
-use crate::queue::QueueChanges;
+use crate::fold::ClusterState;
+use crate::fold::queue::PerBroker;
 use crate::story::Statement;
 
 /// The level of detail at which changes are rendered.
@@ -46,10 +47,32 @@ pub(crate) struct ChapterChanges {
     fatal: Map<Name, FatalExits>,
     pub programs: ProgramChanges,
     kafka: KafkaChanges,
-    pub queues: QueueChanges,
-    pub activemq: ActiveMqChanges,
+    queues: QueueChanges,
+    activemq: ActiveMqChanges,
     reasons: BrokerReasons,
 }
+
+/// The part that one queue broker has in a chapter.
+struct QueueBrokerPart {
+    /// Adds an event of the broker to the chapter.
+    record_change: fn(&mut ChapterChanges, &Event, &ClusterState),
+    /// See [`ChapterChanges::roles`]. `None` if the run has no queues.
+    roles: fn(&ChapterChanges, Name, &ClusterState) -> Option<Roles>,
+}
+
+/// The roles of a node for a chapter's heading, and those that only the story shows.
+type Roles = (String, String);
+
+static QUEUE_BROKERS: PerBroker<QueueBrokerPart> = PerBroker {
+    rabbitmq: QueueBrokerPart {
+        record_change: |changes, event, state| changes.queues.observe(event, state),
+        roles: |changes, target, state| (!state.queueing.queues.is_empty()).then(|| changes.queues.roles(target)),
+    },
+    activemq: QueueBrokerPart {
+        record_change: |changes, event, state| changes.activemq.observe(event, state),
+        roles: |_, target, state| Some((ActiveMqChanges::role(target, state), String::new())),
+    },
+};
 
 impl ChapterChanges {
     /// Starts the story and fixes the set of tracked processes. Nodes that first start later were added by a fault or
@@ -95,7 +118,7 @@ impl ChapterChanges {
     }
 
     fn on_queue_event(&mut self, event: &Event, state: &ClusterState) {
-        (state.queueing.broker().record_change)(self, event, state);
+        (QUEUE_BROKERS.of(&state.queueing).record_change)(self, event, state);
         self.reasons.observe(event);
     }
 
@@ -123,7 +146,8 @@ impl ChapterChanges {
 
     /// The roles of a fault's target for the heading, and those that only the story shows.
     pub fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
-        (state.queueing.broker().roles)(self, target, state).unwrap_or_else(|| self.kafka.roles(target, state))
+        (QUEUE_BROKERS.of(&state.queueing).roles)(self, target, state)
+            .unwrap_or_else(|| self.kafka.roles(target, state))
     }
 
     /// The chapter's lines with their times: programs, fatal errors, processes, then the broker's own changes.

@@ -1,7 +1,8 @@
 use trace::{BrokerList, Event, EventId, EventKind, GroupState, Name, Partition, Phase, StopReason};
 
-use super::{Digest, DigestBuilder};
-use crate::ClusterState;
+use super::DigestBuilder;
+use crate::fold::ClusterState;
+use crate::story::Digest;
 
 type NodeEvent = (&'static str, EventKind);
 

@@ -1,15 +1,12 @@
 //! Records how a value changes during a chapter, and groups changes that are close in time into bursts.
 
-use crate::story::Statement;
+use crate::story::{Statement, UNCHANGED};
 
 /// Changes within this window form a burst and share a line, such as an election and its immediate effects.
 const BURST_NS: u64 = 1_000_000_000;
 
 /// The most lines that one subject gets in a chapter. More are collapsed into one line with their count.
 const MAX_LINES: usize = 6;
-
-/// The summary of many changes that cancel each other out.
-pub(crate) const UNCHANGED: &str = "the same in the end";
 
 /// The content of a line that may stand for many.
 pub(crate) trait Collapsible {

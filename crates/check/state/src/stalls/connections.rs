@@ -5,9 +5,9 @@ use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, NodeName, broker_id};
 
 use super::{Activity, Key, Work};
-use crate::ClusterState;
 use crate::dialect::Dialect;
-use crate::obstacle::Diagnosis;
+use crate::fold::ClusterState;
+use crate::obstacles::Diagnosis;
 
 #[derive(Default)]
 pub(super) struct Connections {

@@ -5,9 +5,9 @@ use sorted::Map;
 use trace::{Name, NodeName, Resource, Usage};
 
 use super::{Key, SECOND};
-use crate::ClusterState;
-use crate::obstacle::Diagnosis;
-use crate::resources::{describe_amount, describe_exhaustion, describe_user, limiting_key};
+use crate::describe::resources::{describe_amount, describe_exhaustion, describe_user, limiting_key};
+use crate::fold::ClusterState;
+use crate::obstacles::Diagnosis;
 use crate::story::Statement;
 
 /// A shorter saturation is a burst, and gets no line.

@@ -6,6 +6,8 @@
 mod connections;
 mod errors;
 mod exhaustion;
+mod kafka;
+mod queue;
 mod rates;
 mod settings;
 
@@ -17,21 +19,19 @@ use self::connections::Connections;
 use self::errors::Errors;
 pub(crate) use self::errors::{ClientError, Operation};
 use self::exhaustion::Exhaustion;
+use self::kafka::KafkaActivities;
 use self::rates::Rates;
 use crate::dialect::Dialect;
-use crate::kafka::KafkaActivities;
-use crate::obstacle::Diagnosis;
+use crate::fold::{Blocked, ClusterState};
+use crate::obstacles::{Diagnosis, StopTimes};
 use crate::story::{Statement, Wait};
-use crate::{Blocked, ClusterState, MAX_LISTED, queue};
+use crate::text::MAX_LISTED;
 
 pub(crate) const SECOND: u64 = 1_000_000_000;
 /// A shorter wait gets no line. An ordinary failover takes less.
 const MIN_STALL_NS: u64 = 10 * SECOND;
 /// A shorter wait is not diagnosed, which keeps the samples of a healthy run cheap.
 const MIN_DIAGNOSED_NS: u64 = 2 * SECOND;
-
-/// The time of each node's latest stop, in nanoseconds.
-pub(crate) type StopTimes = Map<Name, u64>;
 
 /// The kind of an activity.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -4,7 +4,7 @@ use plan::{Config, Kind, Plan, Scope, Value};
 use trace::{Name, NodeName};
 
 use super::{ClientError, Key, Operation};
-use crate::kafka::explain_error;
+use crate::describe::kafka::explain_error;
 use crate::story::{WaitSetting, wait_settings};
 
 /// The setting with the value that it has for an activity.

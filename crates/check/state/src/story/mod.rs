@@ -3,13 +3,15 @@
 mod harms;
 mod partitions;
 mod statement;
+mod text;
 
 use serde::{Deserialize, Serialize};
 
 pub use self::harms::{FateSummary, Wait, WaitSetting, wait_settings};
+pub(crate) use self::partitions::UNCHANGED;
 pub use self::partitions::{IsrChange, PartitionChange, PartitionSet};
 pub use self::statement::{FaultHeading, Statement};
-use crate::{Chapter, Digest, Line};
+pub use self::text::{Chapter, Digest, Line};
 
 /// The chapters of a run, between its title and its results.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -5,6 +5,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use trace::BrokerList;
 
+/// The summary of many changes that cancel each other out.
+pub(crate) const UNCHANGED: &str = "the same in the end";
+
 /// The partitions that share a line.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PartitionSet {
@@ -57,7 +60,7 @@ impl fmt::Display for PartitionChange {
             PartitionChange::Created => return f.write_str("created"),
             PartitionChange::Deleted => return f.write_str("deleted"),
             PartitionChange::Recreated => return f.write_str("deleted and created again"),
-            PartitionChange::Unchanged => return f.write_str(crate::digest::timeline::UNCHANGED),
+            PartitionChange::Unchanged => return f.write_str(UNCHANGED),
             PartitionChange::Updated { leader, epoch, isr } => (leader, epoch, isr),
         };
         if let Some(ids) = leader {

@@ -9,7 +9,7 @@ use runner::Status;
 use runner::error::CliError;
 use serde_json::{Value, json};
 use sorted::Map;
-use state::{Causes, Side, StoryDivergence, describe_on, divergence, format_event_on, story_divergence, system_of};
+use state::{Causes, Side, StoryDivergence, describe, divergence, format_event, story_divergence, system_of};
 use trace::{Event, Header};
 
 use crate::arguments::Diff;
@@ -85,7 +85,7 @@ pub fn print_difference(out: &mut impl Write, left: NamedTrace<'_>, right: Named
         writeln!(out, "{name} goes on with this event; its causes follow:")?;
         let causes = Causes::new(events).why(event.id);
         for link in causes.iter().take(MAX_CAUSES) {
-            writeln!(out, "   {}", format_event_on(system, link))?;
+            writeln!(out, "   {}", format_event(system, link))?;
         }
         if causes.len() > MAX_CAUSES {
             writeln!(out, "   ... and {} more causes", causes.len() - MAX_CAUSES)?;
@@ -113,7 +113,7 @@ pub fn print_difference(out: &mut impl Write, left: NamedTrace<'_>, right: Named
     writeln!(out, "the first difference in the story concerns {subject} (times and unrelated order are ignored):")?;
     for ((name, events), event) in [(left, one), (right, two)] {
         match event {
-            Some(event) => writeln!(out, "   {name:<8} {}", format_event_on(system_of(events), event))?,
+            Some(event) => writeln!(out, "   {name:<8} {}", format_event(system_of(events), event))?,
             None => writeln!(out, "   {name:<8} has no further event of it")?,
         }
     }
@@ -174,6 +174,6 @@ fn event_json(system: System, event: &Event) -> Value {
         "node": event.node,
         "cause": event.cause,
         "kind": event.kind,
-        "words": describe_on(system, &event.kind),
+        "words": describe(system, &event.kind),
     })
 }

@@ -7,7 +7,7 @@ use plan::System;
 use runner::Status;
 use runner::error::CliError;
 use sorted::{Map, Set};
-use state::{ClusterState, explain_event_on, format_event, format_event_on};
+use state::{ClusterState, explain_event, format_event};
 use trace::{Event, EventId, EventKind, Header};
 
 use crate::arguments::Show;
@@ -52,7 +52,7 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
     } else if has_event_filter {
         list_events(&mut out, arguments, system, &events)?;
     } else {
-        print_overview(&mut out, &header, &events)?;
+        print_overview(&mut out, system, &header, &events)?;
     }
     Ok(Status::Good)
 }
@@ -72,7 +72,7 @@ fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, 
     Ok(state)
 }
 
-fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), CliError> {
+fn print_overview(out: &mut impl Write, system: System, header: &Header, events: &[Event]) -> Result<(), CliError> {
     let title = format!("{}, seed {}; odradek {} ({})", header.scenario, header.seed, header.version, header.commit);
     writeln!(out, "{}", state::one_line(&title))?;
     let seconds = events.last().map_or(0.0, |event| event.at as f64 / 1e9);
@@ -108,7 +108,7 @@ fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Re
         _ => true,
     };
     for event in events.iter().filter(is_notable).filter(is_new) {
-        writeln!(out, "{}", format_event(event))?;
+        writeln!(out, "{}", format_event(system, event))?;
     }
     writeln!(out, "\nask further with --at T, --from T --to T, --node N, --kind K, --why EVENT or --why violation:1")?;
     if counts.contains_key("ProgramPrinted") {
@@ -142,7 +142,7 @@ fn list_events(out: &mut impl Write, arguments: &Show, system: System, events: &
         errln!("no such event");
     }
     for event in found {
-        writeln!(out, "{}", format_event_on(system, event))?;
+        writeln!(out, "{}", format_event(system, event))?;
     }
     Ok(())
 }
@@ -186,7 +186,7 @@ pub fn print_causes(out: &mut impl Write, system: System, events: &[Event], sele
         _ => selector.parse().map(EventId).map_err(|_| "expected an event number, violation:N or mark:NAME".to_owned()),
     };
     let event_id = event_id.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
-    match explain_event_on(system, events, event_id) {
+    match explain_event(system, events, event_id) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
         None => Err(CliError::input(format!("error: --why {selector}: event not found in the trace"))),
     }
@@ -233,7 +233,7 @@ fn print_unreached_mark(out: &mut impl Write, system: System, events: &[Event], 
         return Ok(());
     }
     writeln!(out, "these faults did not bring it about:")?;
-    faults.into_iter().try_for_each(|fault| writeln!(out, "{}", format_event(fault)))?;
+    faults.into_iter().try_for_each(|fault| writeln!(out, "{}", format_event(system, fault)))?;
     Ok(())
 }
 
@@ -262,7 +262,7 @@ mod tests {
             print_causes(&mut out, System::Kafka, &events(), selector).expect("the event is in the trace");
             String::from_utf8(out).expect("the output is UTF-8")
         };
-        let last = format!("the last fault before it:\n{}\n", format_event(&events()[3]));
+        let last = format!("the last fault before it:\n{}\n", format_event(System::Kafka, &events()[3]));
         assert!(causes("5").ends_with(&last), "{}", causes("5"));
         assert!(!causes("6").contains("the last fault"), "the fault is its cause: {}", causes("6"));
         assert!(!causes("2").contains("the last fault"), "there was none yet: {}", causes("2"));

@@ -1,8 +1,7 @@
 //! Evaluates the conditions on the use of network cards and disks.
 
 use plan::Function;
-use state::Obstacle;
-use state::resources::ResourceState;
+use state::{Obstacle, ResourceState};
 use trace::{Name, Resource};
 
 use super::View;

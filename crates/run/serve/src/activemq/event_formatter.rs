@@ -1,13 +1,13 @@
 //! Formats ActiveMQ's events as log lines: the lock, the primary, queues and topics, limits and clients' errors.
 
 use plan::System;
-use state::describe_on;
+use state::describe;
 use trace::EventKind;
 
 use crate::event_formatter::{EventLog, lines};
 
 pub(super) fn new_log() -> EventLog {
-    Box::new(|events| lines(events, log_message))
+    Box::new(|events| lines(System::ActiveMq, events, log_message))
 }
 
 /// The log message for an event, or `None` if the event is not logged.
@@ -25,5 +25,5 @@ fn log_message(kind: &EventKind) -> Option<String> {
         | EventKind::AmqpError { .. } => true,
         _ => false,
     };
-    is_logged.then(|| describe_on(System::ActiveMq, kind))
+    is_logged.then(|| describe(System::ActiveMq, kind))
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use plan::System;
 use state::describe;
 use trace::{Event, EventKind, Name, Partition, ZabRole};
 
@@ -9,7 +10,7 @@ use crate::event_formatter::{EventLog, line, lines};
 
 pub(super) fn new_log() -> EventLog {
     let mut leaders = LeaderLog::default();
-    Box::new(move |events| [lines(events, log_message), leaders.lines(events)].concat())
+    Box::new(move |events| [lines(System::Kafka, events, log_message), leaders.lines(events)].concat())
 }
 
 /// Follows the leaders of partitions.
@@ -89,7 +90,7 @@ pub(crate) fn log_message(kind: &EventKind) -> Option<String> {
         | EventKind::SessionLost { .. }
         | EventKind::LogsClosed
         | EventKind::ControllerElected { .. }
-        | EventKind::ControllerResigned { .. } => Some(describe(kind)),
+        | EventKind::ControllerResigned { .. } => Some(describe(System::Kafka, kind)),
         _ => None,
     }
 }
@@ -118,7 +119,7 @@ mod tests {
 
     #[test]
     fn topic_creation_and_leader_changes_are_grouped_into_one_line_each() {
-        let mut formatter = EventFormatter::for_system(plan::System::Kafka);
+        let mut formatter = EventFormatter::for_system(System::Kafka);
         let created: Vec<Event> = (0..20).map(|index| leadership_event(index, 1, 0)).collect();
         assert_eq!(formatter.lines(&created), ["    1.500s broker-1   creates orders: partitions 20"]);
         let shrunk = [leadership_event(3, 1, 0)];
@@ -134,13 +135,13 @@ mod tests {
 
     #[test]
     fn leaders_are_logged_after_a_restart() {
-        let line = EventFormatter::for_system(plan::System::Kafka).lines(&[leadership_event(3, 2, 7)]);
+        let line = EventFormatter::for_system(System::Kafka).lines(&[leadership_event(3, 2, 7)]);
         assert_eq!(line, ["    1.500s broker-1   orders/3: leader broker-2"]);
     }
 
     #[test]
     fn panics_are_logged_and_zab_proposals_are_not() {
-        let mut formatter = EventFormatter::for_system(plan::System::Kafka);
+        let mut formatter = EventFormatter::for_system(System::Kafka);
         assert!(formatter.lines(&[event(EventKind::ZabProposed { zxid: 1 })]).is_empty());
         let panicked = event(EventKind::NodePanicked { message: Name::new("broken") });
         assert_eq!(formatter.lines(&[panicked]), ["    1.500s broker-1   PANIC: broken"]);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use plan::System;
 use state::describe;
 use trace::{EventKind, Name, QuorumRole};
 
@@ -12,7 +13,7 @@ const SERVER_NAMED: &str = "amq.gen-";
 
 pub(super) fn new_log() -> EventLog {
     let mut queues = QueueLog::default();
-    Box::new(move |events| lines(events, |kind| queues.message(kind)))
+    Box::new(move |events| lines(System::RabbitMq, events, |kind| queues.message(kind)))
 }
 
 /// Follows the queues, so that a change that several nodes report is logged once.
@@ -41,7 +42,7 @@ impl QueueLog {
             | EventKind::MinorityPauseChanged { .. } => true,
             _ => false,
         };
-        is_logged.then(|| describe(kind))
+        is_logged.then(|| describe(System::RabbitMq, kind))
     }
 
     /// Returns false for a change that is older than the last one.

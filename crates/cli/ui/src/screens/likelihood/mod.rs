@@ -10,7 +10,7 @@ mod plot;
 use plan::keys::Section;
 use plan::{Duration, Plan, Reseed, System};
 use serde::Serialize;
-use state::describe_on;
+use state::describe;
 use trace::{Event, EventKind};
 
 pub use plot::text;
@@ -166,7 +166,7 @@ pub struct Likelihood {
 
 /// Formats an event on one line, with its time and node.
 fn format_event(system: System, event: &Event) -> String {
-    format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe_on(system, &event.kind))
+    format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe(system, &event.kind))
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ pub(crate) fn describe_kind(system: System, kind: &EventKind) -> String {
         K::ConnectFailed { peer, reason } => format!("no connection to {peer}: {}", spaced(reason)),
         K::NodeStopped { reason } => format!("stops: {}", spaced(reason)),
         K::RequestTimedOut { peer, api, .. } => format!("{api} request to {peer} timed out"),
-        _ => kafka::describe(kind).unwrap_or_else(|| state::describe_on(system, kind)),
+        _ => kafka::describe(kind).unwrap_or_else(|| state::describe(system, kind)),
     }
 }
 

@@ -1,0 +1,280 @@
+//! Lists the pending work of Kafka's producers, readers and retention, and finds what is in its way.
+
+use std::collections::VecDeque;
+
+use plan::{Duration, Plan, Scope};
+use sorted::{Map, Set};
+use trace::{Event, EventId, EventKind, Name, NodeName, Partition, StopReason, TransactionState, broker_name};
+
+use super::{Activity, ClientError, Key, Operation, SECOND, Work};
+use crate::fold::ClusterState;
+use crate::fold::kafka::{ClientState, PartitionState, ReplicaState};
+use crate::obstacles::Diagnosis;
+
+/// A broker first applies retention this long after its start (`log.initial.task.delay.ms`).
+const FIRST_RETENTION_NS: u64 = 30 * SECOND;
+
+/// A consumer group, or a consumer without one.
+#[derive(Default)]
+struct Reader {
+    nodes: Vec<Name>,
+    topics: Set<Name>,
+    is_standalone: bool,
+    /// Whether the reader is known to read past an open transaction.
+    reads_uncommitted: bool,
+}
+
+/// The retention by time of one partition.
+#[derive(Default)]
+struct Retention {
+    /// The high watermark at each sample, back to the newest one whose records must be gone.
+    high_watermarks: VecDeque<(u64, i64)>,
+    /// The batches with a timestamp in the future: by how many milliseconds, by offset.
+    future_batches: Map<i64, (u64, EventId)>,
+}
+
+pub(crate) struct KafkaActivities {
+    readers: Map<Name, Reader>,
+    /// For each topic whose records expire by time, the age at which they must be gone, in nanoseconds.
+    max_ages: Map<Name, u64>,
+    retentions: Map<Partition, Retention>,
+}
+
+impl KafkaActivities {
+    pub fn new(plan: &Plan) -> KafkaActivities {
+        let mut readers: Map<Name, Reader> = Map::new();
+        let consumers = plan.consumers.iter().filter(|it| !plan.topics.is_empty() && plan.program(&it.name).is_none());
+        for consumer in consumers.filter(|it| plan.share_group(&it.name).is_none()) {
+            let reader = readers.entry(Name::new(consumer.group.as_ref().unwrap_or(&consumer.name))).or_default();
+            reader.nodes.extend(plan.group(&consumer.name).iter().flatten().map(Name::from));
+            reader.topics.extend(consumer.topics.iter().map(Name::from));
+            reader.is_standalone = consumer.group.is_none();
+            reader.reads_uncommitted = consumer.config.text("isolation.level").as_deref() != Some("read_committed");
+        }
+        let max_age = |topic: &plan::Topic| {
+            let config = topic.effective_config(&plan.cluster);
+            let deletes = config.text("cleanup.policy")?.contains("delete") && plan.versions(topic).count() == 1;
+            let retention_ms = u64::try_from(config.integer("retention.ms")).ok().filter(|_| deletes)?;
+            let interval = plan.cluster.broker_config(1).duration("log.retention.check.interval.ms").nanos();
+            let max_age = retention_ms.checked_mul(1_000_000)?.checked_add(interval.max(FIRST_RETENTION_NS))?;
+            (max_age < 24 * 3600 * SECOND).then(|| (Name::new(&topic.name), max_age))
+        };
+        KafkaActivities { readers, max_ages: plan.topics.iter().filter_map(max_age).collect(), retentions: Map::new() }
+    }
+
+    /// Records an event, and returns the error that it gives a client.
+    pub fn observe(&mut self, event: &Event) -> Option<ClientError> {
+        let (subject, operation, error) = match event.kind {
+            EventKind::ProduceRefused { partition, error } => (partition.topic, Operation::RefusedWrite, error),
+            EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
+                (partition.topic, Operation::FailedWrite, error)
+            }
+            EventKind::CommitFailed { group, error, .. } => (group, Operation::Commit, error),
+            EventKind::FetchStopped { error, .. } => (event.node, Operation::Fetch, error),
+            EventKind::ClientFailed { error } => (event.node, Operation::Fatal, error),
+            EventKind::BatchTimestamped { partition, base_offset, age_ms, .. }
+                if age_ms < -1_000 && self.max_ages.contains_key(&partition.topic) =>
+            {
+                let batches = &mut self.retentions.entry(partition).or_default().future_batches;
+                batches.insert(base_offset, (age_ms.unsigned_abs(), event.id));
+                return None;
+            }
+            _ => return None,
+        };
+        Some(ClientError { subject, operation, error })
+    }
+
+    pub fn list(&mut self, state: &ClusterState, activities: &mut Vec<Activity>) {
+        for (node, client) in state.clients.iter() {
+            list_writes(*node, client, state.at, activities);
+        }
+        // The plan does not have the groups of programs.
+        for (name, group) in state.groups.iter().filter(|(name, _)| !state.share_groups.contains_key(*name)) {
+            if self.readers.get(name).is_none_or(|reader| reader.nodes.is_empty()) {
+                let topics = group.committed.keys().map(|partition| partition.topic);
+                self.readers.entry(*name).or_default().topics.extend(topics);
+            }
+        }
+        for (name, reader) in &self.readers {
+            reader.topics.iter().for_each(|topic| reader.list(*name, *topic, state, activities));
+        }
+        for (topic, max_age) in &self.max_ages {
+            for (partition, log) in leader_logs(state, *topic) {
+                let marks = &mut self.retentions.entry(partition).or_default().high_watermarks;
+                marks.push_back((state.at, log.high_watermark));
+                while marks.get(1).is_some_and(|(at, _)| state.at - at >= *max_age) {
+                    marks.pop_front();
+                }
+                if marks.front().is_some_and(|(at, offset)| state.at - at >= *max_age && log.log_start < *offset) {
+                    activities.push(Activity::new(key(*topic, Work::Delete, partition), log.log_start.unsigned_abs()));
+                }
+            }
+        }
+    }
+
+    pub fn diagnose(&self, key: &Key, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
+        let partition = key.partition.map(|index| Partition { topic: key.target, index });
+        match key.work {
+            Work::Write => diagnose_write(partition?, plan, state),
+            Work::Send => diagnose_slow_writes(key, state),
+            Work::Delete => state.diagnose_leader(partition?).or_else(|| self.diagnose_retention(partition?, state)),
+            _ => {
+                let reader = self.readers.get(&key.subject)?;
+                let mut partitions = leader_logs(state, key.target).map(|(partition, _)| partition);
+                match partition {
+                    Some(partition) => reader.diagnose(key.subject, partition, plan, state),
+                    None => partitions.find_map(|partition| reader.diagnose(key.subject, partition, plan, state)),
+                }
+            }
+        }
+    }
+
+    /// A segment is deleted only when its newest timestamp has expired, and never before an older segment.
+    fn diagnose_retention(&self, partition: Partition, state: &ClusterState) -> Option<Diagnosis> {
+        let (retention, log) = (self.retentions.get(&partition)?, state.partitions.get(&partition)?.leading_replica()?);
+        let expired = log.log_start..retention.high_watermarks.front()?.1;
+        Some(match retention.future_batches.iter().find(|(offset, _)| expired.contains(offset)) {
+            Some((offset, (ahead_ms, event))) => {
+                let ahead = Duration::from_millis((ahead_ms + 500) / 1_000 * 1_000);
+                let words = format!(
+                    "offset {offset} of {partition} has a timestamp {ahead} in the future, so no later segment is deleted"
+                );
+                Diagnosis::new(*event, words).decided_by(Scope::Topic, "message.timestamp.after.max.ms")
+            }
+            None => Diagnosis::new(log.event, format!("the oldest segment of {partition} also has newer records"))
+                .decided_by(Scope::Topic, "segment.ms"),
+        })
+    }
+
+    /// Names the members that own a topic's partitions, if the group has others too.
+    pub fn describe_owners(&self, key: &Key, state: &ClusterState) -> Option<String> {
+        let members = &state.groups.get(&key.subject)?.members;
+        let owners = members.values().filter(|member| member.assigned.iter().any(|it| it.topic == key.target));
+        let owners: Vec<&str> = owners.map(|member| member.client.as_str()).collect();
+        (1..members.len())
+            .contains(&owners.len())
+            .then(|| format!("of {} members, only {} can read it", members.len(), owners.join(", ")))
+    }
+}
+
+impl Reader {
+    fn list(&self, name: Name, topic: Name, state: &ClusterState, activities: &mut Vec<Activity>) {
+        let (mut done, mut arrived) = (0, 0);
+        for (partition, log) in leader_logs(state, topic) {
+            let committed = state.groups.get(&name).and_then(|group| group.committed.get(&partition));
+            let clients = self.nodes.iter().filter_map(|node| state.clients.get(node)?.partitions.get(&partition));
+            let offset = clients.map(|it| it.processed_to).chain(committed.map(|it| it.offset)).max().unwrap_or(0);
+            let (offset, end) =
+                (offset.min(log.high_watermark).max(0).unsigned_abs(), log.high_watermark.max(0).unsigned_abs());
+            activities.extend((offset < end).then(|| Activity::new(key(name, Work::Read, partition), offset)));
+            (done, arrived) = (done + offset, arrived + end);
+        }
+        let key = Key { subject: name, work: Work::Process, target: topic, partition: None, node: None };
+        activities.extend((done < arrived).then(|| Activity { arrived, ..Activity::new(key, done) }));
+    }
+
+    fn diagnose(&self, name: Name, partition: Partition, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
+        let of_members = match self.is_standalone {
+            true => self.nodes.iter().find_map(|node| state.diagnose_node(*node)),
+            false => state.diagnose_offsets_topic(name, plan).or_else(|| state.diagnose_reader(name, partition)),
+        };
+        let uses_consumer_protocol = || {
+            plan.consumers.iter().any(|it| it.group.as_deref() == Some(name.as_str()) && it.uses_consumer_protocol())
+        };
+        let of_members = of_members.map(|diagnosis| match diagnosis.setting {
+            Some((_, "session.timeout.ms")) if uses_consumer_protocol() => {
+                diagnosis.decided_by(Scope::Broker, "group.consumer.session.timeout.ms")
+            }
+            _ => diagnosis,
+        });
+        let of_transaction = || {
+            let mut open = state.transactions.iter().filter(|(_, it)| it.state == TransactionState::Ongoing);
+            let (id, transaction) =
+                open.find(|(_, it)| it.partitions.contains(&partition) && state.at - it.began > 2 * SECOND)?;
+            let words = format!("the transaction of {id} is open, and read_committed readers wait for its end");
+            Some(Diagnosis::new(transaction.event, words).decided_by(Scope::Producer, "transaction.timeout.ms"))
+        };
+        of_members
+            .or_else(|| state.diagnose_leader(partition))
+            .or_else(|| of_transaction().filter(|_| !self.reads_uncommitted))
+    }
+}
+
+/// Lists the partitions for which a producer waits, and its pending records in each topic.
+fn list_writes(node: Name, client: &ClientState, now: u64, activities: &mut Vec<Activity>) {
+    if client.partitions.iter().all(|(_, counters)| counters.blocked.current_duration(now) == 0) {
+        return;
+    }
+    let service = Name::new(NodeName::of(node).group());
+    let mut topics: Map<Name, Activity> = Map::new();
+    for (partition, counters) in client.partitions.iter() {
+        let key = Key { node: Some(node), ..key(service, Work::Write, *partition) };
+        if let waited @ SECOND.. = counters.blocked.current_duration(now) {
+            activities.push(Activity::since(key, now - waited));
+        }
+        let key = Key { work: Work::Send, partition: None, ..key };
+        let sending = topics.entry(partition.topic).or_insert_with(|| Activity::sending(key, 0));
+        sending.done += counters.acked;
+        sending.arrived += counters.acked;
+        sending.add_writes(&counters.blocked, now);
+    }
+    activities.extend(topics.into_iter().map(|(_, sending)| sending).filter(|sending| sending.arrived > sending.done));
+}
+
+/// Finds the slow replica of the partition in which a producer has the most pending records.
+fn diagnose_slow_writes(key: &Key, state: &ClusterState) -> Option<Diagnosis> {
+    let partitions = state.clients.get(&key.node?)?.partitions.iter().filter(|(it, _)| it.topic == key.target);
+    let (partition, _) = partitions.max_by_key(|(_, counters)| counters.blocked.pending())?;
+    let stored = state.partitions.get(partition)?;
+    let (id, (event, problem)) = stored.isr.iter().find_map(|id| Some((id, state.node_problem(broker_name(id))?)))?;
+    let role = if stored.leader == Some(id) { "the leader" } else { "a follower in the ISR" };
+    let words = format!("each write waits for {}, {role}, which {problem}", broker_name(id));
+    Some(Diagnosis::new(event, words))
+}
+
+fn diagnose_write(partition: Partition, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
+    state
+        .diagnose_leader(partition)
+        .or_else(|| state.diagnose_isr(partition, plan))
+        .or_else(|| diagnose_follower(partition, plan, state))
+        .or_else(|| diagnose_former_replica(partition, state))
+}
+
+/// A follower leaves the ISR when it has lagged for too long, or earlier if its session ends first.
+fn diagnose_follower(partition: Partition, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
+    const MAX_LAG: &str = "replica.lag.time.max.ms";
+    let mut followers = state.partitions.get(&partition)?.isr.iter().map(broker_name);
+    let (follower, (event, problem)) = followers.find_map(|it| Some((it, state.node_problem(it)?)))?;
+    let words = format!("{follower} {problem}, and acks=all waits until it has left the ISR of {partition}");
+    let config = plan.cluster.broker_config(1);
+    let session = state.session_setting();
+    let ends_session = state.is_silent(follower) && config.duration(session) <= config.duration(MAX_LAG);
+    Some(Diagnosis::new(event, words).decided_by(Scope::Broker, if ends_session { session } else { MAX_LAG }))
+}
+
+/// The partition works again, but a request that was sent to its former leader stays in flight until it times out.
+fn diagnose_former_replica(partition: Partition, state: &ClusterState) -> Option<Diagnosis> {
+    let stored = state.partitions.get(&partition)?;
+    let mut former = stored.assignment.iter().filter(|id| !stored.isr.contains(*id)).map(broker_name);
+    let (broker, (event, problem)) = former.find_map(|it| Some((it, state.node_problem(it)?)))?;
+    // The connections of a process that has ended are reset at once.
+    let has_crashed = state.nodes.get(&broker)?.stopped == Some(StopReason::Crash);
+    if has_crashed {
+        return None;
+    }
+    let words = format!("{broker} {problem}, and a request to it gets no response");
+    Some(Diagnosis::new(event, words).decided_by(Scope::Producer, "request.timeout.ms"))
+}
+
+fn key(subject: Name, work: Work, partition: Partition) -> Key {
+    Key { subject, work, target: partition.topic, partition: Some(partition.index), node: None }
+}
+
+/// The log of each partition of a topic: the leader's, or without a leader the longest.
+fn leader_logs(state: &ClusterState, topic: Name) -> impl Iterator<Item = (Partition, &ReplicaState)> {
+    fn log(stored: &PartitionState) -> Option<&ReplicaState> {
+        stored.leading_replica().or_else(|| stored.replicas.values().max_by_key(|replica| replica.high_watermark))
+    }
+    let partitions = state.partitions.range(Partition { topic, index: 0 }..=Partition { topic, index: i32::MAX });
+    partitions.filter(|(_, stored)| !stored.deleted).filter_map(|(partition, stored)| Some((*partition, log(stored)?)))
+}
