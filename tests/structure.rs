@@ -219,6 +219,13 @@ fn each_module_of_state_uses_only_earlier_ones() {
     assert_layers("crates/check/state/src", modules);
 }
 
+#[test]
+fn each_module_of_deployment_uses_only_earlier_ones() {
+    let modules = "message paths input environment_names syntax edit origin settings shell table part \
+                   kafka rabbitmq activemq deployment reader application formats read";
+    assert_layers("crates/config/deployment/src", modules);
+}
+
 /// `System::catalogue` is a method, so no import shows that it leads to the last module.
 #[test]
 fn no_module_before_plan_reaches_a_catalogue() {

@@ -2,26 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 
 use serde::Serialize;
 
 use crate::edit::{Operation, Operations};
-
-/// A line of a file.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
-pub struct Location {
-    /// The path, as the user gave it.
-    pub file: Arc<str>,
-    /// The line, from 1.
-    pub line: usize,
-}
-
-impl fmt::Display for Location {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}:{}", self.file, self.line)
-    }
-}
+use crate::message::Location;
 
 /// The origin of a value.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -204,50 +189,5 @@ impl Edit {
     /// An edit that a person has to make.
     pub fn new(location: Location, kind: EditKind, text: impl Into<String>) -> Edit {
         Edit { location, kind, text: text.into(), operations: Operations::default() }
-    }
-}
-
-/// An error or a remark about a line. It quotes no value that could be a secret.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, thiserror::Error)]
-#[error("{location}: {text}{}", help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default())]
-pub struct Message {
-    /// The line concerned.
-    pub location: Location,
-    /// The statement, without a full stop.
-    pub text: String,
-    /// The action that the user can take.
-    pub help: Option<String>,
-    /// The setting of durability, replication or timeouts that a run ignores, if the remark is about one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ignored_setting: Option<Box<str>>,
-}
-
-impl Message {
-    /// The argument of [`Message::ignoring`] for a configuration that is not read, and so may have any setting.
-    pub(crate) const UNREAD_SETTINGS: &str = "an unread configuration";
-
-    /// A message without help.
-    pub fn new(location: Location, text: impl Into<String>) -> Message {
-        Message { location, text: text.into(), help: None, ignored_setting: None }
-    }
-
-    /// Marks the remark as being about a setting without which no run passes.
-    pub fn ignoring(self, setting: &str) -> Message {
-        Message { ignored_setting: Some(setting.into()), ..self }
-    }
-
-    /// As [`Message::ignoring`], if the name shows that the setting affects durability, replication or timeouts.
-    pub fn about_setting(self, name: &str) -> Message {
-        if plan::settings::affects_guarantees(name) { self.ignoring(name) } else { self }
-    }
-
-    /// The remark's entry in `expect.ignored_settings`.
-    pub fn ignored_entry(&self) -> Option<String> {
-        Some(format!("{} ({})", self.ignored_setting.as_ref()?, self.location))
-    }
-
-    /// Adds the action that the user can take.
-    pub fn help(self, help: impl Into<String>) -> Message {
-        Message { help: Some(help.into()), ..self }
     }
 }

@@ -4,7 +4,7 @@ use std::io::{BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use deployment::application::{Application, EntryKind, Machine, MissingCommand, SECRETS_FOLDER, listed_files};
+use deployment::application::{Application, EntryKind, Machine, MissingCommand, SECRETS_FOLDER};
 use deployment::{Input, Options};
 use learn::samples::Sample;
 use plan::Problem;
@@ -110,7 +110,7 @@ fn inputs(paths: &[PathBuf], options: &Options) -> Result<Vec<Input>, CliError> 
             });
             continue;
         }
-        if let listed @ [_, ..] = &listed_files(path, &Disk, options)[..] {
+        if let listed @ [_, ..] = &deployment::listed_files(path, &Disk, options)[..] {
             files.extend_from_slice(listed);
             continue;
         }

@@ -4,21 +4,21 @@ use std::collections::BTreeSet;
 
 use super::{Cluster, Destination, Name, Part};
 use crate::kafka::Storage;
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{Location, Message, Origin, Sourced};
 
 /// Completes the part of the chosen cluster. Parts with the same name share no store, or they would be one.
-pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
+pub(crate) fn combine(parts: Vec<Part>, remarks: &mut Remarks<'_>) -> Result<Cluster, Message> {
     let second = parts.get(1).and_then(|part| part.name.origin.location().cloned());
     let Ok([part]) = <[Part; 1]>::try_from(parts) else {
-        let location = second.unwrap_or_else(|| reader.first_location());
+        let location = second.unwrap_or_else(|| remarks.first_location.clone());
         return Err(Message::new(location, "two brokers with this name share no store").help("assess each by itself"));
     };
     let destinations = destinations(&part);
     let Part { version, mut brokers, no_standby, store, storage, mut settings, .. } = part;
     if let Some(reason) = no_standby.filter(|_| brokers.value > 1) {
         brokers = Sourced { value: 1, origin: Origin::Line(reason.location.clone()), site: None };
-        reader.warnings.push(reason);
+        remarks.warnings.push(reason);
     }
     remove_repetitions(&mut settings);
     Ok(Cluster {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Setting, Store, pattern};
 use crate::kafka::Storage;
-use crate::reader::ClusterPart;
+use crate::part::ClusterPart;
 use crate::{Location, Message, Origin, Sourced};
 
 /// A whole cluster, since ActiveMQ takes its configuration from one file.

@@ -11,13 +11,14 @@ use std::path::{Path, PathBuf};
 
 use plan::{Problem, ServerPreset, System};
 
-pub(crate) use self::cluster::{ClusterTables, Table};
+pub(crate) use self::cluster::ClusterTables;
 use self::images::ContainerSpec;
 pub use self::images::{FoundImage, WantedImage};
 pub(crate) use self::startup::{Startup, health_command};
-pub use crate::formats::compose::application::contents::SECRETS_FOLDER;
-pub use crate::formats::compose::listed_files;
-use crate::{Files, Input, Location, Message, Options};
+use crate::{Files, Location, Message};
+
+/// The folder of those that are declared as secrets, which the user writes.
+pub const SECRETS_FOLDER: &str = "scenarios/secrets";
 
 /// Gives access to the machine on which the application's programs will run.
 pub trait Machine: Files {
@@ -130,14 +131,6 @@ pub struct MissingCommand {
 }
 
 impl Application {
-    /// Merges at least one compose file, as `docker compose -f` does.
-    ///
-    /// # Errors
-    /// If a file is invalid or no compose file, or [`Options::cluster`] names a broker that is not in it.
-    pub fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -> Result<Application, Message> {
-        crate::formats::compose::application::read(inputs, machine, options)
-    }
-
     /// The kind of broker, if the application has one.
     pub fn system(&self) -> Option<System> {
         self.cluster.as_ref().map(|cluster| cluster.system)

@@ -1,7 +1,8 @@
 //! Translates the order in which compose starts services into `depends_on`, `health` and `job`.
 
-use super::{Application, Component, Role, Table};
+use super::{Application, Component, Role};
 use crate::Message;
+use crate::table::Table;
 
 #[derive(Default, Debug)]
 pub(crate) struct Startup {

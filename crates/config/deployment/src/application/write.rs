@@ -6,8 +6,9 @@ use plan::ServerPreset;
 use plan::write::{key, string_array, text};
 
 use super::images::ContainerSpec;
-use super::{Application, Component, Process, Role, Server, Table};
-use crate::formats::compose::application::join;
+use super::{Application, Component, Process, Role, Server};
+use crate::paths::join;
+use crate::table::Table;
 
 const USAGE: &str = "\
 # Run the faults below:    odradek run THIS-FILE

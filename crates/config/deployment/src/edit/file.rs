@@ -5,18 +5,18 @@ use super::keyed::Keyed;
 use super::layout::Layout;
 use super::lines::LineChanges;
 use super::operation::{Operation, Step};
-use super::splice::{self, Splice, Text};
 use super::writer::{self, Copies};
 use super::{OVERLAP, Refusal};
+use crate::syntax::splice::{self, Splice, Text};
 use crate::{Location, Message};
 
 /// The error for an edit that cannot be applied.
-pub(super) fn refused(location: &Location, refusal: Refusal) -> Message {
+pub(crate) fn refused(location: &Location, refusal: Refusal) -> Message {
     Message::new(location.clone(), format!("this edit cannot be applied, because {refusal}")).help("make it by hand")
 }
 
 /// Returns the text after at least one operation. Each comes with the location of its edit.
-pub(super) fn apply(text: &str, operations: &[(&Location, &Operation)]) -> Result<String, Message> {
+pub(crate) fn apply(text: &str, operations: &[(&Location, &Operation)]) -> Result<String, Message> {
     let text = Text::new(text);
     let (mut lines, mut on_values) = (LineChanges::new(&text), Vec::new());
     for (location, operation) in operations {

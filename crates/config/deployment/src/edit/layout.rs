@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::fragment::{self, Fragment};
-use super::splice::Text;
 use super::style::Style;
 use super::{Refusal, scanner};
 use crate::syntax::embedded;
+use crate::syntax::splice::Text;
 use crate::syntax::yaml::Address;
 
 /// An index of [`Layout::values`]. A value comes after those that contain it.

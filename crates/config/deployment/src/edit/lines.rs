@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::Refusal;
 use super::keyed::Keyed;
-use super::splice::{Splice, Text};
+use crate::syntax::splice::{Splice, Text};
 
 const NO_LINE: Refusal = "the file does not have this line";
 

@@ -1,19 +1,17 @@
 //! Applies edits to the text of the user's files, in memory.
 //!
-//! Each [`Operation`] becomes [`splice`]s of the unchanged text, so no operation moves the target of another. Operations
+//! Each [`Operation`] becomes [`splice`](crate::syntax::splice)s of the unchanged text, so no operation moves the target of another. Operations
 //! on lines do so directly ([`lines`]). Those on YAML and JSON are first collected for each value ([`changes`]), and then
 //! written ([`writer`]) in the [`style`] and at the positions ([`layout`]) of the file.
 
 mod changes;
-mod file;
+pub(crate) mod file;
 mod fragment;
 mod keyed;
 mod layout;
 mod lines;
 mod operation;
 mod scanner;
-mod sources;
-pub(crate) mod splice;
 mod style;
 #[cfg(test)]
 mod tests;
@@ -21,10 +19,9 @@ mod writer;
 
 pub(crate) use self::operation::Operation;
 pub use self::operation::Operations;
-pub use self::sources::{EditedFile, Sources};
 
 /// The reason why an operation cannot be applied. It quotes nothing from the file.
-type Refusal = &'static str;
+pub(crate) type Refusal = &'static str;
 
 const OVERLAP: Refusal = "it overlaps another edit";
 const WRONG_TYPE: Refusal = "the file has a value of another type there";

@@ -39,7 +39,7 @@ impl Operations {
 /// gets an own entry. Any other change of an inherited value would have to copy it, and is refused.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Operation {
-    pub(super) file: Arc<str>,
+    pub file: Arc<str>,
     pub(super) step: Step,
 }
 

@@ -6,8 +6,8 @@ use super::changes::{Change, Changes};
 use super::fragment::{Action, Fragment};
 use super::keyed::Keyed;
 use super::layout::{Id, Kind, Layout, Written};
-use super::splice::{self, Splice};
 use super::{OVERLAP, Refusal};
+use crate::syntax::splice::{self, Splice};
 
 /// The texts of the new entries that follow the entry of each value.
 pub(super) type Copies = BTreeMap<Id, Keyed<String>>;

@@ -9,30 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::unknown::{detection, misspelling};
 use super::{File, KUBERNETES_FORMATS};
-use crate::reader::Reader;
-use crate::syntax::kubernetes::quote;
+use crate::formats::kubernetes_values::quote;
+use crate::reader::{ObjectId, Reader, kind_of};
 use crate::syntax::template::has_placeholder;
 use crate::syntax::yaml::Node;
-use crate::{FileSummary, Location, Message};
-
-/// Identifies an object by its line, kind and name. One line of JSON may have several objects.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ObjectId {
-    pub location: Location,
-    pub kind: Option<String>,
-    pub name: Option<String>,
-}
-
-impl ObjectId {
-    pub fn of(object: &Node) -> ObjectId {
-        let name = object.path(&["metadata", "name"]).and_then(Node::text);
-        ObjectId {
-            location: object.location.clone(),
-            kind: kind_of(object).map(str::to_owned),
-            name: name.map(str::to_owned),
-        }
-    }
-}
+use crate::{FileSummary, Message};
 
 /// The objects of a file that take effect.
 pub(crate) fn objects(documents: &[Node]) -> impl Iterator<Item = &Node> {
@@ -59,10 +40,6 @@ fn definitions(documents: &[Node]) -> impl Iterator<Item = &Node> {
         Some(items) if kind_of(document).is_some_and(|kind| kind.ends_with("List")) => items.items(),
         _ => std::slice::from_ref(document),
     })
-}
-
-pub(crate) fn kind_of(object: &Node) -> Option<&str> {
-    object.get("kind")?.text()
 }
 
 /// The group of an object's `apiVersion`, such as `apps`; empty for the core group.

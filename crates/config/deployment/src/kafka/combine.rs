@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use super::validation::Validator;
 use super::{Cluster, Part, created_topics, nodes, topics, version};
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{Message, Settings};
 
 /// Combines at least one part. Where parts disagree, the later one wins.
-pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
+pub(crate) fn combine(parts: Vec<Part>, remarks: &mut Remarks<'_>) -> Result<Cluster, Message> {
     let mut whole = merge(parts);
     created_topics::add(&mut whole);
-    whole.topics = topics::merge(std::mem::take(&mut whole.topics), &mut reader.warnings)?;
-    nodes::complete(&mut whole, reader)?;
+    whole.topics = topics::merge(std::mem::take(&mut whole.topics), remarks.warnings)?;
+    nodes::complete(&mut whole, remarks)?;
     let version = version::resolve(&mut whole)?;
 
-    let mut validator = Validator::new(reader.first_location());
+    let mut validator = Validator::new(remarks.first_location.clone());
     for node in &mut whole.nodes {
         validator.validate_node(node)?;
     }
@@ -28,7 +28,7 @@ pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Clust
     for consumer in &mut whole.consumers {
         validator.validate_client(consumer, plan::Scope::Consumer)?;
     }
-    validator.report(reader);
+    validator.report(remarks);
 
     let topics = topics::complete(&whole);
     Ok(Cluster {

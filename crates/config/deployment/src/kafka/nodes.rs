@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use plan::limits::NODES;
 
 use super::{Node, Part, Role, Storage, quorum};
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{EditKind, Location, Message, Origin, Settings, Sourced};
 
 const RACK: &str = "broker.rack";
@@ -13,8 +13,8 @@ const RACK: &str = "broker.rack";
 const USUAL_COUNT: u32 = 3;
 
 /// Ensures that there are brokers and metadata nodes, and moves the settings that describe nodes into their fields.
-pub(super) fn complete(whole: &mut Part, reader: &mut Reader<'_>) -> Result<(), Message> {
-    let fallback = reader.first_location();
+pub(super) fn complete(whole: &mut Part, remarks: &mut Remarks<'_>) -> Result<(), Message> {
+    let fallback = remarks.first_location.clone();
     if !whole.nodes.iter().any(|node| node.role.is_broker()) {
         let broker = assumed_broker(whole);
         whole.nodes.push(broker);
@@ -32,7 +32,7 @@ pub(super) fn complete(whole: &mut Part, reader: &mut Reader<'_>) -> Result<(), 
     quorum::complete(whole, &fallback)?;
     check_count(&whole.nodes, &fallback)?;
     check_ids(&whole.nodes, &fallback)?;
-    resolve_racks(&mut whole.nodes, &mut reader.warnings);
+    resolve_racks(&mut whole.nodes, remarks.warnings);
     Ok(())
 }
 

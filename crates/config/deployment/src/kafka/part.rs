@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Client, Node, Platform};
-use crate::reader::ClusterPart;
+use crate::part::ClusterPart;
 use crate::{Location, Settings, Sourced};
 
 /// The part of a cluster that one format describes. Its settings are as the real system gets them: under dotted names,

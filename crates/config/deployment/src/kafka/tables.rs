@@ -3,7 +3,7 @@
 use plan::{Scope, Value};
 
 use super::{Cluster, Role};
-use crate::application::Table;
+use crate::table::Table;
 use crate::{Message, Origin, Settings};
 
 const VERSION: &str = "inter.broker.protocol.version";

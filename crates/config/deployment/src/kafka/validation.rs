@@ -6,7 +6,7 @@ use plan::{ClientLibrary, Kind, Problem, Scope};
 use scenario::{Properties, Property};
 
 use super::{Client, Node, PartTopic, Role};
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::syntax::template::has_placeholder;
 use crate::{Location, Message, Origin, Settings, Sourced};
 
@@ -55,12 +55,12 @@ impl Validator {
         Ok(())
     }
 
-    pub fn report(self, reader: &mut Reader<'_>) {
+    pub fn report(self, remarks: &mut Remarks<'_>) {
         let remaining = |remarks: BTreeMap<SettingLine, Message>| {
             remarks.into_iter().filter(|(line, _)| !self.understood.contains(line)).map(|(_, message)| message)
         };
-        reader.ineffective.extend(remaining(self.ineffective));
-        reader.warnings.extend(remaining(self.warnings));
+        remarks.ineffective.extend(remaining(self.ineffective));
+        remarks.warnings.extend(remaining(self.warnings));
     }
 
     /// Returns whether the settings were read as librdkafka's.

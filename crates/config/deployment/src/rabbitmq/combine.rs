@@ -7,16 +7,16 @@ use super::settings::DEFAULT_TYPE;
 use super::{Cluster, Consumer, Declaration, Definitions, Part, PartQueue, Queue, QueueSites, QueueType, Topology};
 use super::{arguments, conflicts, dead_letters, policies, settings};
 use crate::kafka::Storage;
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{EditSite, Message, Origin, Settings, Sourced};
 
 /// Combines at least one part. The first version and number of nodes count, and the last line that gives a setting.
-pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Cluster, Message> {
+pub(crate) fn combine(parts: Vec<Part>, remarks: &mut Remarks<'_>) -> Result<Cluster, Message> {
     let lists_nodes = parts.iter().any(|part| part.unjoined.is_none() && part.nodes.is_some());
     if let Some(error) = parts.iter().find_map(|part| part.unjoined.clone()).filter(|_| !lists_nodes) {
         return Err(error);
     }
-    reader.warnings.extend(conflicts::warnings(&parts));
+    remarks.warnings.extend(conflicts::warnings(&parts));
     let mut all = Part::default();
     for mut part in parts {
         all.version = all.version.or(part.version);
@@ -33,7 +33,7 @@ pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Clust
     let loading_line = all.loaded_file.as_ref().and_then(|path| path.origin.location());
     if let Some(location) = loading_line.filter(|_| all.definitions.additions.is_none()) {
         let message = Message::new(location.clone(), "the definitions that this line loads were not found");
-        reader.warnings.push(message.help("pass the definitions file too"));
+        remarks.warnings.push(message.help("pass the definitions file too"));
     }
     let Part { version, nodes, storage, publishers, consumers, mut settings, mut definitions, .. } = all;
     let storage =
@@ -46,9 +46,9 @@ pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Clust
     if let Some(location) = nodes.origin.location().filter(|_| !(1..=99).contains(&nodes.value)) {
         return Err(Message::new(location.clone(), "a cluster must have from 1 to 99 nodes"));
     }
-    settings::remove_unknown(&mut settings, &version.value, reader);
-    let queues = queues(&definitions, &settings, &consumers, &version.value, reader)?;
-    let settings = settings::simulated(&settings, reader)?;
+    settings::remove_unknown(&mut settings, &version.value, remarks);
+    let queues = queues(&definitions, &settings, &consumers, &version.value, remarks)?;
+    let settings = settings::simulated(&settings, remarks)?;
     let Definitions { exchanges, bindings, policies, additions, .. } = definitions;
     let queues_site = additions.as_ref().and_then(|additions| additions.json_queue_site());
     let topology = Arc::new(Topology { exchanges, bindings, policies: policies::Index::new(&policies), additions });
@@ -56,12 +56,12 @@ pub(crate) fn combine(parts: Vec<Part>, reader: &mut Reader<'_>) -> Result<Clust
         Cluster { version, nodes, storage, settings, queues, queues_site, publishers, consumers, topology };
     let has_mirrors = cluster.is_before_4();
     for queue in &mut cluster.queues {
-        arguments::check(queue, &cluster.version.value, &mut reader.warnings)?;
+        arguments::check(queue, &cluster.version.value, remarks.warnings)?;
         queue.policies.0 = cluster.topology.policies.matching(&queue.vhost, &queue.name);
         policies::apply(queue, has_mirrors);
     }
-    reader.ineffective.extend(dead_letters::resolve(&cluster.topology, &mut cluster.queues));
-    policies::report(&cluster.topology.policies, &cluster.queues, has_mirrors, reader);
+    remarks.ineffective.extend(dead_letters::resolve(&cluster.topology, &mut cluster.queues));
+    policies::report(&cluster.topology.policies, &cluster.queues, has_mirrors, remarks);
     Ok(cluster)
 }
 
@@ -80,12 +80,12 @@ fn queues(
     settings: &Settings,
     consumers: &[Consumer],
     version: &str,
-    reader: &mut Reader<'_>,
+    remarks: &mut Remarks<'_>,
 ) -> Result<Vec<Queue>, Message> {
     let default_type = |vhost: &str| definitions.default_types.get(vhost).or(settings.get(DEFAULT_TYPE));
     let (mut queues, mut seen) = (Vec::new(), BTreeSet::new());
     for declared in definitions.queues.iter().filter(|it| seen.insert((&it.vhost, &it.name))) {
-        queues.extend(queue(declared, default_type(&declared.vhost), reader)?);
+        queues.extend(queue(declared, default_type(&declared.vhost), remarks)?);
     }
     let mut names: BTreeSet<&String> = seen.into_iter().map(|(_, name)| name).collect();
     let undeclared = consumers.iter().flat_map(|it| &it.queues).filter(|name| names.insert(name));
@@ -108,7 +108,7 @@ fn queues(
             arguments: Settings::default(),
             sites: QueueSites { kind: type_site.clone(), ..QueueSites::default() },
         };
-        queues.extend(queue(&assumed, default_type(vhost).filter(|it| it.value != "stream"), reader)?);
+        queues.extend(queue(&assumed, default_type(vhost).filter(|it| it.value != "stream"), remarks)?);
     }
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for queue in &queues {
@@ -133,7 +133,7 @@ fn default_type_site(default: Option<&Sourced<String>>, settings: &Settings, ver
 fn queue(
     declared: &PartQueue,
     default_type: Option<&Sourced<String>>,
-    reader: &mut Reader<'_>,
+    remarks: &mut Remarks<'_>,
 ) -> Result<Option<Queue>, Message> {
     let PartQueue { vhost, name, origin, kind, durable, auto_delete, arguments, sites } = declared.clone();
     let can_be_replicated = durable.value && !auto_delete.value;
@@ -150,7 +150,7 @@ fn queue(
         ("quorum" | "rabbit_quorum_queue", _) => QueueType::Quorum,
         ("classic" | "rabbit_classic_queue", _) | (_, None) => QueueType::Classic,
         ("stream" | "rabbit_stream_queue", Some(location)) => {
-            reader.warnings.push(Message::new(location, format!("{name} is a stream, and streams are not simulated")));
+            remarks.warnings.push(Message::new(location, format!("{name} is a stream, and streams are not simulated")));
             return Ok(None);
         }
         (_, Some(location)) => {

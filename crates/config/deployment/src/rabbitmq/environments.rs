@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use super::Part;
 use super::conflicts::{self, Subject, policy_text};
-use crate::reader::ClusterPart;
+use crate::part::ClusterPart;
 use crate::{Location, Origin, Sourced};
 
 /// Names the parts of each environment after its folder, so that `--cluster` has to choose one. The parts outside all

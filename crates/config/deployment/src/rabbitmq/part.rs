@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Additions, Consumer, Pattern, Publisher};
 use crate::kafka::Storage;
-use crate::reader::ClusterPart;
+use crate::part::ClusterPart;
 use crate::{EditSite, Location, Origin, Settings, Sourced};
 
 /// The part of a cluster that one file describes.

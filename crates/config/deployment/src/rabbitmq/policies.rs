@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Policy, Queue, QueueType, arguments};
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{Message, Origin, Sourced};
 
 /// A policy with one of these keys, or with a key of mirroring, does not apply to a quorum queue at all.
@@ -106,7 +106,7 @@ pub(super) fn apply(queue: &mut Queue, has_mirrors: bool) {
 }
 
 /// Reports the policies without effect.
-pub(super) fn report(index: &Index, queues: &[Queue], has_mirrors: bool, reader: &mut Reader<'_>) {
+pub(super) fn report(index: &Index, queues: &[Queue], has_mirrors: bool, remarks: &mut Remarks<'_>) {
     // Each of these has at most one entry for a policy.
     let (mut applied, mut overridden, mut unsupported) = (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
     let mut tied = BTreeMap::new();
@@ -130,20 +130,20 @@ pub(super) fn report(index: &Index, queues: &[Queue], has_mirrors: bool, reader:
     for policy in &index.all {
         let mirroring = policy.definition.get("ha-mode").and_then(|mode| mode.origin.location());
         match mirroring {
-            Some(location) if !has_mirrors => reader.ineffective.push(
+            Some(location) if !has_mirrors => remarks.ineffective.push(
                 Message::new(location.clone(), "ha-mode has no effect, because RabbitMQ 4.0 removed mirrored queues")
                     .help("remove the ha- keys, and declare the queues with \"x-queue-type\": \"quorum\""),
             ),
-            _ if !applied.contains(&policy.id()) => reader.ineffective.extend(unsupported.remove(&policy.id())),
-            Some(location) if !mirrors_everywhere(policy) => reader.warnings.push(Message::new(
+            _ if !applied.contains(&policy.id()) => remarks.ineffective.extend(unsupported.remove(&policy.id())),
+            Some(location) if !mirrors_everywhere(policy) => remarks.warnings.push(Message::new(
                 location.clone(),
                 "mirrors are simulated on all nodes and with automatic synchronisation, which is safer than this policy",
             ).ignoring("ha-mode")),
             _ => {}
         }
     }
-    reader.ineffective.extend(overridden.into_values());
-    reader.warnings.extend(tied.into_values());
+    remarks.ineffective.extend(overridden.into_values());
+    remarks.warnings.extend(tied.into_values());
 }
 
 fn selects(policy: &Policy, queue: &Queue) -> bool {

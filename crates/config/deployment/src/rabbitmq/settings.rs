@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::version::is_at_least;
-use crate::reader::Reader;
+use crate::part::Remarks;
 use crate::{Message, Settings};
 
 /// The simulated settings that are numbers, with the ranges that can be simulated.
@@ -34,7 +34,7 @@ pub(super) fn exists(name: &str, version: &str) -> bool {
 }
 
 /// Removes and reports the settings that the version does not have.
-pub(super) fn remove_unknown(all: &mut Settings, version: &str, reader: &mut Reader<'_>) {
+pub(super) fn remove_unknown(all: &mut Settings, version: &str, remarks: &mut Remarks<'_>) {
     let helps = [
         (DEFAULT_TYPE, "upgrade to 3.13.3, or set the default queue type of each virtual host"),
         (GROUP_SIZE, "upgrade to 4.1, or give each queue x-quorum-initial-group-size"),
@@ -43,13 +43,13 @@ pub(super) fn remove_unknown(all: &mut Settings, version: &str, reader: &mut Rea
         if let Some(location) = all.entries.remove(name).and_then(|entry| entry.origin.location().cloned()) {
             let text =
                 format!("`{name}` is no setting of RabbitMQ {version}, which does not start with an unknown one");
-            reader.ineffective.push(Message::new(location, text).help(help));
+            remarks.ineffective.push(Message::new(location, text).help(help));
         }
     }
 }
 
 /// Returns the simulated settings.
-pub(super) fn simulated(all: &Settings, reader: &mut Reader<'_>) -> Result<Settings, Message> {
+pub(super) fn simulated(all: &Settings, remarks: &mut Remarks<'_>) -> Result<Settings, Message> {
     let mut kept = Settings { site: all.site.clone(), ..Settings::default() };
     for (name, entry) in &all.entries {
         // The default of a chart or an operator is reported where it can be overridden.
@@ -69,7 +69,7 @@ pub(super) fn simulated(all: &Settings, reader: &mut Reader<'_>) -> Result<Setti
                 "ignore" | "pause_minority" => {}
                 "autoheal" | "pause_if_all_down" => {
                     let text = format!("{} is simulated as ignore, with a restart of the minority", entry.value);
-                    reader.warnings.push(Message::new(location.clone(), text).ignoring(PARTITION_HANDLING));
+                    remarks.warnings.push(Message::new(location.clone(), text).ignoring(PARTITION_HANDLING));
                     entry.value = "ignore".into();
                 }
                 _ => return Err(invalid("ignore, pause_minority, pause_if_all_down or autoheal".into())),

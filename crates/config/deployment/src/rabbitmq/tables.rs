@@ -5,7 +5,7 @@ use rabbitmq_definitions::{PolicyKind, Version};
 use serde_json::{Value, json};
 
 use super::{Binding, Cluster, MatchingPolicies, Policy, Queue};
-use crate::application::Table;
+use crate::table::Table;
 use crate::{Message, Origin, Settings};
 
 impl Cluster {

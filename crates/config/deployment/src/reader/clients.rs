@@ -29,7 +29,7 @@ impl Reader<'_> {
 /// # Errors
 /// If such clients could not be read. Kafka's also count unless `--cluster` is given, because they could have made
 /// Kafka the chosen kind.
-pub(super) fn report(chosen: Option<Broker>, reader: &mut Reader<'_>) -> Result<(), Message> {
+pub(crate) fn report(chosen: Option<Broker>, reader: &mut Reader<'_>) -> Result<(), Message> {
     for ClientRemarks { broker, ineffective, warnings, error } in std::mem::take(&mut reader.client_remarks) {
         let is_assessed = chosen.is_none_or(|chosen| chosen == broker);
         match error {

@@ -1,28 +1,21 @@
-//! Recognises the format of each input, has each format read its files, and combines the parts.
+//! Collects the parts and the remarks that the formats find.
 
-mod brokers;
-mod clients;
-pub(crate) mod environment_names;
-mod environments;
-mod layers;
+mod broker;
+pub(crate) mod clients;
+mod objects;
 mod selection;
-mod skipped;
+pub(crate) mod skipped;
 mod unread;
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Component, Path, PathBuf};
 
-pub(crate) use self::brokers::Broker;
-pub(crate) use self::selection::ClusterPart;
+pub(crate) use self::broker::Broker;
+pub(crate) use self::objects::{ObjectId, kind_of};
 use self::skipped::Leftovers;
-pub(crate) use self::unread::Unread;
-use crate::formats::manifests::{self, ObjectId};
-use crate::formats::unknown::{Relation, detection};
-use crate::formats::{FORMATS, File, unknown};
-use crate::syntax::template;
+pub(crate) use self::unread::{Relation, Unread};
+use crate::part::Remarks;
 use crate::syntax::yaml::Node;
-use crate::{Deployment, FileSummary, Files, Input, Location, Message, Options, activemq, kafka, rabbitmq};
+use crate::{FileSummary, Files, Location, Message, Options, activemq, kafka, rabbitmq};
 
 /// Collects the results of all formats.
 pub(crate) struct Reader<'a> {
@@ -31,13 +24,13 @@ pub(crate) struct Reader<'a> {
     pub kafka: Vec<kafka::Part>,
     pub rabbitmq: Vec<rabbitmq::Part>,
     pub activemq: Vec<activemq::Part>,
-    /// See [`Deployment::files`]. A format adds the files that it reads through [`Reader::files`].
+    /// See [`Deployment::files`](crate::Deployment::files). A format adds the files that it reads through [`Reader::files`].
     pub summaries: Vec<FileSummary>,
-    /// See [`Deployment::ineffective`].
+    /// See [`Deployment::ineffective`](crate::Deployment::ineffective).
     pub ineffective: Vec<Message>,
-    /// See [`Deployment::warnings`].
+    /// See [`Deployment::warnings`](crate::Deployment::warnings).
     pub warnings: Vec<Message>,
-    /// See [`Deployment::skipped`].
+    /// See [`Deployment::skipped`](crate::Deployment::skipped).
     pub skipped: Vec<Message>,
     /// The objects that the current format has taken.
     pub taken: BTreeSet<ObjectId>,
@@ -45,52 +38,9 @@ pub(crate) struct Reader<'a> {
     pub unread: Vec<Unread>,
     pub leftovers: Leftovers,
     /// For each file, the kinds of broker of which its formats gave parts.
-    file_brokers: BTreeMap<String, Vec<Broker>>,
+    pub file_brokers: BTreeMap<String, Vec<Broker>>,
     /// See [`Reader::read_clients`].
     client_remarks: Vec<clients::ClientRemarks>,
-}
-
-/// Reads the cluster that the inputs describe together.
-///
-/// # Errors
-/// If a file is invalid or has no known format, a value that matters is unresolved, or the files describe no cluster or
-/// several.
-pub fn read(inputs: &[Input], files: &dyn Files, options: &Options) -> Result<Deployment, Message> {
-    if inputs.is_empty() {
-        let location = Location { file: "".into(), line: 1 };
-        return Err(Message::new(location, "no file was given").help(unknown::FORMATS_HELP));
-    }
-    let (results, others): (Vec<&Input>, Vec<&Input>) = inputs.iter().partition(|input| unknown::is_result(input));
-    let remark = |input: &Input| Message::new(input.at(1), "this is a diff or a report, and no configuration");
-    if let Some(input) = results.iter().find(|input| !input.is_from_folder || others.is_empty()) {
-        return Err(remark(input).help(unknown::FORMATS_HELP));
-    }
-    let others = if results.is_empty() { Cow::Borrowed(inputs) } else { others.into_iter().cloned().collect() };
-    let mut deployment = environments::read(&others, files, options)?;
-    deployment.skipped.extend(skipped::condensed(results.into_iter().map(remark).collect()));
-    Ok(deployment)
-}
-
-/// Reads the inputs of one environment, of which there is at least one.
-fn read_together(inputs: &[&Input], files: &dyn Files, options: &Options) -> Result<Deployment, Message> {
-    let mut reader = Reader::new(files, options);
-    if let Err(error) = reader.read_files(inputs) {
-        // The tool that renders a template, such as an Ansible role, has the better way round.
-        if error == template::unrendered(error.location.clone()) {
-            reader.unread.retain(|unread| unread.relation == Relation::None);
-            unread::check(inputs, &mut reader)?;
-        }
-        return Err(error);
-    }
-    unread::check(inputs, &mut reader)?;
-    let broker = brokers::choose(&reader)?;
-    clients::report(broker, &mut reader)?;
-    let broker = broker.ok_or_else(|| unknown::no_cluster(inputs[0], &reader))?;
-    brokers::leave_out_others(broker, &mut reader);
-    let cluster = broker.combine(&mut reader)?;
-    let Reader { summaries, ineffective, warnings, skipped, leftovers, .. } = reader;
-    let skipped = leftovers.with(skipped);
-    Ok(Deployment { files: summaries, cluster, ineffective: sorted(ineffective), warnings: sorted(warnings), skipped })
 }
 
 impl<'a> Reader<'a> {
@@ -113,59 +63,21 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Has each format read its files, and classifies the others.
-    fn read_files(&mut self, inputs: &[&Input]) -> Result<(), Message> {
-        let (mut remaining, mut prose) = (Vec::new(), Vec::new());
-        for file in inputs.iter().map(|input| File::new(input)) {
-            let unread = detection::before_formats(&file);
-            if unread.is_empty() {
-                if unknown::is_prose(&file) { &mut prose } else { &mut remaining }.push(file);
-            }
-            self.unread.extend(unread);
-        }
-        let mut files: Vec<File<'_>> = remaining.extract_if(.., |file| manifests::recognises(file)).collect();
-        let taken = manifests::read(&files, self)?;
-        for format in FORMATS {
-            files.extend(self.extract_used(&mut remaining));
-            let own: Vec<File<'_>> = remaining.extract_if(.., |file| (format.recognises)(file)).collect();
-            let summary =
-                |file: &File<'_>| FileSummary { path: file.input.path.display().to_string(), format: format.name };
-            if !own.is_empty() {
-                self.read_format(|reader| {
-                    reader.summaries.extend(own.iter().map(summary));
-                    (format.read)(&own, reader)
-                })?;
-            }
-            files.extend(own);
-        }
-        files.extend(self.extract_used(&mut remaining));
-        let first_unknown = files.len();
-        files.extend(remaining);
-        for (index, file) in files.iter().enumerate() {
-            let is_read = self.file_brokers.contains_key(&*file.input.at(1).file);
-            let mut unread = detection::among(file, &files, &taken);
-            unread.extend(detection::after_formats(file, &files, is_read));
-            if unread.is_empty() && index >= first_unknown {
-                let remarks = match detection::name_of(file) {
-                    Some(_) => &mut self.leftovers.harmless,
-                    None if detection::mentions_broker(&file.input.text) => &mut self.leftovers.suspects,
-                    None => &mut self.leftovers.unrelated,
-                };
-                remarks.push(unknown::skip(file)?);
-            }
-            self.unread.extend(unread);
-        }
-        self.extract_used(&mut prose);
-        self.leftovers.unrelated.extend(unknown::skip_prose(&prose)?);
-        Ok(())
-    }
-
     /// The location of a message that concerns the files as a whole.
     pub fn first_location(&self) -> Location {
         Location { file: self.summaries.first().map_or("", |file| &file.path).into(), line: 1 }
     }
 
-    /// Records that the current format uses a Kubernetes object; see [`manifests`].
+    /// Lends the lists of remarks to the code that combines the parts.
+    pub fn remarks(&mut self) -> Remarks<'_> {
+        Remarks {
+            first_location: self.first_location(),
+            ineffective: &mut self.ineffective,
+            warnings: &mut self.warnings,
+        }
+    }
+
+    /// Records that the current format uses a Kubernetes object; see [`manifests`](crate::formats::manifests).
     pub fn take(&mut self, object: &Node) {
         self.taken.insert(ObjectId::of(object));
     }
@@ -194,20 +106,4 @@ impl<'a> Reader<'a> {
         }
         Ok(())
     }
-
-    /// A file that another refers to, such as a mounted server.properties, is read once.
-    fn extract_used<'f>(&self, files: &mut Vec<File<'f>>) -> Vec<File<'f>> {
-        let used: BTreeSet<PathBuf> = self.summaries.iter().map(|it| normalized(Path::new(&it.path))).collect();
-        files.extract_if(.., |file| used.contains(&normalized(&file.input.path))).collect()
-    }
-}
-
-/// A path without its `.` components.
-pub(crate) fn normalized(path: &Path) -> PathBuf {
-    path.components().filter(|component| *component != Component::CurDir).collect()
-}
-
-/// Orders messages by line, and removes repetitions.
-fn sorted(messages: Vec<Message>) -> Vec<Message> {
-    BTreeSet::from_iter(messages).into_iter().collect()
 }

@@ -3,20 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{Broker, Reader};
-use crate::{Location, Message, Sourced};
-
-/// The part of a cluster that one format describes, for any kind of broker. The reader chooses among the parts before
-/// it calls that kind's `combine`, which so gets the parts of one cluster only.
-pub(crate) trait ClusterPart {
-    /// The name for `--cluster`. Parts with different names are different clusters.
-    fn name(&self) -> Option<&Sourced<String>>;
-    /// The line of the first broker that the part runs. Two parts with brokers are different clusters.
-    fn first_broker(&self) -> Option<&Location>;
-    /// The line of the first client.
-    fn first_client(&self) -> Option<&Location>;
-    /// Whether the part has more than clients and the topics or queues that those declare.
-    fn describes_cluster(&self) -> bool;
-}
+use crate::part::ClusterPart;
+use crate::{Location, Message};
 
 /// Returns the parts of the chosen cluster, and those that belong to no particular one.
 pub(super) fn select<P: ClusterPart>(parts: Vec<P>, reader: &mut Reader<'_>) -> Result<Vec<P>, Message> {

@@ -1,6 +1,6 @@
 //! Orders the skipped parts, so that those that may hide a broker are among the few that the terminal shows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Message;
 
@@ -23,12 +23,12 @@ pub(crate) struct Leftovers {
 impl Leftovers {
     /// Returns all remarks. `of_formats` are those about the files that were read.
     pub fn with(self, of_formats: Vec<Message>) -> Vec<Message> {
-        let known = super::sorted([of_formats, condensed(self.harmless)].concat());
-        [condensed(super::sorted(self.other_brokers)), self.suspects, known, self.unrelated].concat()
+        let known = sorted([of_formats, condensed(self.harmless)].concat());
+        [condensed(sorted(self.other_brokers)), self.suspects, known, self.unrelated].concat()
     }
 }
 
-pub(super) fn condensed(remarks: Vec<Message>) -> Vec<Message> {
+pub(crate) fn condensed(remarks: Vec<Message>) -> Vec<Message> {
     let mut by_text: BTreeMap<String, Vec<Message>> = BTreeMap::new();
     for remark in remarks {
         by_text.entry(remark.text.clone()).or_default().push(remark);
@@ -41,4 +41,9 @@ pub(super) fn condensed(remarks: Vec<Message>) -> Vec<Message> {
         equal
     };
     by_text.into_values().flat_map(condense).collect()
+}
+
+/// Orders messages by line, and removes repetitions.
+pub(crate) fn sorted(messages: Vec<Message>) -> Vec<Message> {
+    BTreeSet::from_iter(messages).into_iter().collect()
 }

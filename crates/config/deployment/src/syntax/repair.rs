@@ -1,6 +1,6 @@
 //! Rewrites the text that real parsers accept and ours does not. Lines and values stay the same.
 
-use crate::edit::splice::{self, Splice};
+use crate::syntax::splice::{self, Splice};
 
 /// Whether a text begins as a JSON object or array does.
 pub(crate) fn is_json(text: &str) -> bool {

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use ::plan::{ServerInit, System};
 use odradek_deployment::Options;
-use odradek_deployment::application::{Application, FoundImage, listed_files};
+use odradek_deployment::application::{Application, FoundImage};
+use odradek_deployment::listed_files;
 
 use crate::application::{DATABASE, KAFKA, assert_warns, command, parse, plan, read, strings, text};
 

@@ -6,7 +6,8 @@ mod texts;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::{Operation, Sources};
+use super::Operation;
+use crate::read::Sources;
 use crate::syntax::yaml::{self, Node};
 use crate::{Edit, EditKind, EditSite, Input, Message, Options};
 

@@ -6,12 +6,13 @@ use std::rc::Rc;
 use super::editor::Editor;
 use super::mounts::Source;
 use super::service::Service;
-use super::source::{self, join};
+use super::source::{self};
 use super::volumes::{Backing, Volumes};
 use crate::activemq::Part;
 use crate::formats::activemq::installation::{self, Installation};
 use crate::formats::activemq::{Configuration, FORMAT};
 use crate::kafka::Storage;
+use crate::paths::join;
 use crate::reader::{Broker, Reader};
 use crate::{EditKind, EditSite, Input, Message, Origin, Sourced};
 

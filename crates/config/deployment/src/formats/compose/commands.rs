@@ -7,8 +7,8 @@ use super::locator::{Locator, Position};
 use super::service::Service;
 use super::source;
 use crate::reader::Reader;
-use crate::syntax::shell::{self, Budget, Files, Shell};
-use crate::syntax::text::{self, Text};
+use crate::shell::text::{self, Text};
+use crate::shell::{self, Budget, Files, Shell};
 use crate::{Message, Origin, Sourced};
 
 /// The [`Budget`] for the commands of one service.

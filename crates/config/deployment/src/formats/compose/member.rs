@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use super::container::{Container, Program};
 use super::editor::{Audience, Editor};
 use super::service::Service;
-use super::source::join;
 use super::variable::Variable;
 use super::{environment, rabbitmq};
 use crate::formats::images::{Image, Vendor, matters};
 use crate::kafka::Role;
+use crate::paths::join;
 use crate::reader::Reader;
 use crate::{EditKind, Message, Settings, Sourced};
 

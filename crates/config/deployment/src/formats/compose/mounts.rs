@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::project::{Context, one_or_many};
-use super::source::join;
 use super::variables::UNKNOWN;
+use crate::paths::join;
 use crate::syntax::yaml::Node;
 use crate::{Location, Message};
 

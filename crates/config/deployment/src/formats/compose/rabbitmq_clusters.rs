@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::mounts::Source;
 use super::rabbitmq::is_node;
 use super::service::Service;
-use super::source::join;
 use crate::Message;
+use crate::paths::join;
 use crate::reader::Reader;
 use crate::syntax::yaml::Node;
 

@@ -1,6 +1,6 @@
 //! Loads the files that a compose file refers to.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use crate::reader::Reader;
@@ -38,17 +38,4 @@ pub(super) fn require(
 /// The folder of a file.
 pub(super) fn folder(file: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new("")).to_owned()
-}
-
-/// Joins two paths, and resolves `.` and `..` as compose does: without following links.
-pub(super) fn join(folder: &Path, relative: impl AsRef<Path>) -> PathBuf {
-    let mut path = PathBuf::new();
-    for component in folder.join(relative).components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir if path.file_name().is_some() => _ = path.pop(),
-            _ => path.push(component),
-        }
-    }
-    path
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub(super) use crate::syntax::text::UNKNOWN;
+pub(super) use crate::shell::text::UNKNOWN;
 use crate::{EditKind, EditSite, Input, Location, Message, Options, Origin, Sourced};
 
 /// The maximum nesting of defaults.

@@ -5,11 +5,11 @@ use plan::Scope;
 use super::{OPERATOR, overrides};
 use crate::formats::images::Reference;
 use crate::formats::kubernetes::objects::{Object, items_at, text_at};
+use crate::formats::kubernetes_values::{self, Pods, Syntax, quote};
+use crate::formats::zones::{self, Placement};
 use crate::kafka::quorum::ZOOKEEPER_CONNECT;
 use crate::kafka::{Part, Role, Storage};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Pods, Syntax, quote};
-use crate::syntax::zones::{self, Placement};
 use crate::{Message, Origin, Settings, Sourced};
 
 /// The operator sets these to 1 in a cluster of fewer than three brokers. Source: the troubleshooting guide in
@@ -48,7 +48,7 @@ pub(super) fn read(kafka: &Object<'_>, quorums: &[&Object<'_>], reader: &mut Rea
         None => {}
     }
     groups.insert(0, brokers);
-    let mut nodes = kubernetes::nodes(&groups);
+    let mut nodes = kubernetes_values::nodes(&groups);
     if let Some(racks) = kafka.find(&["spec", "rackAssignment"]) {
         match Syntax::Yaml.count_in(&racks.node, "availabilityZoneCount")?.filter(|zones| zones.value > 0) {
             Some(zones) => {
@@ -56,7 +56,7 @@ pub(super) fn read(kafka: &Object<'_>, quorums: &[&Object<'_>], reader: &mut Rea
                     node.rack = Some(zones.clone().with_site(None).map(|zones| (index % zones).to_string()));
                 }
             }
-            None => kubernetes::assume_zones(&mut nodes, &racks.location),
+            None => kubernetes_values::assume_zones(&mut nodes, &racks.location),
         }
     }
     let placements = Vec::from_iter(kafka.node.path(&["spec", "podTemplate"]).map(Placement::of));
@@ -82,8 +82,8 @@ fn pods(resource: &Object<'_>, role: Role) -> Result<Pods, Message> {
         name: resource.name.to_owned(),
         role,
         count,
-        ids: first_id.map(kubernetes::ids_from).unwrap_or_default(),
-        volume_bytes: capacity.and_then(|entry| kubernetes::quantity(&entry.node)),
+        ids: first_id.map(kubernetes_values::ids_from).unwrap_or_default(),
+        volume_bytes: capacity.and_then(|entry| kubernetes_values::quantity(&entry.node)),
         storage: Sourced { value: Storage::Persistent, origin, site: None },
         settings: overrides::read(spec, if role == Role::ZooKeeper { Scope::ZooKeeper } else { Scope::Broker })?,
     })
@@ -106,7 +106,8 @@ fn add_defaults(settings: &mut Settings, brokers: u32) {
 /// The resource that `dependencies` names. Without any, the operator finds the ZooKeeper of the namespace.
 fn quorum<'a>(kafka: &Object<'_>, quorums: &[&'a Object<'a>]) -> Result<Option<&'a Object<'a>>, Message> {
     let controller = kafka.node.path(&["spec", "dependencies", "kRaftController"]);
-    let endpoint = kafka.find(&["spec", "dependencies", "zookeeper", "endpoint"]).map(kubernetes::text).transpose()?;
+    let endpoint =
+        kafka.find(&["spec", "dependencies", "zookeeper", "endpoint"]).map(kubernetes_values::text).transpose()?;
     let (kind, name, namespace) = match (controller, endpoint) {
         (Some(controller), _) => {
             let name = text_at(controller, &["clusterRef", "name"]);

@@ -3,7 +3,7 @@
 use plan::Scope;
 
 use crate::edit::Operation;
-use crate::syntax::kubernetes::{self, find, instruction};
+use crate::formats::kubernetes_values::{self, find, instruction};
 use crate::syntax::yaml::{Node, Value};
 use crate::{EditKind, EditSite, Message, Settings, Sourced};
 
@@ -36,7 +36,7 @@ pub(super) fn read(spec: &Node, scope: Scope) -> Result<Settings, Message> {
             let setting = format!("{}={{value}}", property.name);
             let operation = Operation::set_unshared(item, &[], &format!("\"{setting}\"")).filter(|_| is_alone);
             let value = Sourced::at(property.value.trim().to_owned(), item.location.clone(), format!("- {setting}"));
-            kubernetes::insert(&mut settings, scope, &property.name, value.edited_by(operation))?;
+            kubernetes_values::insert(&mut settings, scope, &property.name, value.edited_by(operation))?;
         }
     }
     Ok(settings)

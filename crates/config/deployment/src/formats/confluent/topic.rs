@@ -5,9 +5,9 @@ use plan::Scope;
 use super::GROUP;
 use crate::Message;
 use crate::formats::kubernetes::objects::{Object, Objects, entries_at, text_at};
+use crate::formats::kubernetes_values::{self, Syntax, instruction, quote};
 use crate::kafka::PartTopic;
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Syntax, instruction, quote};
 
 /// The index of the cluster in which a topic is created. Without any cluster in the files, all topics are of one.
 pub(super) fn owner<'a>(
@@ -66,7 +66,8 @@ pub(super) fn read(topic: &Object<'_>, reader: &mut Reader<'_>) -> Result<PartTo
             Syntax::QuotedYaml.no_settings(topic.node, &["spec", "configs"], site)
         }
     };
-    let name = topic.find(&["spec", "name"]).or(topic.find(&["metadata", "name"])).map(kubernetes::text).transpose()?;
+    let name =
+        topic.find(&["spec", "name"]).or(topic.find(&["metadata", "name"])).map(kubernetes_values::text).transpose()?;
     Ok(PartTopic {
         name: name.unwrap_or_default().to_owned(),
         location: topic.location.clone(),

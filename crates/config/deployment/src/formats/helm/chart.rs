@@ -2,8 +2,8 @@
 
 use super::values::Values;
 use crate::formats::File;
+use crate::formats::kubernetes_values::{Pods, Syntax, version_of_tag};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{Pods, Syntax, version_of_tag};
 use crate::syntax::yaml::{self, Node};
 use crate::{FileSummary, Input, Location, Message, Sourced};
 

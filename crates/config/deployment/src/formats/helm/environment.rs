@@ -4,7 +4,7 @@ use plan::Scope;
 
 use super::values::{CHART, Values};
 use crate::edit::Operation;
-use crate::syntax::kubernetes::{self, Syntax, instruction, quote};
+use crate::formats::kubernetes_values::{self, Syntax, instruction, quote};
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Message, Settings, Sourced};
 
@@ -82,7 +82,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
         let value = match values.find(&[setting.key]) {
             Some(entry) => {
                 let template = format!("{}: {placeholder}", setting.key);
-                Sourced::at(kubernetes::text(entry)?, entry.location.clone(), template)
+                Sourced::at(kubernetes_values::text(entry)?, entry.location.clone(), template)
                     .edited_by(values.set(&[setting.key], placeholder))
             }
             None if plan::setting(Scope::Cluster, setting.name).is_none() => continue,
@@ -105,7 +105,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
         } else if let Some((value, text)) = item.entry("value").and_then(|value| Some((value, value.node.text()?))) {
             // Kubernetes accepts only text as a variable's value.
             let value = Syntax::QuotedYaml.sourced(text.to_owned(), value, false);
-            kubernetes::insert(&mut settings, Scope::Cluster, &setting, value)?;
+            kubernetes_values::insert(&mut settings, Scope::Cluster, &setting, value)?;
         } else if item.get("valueFrom").is_some() && plan::setting(Scope::Cluster, &setting).is_some() {
             let text = format!("the value of {} is in another resource, which cannot be read", quote(name));
             return Err(Message::new(entry.location.clone(), text)

@@ -15,9 +15,9 @@ pub(super) use self::recognition::has_signature;
 use self::values::Values;
 use super::{File, Format};
 use crate::Message;
+use crate::formats::kubernetes_values;
 use crate::kafka::Part;
 use crate::reader::Reader;
-use crate::syntax::kubernetes;
 
 pub(super) const FORMAT: Format = Format { name: "Helm values", recognises: recognition::recognises, read };
 
@@ -39,7 +39,7 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let chart = Chart::choose(&values, declaration, reader)?;
     stale::report(&values, &chart, &mut reader.ineffective)?;
     let groups = pods::read(&values, &chart, reader)?;
-    let mut nodes = kubernetes::nodes(&groups);
+    let mut nodes = kubernetes_values::nodes(&groups);
     reader.warnings.extend(racks::assign(&values, &chart, &groups, &mut nodes)?);
     let topics = topics::read(&values, &mut reader.ineffective)?;
     reader.kafka.push(Part { version: Some(chart.kafka_version(&values)), nodes, topics, ..Part::default() });

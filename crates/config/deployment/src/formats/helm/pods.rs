@@ -3,10 +3,10 @@
 use super::chart::{Chart, Generation};
 use super::settings;
 use super::values::{CHART, Values};
+use crate::formats::kubernetes_values::{self, Pods, ids_from, instruction};
 use crate::kafka::quorum::VOTERS;
 use crate::kafka::{Role, Storage};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Pods, ids_from, instruction};
 use crate::{Message, Origin, Settings, Sourced};
 
 /// The groups of pods, and the metadata nodes outside the release that they use.
@@ -95,7 +95,7 @@ fn uses_kraft(values: &Values, chart: &Chart) -> Result<bool, Message> {
 
 fn process_roles(values: &Values) -> Result<Role, Message> {
     let Some(entry) = values.find(&["kraft", "processRoles"]) else { return Ok(Role::Combined) };
-    let roles = kubernetes::text(entry)?;
+    let roles = kubernetes_values::text(entry)?;
     Ok(match (roles.contains("broker"), roles.contains("controller")) {
         (true, true) => Role::Combined,
         (true, false) => Role::Broker,
@@ -145,7 +145,7 @@ fn read_role(
 
 fn volume_bytes(values: &Values, parent: &[&str]) -> Option<Sourced<u64>> {
     let entry = values.find(&[parent, &["persistence", "size"]].concat())?;
-    crate::syntax::kubernetes::quantity(&entry.node)
+    crate::formats::kubernetes_values::quantity(&entry.node)
 }
 
 /// Without persistence, the chart mounts an `emptyDir`.

@@ -2,9 +2,9 @@
 
 use super::chart::{Chart, Generation};
 use super::values::Values;
+use crate::formats::kubernetes_values::{self, Pods};
+use crate::formats::zones::{self, Placement};
 use crate::kafka::Node;
-use crate::syntax::kubernetes::{self, Pods};
-use crate::syntax::zones::{self, Placement};
 use crate::{Location, Message};
 
 /// Assigns racks if the values ask for them. Otherwise returns the warning for brokers that need them.
@@ -15,7 +15,7 @@ pub(super) fn assign(
     nodes: &mut [Node],
 ) -> Result<Option<Message>, Message> {
     if let Some(line) = rack_awareness(values, chart)? {
-        kubernetes::assume_zones(nodes, line);
+        kubernetes_values::assume_zones(nodes, line);
     }
     let brokers = groups.iter().filter(|pods| pods.role.is_broker());
     let placements: Vec<Placement> = brokers.map(|pods| placement(values, chart, pods)).collect();
@@ -50,5 +50,5 @@ fn rack_awareness<'a>(values: &'a Values, chart: &Chart) -> Result<Option<&'a Lo
         _ => values.find(&["brokerRackAssignment"]),
     };
     let Some(provider) = provider else { return Ok(None) };
-    Ok(matches!(kubernetes::text(provider)?, "aws-az" | "azure").then_some(&provider.location))
+    Ok(matches!(kubernetes_values::text(provider)?, "aws-az" | "azure").then_some(&provider.location))
 }

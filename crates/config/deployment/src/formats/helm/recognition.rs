@@ -3,7 +3,7 @@
 use super::environment::CHART_SETTINGS;
 use super::values::section;
 use crate::formats::File;
-use crate::syntax::kubernetes::find;
+use crate::formats::kubernetes_values::find;
 use crate::syntax::yaml::{Entry, Node};
 
 /// The top-level keys of the chart's three generations, apart from [`CHART_SETTINGS`].

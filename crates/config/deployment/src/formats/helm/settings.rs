@@ -6,8 +6,8 @@ use super::chart::{Chart, Generation};
 use super::environment;
 use super::values::Values;
 use crate::edit::Operation;
+use crate::formats::kubernetes_values::{self, Syntax, instruction};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Syntax, instruction};
 use crate::syntax::yaml::Entry;
 use crate::{EditKind, EditSite, Location, Message, Settings, Sourced};
 
@@ -121,7 +121,7 @@ fn parse(entry: &Entry, generation: Generation) -> Result<Settings, Message> {
         let new = if is_yaml && !is_quoted { "\"{value}\"" } else { "{value}" };
         let operation = is_literal.then(|| Operation::set_property(&at(property.line), new)).or(appended.clone());
         let value = Sourced::at(value, at(property.line), template).edited_by(operation);
-        kubernetes::insert(&mut settings, Scope::Cluster, &property.name, value)?;
+        kubernetes_values::insert(&mut settings, Scope::Cluster, &property.name, value)?;
     }
     Ok(settings)
 }

@@ -6,7 +6,7 @@ use super::chart::{Chart, Generation};
 use super::environment::{self, CHART_SETTINGS};
 use super::values::Values;
 use crate::Message;
-use crate::syntax::kubernetes::quote;
+use crate::formats::kubernetes_values::quote;
 
 pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Message>) -> Result<(), Message> {
     let generation = chart.generation();

@@ -6,8 +6,8 @@ use plan::Scope;
 
 use super::values::Values;
 use crate::Message;
+use crate::formats::kubernetes_values::{self, Syntax, find, instruction, quote};
 use crate::kafka::PartTopic;
-use crate::syntax::kubernetes::{self, Syntax, find, instruction, quote};
 use crate::syntax::yaml::Node;
 
 pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Vec<PartTopic>, Message> {
@@ -57,7 +57,7 @@ fn read_topic(values: &Values, item: &Node, ineffective: &mut Vec<Message>) -> R
         }
     };
     Ok(PartTopic {
-        name: kubernetes::text(name)?.to_owned(),
+        name: kubernetes_values::text(name)?.to_owned(),
         location: name.location.clone(),
         partitions: Some(count("partitions", "numPartitions")?),
         replication: Some(count("replicationFactor", "replicationFactor")?),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::edit::Operation;
 use crate::formats::File;
-use crate::syntax::kubernetes::{self, Syntax, find, instruction, quote};
+use crate::formats::kubernetes_values::{self, Syntax, find, instruction, quote};
 use crate::syntax::yaml::{Entry, Node, Value};
 use crate::{EditSite, Location, Message, Sourced};
 
@@ -43,7 +43,7 @@ impl Values {
             let layer = section(document).map_or(document, |entry| &entry.node);
             let maps = ["controller", "broker", "extraConfigYaml", "overrideConfiguration"].map(|key| layer.get(key));
             for map in maps.into_iter().flatten().chain([layer]) {
-                kubernetes::report_duplicates(map, &mut duplicates);
+                kubernetes_values::report_duplicates(map, &mut duplicates);
             }
             layers.push(layer);
         }
@@ -61,7 +61,7 @@ impl Values {
     /// A Boolean with its entry. Helm reads YAML 1.1, in which `no` and `off` are false.
     pub fn switch(&self, path: &[&str]) -> Result<Option<(bool, &Entry)>, Message> {
         let Some(entry) = self.find(path) else { return Ok(None) };
-        match kubernetes::text(entry)?.to_ascii_lowercase().as_str() {
+        match kubernetes_values::text(entry)?.to_ascii_lowercase().as_str() {
             "true" | "yes" | "y" | "on" => Ok(Some((true, entry))),
             "false" | "no" | "n" | "off" => Ok(Some((false, entry))),
             _ => Err(Message::new(entry.location.clone(), format!("{} must be true or false", quote(&path.join("."))))),

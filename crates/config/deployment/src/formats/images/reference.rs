@@ -2,7 +2,7 @@
 
 use super::catalog::{KAFKA, ZOOKEEPER};
 use super::{Image, Vendor};
-use crate::syntax::kubernetes::version_of_tag;
+use crate::formats::kubernetes_values::version_of_tag;
 use crate::{Location, Origin, Sourced};
 
 /// The names of RabbitMQ's official image, of Bitnami's, and of those that add a plugin to the official one.

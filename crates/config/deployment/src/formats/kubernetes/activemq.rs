@@ -8,10 +8,10 @@ use super::{Remarks, report_unread};
 use crate::activemq::Part;
 use crate::formats::activemq::Configuration;
 use crate::formats::activemq::installation::{self, Installation};
+use crate::formats::kubernetes_values::instruction;
 use crate::reader::{Broker, Reader};
+use crate::shell::text::UNKNOWN;
 use crate::syntax::embedded;
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::text::UNKNOWN;
 use crate::{Message, Sourced};
 
 const FILE: &str = "/conf/activemq.xml";

@@ -4,11 +4,11 @@ use super::member::Member;
 use super::objects::Object;
 use super::{Remarks, program};
 use crate::edit::{Operation, Operations};
+use crate::formats::kubernetes_values::{assume_zones, instruction, quote};
+use crate::formats::zones::{self, Placement};
 use crate::kafka::quorum::{ROLES, VOTERS, items};
 use crate::kafka::{Node, Part, Role, undescribed_node};
-use crate::syntax::kubernetes::{assume_zones, instruction, quote};
-use crate::syntax::text::UNKNOWN;
-use crate::syntax::zones::{self, Placement};
+use crate::shell::text::UNKNOWN;
 use crate::{Message, Origin, Sourced};
 
 /// The number of ZooKeeper servers behind one address, if no file has them.

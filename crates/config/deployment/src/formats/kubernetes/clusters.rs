@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::member::Member;
 use super::objects::{Object, entries_at, text_at};
 use crate::kafka::Role;
-use crate::syntax::text::UNKNOWN;
+use crate::shell::text::UNKNOWN;
 
 /// The indexes of the members of each cluster. Several clusters may have the same members of ZooKeeper.
 pub(super) fn group(members: &[Member<'_>]) -> Vec<Vec<usize>> {

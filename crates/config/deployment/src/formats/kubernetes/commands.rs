@@ -8,7 +8,7 @@ use super::workload::{Container, Process, pod_of};
 use crate::formats::{File, changes, rabbitmq};
 use crate::rabbitmq::Policy;
 use crate::reader::{Broker, Reader};
-use crate::syntax::shell::{Argument, Call};
+use crate::shell::{Argument, Call};
 use crate::{Location, Message};
 
 fn words(call: &Call) -> Vec<&str> {

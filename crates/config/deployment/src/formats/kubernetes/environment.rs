@@ -5,9 +5,9 @@ use std::rc::Rc;
 use super::objects::{Object, entries_at, items_at, text_at};
 use super::workload::Container;
 use crate::edit::Operation;
-use crate::syntax::kubernetes::{Syntax, instruction, quote};
-pub(super) use crate::syntax::shell::Variables;
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::formats::kubernetes_values::{Syntax, instruction, quote};
+pub(super) use crate::shell::Variables;
+use crate::shell::text::{Text, UNKNOWN};
 use crate::syntax::yaml::{Entry, Node};
 use crate::{EditKind, EditSite, Message, Origin, Sourced};
 

@@ -9,8 +9,8 @@ use super::environment::{Environment, MISSING_HELP, data, resolve};
 use super::objects::{items_at, text_at};
 use super::workload::Container;
 use crate::Message;
-use crate::syntax::shell::Files;
-use crate::syntax::text::{Source, Text, UNKNOWN};
+use crate::shell::Files;
+use crate::shell::text::{Source, Text, UNKNOWN};
 use crate::syntax::yaml::Node;
 
 const VOLUMES: &str = "volumes";

@@ -5,12 +5,12 @@ use super::program::KAFKA_START;
 use super::workload::{Container, Process};
 use super::{Remarks, properties, samples};
 use crate::formats::images::{self, Image, SAMPLE, SINGLE_NODE, Vendor, is_start_script, matters};
+use crate::formats::kubernetes_values::instruction;
 use crate::kafka::Role;
 use crate::kafka::quorum::{ROLES, ZOOKEEPER_CONNECT};
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::shell::{Argument, Files};
+use crate::shell::text::UNKNOWN;
+use crate::shell::{Argument, Files};
 use crate::syntax::template::has_placeholder;
-use crate::syntax::text::UNKNOWN;
 use crate::{EditKind, EditSite, Message, Origin, Settings, Sourced};
 
 const OVERRIDE: &str = "--override";

@@ -7,10 +7,10 @@ use super::storage::Disks;
 use super::workload::Container;
 use super::{Remarks, kafka};
 use crate::formats::images::{HOST_LISTS, Image, UNKNOWN_IMAGE};
+use crate::formats::kubernetes_values::instruction;
 use crate::kafka::quorum::{BOOTSTRAP_SERVERS, ROLES, VOTERS, ZOOKEEPER_CONNECT, items};
 use crate::kafka::{Node, Role};
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::text::UNKNOWN;
+use crate::shell::text::UNKNOWN;
 use crate::{EditSite, Location, Message, Origin, Settings, Sourced};
 
 /// The number of voters for which a new list of them is written.

@@ -25,12 +25,11 @@ use self::member::Member;
 use self::objects::{Object, Objects, items_at};
 use self::program::Program;
 use self::workload::{Container, pod_of};
-use super::manifests::{self, kind_of};
-use super::unknown::Relation;
+use super::manifests;
 use super::{File, Format};
 use crate::kafka::Part;
-use crate::reader::{Broker, Reader, Unread};
-use crate::syntax::shell::Budget;
+use crate::reader::{Broker, Reader, Relation, Unread, kind_of};
+use crate::shell::Budget;
 use crate::syntax::yaml::Node;
 use crate::{Location, Message};
 

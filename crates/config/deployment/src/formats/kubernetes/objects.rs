@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use crate::formats::File;
-use crate::formats::manifests::{group_of, kind_of, objects};
-use crate::syntax::kubernetes::{find, quote};
+use crate::formats::kubernetes_values::{find, quote};
+use crate::formats::manifests::{group_of, objects};
+use crate::reader::kind_of;
+use crate::shell::text::Source;
 use crate::syntax::template::has_placeholder;
-use crate::syntax::text::Source;
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Location, Message, Origin, Sourced};
 

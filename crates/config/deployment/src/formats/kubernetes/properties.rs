@@ -1,7 +1,7 @@
 //! Reads a properties file of a pod, whose lines may come from several ConfigMaps and scripts.
 
 use crate::edit::Operation;
-use crate::syntax::text::{Position, Text, UNKNOWN};
+use crate::shell::text::{Position, Text, UNKNOWN};
 use crate::{EditKind, EditSite, Location, Message, Settings, Sourced};
 
 /// The settings of a file, and warnings about the parts that are not known. `fallback` is the line that uses the file.

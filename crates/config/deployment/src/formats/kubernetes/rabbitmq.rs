@@ -7,11 +7,11 @@ use super::program::Program;
 use super::storage::Disks;
 use super::workload::{Container, Process};
 use super::{Remarks, commands, report_unread};
+use crate::formats::kubernetes_values::instruction;
 use crate::formats::rabbitmq::read_embedded;
 use crate::rabbitmq::Part;
 use crate::reader::{Broker, Reader};
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::shell::text::{Text, UNKNOWN};
 use crate::syntax::yaml::{Node, Value};
 use crate::{Message, Sourced};
 

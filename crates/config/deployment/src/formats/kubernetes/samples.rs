@@ -3,7 +3,7 @@
 use super::workload::Container;
 use crate::Origin;
 use crate::formats::images::{SAMPLE, SINGLE_NODE};
-use crate::syntax::text::{Position, Text};
+use crate::shell::text::{Position, Text};
 
 pub(super) const OWNER: &str = "Kafka's sample configuration";
 

@@ -7,9 +7,9 @@ use super::files::Mount;
 use super::objects::{items_at, text_at};
 use super::workload::{Container, Process};
 use crate::edit::Operation;
+use crate::formats::kubernetes_values::instruction;
 use crate::kafka::Storage;
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::text::UNKNOWN;
+use crate::shell::text::UNKNOWN;
 use crate::syntax::yaml::Node;
 use crate::{EditSite, Message, Origin, Sourced};
 
@@ -76,7 +76,7 @@ impl Disks<'_> {
         }
         let templates = items_at(self.container.workload.node, &["spec", "volumeClaimTemplates"]);
         let template = templates.iter().find(|template| text_at(template, &["metadata", "name"]) == Some(name))?;
-        crate::syntax::kubernetes::quantity(template.path(&["spec", "resources", "requests", "storage"])?)
+        crate::formats::kubernetes_values::quantity(template.path(&["spec", "resources", "requests", "storage"])?)
     }
 
     /// The places of the data on volumes that all pods of the workload share.

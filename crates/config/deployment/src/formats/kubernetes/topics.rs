@@ -7,10 +7,10 @@ use super::clusters::{host, is_external, names_of};
 use super::member::Member;
 use super::workload::{Container, Process};
 use crate::formats::images::{CREATE_TOPICS, Vendor};
+use crate::formats::kubernetes_values::instruction;
 use crate::kafka::{PartTopic, Role};
-use crate::syntax::kubernetes::instruction;
-use crate::syntax::shell::Argument;
-use crate::syntax::text::UNKNOWN;
+use crate::shell::Argument;
+use crate::shell::text::UNKNOWN;
 use crate::{Location, Message, Origin, Settings, Sourced};
 
 fn calls(process: &Process) -> impl Iterator<Item = &[Argument]> {

@@ -8,9 +8,9 @@ use super::files::FileSystem;
 use super::objects::{Object, Objects, items_at, text_at};
 use super::{Budget, samples};
 use crate::formats::images::Reference;
-use crate::syntax::kubernetes::{Syntax, instruction};
-use crate::syntax::shell::{Argument, Call, Shell};
-use crate::syntax::text::UNKNOWN;
+use crate::formats::kubernetes_values::{Syntax, instruction};
+use crate::shell::text::UNKNOWN;
+use crate::shell::{Argument, Call, Shell};
 use crate::syntax::yaml::Node;
 use crate::{Location, Message, Origin, Sourced};
 

@@ -6,8 +6,8 @@ use super::program::ZOOKEEPER_START;
 use super::workload::{Container, Process};
 use super::{Remarks, properties, samples};
 use crate::formats::images::{self, Image, ZOOKEEPER_SERVERS};
+use crate::shell::text::UNKNOWN;
 use crate::syntax::template::has_placeholder;
-use crate::syntax::text::UNKNOWN;
 use crate::{Message, Settings};
 
 /// The settings that name directories, with the endings of their variables.

@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 
 use super::{entries, json};
 use crate::formats::changes;
+use crate::formats::kubernetes_values::instruction;
 use crate::rabbitmq::{Dialect, Policy};
 use crate::reader::Broker;
-use crate::syntax::kubernetes::instruction;
 use crate::{Input, Location, Message, Origin};
 
 /// The options of `rabbitmqctl` that take a value.

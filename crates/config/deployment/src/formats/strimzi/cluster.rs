@@ -2,11 +2,11 @@
 
 use super::resource::Resource;
 use super::{config, storage};
+use crate::formats::kubernetes_values::{self, Pods, quote};
+use crate::formats::zones::{self, Placement};
 use crate::kafka::{Node, Part, Role};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Pods, quote};
 use crate::syntax::template::has_placeholder;
-use crate::syntax::zones::{self, Placement};
 use crate::{Message, Settings, Sourced};
 
 const POOLS_ANNOTATION: &str = "strimzi.io/node-pools";
@@ -59,7 +59,7 @@ pub(super) fn read(kafka: Option<&Resource>, pools: &[&Resource], reader: &mut R
             .filter(|pods| pods.role.is_broker())
             .for_each(|pods| pods.grow_by_hand("give each new broker a host in the `configuration` of the listener"));
     }
-    let mut nodes = kubernetes::nodes(&groups);
+    let mut nodes = kubernetes_values::nodes(&groups);
     check_roles(kafka, &groups)?;
     assign_racks(kafka, &mut nodes);
     let placements = broker_pods.iter().map(|pod| pod.map(|it| Placement::of(&it.node)).unwrap_or_default());
@@ -104,7 +104,7 @@ fn read_section(
         name: name.to_owned(),
         role,
         count: kafka.replicas(&["spec", name])?,
-        ids: if role.is_broker() { kubernetes::ids_from(0) } else { Vec::new() },
+        ids: if role.is_broker() { kubernetes_values::ids_from(0) } else { Vec::new() },
         volume_bytes: storage::size(kafka.require(&["spec", name, "storage"])?, role),
         storage: storage::read(kafka.require(&["spec", name, "storage"])?, role, &mut reader.warnings)?,
         settings,
@@ -171,7 +171,7 @@ fn has_host_for_each_broker(kafka: &Resource) -> bool {
 fn assign_racks(kafka: &Resource, nodes: &mut [Node]) {
     let Some(rack) = kafka.find(&["spec", "kafka", "rack"]) else { return };
     if kafka.text(&["spec", "kafka", "rack", "topologyKey"]) != Some("kubernetes.io/hostname") {
-        return kubernetes::assume_zones(nodes, &rack.location);
+        return kubernetes_values::assume_zones(nodes, &rack.location);
     }
     let reason = format!("{} makes each machine a rack, and each broker has its own machine", rack.location);
     for node in nodes.iter_mut().filter(|node| node.role.is_broker()) {
@@ -183,12 +183,12 @@ fn assign_racks(kafka: &Resource, nodes: &mut [Node]) {
 fn version(kafka: &Resource) -> Result<Option<Sourced<String>>, Message> {
     if let Some(entry) = kafka.find(&["spec", "kafka", "version"]) {
         let invalid = || Message::new(entry.location.clone(), "`version` must be a version of Kafka, such as 4.0.0");
-        let version = kubernetes::version_of_tag(kubernetes::text(entry)?).ok_or_else(invalid)?;
+        let version = kubernetes_values::version_of_tag(kubernetes_values::text(entry)?).ok_or_else(invalid)?;
         return Ok(Some(kafka.syntax.sourced(version.to_owned(), entry, false)));
     }
     let paths: [&[&str]; 2] = [&["status", "kafkaVersion"], &["spec", "kafka", "image"]];
     Ok(paths.into_iter().filter_map(|path| kafka.find(path)).find_map(|entry| {
-        let version = kubernetes::version_of_tag(entry.node.text()?.rsplit("-kafka-").next()?)?;
+        let version = kubernetes_values::version_of_tag(entry.node.text()?.rsplit("-kafka-").next()?)?;
         let is_address = version.split('.').count() > 3;
         (!is_address).then(|| kafka.syntax.sourced(version.to_owned(), entry, false).with_site(None))
     }))

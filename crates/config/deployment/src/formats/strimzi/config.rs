@@ -3,7 +3,7 @@
 use plan::Scope;
 
 use super::resource::Resource;
-use crate::syntax::kubernetes::{instruction, quote};
+use crate::formats::kubernetes_values::{instruction, quote};
 use crate::{Message, Settings, Sourced};
 
 /// The prefixes of the settings that the operator drops. Source: Strimzi's `KafkaClusterSpec`.

@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 
 use self::resource::{CLUSTER_LABEL, Kind, Resource};
 use super::{File, Format};
+use crate::formats::kubernetes_values::quote;
 use crate::kafka::{Part, Platform};
 use crate::reader::Reader;
-use crate::syntax::kubernetes::quote;
 use crate::{Message, Origin, Sourced};
 
 pub(super) const FORMAT: Format = Format { name: "Strimzi manifest", recognises: resource::recognises, read };

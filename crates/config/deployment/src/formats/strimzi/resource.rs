@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::formats::File;
-use crate::formats::manifests::{kind_of, objects};
-use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, Syntax, find, quote};
+use crate::formats::kubernetes_values::{self, Syntax, find, quote};
+use crate::formats::manifests::objects;
+use crate::reader::{Reader, kind_of};
 use crate::syntax::template::{has_placeholder, unrendered};
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Location, Message, Sourced};
@@ -57,11 +57,12 @@ impl Resource {
             || Message::new(document.location.clone(), format!("this {} has no `metadata.name`", kind.name()));
         let name = find(document, &["metadata", "name"]).ok_or_else(unnamed)?;
         let label = find(document, &["metadata", "labels", CLUSTER_LABEL]).filter(|_| kind != Kind::Kafka);
-        let cluster = label.map(|it| kubernetes::text(it).map(|name| syntax.sourced(name.to_owned(), it, false)));
+        let cluster =
+            label.map(|it| kubernetes_values::text(it).map(|name| syntax.sourced(name.to_owned(), it, false)));
         let namespace = document.path(&["metadata", "namespace"]).and_then(Node::text);
         Ok(Resource {
             kind,
-            name: kubernetes::text(name)?.to_owned(),
+            name: kubernetes_values::text(name)?.to_owned(),
             location: name.location.clone(),
             namespace: namespace.filter(|it| !has_placeholder(it)).map(str::to_owned),
             cluster: cluster.transpose()?,
@@ -100,13 +101,13 @@ impl Resource {
     }
 
     pub fn annotation(&self, name: &str) -> Result<Option<&str>, Message> {
-        self.find(&["metadata", "annotations", name]).map(kubernetes::text).transpose()
+        self.find(&["metadata", "annotations", name]).map(kubernetes_values::text).transpose()
     }
 
     /// Reports the duplicate keys of the maps on a path.
     pub fn report_duplicates(&self, path: &[&str], ineffective: &mut Vec<Message>) {
         for map in (0..=path.len()).filter_map(|length| self.document.path(&path[..length])) {
-            kubernetes::report_duplicates(map, ineffective);
+            kubernetes_values::report_duplicates(map, ineffective);
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Decides whether the data of a node outlives its pod.
 
 use crate::edit::Operation;
+use crate::formats::kubernetes_values::{self, find, instruction};
 use crate::kafka::{Role, Storage};
-use crate::syntax::kubernetes::{self, find, instruction};
 use crate::syntax::yaml::{Entry, Node};
 use crate::{Location, Message, Origin, Sourced};
 
@@ -39,7 +39,7 @@ pub(super) fn read(storage: &Entry, role: Role, warnings: &mut Vec<Message>) -> 
 
 /// The total size of the volumes, if each has one.
 pub(super) fn size(storage: &Entry, role: Role) -> Option<Sourced<u64>> {
-    let size_of = |volume: &Node| kubernetes::quantity(volume.get("size").or(volume.get("sizeLimit"))?);
+    let size_of = |volume: &Node| kubernetes_values::quantity(volume.get("size").or(volume.get("sizeLimit"))?);
     let sizes: Vec<Sourced<u64>> = volumes_in_use(storage, role).ok()?.iter().map(size_of).collect::<Option<_>>()?;
     let total = sizes.iter().fold(0, |total: u64, size| total.saturating_add(size.value));
     Some(sizes.into_iter().next()?.map(|_| total))
@@ -60,7 +60,7 @@ fn make_persistent(volume: &Node) -> Option<Vec<Operation>> {
 
 /// A broker puts partitions on every volume. A controller uses the one with `kraftMetadata`, else that of the lowest id.
 fn volumes_in_use(storage: &Entry, role: Role) -> Result<&[Node], Message> {
-    storage.node.text().map(|_| kubernetes::text(storage)).transpose()?;
+    storage.node.text().map(|_| kubernetes_values::text(storage)).transpose()?;
     if type_of(&storage.node)?.0 != "jbod" {
         return Ok(std::slice::from_ref(&storage.node));
     }
@@ -73,5 +73,5 @@ fn volumes_in_use(storage: &Entry, role: Role) -> Result<&[Node], Message> {
 fn type_of(volume: &Node) -> Result<(&str, &Location), Message> {
     let entry =
         find(volume, &["type"]).ok_or_else(|| Message::new(volume.location.clone(), "this storage has no `type`"))?;
-    Ok((kubernetes::text(entry)?, &entry.location))
+    Ok((kubernetes_values::text(entry)?, &entry.location))
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use plan::Scope;
 
 use super::resource::Resource;
+use crate::formats::kubernetes_values::{self, instruction, quote};
 use crate::kafka::PartTopic;
 use crate::reader::Reader;
-use crate::syntax::kubernetes::{self, instruction, quote};
 use crate::{Location, Message};
 
 /// Reads the topics of one cluster.
@@ -50,7 +50,7 @@ fn read(topic: &Resource, reader: &mut Reader<'_>) -> Result<PartTopic, Message>
         }
     }
     let count = |key| topic.document.get("spec").map_or(Ok(None), |spec| topic.syntax.count_in(spec, key));
-    let name = topic.find(&["spec", "topicName"]).map(kubernetes::text).transpose()?;
+    let name = topic.find(&["spec", "topicName"]).map(kubernetes_values::text).transpose()?;
     let settings = match topic.find(&["spec", "config"]) {
         Some(config) => topic.syntax.settings(config, Scope::Topic)?,
         None => {
@@ -71,7 +71,7 @@ fn read(topic: &Resource, reader: &mut Reader<'_>) -> Result<PartTopic, Message>
 /// The API server drops or rejects the keys that the resource's schema lacks.
 fn report_unknown_keys(topic: &Resource, ineffective: &mut Vec<Message>) -> Result<(), Message> {
     let Some(spec) = topic.find(&["spec"]) else { return Ok(()) };
-    spec.node.text().map(|_| kubernetes::text(spec)).transpose()?;
+    spec.node.text().map(|_| kubernetes_values::text(spec)).transpose()?;
     for entry in spec.node.entries() {
         let help = match &*entry.key {
             "topicName" | "partitions" | "replicas" | "config" => continue,

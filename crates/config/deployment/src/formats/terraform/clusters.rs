@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use super::edits::keep_unambiguous;
 use crate::kafka::Part;
-use crate::reader::{Broker, Reader, environment_names};
-use crate::{Location, Message, Origin, Sourced};
+use crate::reader::{Broker, Reader};
+use crate::{Location, Message, Origin, Sourced, environment_names};
 
 /// Each declaration is compared with each cluster.
 const MAX_CLUSTERS: usize = 100;

@@ -11,8 +11,8 @@ use super::functions::to_set;
 use super::module::{Folder, Module};
 use super::source::{Source, normalise};
 use super::value::{Data, Entries, Failure, Outcome, Value};
-use crate::reader::{Reader, environment_names};
-use crate::{EditKind, EditSite, Input, Location, Message};
+use crate::reader::Reader;
+use crate::{EditKind, EditSite, Input, Location, Message, environment_names};
 
 const DEFAULT_FILE: &str = "terraform.tfvars";
 

@@ -1,6 +1,7 @@
 //! Lists the formats that run or configure a broker and are not read, each with its signs and a way round.
 
 use super::signs::{self, Applies, Sign};
+use crate::reader::Relation;
 
 /// A format that is not read.
 pub(super) struct Unsupported {
@@ -22,19 +23,6 @@ pub(super) enum WayRound {
     Or(&'static str),
     /// Nothing, because the broker is not simulated.
     OtherBroker,
-}
-
-/// The case in which a file belongs to brokers that were read from other files, and so is no error.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Relation {
-    /// The file stands for a cluster of its own, or changes the one that was read.
-    None,
-    /// The file is a part of a chart, and Helm values in a folder above it were read.
-    Chart,
-    /// The file installs a chart, and names a file of values that was read.
-    Release,
-    /// The file builds an image, and other files run brokers of its kind.
-    Image,
 }
 
 const HELM: WayRound = WayRound::Or("run `helm template ... | odradek assess -`");

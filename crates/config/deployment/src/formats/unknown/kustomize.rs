@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::prose::is_among;
 use crate::formats::File;
-use crate::formats::manifests::{ObjectId, kind_of};
-use crate::reader::normalized;
+use crate::paths::normalized;
+use crate::reader::{ObjectId, kind_of};
 use crate::syntax::yaml::{self, Node};
 use crate::{Input, Location};
 

@@ -1,8 +1,8 @@
 //! Refuses a resource of a broker's operator that is not read only because of a typing error.
 
 use crate::Message;
-use crate::formats::manifests::kind_of;
-use crate::syntax::kubernetes::quote;
+use crate::formats::kubernetes_values::quote;
+use crate::reader::kind_of;
 use crate::syntax::yaml::{Entry, Node};
 
 /// The kinds that are read, by the group of their operator.

@@ -10,7 +10,6 @@ mod prose;
 mod results;
 mod signs;
 
-pub(crate) use self::catalog::Relation;
 pub(crate) use self::prose::{is_document_or_script, is_prose};
 pub(crate) use self::results::is_result;
 use super::File;

@@ -6,9 +6,9 @@ use super::dockerfile::Stage;
 use super::file_system::FileSystem;
 use crate::application::EntryKind;
 use crate::formats::compose::service::Service;
-use crate::formats::compose::source::join;
 use crate::formats::compose::variables::UNKNOWN;
-use crate::syntax::shell::written_commands;
+use crate::paths::join;
+use crate::shell::written_commands;
 
 /// The extensions of the files that a runtime needs at its start.
 const CODE: [&str; 11] = ["py", "js", "mjs", "cjs", "ts", "jar", "war", "dll", "rb", "php", "sh"];

@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 use strings::fnv;
 
 use crate::Files;
+use crate::application::SECRETS_FOLDER;
 use crate::application::{EntryKind, Machine};
 use crate::formats::compose::mounts::Source;
 use crate::formats::compose::service::Service;
 
 /// The folder of these files, from the current one.
 const FOLDER: &str = "scenarios/configs";
-/// The folder of those that are declared as secrets, which the user writes.
-pub const SECRETS_FOLDER: &str = "scenarios/secrets";
 
 /// The machine as it will be once the files are written.
 pub(super) struct WithContents<'a> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::formats::compose::source::join;
 use crate::formats::compose::variables::{UNKNOWN, Variables};
+use crate::paths::join;
 use crate::{Location, Options};
 
 /// The maximum number of instructions. Each stage copies its base, so the work grows with their square.

@@ -9,7 +9,7 @@ use crate::application::{EntryKind, Machine};
 use crate::formats::compose::mounts::Source;
 use crate::formats::compose::project::Context;
 use crate::formats::compose::service::Service;
-use crate::formats::compose::source::join;
+use crate::paths::join;
 use crate::syntax::yaml::Node;
 
 /// The maximum number of `COPY` sources that one search follows, since stages can refer to each other many times.

@@ -2,7 +2,7 @@
 //! [`process`] describe them, and [`hosts`] gives them their names.
 
 mod command;
-pub(crate) mod contents;
+mod contents;
 mod dockerfile;
 mod file_system;
 mod hosts;
@@ -15,7 +15,6 @@ mod unapplied;
 mod volumes;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use self::contents::WithContents;
@@ -27,17 +26,12 @@ use super::container::Container;
 use super::declaration::Document;
 use super::project::Project;
 use super::service::Service;
-use super::{Unchosen, choice, source};
+use super::{Unchosen, choice};
 use crate::application::{Application, ClusterTables, Component, Machine, Role};
 use crate::formats::File;
 use crate::formats::images::Reference;
 use crate::reader::{Broker, Reader};
 use crate::{Input, Location, Message, Options};
-
-/// Joins two paths, and resolves `.` and `..`.
-pub(crate) fn join(folder: &Path, relative: &Path) -> PathBuf {
-    source::join(folder, relative)
-}
 
 /// A service with what is known of its image.
 struct Inspected<'a> {
@@ -46,47 +40,55 @@ struct Inspected<'a> {
     kind: Kind,
 }
 
-pub(crate) fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -> Result<Application, Message> {
-    let reader = &mut Reader::new(machine, options);
-    let mut project = Project::load(inputs.iter().map(document).collect::<Result<_, _>>()?, reader)?;
-    let machine = &WithContents::new(&mut project.services, machine);
-    reader.files = machine;
-    reader.warnings.extend(hosts::add_links(&mut project.services));
-    let (mut containers, mut missing_files) = (Vec::new(), BTreeMap::new());
-    for mut service in std::mem::take(&mut project.services) {
-        let error = service.load_env_files(reader).map(|it| it.help("create it, or add its variables to the scenario"));
-        missing_files.extend(error.map(|error| (service.name.clone(), error)));
-        adopt_broker_base(&mut service, machine);
-        containers.push(Container::new(service, reader)?);
+impl Application {
+    /// Merges at least one compose file, as `docker compose -f` does.
+    ///
+    /// # Errors
+    /// If a file is invalid or no compose file, or [`Options::cluster`] names a broker that is not in it.
+    pub fn read(inputs: &[Input], machine: &dyn Machine, options: &Options) -> Result<Application, Message> {
+        let reader = &mut Reader::new(machine, options);
+        let mut project = Project::load(inputs.iter().map(document).collect::<Result<_, _>>()?, reader)?;
+        let machine = &WithContents::new(&mut project.services, machine);
+        reader.files = machine;
+        reader.warnings.extend(hosts::add_links(&mut project.services));
+        let (mut containers, mut missing_files) = (Vec::new(), BTreeMap::new());
+        for mut service in std::mem::take(&mut project.services) {
+            let error =
+                service.load_env_files(reader).map(|it| it.help("create it, or add its variables to the scenario"));
+            missing_files.extend(error.map(|error| (service.name.clone(), error)));
+            adopt_broker_base(&mut service, machine);
+            containers.push(Container::new(service, reader)?);
+        }
+        let mut all: Vec<Inspected<'_>> = containers.iter().map(|container| inspect(container, machine)).collect();
+        replace_artemis(&mut all, options);
+        roles::adopt_collectors(&mut all);
+        let (start, mut hosts) = (inputs[0].at(1), Hosts::new(&all));
+        let (broker, cluster) = cluster(&containers, &project, &all, &mut hosts, &start, reader)?.unzip();
+        let mut components = Vec::new();
+        for inspected in all.iter().filter(|it| broker.is_none_or(|broker| it.kind != Kind::Broker(broker))) {
+            let mut component = component(inspected, &all, &mut hosts);
+            reader
+                .warnings
+                .extend(missing_files.remove(&component.service).filter(|_| !matches!(inspected.kind, Kind::Tool(_))));
+            component.container =
+                in_image::read(inspected, &all, &project.name).filter(|_| component.process.count > 0);
+            components.push(component);
+        }
+        roles::assign_jobs(&mut components, &all);
+        for service in &project.inactive {
+            let inspected = Inspected { service, files: FileSystem::of(service, machine), kind: Kind::Program };
+            let reason = format!("it needs --profile {}", service.profiles[0]);
+            let role = Role::LeftOut { reason, matters: false };
+            components.push(Component { role, ..component(&inspected, &all, &mut hosts) });
+        }
+        Ok(Application {
+            start,
+            cluster,
+            components,
+            files: machine.files.clone(),
+            warnings: std::mem::take(&mut reader.warnings),
+        })
     }
-    let mut all: Vec<Inspected<'_>> = containers.iter().map(|container| inspect(container, machine)).collect();
-    replace_artemis(&mut all, options);
-    roles::adopt_collectors(&mut all);
-    let (start, mut hosts) = (inputs[0].at(1), Hosts::new(&all));
-    let (broker, cluster) = cluster(&containers, &project, &all, &mut hosts, &start, reader)?.unzip();
-    let mut components = Vec::new();
-    for inspected in all.iter().filter(|it| broker.is_none_or(|broker| it.kind != Kind::Broker(broker))) {
-        let mut component = component(inspected, &all, &mut hosts);
-        reader
-            .warnings
-            .extend(missing_files.remove(&component.service).filter(|_| !matches!(inspected.kind, Kind::Tool(_))));
-        component.container = in_image::read(inspected, &all, &project.name).filter(|_| component.process.count > 0);
-        components.push(component);
-    }
-    roles::assign_jobs(&mut components, &all);
-    for service in &project.inactive {
-        let inspected = Inspected { service, files: FileSystem::of(service, machine), kind: Kind::Program };
-        let reason = format!("it needs --profile {}", service.profiles[0]);
-        let role = Role::LeftOut { reason, matters: false };
-        components.push(Component { role, ..component(&inspected, &all, &mut hosts) });
-    }
-    Ok(Application {
-        start,
-        cluster,
-        components,
-        files: machine.files.clone(),
-        warnings: std::mem::take(&mut reader.warnings),
-    })
 }
 
 /// Reads a broker that is built from its vendor's image, and keeps that image's command, as that image.

@@ -7,7 +7,7 @@ use super::Inspected;
 use super::roles::Kind;
 use crate::Message;
 use crate::formats::compose::mounts::Source;
-use crate::formats::compose::source::join;
+use crate::paths::join;
 
 /// The folders of installed packages. A volume there begins with the image's packages, for which the project's stand.
 const PACKAGE_FOLDERS: [&str; 4] = ["node_modules", ".venv", "venv", "vendor"];

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use super::values::Values;
+use crate::formats::kubernetes_values::{self, Syntax, instruction, quote};
 use crate::formats::rabbitmq::configuration::{self, Templates};
 use crate::formats::rabbitmq::definitions;
 use crate::kafka::Storage;
 use crate::rabbitmq::{Part, version_of_tag};
 use crate::reader::Reader;
 use crate::syntax::embedded;
-use crate::syntax::kubernetes::{self, Syntax, instruction, quote};
 use crate::{Location, Message, Origin, Sourced};
 
 const CHART: &str = "Bitnami's RabbitMQ chart";
@@ -24,7 +24,7 @@ const UNREAD: [&str; 4] = [
 pub(super) fn read(values: &Values<'_>, reader: &mut Reader<'_>) -> Result<Part, Message> {
     let mut part = Part { nodes: Some(nodes(values, reader)?), storage: Some(storage(values)?), ..Part::default() };
     if let Some(tag) = values.find("image.tag") {
-        part.version = version_of_tag(kubernetes::text(tag)?).map(|version| line(version, &tag.location));
+        part.version = version_of_tag(kubernetes_values::text(tag)?).map(|version| line(version, &tag.location));
     }
     read_settings(values, &mut part, reader)?;
     read_definitions(values, &mut part, reader)?;
@@ -75,7 +75,7 @@ fn read_settings(values: &Values<'_>, part: &mut Part, reader: &mut Reader<'_>) 
     let uses = |name: &str| whole.is_none_or(|entry| entry.node.text().is_some_and(|text| text.contains(name)));
     if uses(HANDLING) && values.switched_off("clustering.enabled")?.is_none() {
         let handling = match values.find(HANDLING) {
-            Some(entry) => line(kubernetes::text(entry)?.to_owned(), &entry.location),
+            Some(entry) => line(kubernetes_values::text(entry)?.to_owned(), &entry.location),
             None => Sourced::default_of("autoheal".into(), CHART),
         };
         let site = Some(values.site(HANDLING, "{value}"));

@@ -1,8 +1,8 @@
 //! Recognises the values of Bitnami's RabbitMQ chart, and looks them up as `helm install -f FIRST -f SECOND` merges them.
 
+use crate::formats::kubernetes_values::{self, find, quote};
 use crate::formats::rabbitmq::{configuration, sites};
 use crate::rabbitmq::Dialect;
-use crate::syntax::kubernetes::{self, find, quote};
 use crate::syntax::yaml::{Entry, Node, Value};
 use crate::{EditSite, Location, Message};
 
@@ -93,7 +93,7 @@ impl<'a> Values<'a> {
     /// A Boolean with its line. Helm reads YAML 1.1, in which `no` and `off` are false.
     pub fn switch(&self, path: &str) -> Result<Option<(bool, &'a Location)>, Message> {
         let Some(entry) = self.find(path) else { return Ok(None) };
-        match kubernetes::text(entry)?.to_ascii_lowercase().as_str() {
+        match kubernetes_values::text(entry)?.to_ascii_lowercase().as_str() {
             "true" | "yes" | "y" | "on" => Ok(Some((true, &entry.location))),
             "false" | "no" | "n" | "off" => Ok(Some((false, &entry.location))),
             _ => Err(Message::new(entry.location.clone(), format!("{} must be true or false", quote(path)))),

@@ -2,14 +2,14 @@
 
 use crate::formats::File;
 use crate::formats::images::Reference;
-use crate::formats::manifests::{kind_of, objects};
+use crate::formats::kubernetes_values::{self, Syntax, find};
+use crate::formats::manifests::objects;
 use crate::formats::rabbitmq::configuration::{self, Templates};
 use crate::formats::rabbitmq::{read_embedded, sites};
 use crate::kafka::Storage;
 use crate::rabbitmq::{Dialect, Part, version_of_tag};
-use crate::reader::Reader;
+use crate::reader::{Reader, kind_of};
 use crate::syntax::embedded;
-use crate::syntax::kubernetes::{self, Syntax, find};
 use crate::syntax::yaml::Node;
 use crate::{Message, Origin, Sourced};
 
@@ -26,7 +26,7 @@ pub(super) fn read(object: &Node, files: &[File<'_>], part: &mut Part, reader: &
     let image =
         named("containers", "rabbitmq").and_then(|it| find(it, &["image"])).or(find(object, &["spec", "image"]));
     if let Some(image) = image {
-        let version = version_of_tag(Reference::parse(kubernetes::text(image)?).tag);
+        let version = version_of_tag(Reference::parse(kubernetes_values::text(image)?).tag);
         part.version = version.map(|value| Sourced { value, origin: Origin::Line(image.location.clone()), site: None });
     }
     part.settings.insert("cluster_partition_handling", Sourced::default_of("pause_minority".into(), OPERATOR));
@@ -74,7 +74,7 @@ fn nodes(object: &Node) -> Result<Sourced<u32>, Message> {
 fn storage(object: &Node) -> Result<Sourced<Storage>, Message> {
     let path = ["spec", "persistence", "storage"];
     let Some(entry) = find(object, &path) else { return Ok(Sourced::default_of(Storage::Persistent, OPERATOR)) };
-    let number = kubernetes::text(entry)?.trim_end_matches(char::is_alphabetic).parse::<f64>();
+    let number = kubernetes_values::text(entry)?.trim_end_matches(char::is_alphabetic).parse::<f64>();
     let invalid = |_| Message::new(entry.location.clone(), "`storage` must be a quantity, such as 10Gi");
     let value = if number.map_err(invalid)? > 0.0 { Storage::Persistent } else { Storage::Pod };
     let site = (value == Storage::Pod).then(|| sites::set(Dialect::Resources, object, &path, "10Gi"));

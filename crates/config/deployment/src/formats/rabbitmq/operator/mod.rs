@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::json::{get, required};
-use crate::formats::manifests::{group_of, kind_of, objects};
+use crate::formats::manifests::{group_of, objects};
 use crate::formats::{File, Format};
 use crate::rabbitmq::Part;
-use crate::reader::Reader;
+use crate::reader::{Reader, kind_of};
 use crate::syntax::template::has_placeholder;
 use crate::syntax::yaml::Node;
 use crate::{Input, Message, Origin, Sourced};

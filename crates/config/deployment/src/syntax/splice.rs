@@ -36,7 +36,7 @@ pub(crate) fn apply(text: &str, part: Range<usize>, mut splices: Vec<Splice>) ->
 }
 
 /// A text with an index of its lines. A minified file has one long line, so no method searches for a line break.
-pub(super) struct Text<'a> {
+pub(crate) struct Text<'a> {
     pub all: &'a str,
     starts: Vec<usize>,
 }

@@ -2,7 +2,7 @@
 
 use super::parser::Parser;
 use super::syntax::{Command, Part, Redirect, Statement, Word};
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::shell::text::{Text, UNKNOWN};
 
 /// The words of each simple command, followed by the files of its redirections. Expansions are [`UNKNOWN`]. `None` if
 /// the syntax is not understood.

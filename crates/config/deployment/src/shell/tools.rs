@@ -4,7 +4,7 @@ use super::conditions::Status;
 use super::parser::Parser;
 use super::{Argument, Outcome, Shell, doubted};
 use crate::Message;
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::shell::text::{Text, UNKNOWN};
 
 /// The beginnings of the names of programs that do not change a file that they are given.
 const READERS: &str = "grep egrep ch ls stat head tail wc diff sha md5 touch awk cut sort kafka zk zookeeper rabbitmq \

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use super::file;
+use crate::edit::file;
 use crate::{Deployment, Edit, Files, Input, Message, Options};
 
 /// The arguments of [`read`](crate::read). Edits change a copy in memory, and never a file.

@@ -1,7 +1,7 @@
 //! Parses the commands of a shell script.
 
 use super::syntax::{Command, Link, Redirect, Statement, Word};
-use crate::syntax::text::Text;
+use crate::shell::text::Text;
 
 const MAX_DEPTH: usize = 24;
 const CLOSERS: [&str; 8] = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::syntax::text::{Position, Text};
+use crate::shell::text::{Position, Text};
 
 #[derive(Clone)]
 pub(super) enum Part {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::formats::kubernetes_values::ASSUMED_ZONES;
 use crate::kafka::Node;
-use crate::syntax::kubernetes::ASSUMED_ZONES;
 use crate::syntax::yaml::{self, Entry};
 use crate::{Location, Message};
 

@@ -2,7 +2,7 @@
 
 use super::Budget;
 use crate::Message;
-use crate::syntax::text::Text;
+use crate::shell::text::Text;
 
 /// The files of a container. By default only scripts are known, and changes are not followed.
 pub(crate) trait Files {

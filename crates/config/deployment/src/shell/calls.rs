@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::conditions::Status;
 use super::words::name_length;
 use super::{Argument, Call, Outcome, Shell};
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::shell::text::{Text, UNKNOWN};
 use crate::{EditKind, EditSite, Message, Origin, Sourced};
 
 const SHELLS: [&str; 4] = ["sh", "bash", "ash", "dash"];

@@ -6,12 +6,13 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::environment_names::{self as names, canonical};
 use super::layers::{self, as_named, is_values, is_variables};
-use super::{Broker, Reader, read_together};
+use super::{read_files, read_together};
+use crate::environment_names::{self as names, canonical};
+use crate::formats::kubernetes_values::quote;
 use crate::formats::unknown::detection::mentions_broker;
 use crate::formats::{File, is_compose, is_spring};
-use crate::syntax::kubernetes::quote;
+use crate::reader::{Broker, Reader};
 use crate::{Deployment, Files, Input, Location, Message, Options};
 
 /// Each environment is read once to see whether it describes anything.
@@ -160,7 +161,7 @@ fn environment_of_each(inputs: &[Input]) -> Vec<Option<String>> {
 fn first_description(inputs: &[&Input], files: &dyn Files, options: &Options) -> Option<Location> {
     let options = Options { cluster: None, ..options.clone() };
     let mut reader = Reader::new(files, &options);
-    if let Err(error) = reader.read_files(inputs) {
+    if let Err(error) = read_files(inputs, &mut reader) {
         return inputs.iter().any(|input| mentions_broker(&input.text)).then_some(error.location);
     }
     let parts: Vec<_> = Broker::ALL.iter().flat_map(|broker| broker.parts(&reader)).collect();

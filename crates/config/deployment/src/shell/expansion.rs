@@ -5,7 +5,7 @@ use regex_lite::Regex;
 use super::syntax::{Part, Word};
 use super::{Argument, Shell};
 use crate::Message;
-use crate::syntax::text::{Position, Text, UNKNOWN};
+use crate::shell::text::{Position, Text, UNKNOWN};
 
 /// The maximum length of a pattern.
 const MAX_PATTERN: usize = 200;

@@ -4,7 +4,7 @@ use regex_lite::Regex;
 
 use super::{Argument, Shell, doubted};
 use crate::Message;
-use crate::syntax::text::{Position, Text, UNKNOWN};
+use crate::shell::text::{Position, Text, UNKNOWN};
 
 /// The maximum length of a script of `sed`.
 const MAX_LENGTH: usize = 2_000;

@@ -4,7 +4,7 @@ use super::expansion::matches;
 use super::syntax::{Link, Statement, Word};
 use super::{Argument, Outcome, Shell};
 use crate::Message;
-use crate::syntax::text::{Text, UNKNOWN};
+use crate::shell::text::{Text, UNKNOWN};
 
 /// The result of a command.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]

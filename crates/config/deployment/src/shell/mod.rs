@@ -11,6 +11,7 @@ mod outline;
 mod parser;
 mod sed;
 mod syntax;
+pub(crate) mod text;
 mod tools;
 mod words;
 
@@ -23,7 +24,7 @@ pub(crate) use self::files::Files;
 pub(crate) use self::outline::written_commands;
 use self::parser::Parser;
 use self::syntax::{Command, Link, Redirect, Statement};
-use crate::syntax::text::{Position, Text, UNKNOWN};
+use crate::shell::text::{Position, Text, UNKNOWN};
 use crate::{Location, Message, Sourced};
 
 /// The maximum nesting of scripts, functions and blocks.

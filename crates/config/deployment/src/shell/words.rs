@@ -2,7 +2,7 @@
 
 use super::parser::{Parsed, Parser, SEPARATORS};
 use super::syntax::{Part, Redirect, Word};
-use crate::syntax::text::Text;
+use crate::shell::text::Text;
 
 /// The operators of `${name...}` that are evaluated. A longer one precedes its prefix.
 const OPERATORS: [&str; 10] = [":-", ":=", ":?", "-", "=", "?", "##", "#", "%%", "%"];
