@@ -226,6 +226,13 @@ fn each_module_of_deployment_uses_only_earlier_ones() {
     assert_layers("crates/config/deployment/src", modules);
 }
 
+#[test]
+fn each_module_of_confirm_uses_only_earlier_ones() {
+    let modules = "error machines events plan startup outage row installation system brokers \
+                   simulation real_time simulated_time run compare answer testing";
+    assert_layers("crates/programs/confirm/src", modules);
+}
+
 /// `System::catalogue` is a method, so no import shows that it leads to the last module.
 #[test]
 fn no_module_before_plan_reaches_a_catalogue() {

@@ -5,9 +5,10 @@ use plan::{Fault, FaultKind, Keep, Plan};
 use sorted::Set;
 use trace::{Event, EventKind, Name};
 
-use crate::compare::{Row, compare, violation_name};
+use crate::brokers::{is_checked, system_of};
+use crate::compare::{compare, violation_name};
 use crate::plan::{Obstacle, RealPlan};
-use crate::system::{is_checked, system_of};
+use crate::row::Row;
 
 /// The result of a comparison: whether the real broker behaved like the simulation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

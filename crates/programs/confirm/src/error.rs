@@ -1,8 +1,7 @@
 //! Defines the errors that prevent a comparison.
 
+use original::kafka::release::ReleaseError;
 use sim::RunError;
-
-use crate::ReleaseError;
 
 /// An error that prevents the comparison.
 #[derive(Debug, thiserror::Error)]
@@ -33,8 +32,10 @@ pub enum ConfirmError {
         log: String,
     },
     /// The processes are running, but the cluster did not become ready in time.
-    #[error("Kafka did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs")]
+    #[error("{} did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs", system.title())]
     NotReady {
+        /// The kind of broker.
+        system: plan::System,
         /// The timeout that was exceeded.
         seconds: u64,
         /// The step that did not finish.
@@ -49,14 +50,4 @@ pub enum ConfirmError {
     /// The run itself failed with an error.
     #[error(transparent)]
     Run(#[from] RunError),
-    /// The same as `NotReady`, for another broker than Kafka.
-    #[error("{} did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs", system.title())]
-    ClusterNotReady {
-        /// The kind of broker.
-        system: plan::System,
-        /// The timeout that was exceeded.
-        seconds: u64,
-        /// The step that did not finish.
-        waiting: String,
-    },
 }

@@ -6,21 +6,17 @@
 // This crate starts processes and reads the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-mod activemq;
 mod answer;
+mod brokers;
 mod compare;
-mod disk;
 mod error;
+mod events;
 mod installation;
-mod java;
-mod kafka;
 mod machines;
-mod namespaces;
-mod network;
 mod outage;
 mod plan;
-mod queue;
-mod rabbitmq;
+mod real_time;
+mod row;
 mod run;
 mod simulated_time;
 mod simulation;
@@ -29,15 +25,16 @@ mod system;
 #[cfg(test)]
 mod testing;
 
-pub use activemq::release::{ActiveMq, ActiveMqError};
 pub use answer::{Answer, Comparison};
-pub use compare::{Row, compare};
+pub use brokers::activemq::release::{ActiveMq, ActiveMqError};
+pub use brokers::kafka::release::{Kafka, ReleaseError};
+pub use brokers::kafka::version::check_mode;
+pub use brokers::rabbitmq::release::{RabbitMq, RabbitMqError};
+pub use compare::compare;
 pub use error::ConfirmError;
 pub use installation::Installation;
-pub use kafka::release::{Kafka, ReleaseError};
-pub use kafka::version::check_mode;
-pub use namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
+pub use machines::namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};
-pub use rabbitmq::release::{RabbitMq, RabbitMqError};
+pub use row::Row;
 pub use run::Cluster;
 pub use simulation::simulate;

@@ -13,12 +13,12 @@ use host::{Address, Host, LocalBoxFuture};
 use outcome::Outcome;
 use trace::{EventId, Name};
 
+use crate::brokers::system_of;
 use crate::error::ConfirmError;
 use crate::installation::Installation;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::network::Network;
 use crate::plan::RealPlan;
-use crate::system::system_of;
 
 /// How often a process is checked for having exited.
 const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);

@@ -4,8 +4,8 @@ use ::plan::Plan;
 use original::support;
 use trace::Event;
 
+use crate::brokers::system_of;
 use crate::plan::{Obstacle, RealPlan, built_in_only};
-use crate::system::system_of;
 
 impl RealPlan {
     /// Adapts a plan that names an original release, so that [`sim::run_plan`] can run it. `simulated` are the events

@@ -1,13 +1,12 @@
-//! Runs the simulation, and extracts from its trace what the real run must repeat.
+//! Runs the simulation that the real run is compared with.
 
 use harness::options::RunOptions;
 use outcome::Outcome;
 use plan::Plan;
-use sorted::{Map, Set};
-use trace::{Event, EventKind, Mode, Name, Phase, StopReason};
+use trace::Mode;
 
+use crate::brokers::system_of;
 use crate::error::ConfirmError;
-use crate::system::system_of;
 
 /// Runs the plan on the built-in brokers with a full trace. Writes the replica assignments that the simulated controller chose
 /// into `plan`.
@@ -21,38 +20,13 @@ pub fn simulate(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
     Ok(outcome)
 }
 
-/// The events before the first fault could fire.
-pub fn warmup(events: &[Event]) -> &[Event] {
-    events.split(|event| event.kind == EventKind::PhaseBegan { phase: Phase::Chaos }).next().unwrap_or_default()
-}
-
-/// The time at which each node first started, in nanoseconds.
-pub fn first_starts(events: &[Event]) -> Map<Name, u64> {
-    let starts = events.iter().filter(|event| event.kind == EventKind::NodeStarted { incarnation: 0 });
-    starts.map(|event| (event.node, event.at)).collect()
-}
-
-/// The nodes and incarnations that exited by themselves, as a broker does at the end of a shutdown.
-pub fn clean_exits(events: &[Event]) -> Set<(Name, u32)> {
-    let (mut incarnations, mut exits) = (Map::new(), Set::new());
-    for event in events {
-        match event.kind {
-            EventKind::NodeStarted { incarnation } => _ = incarnations.insert(event.node, incarnation),
-            EventKind::NodeStopped { reason: StopReason::Exit } => {
-                exits.extend(incarnations.get(&event.node).map(|incarnation| (event.node, *incarnation)));
-            }
-            _ => {}
-        }
-    }
-    exits
-}
-
 #[cfg(test)]
 mod tests {
     use plan::OFFSETS_TOPIC;
+    use trace::Name;
 
-    use super::*;
-    use crate::kafka::topics;
+    use crate::brokers::kafka::topics;
+    use crate::events::clean_exits;
     use crate::testing::simulated;
 
     #[test]

@@ -9,7 +9,6 @@ use plan::FaultKind;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::plan::RealPlan;
-use crate::system::system_of;
 
 /// The timeout of one step. Six JVMs need minutes on a small machine that has other work.
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
@@ -58,8 +57,8 @@ impl<'a> Startup<'a> {
             while !is_done(name)? {
                 let waiting = format!("{step} {}", names[index..].join(", "));
                 if Instant::now() > deadline {
-                    let plan = &self.real.plan;
-                    return Err(system_of(plan).not_ready(plan, STEP_TIMEOUT.as_secs(), waiting));
+                    let system = self.real.plan.system;
+                    return Err(ConfirmError::NotReady { system, seconds: STEP_TIMEOUT.as_secs(), waiting });
                 }
                 if self.last_report.get().elapsed() >= REPORT_INTERVAL {
                     self.report(&waiting);

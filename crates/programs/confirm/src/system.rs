@@ -5,18 +5,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
-use original::support;
-use outcome::{Outcome, ViolationRecord};
-use plan::{Condition, Fault, Plan, Signature};
+use outcome::Outcome;
+use plan::{Condition, Fault, Plan};
 use trace::Event;
 
-use crate::compare::Row;
 use crate::error::ConfirmError;
 use crate::installation::Installation;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::network::Network;
 use crate::plan::{Obstacle, RealPlan};
-use crate::{activemq, kafka, rabbitmq};
+use crate::row::Row;
 
 /// A release of one kind of broker on this machine.
 pub trait Release {
@@ -45,11 +43,6 @@ pub trait System {
 
     /// Writes the further choices that a real-time start repeats by itself into the plan of a run in simulated time.
     fn declare_choices(&self, _: &mut Plan, _simulated: &[Event]) {}
-
-    /// The error for a start that was still `waiting` for a step after the timeout.
-    fn not_ready(&self, plan: &Plan, seconds: u64, waiting: String) -> ConfirmError {
-        ConfirmError::ClusterNotReady { system: plan.system, seconds, waiting }
-    }
 
     /// Whether an operator would put this entry of a data directory on a new disk. May adapt the file to that disk.
     fn preserve_on_new_disk(&self, _: &Plan, _: &Path) -> io::Result<bool> {
@@ -80,33 +73,4 @@ pub trait System {
 
     /// The differences between the runs that chance or a slow machine has caused, and that may explain a row that differs.
     fn random_differences(&self, plan: &Plan, simulated: &Outcome, real: &Outcome) -> Vec<Obstacle>;
-}
-
-/// The implementation for the plan's kind of broker.
-pub fn system_of(plan: &Plan) -> &'static dyn System {
-    implementation(plan.system)
-}
-
-/// The implementation for a kind of broker.
-pub fn implementation(system: plan::System) -> &'static dyn System {
-    match system {
-        plan::System::Kafka => &kafka::KafkaSystem,
-        plan::System::RabbitMq => &rabbitmq::RabbitMqSystem,
-        plan::System::ActiveMq => &activemq::ActiveMqSystem,
-    }
-}
-
-/// Whether the real run of `plan` makes the check that found this violation.
-pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
-    let is_simulated_time = plan.original.is_selected();
-    let is_observed = |condition: &Condition| {
-        Signature(&violation.signature).detail() == condition.to_string()
-            && (!is_simulated_time || support::is_observable(plan, condition))
-    };
-    match violation.oracle.as_str() {
-        "never" => plan.expect.never.iter().any(is_observed),
-        "eventually" => plan.expect.eventually.iter().any(|eventually| is_observed(&eventually.that)),
-        oracle if is_simulated_time => oracle != "panic" && !support::is_unchecked(plan, oracle),
-        oracle => system_of(plan).can_judge(plan, oracle),
-    }
 }

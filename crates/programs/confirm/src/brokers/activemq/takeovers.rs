@@ -3,9 +3,9 @@
 use plan::Plan;
 use trace::{Event, EventKind, Name, broker_id};
 
-use crate::compare::Row;
 use crate::outage;
 use crate::plan::Obstacle;
+use crate::row::Row;
 
 /// A takeover within this time of the primary's end shows that the standby tried the lock at almost the same moment, in nanoseconds.
 const CLOSE_TRY: u64 = 2_000_000_000;

@@ -6,8 +6,8 @@ use trace::Event;
 
 use super::Labels;
 use super::measure::{self, confirm_pause, delivery_pause, is_serving};
-use crate::compare::{Row, count_row, is_same_duration, outage_row, outages, strict_count_row};
 use crate::outage::{Interval, startup_seconds};
+use crate::row::{Row, count_row, is_same_duration, outage_row, outages, strict_count_row};
 
 /// The rows for the pauses and the counts that the services saw.
 pub fn client_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) -> Vec<Row> {

@@ -5,9 +5,9 @@ use plan::{Plan, Queue, QueueType};
 use trace::{Event, broker_id};
 
 use super::LABELS;
-use crate::compare::Row;
-use crate::queue::measure;
-use crate::queue::rows::client_rows;
+use crate::brokers::queue::measure;
+use crate::brokers::queue::rows::client_rows;
+use crate::row::Row;
 
 /// The delivery limit of a quorum queue without `x-delivery-limit`, since RabbitMQ 4.0.
 const DEFAULT_DELIVERY_LIMIT: i64 = 20;

@@ -10,8 +10,8 @@ use super::launcher::{Launcher, START_FILE};
 use super::observer::read_status;
 use super::release::ActiveMq;
 use crate::error::ConfirmError;
+use crate::machines::network::Network;
 use crate::machines::{Machines, write_new};
-use crate::network::Network;
 use crate::plan::RealPlan;
 use crate::startup::Startup;
 

@@ -9,8 +9,7 @@ use sorted::Map;
 
 use super::release::{ActiveMq, classpath};
 use crate::error::ConfirmError;
-use crate::java;
-use crate::machines::{Launch, write_new};
+use crate::machines::{Launch, java, write_new};
 
 const AMQP_PORT: u16 = 5672;
 /// A broker does not try the lock until this file exists in its machine's folder.

@@ -1,7 +1,6 @@
 //! The parts of a real run that only Apache Kafka needs: its release, configuration and processes, and polling it over its protocol.
 
 mod connection;
-pub mod files;
 mod group_rows;
 mod launcher;
 mod observer;
@@ -23,14 +22,15 @@ use plan::{Condition, Plan};
 use trace::{Event, EventKind};
 
 use self::release::Kafka;
-use crate::compare::Row;
 use crate::error::ConfirmError;
+use crate::events::warmup;
 use crate::installation::Installation;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::kafka::preserve_on_new_disk;
+use crate::machines::network::Network;
 use crate::outage::late_broker;
 use crate::plan::{Obstacle, RealPlan, remedy_for_slowness};
-use crate::simulation::warmup;
+use crate::row::Row;
 use crate::system::{Release, System};
 
 impl Release for Kafka {
@@ -78,12 +78,8 @@ impl System for KafkaSystem {
         topics::declare_internal_topics(plan, simulated);
     }
 
-    fn not_ready(&self, _: &Plan, seconds: u64, waiting: String) -> ConfirmError {
-        ConfirmError::NotReady { seconds, waiting }
-    }
-
     fn preserve_on_new_disk(&self, plan: &Plan, path: &Path) -> io::Result<bool> {
-        files::preserve_on_new_disk(path, plan.cluster.controllers > 0)
+        preserve_on_new_disk(path, plan.cluster.controllers > 0)
     }
 
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {

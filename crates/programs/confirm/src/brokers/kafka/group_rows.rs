@@ -6,8 +6,8 @@ use sorted::{Map, Set};
 use trace::{Event, EventKind, GroupType, Name, Partition};
 
 use super::groups::{group_of, group_types};
-use crate::compare::{Row, count_row, outage_row, strict_count_row};
-use crate::simulation::warmup;
+use crate::events::warmup;
+use crate::row::{Row, count_row, outage_row, strict_count_row};
 
 /// The rows of each group that uses the consumer protocol or is a share group.
 pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {

@@ -16,11 +16,11 @@ use super::connection::Connection;
 use super::launcher::Launcher;
 use super::properties::Role;
 use super::release::Kafka;
-use super::topics::InternalTopic;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::network::Network;
 use crate::plan::RealPlan;
+use crate::plan::kafka::InternalTopic;
 use crate::startup::Startup;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);

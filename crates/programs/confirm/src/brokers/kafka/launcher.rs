@@ -9,10 +9,9 @@ use sorted::Map;
 
 use super::properties::{Role, properties};
 use super::release::Kafka;
-use crate::disk::Disk;
 use crate::error::ConfirmError;
-use crate::java;
-use crate::machines::{Launch, write_new};
+use crate::machines::disk::Disk;
+use crate::machines::{Launch, java, write_new};
 
 /// Builds the commands that run Apache Kafka on each machine.
 pub struct Launcher {

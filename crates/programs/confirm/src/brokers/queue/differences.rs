@@ -7,9 +7,9 @@ use trace::{Event, EventKind, Name, broker_id};
 use super::Labels;
 use super::measure::{is_confirm, is_serving, leaders};
 use super::rows::pauses;
+use crate::events::warmup;
 use crate::outage::late_broker;
 use crate::plan::{Obstacle, remedy_for_slowness};
-use crate::simulation::warmup;
 
 /// The differences that may explain a row that differs, on a broker whose queues elect their leaders.
 pub fn random_differences(plan: &Plan, simulated: &Outcome, real: &Outcome, labels: &Labels) -> Vec<Obstacle> {

@@ -5,7 +5,8 @@ use plan::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_T
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
-use crate::simulation::warmup;
+use crate::events::warmup;
+use crate::plan::kafka::InternalTopic;
 
 /// Gives each topic without an explicit assignment the one that the simulated controller chose.
 pub fn pin_assignments(plan: &mut Plan, events: &[Event]) {
@@ -28,15 +29,6 @@ fn assignment(events: &[Event], topic: &str) -> Vec<Vec<u32>> {
         }
     }
     replicas_by_index.into_values().collect()
-}
-
-/// A topic that brokers create by themselves. Its assignment decides which broker coordinates a group, a transaction or a share partition.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct InternalTopic {
-    pub name: &'static str,
-    pub assignment: Vec<Vec<u32>>,
-    /// The settings that Kafka's coordinators create it with.
-    pub configs: Vec<(&'static str, String)>,
 }
 
 /// The internal topics that the simulated brokers created during the warm-up.

@@ -19,13 +19,13 @@ use plan::{Condition, Fault, Plan};
 use trace::Event;
 
 use self::release::ActiveMq;
-use crate::compare::Row;
+use crate::brokers::queue::{self, Labels};
 use crate::error::ConfirmError;
 use crate::installation::Installation;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::network::Network;
 use crate::plan::{Obstacle, RealPlan};
-use crate::queue::{self, Labels};
+use crate::row::Row;
 use crate::system::{Release, System};
 
 const LABELS: Labels = Labels {

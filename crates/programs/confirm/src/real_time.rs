@@ -1,73 +1,21 @@
-//! Reduces a plan to the part that a real broker can run, and lists everything that is left out.
+//! Reduces a plan to the part that a real broker can run in real time, and lists everything that is left out.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 
-use ::plan::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Selector};
-use plan::Signature;
-use sim::Skipped;
-use sorted::{Map, Set};
-use trace::{Event, Name};
+use plan::{Duration, Fault, FaultKind, Flow, Keep, Latency, Plan, Signature};
+use trace::Event;
 
+use crate::brokers::system_of;
 use crate::installation::Installation;
-use crate::kafka::topics::InternalTopic;
-use crate::system::system_of;
-use crate::{MEMORY_FOLDER, disk, simulation};
+use crate::machines::disk;
+use crate::machines::namespaces::MEMORY_FOLDER;
+use crate::plan::{Obstacle, RealPlan, built_in_only, may_select};
 
 /// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
 const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
 const LOCAL_DISK: Latency = Latency { p50: Duration::from_millis(2), p99: Duration::from_millis(20) };
 
-/// A part of the plan that the two runs did not share, and that may decide the result.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Obstacle {
-    /// The part, such as `fault cut` or `flaw canary`.
-    pub what: String,
-    /// The reason why the runs did not share it.
-    pub reason: String,
-}
-
-impl Obstacle {
-    pub(crate) fn new(what: impl Into<String>, reason: impl Into<String>) -> Obstacle {
-        Obstacle { what: what.into(), reason: reason.into() }
-    }
-}
-
-impl fmt::Display for Obstacle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.what, self.reason)
-    }
-}
-
-/// A plan as a real broker runs it.
-#[derive(Clone, Debug)]
-pub struct RealPlan {
-    /// The plan without the parts that are left out.
-    pub plan: Plan,
-    /// Everything that is left out and may decide the result.
-    pub left_out: Vec<Obstacle>,
-    pub(crate) version_note: Option<String>,
-    pub(crate) fsync_shim: Option<PathBuf>,
-    pub(crate) internal_topics: Vec<InternalTopic>,
-    pub(crate) clean_exits: Set<(Name, u32)>,
-    pub(crate) first_starts: Map<Name, u64>,
-}
-
 impl RealPlan {
-    /// A plan from which only the `skipped` faults are left out so far.
-    pub(crate) fn with_skipped(plan: Plan, skipped: Vec<Skipped>, simulated: &[Event]) -> RealPlan {
-        let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
-        RealPlan {
-            plan,
-            left_out: faults.collect(),
-            version_note: None,
-            fsync_shim: None,
-            internal_topics: Vec::new(),
-            clean_exits: simulation::clean_exits(simulated),
-            first_starts: simulation::first_starts(simulated),
-        }
-    }
-
     /// Adapts a plan to an installation. `simulated` are the events of its simulated run. Call this inside the namespaces: a
     /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
     pub fn new(plan: &Plan, simulated: &[Event], installation: &Installation) -> RealPlan {
@@ -103,11 +51,6 @@ impl RealPlan {
     }
 }
 
-/// A remedy for a real broker that was too slow. In real time, the machine's load may be the cause too.
-pub(crate) fn remedy_for_slowness(plan: &Plan, remedy: &str) -> String {
-    if plan.original.is_selected() { remedy.to_owned() } else { format!("{remedy}, or use an idle machine") }
-}
-
 fn drops_unsynced_data(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::None | Keep::Random, .. })
 }
@@ -125,33 +68,6 @@ fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
         }
         _ => None,
     }
-}
-
-/// Whether the selector can resolve to a node of `group`, which is `clients`, or on ActiveMQ also `brokers` or `store`.
-pub(crate) fn may_select(plan: &Plan, selector: &Selector, group: &str) -> bool {
-    let members = plan.group(group).unwrap_or_default();
-    let mut found = false;
-    selector.walk(&mut |part| match part {
-        Selector::Node(node) => found |= members.contains(node),
-        Selector::Group(group) => found |= plan.group(group).iter().flatten().any(|node| members.contains(node)),
-        Selector::Primary | Selector::Standby | Selector::QueueLeader(_) => found |= group == "brokers",
-        _ => {}
-    });
-    found
-}
-
-/// The flaws and buggify marks of a plan, which exist only in the built-in brokers.
-pub(crate) fn built_in_only(plan: &Plan) -> Vec<Obstacle> {
-    let product = plan.system.title();
-    let flaw = |flaw: &String| {
-        Obstacle::new(format!("flaw {flaw}"), format!("real {product} cannot be given it: add --without-flaws"))
-    };
-    let mut obstacles: Vec<Obstacle> = plan.cluster.flaws.iter().map(flaw).collect();
-    if !plan.buggify.is_empty() {
-        let what = format!("buggify {}", plan.buggify.join(", "));
-        obstacles.push(Obstacle::new(what, format!("real {product} cannot be made to take rare paths")));
-    }
-    obstacles
 }
 
 /// The parts of a plan, other than faults, that exist only in the simulator.

@@ -8,7 +8,7 @@ use super::observer::read_status;
 use super::release::RabbitMq;
 use crate::error::ConfirmError;
 use crate::machines::Machines;
-use crate::network::Network;
+use crate::machines::network::Network;
 use crate::plan::RealPlan;
 use crate::startup::Startup;
 

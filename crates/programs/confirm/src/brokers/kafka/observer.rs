@@ -12,7 +12,7 @@ use original::kafka::properties::CONTROLLER_PORT;
 use plan::Plan;
 use trace::{EventId, Name, broker_name};
 
-use crate::kafka::connection::Connection;
+use crate::brokers::kafka::connection::Connection;
 use crate::machines::Machines;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

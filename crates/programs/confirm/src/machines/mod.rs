@@ -1,5 +1,11 @@
 //! Starts, signals and kills the process of each machine.
 
+pub mod disk;
+pub mod java;
+pub mod kafka;
+pub mod namespaces;
+pub mod network;
+
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -10,9 +16,9 @@ use std::time::Duration;
 use sorted::Map;
 use trace::Name;
 
-use crate::disk::Disk;
 use crate::error::ConfirmError;
-use crate::network::Network;
+use crate::machines::disk::Disk;
+use crate::machines::network::Network;
 
 /// How many log lines the error for a failed start includes.
 const LOG_TAIL_LINES: usize = 12;

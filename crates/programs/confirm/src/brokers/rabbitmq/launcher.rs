@@ -11,10 +11,10 @@ use plan::Plan;
 
 use super::release::RabbitMq;
 use super::version::is_applied;
-use crate::disk::Disk;
 use crate::error::ConfirmError;
+use crate::machines::disk::Disk;
+use crate::machines::network::Network;
 use crate::machines::{Launch, write_new};
-use crate::network::Network;
 
 const AMQP_PORT: u16 = 5672;
 /// One scheduler and no busy waiting, so that several nodes fit a small machine. `+B i` ignores Ctrl-C, which would open a menu.

@@ -9,7 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::kafka::files::is_index;
+use crate::machines::kafka::is_index;
 
 /// Compiles the fsync shim into `folder`, and returns the library's path.
 ///
@@ -138,7 +138,7 @@ impl Disk {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kafka::files::preserve_on_new_disk;
+    use crate::machines::kafka::preserve_on_new_disk;
 
     /// Runs `script` on a new disk with the fsync shim loaded. `sync FILE` calls fsync, and `sync -d FILE` fdatasync.
     fn disk_after(folder: &Path, script: &str) -> Disk {

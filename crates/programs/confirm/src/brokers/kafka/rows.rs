@@ -7,7 +7,7 @@ use plan::Plan;
 use trace::{Event, EventKind, Partition};
 
 use super::outage::startup_seconds;
-use crate::compare::{Row, count_row, outage_row, outages, strict_count_row};
+use crate::row::{Row, count_row, outage_row, outages, strict_count_row};
 
 /// The rows that are specific to Kafka.
 pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
