@@ -53,7 +53,7 @@ fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_are_read_and_mus
     let script = project("snapshots", "1e5bd1d0", &files);
     edit(&script, ACKNOWLEDGES_FIRST);
     // That release did not check the recovery of a flow with another violation, so it has not accepted `flow/stalled`.
-    let phrases = ["2 tests: ", "1 failed", "1 changed", "output of flow", "the earlier acceptance of", "flow/stalled"];
+    let phrases = ["2 tests: 1 changed, 1 failed", "output of flow", "the earlier acceptance of", "flow/stalled"];
     script.run_with(&["test", "scenarios"]).assert_ends(1, &phrases);
 }
 

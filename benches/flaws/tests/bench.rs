@@ -79,6 +79,7 @@ fn searches_at_equal_cpu_time_find_a_flaw_share_flawless_runs_and_resume() {
 #[test]
 fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
     let project = Project::new(&["chaos"]);
+    fs::write(project.0.path().join("a.toml"), SMALL).unwrap();
     for (arguments, phrase) in [
         ("no-such", "unknown flaw `no-such`"),
         ("torn-hw-read", "not implemented yet"),
@@ -88,11 +89,11 @@ fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
         ("canary --cpu 1s --seeds 5", "--seeds"),
         ("canary --cpu 1s", "scenarios/search"),
         ("no-producer-audit", "with --cpu"),
-        ("canary --markdown scenarios/chaos/small.toml", "exists and is not"),
-        ("canary --cpu 1s --markdown scenarios/chaos/small.toml", "exists and is not"),
+        ("canary --markdown a.toml", "exists and is not"),
+        ("canary --cpu 1s --markdown a.toml", "exists and is not"),
     ] {
         let errors = String::from_utf8(project.assert_exit(arguments, 2).stderr).unwrap();
         assert!(errors.contains(phrase), "{arguments}: {errors}");
     }
-    assert_eq!(project.read("scenarios/chaos/small.toml"), SMALL);
+    assert_eq!(project.read("a.toml"), SMALL);
 }
