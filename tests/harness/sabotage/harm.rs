@@ -1,7 +1,7 @@
 //! The harms that the test adds to a passing plan, and the signatures that name them.
 
 use outcome::{Outcome, Verdict};
-use plan::{Consumer, Duration, FailurePolicy, Failures, OnFailure, Plan, Reaction, System};
+use plan::{Consumer, Duration, FailurePolicy, Failures, Plan, Reaction, System};
 use sim::sabotage;
 
 /// A defect of a service or a broker. Each begins near the end of chaos, so that the plan's faults keep their effects.
@@ -34,7 +34,7 @@ impl Harm {
             Harm::SilentProducer => plan.buggify.push(sabotage::SILENCE_PRODUCERS.into()),
         }
         // consumer.c implements the harms of a consumer itself.
-        for program in &mut plan.programs {
+        for program in plan.programs_mut() {
             program.env.insert("HARM".into(), format!("{self:?}"));
         }
         plan
@@ -47,7 +47,7 @@ impl Harm {
             System::RabbitMq | System::ActiveMq => &["unseen/unfinished", "unseen/left-in-queue"],
         };
         // The failures of a program are in no event.
-        let is_program = !plan.programs.is_empty();
+        let is_program = plan.has_programs();
         match self {
             Harm::HungConsumer => unfinished,
             Harm::StuckConsumer if is_program => unfinished,
@@ -75,22 +75,13 @@ fn make_consumers_fail(plan: &mut Plan, on_failure: Reaction) {
     let interval = plan.producers.iter().map(|it| it.rate.interval().nanos()).max().expect("the plan has a producer");
     let fails =
         Failures::Messages((plan.phases.chaos.nanos() / interval..plan.phases.end().nanos() / interval).collect());
-    for consumer in plan.consumers.iter_mut().filter(|it| plan.programs.iter().all(|own| own.service != it.name)) {
+    for consumer in plan.consumers.iter_mut().filter(|it| it.program.is_none()) {
         if on_failure == Reaction::Crash {
             consumer.restart = Some(Consumer::RESTART);
         }
-        match plan.queueing.subscribers.iter_mut().find(|it| it.name == consumer.name) {
-            // A scenario with only `fails` and `on_failure` resolves to this form.
-            Some(subscriber) if on_failure == Reaction::Crash => {
-                (subscriber.fails, subscriber.on_failure) = (fails.clone(), OnFailure::Crash);
-                plan.failure_policies.remove(&consumer.name);
-            }
-            _ => {
-                let (fails, on_failure, backoff) =
-                    (fails.clone(), on_failure.clone(), Duration::from_nanos(500_000_000));
-                let policy = FailurePolicy { fails, on_failure, backoff, ..FailurePolicy::default() };
-                plan.failure_policies.insert(consumer.name.clone(), policy);
-            }
-        }
+        let crashes_at_once = consumer.subscriber.is_some() && on_failure == Reaction::Crash;
+        let backoff = if crashes_at_once { Duration::ZERO } else { Duration::from_millis(500) };
+        consumer.failures =
+            FailurePolicy { fails: fails.clone(), on_failure: on_failure.clone(), backoff, ..FailurePolicy::default() };
     }
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use host::Entropy;
-use plan::{ClientKind, ClientLibrary, QueueType, System};
+use plan::{ActiveMqClient, ClientLibrary, QueueType, System};
 
 use crate::support::compile_c;
 
@@ -129,7 +129,7 @@ impl Generator {
     fn add_activemq(&mut self) {
         let setup =
             |table: &str| format!("cluster = {{ system = 'activemq', brokers = 2 }}\n{table} = [{{ name = 'mail' }}]");
-        for (client, _) in ClientKind::NAMES {
+        for client in [ActiveMqClient::Amqp, ActiveMqClient::Jms].map(ActiveMqClient::name) {
             for table in ["queue", "topic"] {
                 for prefetch in [self.draw(&[1, 10]), 1000] {
                     let keys = format!("{table}s = ['mail'], client = '{client}', prefetch = {prefetch}");

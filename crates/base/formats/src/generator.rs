@@ -51,12 +51,12 @@ impl Generator {
     /// # Errors
     /// If the producer's schema is invalid.
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Result<Option<Generator>, EncodeError> {
-        let mut input = match plan.inputs.get(&producer.name) {
+        let mut input = match &producer.input {
             Some(input) => input.clone(),
             None if plan.phases.sends_odd_inputs => Input::default(),
             None => return Ok(None),
         };
-        input.headers.extend(plan.queueing.publisher(&producer.name).into_iter().flat_map(|it| it.headers.clone()));
+        input.headers.extend(producer.publisher.iter().flat_map(|it| it.headers.clone()));
         if let Payload::Fields(texts) = &producer.payload {
             let fields = texts.iter().map(|(name, text)| (name.clone(), Field::Text(text.clone())));
             input.fields = Some(fields.collect::<IndexMap<_, _>>().into());

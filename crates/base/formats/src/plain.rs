@@ -32,7 +32,7 @@ impl PlainDecoder {
 
     /// The decoder for a topic, a queue or a fact, if `expect.schemas` names it, or a producer writes plain Protobuf to it.
     pub fn of(plan: &Plan, name: &str) -> Option<PlainDecoder> {
-        let mut inputs = plan.producers.iter().filter(|it| it.topic == name).filter_map(|it| plan.inputs.get(&it.name));
+        let mut inputs = plan.producers.iter().filter(|it| it.topic == name).filter_map(|it| it.input.as_ref());
         let of_producer = inputs.find(|it| it.format == Format::PlainProtobuf).and_then(|it| it.schema.as_ref());
         PlainDecoder::new(plan.expect.schemas.get(name).or(of_producer)?).ok()
     }

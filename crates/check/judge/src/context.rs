@@ -122,7 +122,7 @@ impl Context {
 
 /// The nodes of all programs of a plan.
 pub fn program_nodes(plan: &plan::Plan) -> Set<Name> {
-    let nodes = plan.programs.iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
+    let nodes = plan.programs().flat_map(|program| plan.group(&program.service).unwrap_or_default());
     nodes.map(|node| Name::new(&node)).collect()
 }
 

@@ -71,7 +71,7 @@ fn noun_of_fact(plan: &Plan, name: &str) -> &'static str {
     match plan.stubs.iter().find(|stub| stub.facts().any(|fact| fact == name)) {
         Some(stub) if stub.preset.is_some() => "mail",
         Some(_) => "request",
-        None if plan.programs.iter().any(|program| program.files.contains_key(name)) => "line",
+        None if plan.programs().any(|program| program.files.contains_key(name)) => "line",
         None => "fact",
     }
 }

@@ -32,7 +32,7 @@ pub fn at_full_length(scenario: &Plan) -> Plan {
 /// A short run in which inputs overlap.
 pub fn with_burst(scenario: &Plan) -> Plan {
     let mut plan = at_full_length(scenario);
-    plan.bursts = plan.input_sources().map(|name| (name.clone(), vec![Burst::new(Duration::ZERO, BURST)])).collect();
+    plan.set_bursts(&[Burst { at: Duration::ZERO, count: BURST }]);
     (plan.phases.chaos, plan.phases.settle) = (INPUTS, ARRIVAL);
     plan
 }
@@ -42,6 +42,7 @@ pub fn without_inputs(scenario: &Plan) -> Plan {
     let mut plan = with_few_inputs(scenario);
     plan.learning = Some(Learning::Start);
     plan.callers.clone_from(&scenario.callers);
+    plan.set_bursts(&[]);
     (plan.phases.warmup, plan.phases.settle) = (plan.phases.warmup.max(START), INTERVAL);
     plan
 }
@@ -81,7 +82,7 @@ pub fn with_repeats(scenario: &Plan) -> Plan {
 /// A run whose only input waits for the programs, which are stopped for some minutes. `None` without a producer, since no request waits.
 pub fn with_held_input(scenario: &Plan) -> Option<Plan> {
     let mut plan = scenario.undisturbed(1, RATE);
-    plan.producers.iter().find(|producer| plan.program(&producer.name).is_none())?;
+    plan.producers.iter().find(|producer| producer.program.is_none())?;
     plan.callers.iter_mut().for_each(|caller| caller.delay = LONG_ARRIVAL.plus(START));
     plan.phases.inputs_start = Some(START);
     plan.phases.inputs_stop = Some(START.plus(Duration::from_millis(500)));

@@ -40,7 +40,7 @@ impl Start {
             return Err("error: --learn cannot complete a scenario whose variants declare its parts\n\
                         help: copy one variant into a file of its own"
                 .into());
-        } else if plan.programs.is_empty() {
+        } else if !plan.has_programs() {
             return Err("error: the scenario has no program of yours to learn from\nhelp: add --from with a compose file, or --command".into());
         } else if sample.is_none() && plan.callers.is_empty() && plan.producers.is_empty() {
             return Err("error: the scenario has no input\nhelp: add --request \"curl localhost:8080/orders --json ...\", or --message 'orders={...}'".into());

@@ -18,6 +18,6 @@ pub fn is_cheap(plan: &Plan, steps: &[ProgramStep]) -> bool {
     let kinds: BTreeSet<_> = steps.iter().map(|step| (&step.service, &step.name)).collect();
     plan.servers.is_empty()
         && !plan.original.is_selected()
-        && !plan.programs.iter().any(is_heavy)
+        && !plan.programs().any(is_heavy)
         && kinds.len() <= MAX_STEPS
 }

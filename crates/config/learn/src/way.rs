@@ -137,12 +137,11 @@ impl<'a> Way<'a> {
         // The inputs of an exchange are in the first queue that gets a message.
         let first_time =
             |place: &&Place| place.entries.iter().map(|it| it.at).find(|at| *at >= start).unwrap_or(u64::MAX);
-        let producers = plan.producers.iter().map(|it| {
-            match plan.queueing.publisher(&it.name).filter(|it| !it.exchange.is_empty()) {
+        let producers =
+            plan.producers.iter().map(|it| match it.publisher.as_ref().filter(|it| !it.exchange.is_empty()) {
                 Some(_) => (&it.name, of_kind(PlaceKind::Messages).min_by_key(first_time)),
                 None => (&it.name, of_kind(PlaceKind::Messages).find(|place| place.name == it.topic)),
-            }
-        });
+            });
         let sources = Vec::from_iter(callers.chain(producers).filter_map(|(name, place)| Some((name, place?))));
         let others = Vec::from_iter(
             inventory.places.iter().filter(|place| !sources.iter().any(|it| std::ptr::eq(it.1, *place))),

@@ -129,7 +129,7 @@ async fn stop_all(run: &RunContext, cause: EventId) {
     nodes.retain(|node| node.owner.is_none());
     let Some(grace) = nodes.iter().map(|node| node.program.grace.nanos()).max() else { return };
     nodes.iter().filter(|node| !node.is_producer).for_each(|node| node.check_recovery(run));
-    run.plan.programs.iter().for_each(|program| listeners::check_start(run, &program.service, cause));
+    run.plan.programs().for_each(|program| listeners::check_start(run, &program.service, cause));
     check_connections(run, &nodes, cause);
     check_growth(run, &nodes, cause);
     if !run.state.abort.initialized() {

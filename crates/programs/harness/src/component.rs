@@ -19,7 +19,7 @@ use crate::HasPrograms;
 
 /// The components of the plan's programs, stubs, servers and callers, in that order.
 pub fn components(plan: &Plan) -> impl Iterator<Item = Rc<dyn Component>> {
-    let programs = plan.programs.iter().map(|program| {
+    let programs = plan.programs().map(|program| {
         let index = ServiceIndex::all(plan).find(|index| index.name(plan) == program.service);
         Rc::new(ProgramService { index, program: program.clone() }) as _
     });
@@ -59,9 +59,7 @@ impl Component for ProgramService {
     }
 
     fn start<'a>(&'a self, run: &'a RunContext, _: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
-        if self.program.port.is_some()
-            || run.plan.programs.iter().any(|it| it.depends_on.contains(&self.program.service))
-        {
+        if self.program.port.is_some() || run.plan.programs().any(|it| it.depends_on.contains(&self.program.service)) {
             run.world.spawn(listeners::watch_start(run.clone(), self.program.service.clone()));
         }
         Box::pin(async move { start_service(run, &self.program.service, cause) })

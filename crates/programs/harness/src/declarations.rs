@@ -44,7 +44,7 @@ pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), rep
     let Some(program) = run.programs().node(node).filter(|_| is_declared && !state.abort.initialized()) else {
         return;
     };
-    let is_provisional = kind == "queue" && plan.provisional_queues.iter().any(|it| it == name);
+    let is_provisional = kind == "queue" && plan.queueing.queue(name).is_some_and(|it| it.is_provisional);
     if is_provisional && (plan.phases.programs_start.is_some() || world.now_ns() < plan.phases.chaos_starts().nanos()) {
         run.programs().conflicting_queue.replace(Some(name.to_owned()));
     }

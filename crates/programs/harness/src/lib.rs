@@ -192,7 +192,7 @@ pub fn check_plan(plan: &Plan, user_services: &UserServices) -> Result<(), Strin
 /// # Errors
 /// As [`check_plan`].
 pub fn check_real_plan(plan: &Plan) -> Result<(), String> {
-    let programs = plan.programs.iter().map(|program| format!("service `{}` has a `command`, which", program.service));
+    let programs = plan.programs().map(|program| format!("service `{}` has a `command`, which", program.service));
     let programs = programs.chain(plan.servers.iter().map(|server| format!("the server `{}`", server.name)));
     let programs = programs.chain(plan.original.release.iter().map(|release| format!("the original {release}")));
     let mut subjects = programs.chain(plan.stubs.iter().map(|stub| format!("the stub `{}`", stub.name)));

@@ -25,7 +25,7 @@ impl Prepared {
     /// The reason, and a line with `help:`.
     pub fn of(plan: &Plan) -> Result<Prepared, String> {
         let mut containers = Map::new();
-        for program in &plan.programs {
+        for program in plan.programs() {
             let container = container_of(program).map_err(|error| format!("service `{}`: {error}", program.service))?;
             containers.extend(container.map(|container| (program.service.clone(), container)));
         }

@@ -25,7 +25,7 @@ pub(super) fn refusal(plan: &Plan, host: &str, port: u16) -> (&'static str, Stri
     let name = host.to_ascii_lowercase();
     let is_broker = name == "localhost"
         || (1..=plan.cluster.brokers as i32).any(|id| trace::broker_name(id).as_str() == name)
-        || plan.cluster_aliases.iter().any(|alias| alias.host == name);
+        || plan.cluster.aliases.iter().any(|alias| alias.host == name);
     let has_name = |stub: &Stub| stub.name == name || stub.aliases.iter().any(|alias| alias.host == name);
     let is_plain_stub = plan.stubs.iter().any(|stub| !stub.tls && has_name(stub));
     let is_built_in = plan.cluster.brokers > 0 && !plan.original.is_selected();

@@ -114,7 +114,7 @@ impl Search<'_> {
     }
 
     fn selected_services(&self) -> Vec<String> {
-        let services = self.runs.plan.programs.iter().map(|program| program.service.clone());
+        let services = self.runs.plan.programs().map(|program| program.service.clone());
         services.filter(|service| self.runs.options.filter.has_service(service)).collect()
     }
 
@@ -175,7 +175,10 @@ impl Search<'_> {
             return Ok(());
         };
         let subject = format!("{kind} inputs");
-        let cell = (whole_run(&plan.programs[0].service, &format!("{subject} without a fault")), Failure::Error);
+        let cell = (
+            whole_run(&plan.programs().next().unwrap().service, &format!("{subject} without a fault")),
+            Failure::Error,
+        );
         let (jobs, problem) = ([(plan, Load::Single)], format!("the scenario does not pass with {subject}"));
         let Some(runs) = self.run_all(executor, &jobs, &format!("{kind}-inputs"))? else { return Ok(()) };
         if self.require_pass(&jobs, &runs, cell, subject, &problem, help) == WholeRun::Failed {

@@ -31,7 +31,7 @@ impl BaseRuns {
                 rows.push(row);
             }
         }
-        rows.sort_by_key(|row| self.as_written[0].plan.programs.iter().position(|it| it.service == row.service));
+        rows.sort_by_key(|row| self.as_written[0].plan.programs().position(|it| it.service == row.service));
         rows
     }
 

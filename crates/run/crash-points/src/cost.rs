@@ -65,9 +65,8 @@ impl Cost {
     /// Advises a class archive if a JVM starts slowly without one.
     pub fn advice(self, plan: &Plan) -> Option<String> {
         let has = |program: &plan::Program, text| program.command.iter().any(|word| word.contains(text));
-        let program =
-            plan.programs.iter().find(|it| has(it, "-jar") && has(it, "java") && !has(it, "SharedArchiveFile"))?;
-        (self.warmup > SLOW_START_SECONDS * plan.programs.len() as f64).then(|| {
+        let program = plan.programs().find(|it| has(it, "-jar") && has(it, "java") && !has(it, "SharedArchiveFile"))?;
+        (self.warmup > SLOW_START_SECONDS * plan.programs().count() as f64).then(|| {
             format!(
                 "note: the first start took {:.0} s of CPU time. An unpacked jar with a class archive can halve that for {}; see \
                  `odradek explain class archive`",

@@ -372,8 +372,7 @@ impl<'a> Point<'a> {
             again = again.requiring_last_fault();
         }
         // A correct service may miss the inputs from before its first subscription, so the inputs must be able to wait.
-        let can_wait =
-            plan.input_sources().next().is_some() && plan.producers.iter().all(|it| plan.program(&it.name).is_none());
+        let can_wait = plan.input_sources().next().is_some() && plan.producers.iter().all(|it| it.program.is_none());
         let first = || self.trial.clone().before_first_start(peer_down, SHORT_OUTAGE.plus(OUTAGE));
         std::iter::once(again).chain(can_wait.then(first)).collect()
     }

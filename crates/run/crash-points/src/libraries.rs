@@ -56,7 +56,7 @@ fn open(folder: &Path, table: &Table) -> Result<(JsonLines<Record>, Option<Recor
 
 /// Records the `installed` files of a finished table, and the manifests of its programs.
 pub fn store(folder: &Path, table: &Table, plan: &Plan, installed: &Hashes) -> Result<(), CliError> {
-    let manifests = plan.programs.iter().flat_map(|program| MANIFESTS.map(|name| Path::new(&program.dir).join(name)));
+    let manifests = plan.programs().flat_map(|program| MANIFESTS.map(|name| Path::new(&program.dir).join(name)));
     let files = files::hash_libraries(installed.keys().map(PathBuf::from).chain(manifests));
     let (mut file, latest) = open(folder, table)?;
     if latest.is_some_and(|latest| latest.files == files) {

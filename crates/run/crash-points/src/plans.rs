@@ -36,7 +36,7 @@ const HEALTH: [&str; 3] = ["in-sync", "isr", "sessions"];
 /// # Errors
 /// The reason, and a line with `help:`.
 pub fn check(plan: &Plan) -> Result<(), String> {
-    if plan.programs.is_empty() {
+    if !plan.has_programs() {
         return Err(format!(
             "{} has no service with a `command`, and crash points are the steps of such a program\n\
              help: give a service `command = [\"python\", \"service.py\"]`, or begin with `odradek new NAME --command COMMAND`",
@@ -71,7 +71,7 @@ pub fn without_faults(scenario: &Plan) -> Plan {
         .eventually
         .retain(|it| functions(&it.that).all(|name| DELAYS.contains(&name) || HEALTH.contains(&name)));
     (plan.phases.chaos, plan.phases.settle) = (RECORDING, plan.phases.settle.max(SETTLE));
-    let rates = plan.producers.iter_mut().filter(|it| scenario.program(&it.name).is_none()).map(|it| &mut it.rate);
+    let rates = plan.producers.iter_mut().filter(|it| it.program.is_none()).map(|it| &mut it.rate);
     for rate in rates.chain(plan.callers.iter_mut().map(|caller| &mut caller.rate)) {
         *rate = if rate.interval() < RATE.interval() { RATE } else { *rate };
     }
@@ -104,8 +104,9 @@ fn functions(condition: &Condition) -> impl Iterator<Item = &'static str> {
 
 /// Adds a burst of inputs at the start of chaos. `None` if only programs produce the inputs.
 pub fn with_backlog(plan: &Plan) -> Option<Plan> {
-    let bursts = plan.input_sources().map(|name| (name.clone(), vec![Burst::new(Duration::ZERO, BACKLOG)])).collect();
-    Some(Plan { bursts, ..plan.clone() }).filter(|plan| !plan.bursts.is_empty())
+    let mut plan = plan.clone();
+    plan.set_bursts(&[Burst { at: Duration::ZERO, count: BACKLOG }]);
+    plan.has_bursts().then_some(plan)
 }
 
 /// Adds the instance that can take over from a paused one. `None` if the service has one, or is a producer.
@@ -152,6 +153,7 @@ pub fn with_many_inputs(base: &Plan, scenario: &Plan) -> Option<Plan> {
     // The scenario's own rates are known to be sustainable.
     plan.producers.clone_from(&scenario.producers);
     plan.callers.clone_from(&scenario.callers);
+    plan.set_bursts(&[]);
     Some(with_inputs(&plan, limit + limit.div_ceil(10)))
 }
 

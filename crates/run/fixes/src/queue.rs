@@ -25,8 +25,8 @@ fn for_violation(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
 
 fn of_publishers(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let mut candidates = Vec::new();
-    for publisher in &plan.queueing.publishers {
-        let name = &publisher.name;
+    for plan::Producer { name, publisher, .. } in &plan.producers {
+        let Some(publisher) = publisher else { continue };
         let mut enable = |key, cause: &str| {
             candidates.push(Candidate::of("producer", name).key(key, "true").because(format!("{name} {cause}.")));
         };
@@ -67,7 +67,8 @@ fn of_queues(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
 
 fn of_consumers(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let mut candidates = Vec::new();
-    for subscriber in &plan.queueing.subscribers {
+    for consumer in &plan.consumers {
+        let Some(subscriber) = &consumer.subscriber else { continue };
         let habit = match subscriber.ack.name() {
             "auto" if is_one_of(violation, &["lost-write/auto-ack", "unprocessed/auto"]) => {
                 "has ack = \"auto\", so the broker forgot"
@@ -77,8 +78,8 @@ fn of_consumers(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
             }
             _ => continue,
         };
-        let cause = format!("{} {habit} messages that it had not finished.", subscriber.name);
-        candidates.push(Candidate::of("consumer", &subscriber.name).key("ack", "after-processing").because(cause));
+        let cause = format!("{} {habit} messages that it had not finished.", consumer.name);
+        candidates.push(Candidate::of("consumer", &consumer.name).key("ack", "after-processing").because(cause));
     }
     candidates
 }

@@ -67,6 +67,6 @@ pub fn nodes_of(plan: &Plan, group: &str) -> Vec<Name> {
 
 /// Whether the service is in the row's group, and reads its topic. A program may read topics that it does not declare.
 pub fn is_reading_member(plan: &Plan, service: &Consumer, row: &FateRow) -> bool {
-    let reads = || plan.program(&service.name).is_some() || failing::sources(plan, service).contains(&row.topic);
+    let reads = || plan.program(&service.name).is_some() || failing::sources(service).contains(&row.topic);
     row.is_group && service.group.as_deref() == Some(row.reader.as_str()) && reads()
 }

@@ -141,10 +141,10 @@ impl Checkpoints {
 
     /// `None` if the plan must run from the start. The observer of an original reads its files at each step, which would end any tape.
     pub(crate) fn folder_for(&self, plan: &Plan) -> Option<CacheFolder> {
-        let max_bytes = MAX_BYTES.min(BYTES_PER_PROGRAM * plan.programs.len() as u64);
+        let max_bytes = MAX_BYTES.min(BYTES_PER_PROGRAM * plan.programs().count() as u64);
         // The temporary folder may be in memory.
         let max_bytes = max_bytes.min(crate::memory::limit().unwrap_or(u64::MAX) / 4);
-        let is_usable = !plan.programs.is_empty() && !plan.original.is_selected() && self.lock().mismatch.is_none();
+        let is_usable = plan.has_programs() && !plan.original.is_selected() && self.lock().mismatch.is_none();
         is_usable.then(|| CacheFolder { path: self.root.path().into(), max_bytes })
     }
 

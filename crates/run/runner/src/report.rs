@@ -111,7 +111,7 @@ impl Report {
             traced_violations: 0,
             measures: None,
             system: stored_name(cluster_system(plan)).into(),
-            lacks_confirms: plan.queueing.publishers.iter().any(|publisher| !publisher.confirms),
+            lacks_confirms: plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| !publisher.confirms),
             programs: None,
             coverage: None,
             consulted_flaws: Vec::new(),

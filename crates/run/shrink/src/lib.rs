@@ -173,7 +173,7 @@ impl<R: Runner> Search<R> {
     /// Reduces a failing plan until no candidate reproduces the failure or the attempts run out.
     pub fn shrink(&mut self, plan: Plan) -> Plan {
         let mut best = self.fewer_expectations(plan);
-        if !best.programs.is_empty() || !best.expect.flows.is_empty() || best.original.is_selected() {
+        if best.has_programs() || !best.expect.flows.is_empty() || best.original.is_selected() {
             // One pass only, since a run of a program takes seconds, and one of an original minutes.
             best = self.fewer_faults(best);
             return self.apply_reductions(programs::for_signature(&self.target.wanted), best);

@@ -1,6 +1,6 @@
 //! Generates smaller candidates from a plan for a queue broker. A plan for Kafka has none of them.
 
-use plan::{Failures, Plan, RedeliveryPolicy};
+use plan::{FailurePolicy, Plan, RedeliveryPolicy};
 
 use crate::reductions::candidate_with;
 
@@ -19,7 +19,6 @@ fn remove_queue(plan: &mut Plan, name: &str) {
     plan.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
     plan.consumers.iter_mut().for_each(|consumer| consumer.topics.retain(|queue| queue != name));
     plan.consumers.retain(|consumer| !consumer.topics.is_empty());
-    remove_unused_options(plan);
 }
 
 fn remove_exchange(plan: &mut Plan, name: &str) {
@@ -29,24 +28,28 @@ fn remove_exchange(plan: &mut Plan, name: &str) {
     for queue in subscriptions.map(|(queue, _)| queue.clone()).collect::<Vec<_>>() {
         remove_queue(plan, &queue);
     }
-    plan.queueing.receivers.iter_mut().for_each(|receiver| receiver.topics.retain(|topic| topic != name));
+    plan.consumers
+        .iter_mut()
+        .flat_map(|it| &mut it.receiver)
+        .for_each(|receiver| receiver.topics.retain(|topic| topic != name));
 }
 
 /// Removes a consumer's failures or its selector, or one argument of a queue.
 pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
-    for index in 0..plan.queueing.subscribers.len() {
+    for index in (0..plan.consumers.len()).filter(|index| plan.consumers[*index].subscriber.is_some()) {
         smaller.extend(candidate_with(plan, |plan| {
-            let subscriber = &mut plan.queueing.subscribers[index];
-            (subscriber.fails, subscriber.on_failure) = (Failures::Never, plan::OnFailure::default());
-            plan.failure_policies.remove(&subscriber.name);
-            if let Some(receiver) = plan.queueing.receivers.get_mut(index) {
+            let consumer = &mut plan.consumers[index];
+            consumer.failures = FailurePolicy::of_queues();
+            if let Some(receiver) = &mut consumer.receiver {
                 receiver.redelivery.delay = RedeliveryPolicy::default().delay;
             }
         }));
     }
-    for index in 0..plan.queueing.receivers.len() {
-        smaller.extend(candidate_with(plan, |plan| plan.queueing.receivers[index].selector = None));
+    for index in 0..plan.consumers.len() {
+        smaller.extend(candidate_with(plan, |plan| {
+            plan.consumers[index].receiver.iter_mut().for_each(|it| it.selector = None)
+        }));
     }
     for (index, queue) in plan.queueing.queues.iter().enumerate() {
         for name in queue.arguments.keys() {
@@ -56,21 +59,12 @@ pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
     smaller
 }
 
-/// Removes the options of producers and consumers that the plan no longer has.
-pub fn remove_unused_options(Plan { queueing, producers, consumers, .. }: &mut Plan) {
-    queueing.publishers.retain(|publisher| producers.iter().any(|it| it.name == publisher.name));
-    queueing.subscribers.retain(|subscriber| consumers.iter().any(|it| it.name == subscriber.name));
-    queueing.receivers.retain(|receiver| consumers.iter().any(|it| it.name == receiver.name));
-    let names = || producers.iter().map(|it| &it.name).chain(consumers.iter().map(|it| &it.name));
-    queueing.client_kinds.retain(|service, _| names().any(|name| name == service));
-    queueing.native_clients.retain(|service, _| names().any(|name| name == service));
-}
-
 /// Moves the queues and clients of a removed broker to the remaining ones.
-pub fn fit_to_brokers(Plan { queueing, cluster, .. }: &mut Plan) {
+pub fn fit_to_brokers(Plan { queueing, cluster, producers, consumers, .. }: &mut Plan) {
     queueing.queues.iter_mut().for_each(|queue| queue.leader = queue.leader.min(cluster.brokers));
-    let of_publishers = queueing.publishers.iter_mut().map(|it| &mut it.brokers);
-    for brokers in of_publishers.chain(queueing.subscribers.iter_mut().map(|it| &mut it.brokers)) {
+    let of_publishers = producers.iter_mut().flat_map(|it| &mut it.publisher).map(|it| &mut it.brokers);
+    for brokers in of_publishers.chain(consumers.iter_mut().flat_map(|it| &mut it.subscriber).map(|it| &mut it.brokers))
+    {
         brokers.retain(|id| *id <= cluster.brokers);
     }
 }
@@ -148,7 +142,10 @@ mod tests {
         let target = ShrinkTarget { wanted: "lost-write".into(), schedules: 1 };
         let small = Search::new(target, vec![NeedsSubscription], 1_000).expect("a loss can be shrunk").shrink(plan);
         assert!(Size::of(&small).to_string().ends_with("2 clients, 1 queue, 1 broker"), "{}", Size::of(&small));
-        assert_eq!((small.queueing.exchanges.len(), &small.queueing.receivers[0].selector), (1, &None));
+        assert_eq!(
+            (small.queueing.exchanges.len(), &small.consumers[0].receiver.as_ref().unwrap().selector),
+            (1, &None)
+        );
     }
 
     #[test]

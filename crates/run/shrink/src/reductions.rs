@@ -58,22 +58,14 @@ pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Pla
     (smaller != *plan).then_some(smaller)
 }
 
-/// Removes the entries of services, groups, topics and faults that the plan no longer has.
+/// Removes the entries of groups, topics and faults that the plan no longer has.
 fn remove_unused_entries(plan: &mut Plan) {
-    let is_producer = |name: &String| plan.producers.iter().any(|it| it.name == *name);
-    plan.producer_delays.retain(|name, _| is_producer(name));
-    plan.tombstones.retain(|name, _| is_producer(name));
-    plan.bursts.retain(|name, _| is_producer(name));
-    plan.inputs.retain(|name, _| is_producer(name));
-    plan.timestamp_ages.retain(|name, _| is_producer(name));
-    let is_consumer = |name: &String| plan.consumers.iter().any(|it| it.name == *name);
-    plan.consumer_options.retain(|name, _| is_consumer(name));
-    plan.failure_policies.retain(|name, _| is_consumer(name));
     plan.original.upgrades.retain(|id, _| plan.faults.iter().any(|fault| fault.id == *id));
     plan.original.topic_configs.retain(|name, _| plan.topics.iter().any(|topic| topic.name == *name));
     // A program may be in a group that the plan does not name.
+    let has_programs = plan.has_programs();
     let has_member = |name: &String| plan.consumers.iter().any(|it| it.group.as_ref() == Some(name));
-    plan.groups.retain(|group| has_member(&group.name) || !plan.programs.is_empty());
+    plan.groups.retain(|group| has_member(&group.name) || has_programs);
 }
 
 fn half(duration: Duration, min_ms: u64) -> Duration {
@@ -115,7 +107,6 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
         smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
     smaller.extend((0..plan.services.len()).filter_map(|it| candidate_with(plan, |plan| plan.services[it].count = 1)));
-    smaller.iter_mut().for_each(queue::remove_unused_options);
     smaller
 }
 
@@ -245,9 +236,9 @@ pub fn without_extras(plan: &Plan) -> Vec<Plan> {
     let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
     let loss = candidate_with(plan, |plan| plan.network.loss = plan::Ratio(0));
     let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);
-    let tombstones = candidate_with(plan, |plan| plan.tombstones.clear());
-    let bursts = candidate_with(plan, |plan| plan.bursts.clear());
-    let ages = candidate_with(plan, |plan| plan.timestamp_ages.clear());
+    let tombstones = candidate_with(plan, |plan| plan.producers.iter_mut().for_each(|it| it.tombstones = None));
+    let bursts = candidate_with(plan, |plan| plan.set_bursts(&[]));
+    let ages = candidate_with(plan, |plan| plan.producers.iter_mut().for_each(|it| it.timestamp_age = None));
     let marks = (0..plan.buggify.len()).map(|index| candidate_with(plan, |plan| drop(plan.buggify.remove(index))));
     let marks: Vec<_> = std::iter::once(candidate_with(plan, |plan| plan.buggify.clear())).chain(marks).collect();
     [limits, loss, bandwidth, tombstones, bursts, ages].into_iter().chain(marks).flatten().collect()

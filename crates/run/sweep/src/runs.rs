@@ -50,7 +50,7 @@ pub struct SweepOptions<'a> {
 
 /// Whether other runs of a sweep start their programs as this plan does, so that checkpoints save time.
 pub fn shares_warmup(plan: &Plan, is_guided: bool) -> bool {
-    !plan.programs.is_empty() && (is_guided || plan.phases.warmups.is_some())
+    plan.has_programs() && (is_guided || plan.phases.warmups.is_some())
 }
 
 /// A finished run.

@@ -88,7 +88,7 @@ impl Registry {
     pub fn new(plan: &Plan) -> Registry {
         let mut registry = Registry::default();
         for producer in &plan.producers {
-            plan.inputs.get(&producer.name).and_then(|input| registry.register_producer(producer, input));
+            producer.input.as_ref().and_then(|input| registry.register_producer(producer, input));
         }
         registry
     }

@@ -8,7 +8,7 @@ use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
 use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
 use harness::context::RunState;
 use host::{BoxFuture, Host};
-use plan::{Ack, ClientKind, Plan, Receiver};
+use plan::{Ack, ActiveMqClient, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
 use queue_harness::services::join_all;
 use trace::{EventId, EventKind, Name};
@@ -34,8 +34,8 @@ pub async fn consume(
     let sources = plan.sources_of(&consumer.name, instance).into_iter().chain(retry_queues);
     let service = Service {
         process,
-        kind: plan.queueing.client_kind(&consumer.name),
-        options: plan.queueing.receiver(&consumer.name).expect("every consumer has its options"),
+        kind: consumer.activemq_client,
+        options: consumer.receiver.as_ref().expect("every consumer has its options"),
         inputs: sources.map(|source| Input { source, queue: Name::new(source.queue), audit: Rc::default() }).collect(),
         keeps_prefetched_in_audit: flaws(plan).is_on(Flaw::RedeliveryTakenForDuplicate),
         last_copy: Rc::new(RefCell::new(OpenWireId { producer: process_id(&host), sequence: 0 })),
@@ -54,7 +54,7 @@ struct Input<'a> {
 
 struct Service<'a> {
     process: &'a Consumer<'a>,
-    kind: ClientKind,
+    kind: ActiveMqClient,
     options: &'a Receiver,
     inputs: Vec<Input<'a>>,
     keeps_prefetched_in_audit: bool,
@@ -108,7 +108,7 @@ impl Service<'_> {
             if subscriber.ack == Ack::Auto { SenderSettleMode::Settled } else { SenderSettleMode::Unsettled };
         let attach = attach_request(name, Role::Receiver, Some(terminus), Some(Target::default()));
         let receiver = connection.attach_receiver(Attach { snd_settle_mode, ..attach }, cause).await?;
-        if self.kind == ClientKind::Jms {
+        if self.kind == ActiveMqClient::Jms {
             // After a failover, the Java client takes no message before its listener has returned.
             worker.wait_for_current_job().await;
         }
@@ -149,7 +149,7 @@ impl Service<'_> {
         let original =
             subscription.connection.as_ref().map(|connection| copies::original(&message, connection, &self.last_copy));
         let transfer = AmqpDelivery { subscription: subscription.clone(), id, is_settled };
-        if self.kind == ClientKind::Amqp {
+        if self.kind == ActiveMqClient::Amqp {
             return worker.add(queue, info, info.delivery_count > 0, (Box::new(transfer), original), cause);
         }
         let message_id = OpenWireId::of(&message);

@@ -2,7 +2,7 @@
 
 use harness::conclude::{Evidence, Influence, KnownDifference};
 use plan::FaultType::{FullDisk, PowerLoss, SlowDisk};
-use plan::{ClientKind, Direction, FaultKind, WireProtocol};
+use plan::{ActiveMqClient, Direction, FaultKind};
 
 pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     KnownDifference {
@@ -43,46 +43,39 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     },
     KnownDifference {
         id: "ordered-failover",
-        applies: |run| run.has_reached("leader-changed") && has_built_in(run, ClientKind::Jms),
+        applies: |run| run.has_reached("leader-changed") && has_built_in(run, ActiveMqClient::Jms),
         influence: Influence::Wait(0..=5),
         text: "a built-in `jms` client notices a restarted machine about 5 s sooner than the Java client",
     },
     KnownDifference {
         id: "stomp-syncs",
-        applies: |run| run.has_fault(&[PowerLoss]) && may_use(run, WireProtocol::Stomp),
+        applies: |run| run.has_fault(&[PowerLoss]) && may_use_stomp(run),
         influence: Influence::Outcome,
         text: "each persistent message of STOMP is synced, where ActiveMQ syncs only one with a `receipt`. Repeat the run with --original",
     },
     KnownDifference {
         id: "consumers-close-together",
-        applies: |run| {
-            !run.plan.programs.is_empty() && run.has_reached("redelivered") && run.has_reached("dead-lettered")
-        },
+        applies: |run| run.plan.has_programs() && run.has_reached("redelivered") && run.has_reached("dead-lettered"),
         influence: Influence::Outcome,
         text: "the consumers of a closing OpenWire connection end together, where ActiveMQ can raise a delivery count twice. Repeat the run with --original",
     },
 ];
 
 /// A user's program may speak any protocol.
-fn may_use(run: &Evidence<'_>, protocol: WireProtocol) -> bool {
+fn may_use_stomp(run: &Evidence<'_>) -> bool {
     let plan = run.plan;
-    !plan.programs.is_empty() || plan.queueing.native_clients.values().any(|client| client.protocol == protocol)
+    plan.has_programs() || plan.activemq_clients().any(|(_, client)| matches!(client, ActiveMqClient::Stomp { .. }))
 }
 
-/// Whether a built-in service of this kind speaks AMQP.
-fn is_built_in(run: &Evidence<'_>, service: &str, kind: ClientKind) -> bool {
-    let plan = run.plan;
-    plan.program(service).is_none()
-        && !plan.queueing.native_clients.contains_key(service)
-        && plan.queueing.client_kind(service) == kind
-}
-
-fn has_built_in(run: &Evidence<'_>, kind: ClientKind) -> bool {
-    run.plan.producers.iter().any(|producer| is_built_in(run, &producer.name, kind))
+fn has_built_in(run: &Evidence<'_>, client: ActiveMqClient) -> bool {
+    run.plan.producers.iter().any(|producer| producer.program.is_none() && producer.activemq_client == client)
 }
 
 fn has_amqp_consumer(run: &Evidence<'_>) -> bool {
-    run.plan.consumers.iter().any(|consumer| is_built_in(run, &consumer.name, ClientKind::Amqp))
+    run.plan
+        .consumers
+        .iter()
+        .any(|consumer| consumer.program.is_none() && consumer.activemq_client == ActiveMqClient::Amqp)
 }
 
 fn limits_a_backlog(run: &Evidence<'_>) -> bool {
@@ -94,7 +87,7 @@ fn limits_a_backlog(run: &Evidence<'_>) -> bool {
 }
 
 fn may_use_transactions(run: &Evidence<'_>) -> bool {
-    !run.plan.programs.is_empty() || run.plan.queueing.native_clients.values().any(|client| client.is_transacted)
+    run.plan.has_programs() || run.plan.activemq_clients().any(|(_, client)| client.is_transacted())
 }
 
 /// Whether one consumer reads several queues that a producer's messages reach.

@@ -25,7 +25,7 @@ use harness::context::{Listener, RunContext};
 use harness::judge::{Fold, Judge};
 use host::BoxFuture;
 use host::sim::WorldOptions;
-use plan::{ClientKind, Plan, Publisher, System};
+use plan::{ActiveMqClient, Plan, Producer, System};
 use queue_harness::fold::QueueFold;
 use queue_harness::title::title;
 use queue_harness::{Broker, Profile, wording};
@@ -73,8 +73,11 @@ impl Broker for ActiveMq {
 
     fn describe_accepted(&self, plan: &Plan, count: u64) -> String {
         // The Java client does not wait for a response to a message that is not persistent.
-        let is_silent = |it: &Publisher| !it.persistent && plan.queueing.client_kind(&it.name) == ClientKind::Jms;
-        format!("{count} {} messages", if plan.queueing.publishers.iter().any(is_silent) { "sent" } else { "accepted" })
+        let is_silent = |producer: &Producer| {
+            producer.publisher.as_ref().is_some_and(|it| !it.persistent)
+                && producer.activemq_client == ActiveMqClient::Jms
+        };
+        format!("{count} {} messages", if plan.producers.iter().any(is_silent) { "sent" } else { "accepted" })
     }
 
     /// A cut must not break a connection before the idle timeouts or the store's lease do.

@@ -6,7 +6,7 @@ use activemq_broker::{AMQP_PORT, CONNECTION_ID_PROPERTY, IdleMonitor, OPENWIRE_P
 use amqp_client::v10::Value;
 use amqp_client::{Config, Connection};
 use host::{Address, ConnectFailure, Framing, Host, Time};
-use plan::{ClientKind, Plan};
+use plan::{ActiveMqClient, Plan};
 use trace::EventId;
 
 use super::reconnect::Reconnects;
@@ -30,12 +30,12 @@ pub const JMS_PRODUCER_PORT: u16 = 5673;
 
 /// Whether a program or a built-in service may speak OpenWire or STOMP.
 pub fn may_have_native_clients(plan: &Plan) -> bool {
-    !plan.programs.is_empty() || !plan.queueing.native_clients.is_empty()
+    plan.has_programs() || plan.activemq_clients().any(|(_, client)| client.is_native())
 }
 
 /// Whether a built-in service is a JMS producer whose messages a client of OpenWire or STOMP may get from the original.
 pub fn uses_jms_producer_port(plan: &Plan, service: &str) -> bool {
-    let is_jms = plan.queueing.client_kind(service) == ClientKind::Jms && plan.queueing.publisher(service).is_some();
+    let is_jms = plan.producer(service).is_some_and(|it| it.activemq_client == ActiveMqClient::Jms);
     is_jms && plan.original.is_selected() && may_have_native_clients(plan)
 }
 
@@ -57,7 +57,7 @@ pub fn process_id(host: &Host) -> String {
 /// The brokers of one service process, and its position among them.
 pub struct Link {
     host: Host,
-    kind: ClientKind,
+    kind: ActiveMqClient,
     port: u16,
     reconnects: Reconnects,
     /// The idle timeout of AMQP, or the period of OpenWire's inactivity monitor.
@@ -70,17 +70,17 @@ pub struct Link {
 
 impl Link {
     pub fn new(host: &Host, plan: &Plan, (service, instance): (&str, u32), heartbeat: Option<plan::Duration>) -> Link {
-        let kind = plan.queueing.client_kind(service);
+        let kind = plan.activemq_client(service);
         let heartbeat = heartbeat.map(|it| Duration::from_nanos(it.nanos()));
-        let is_native = plan.queueing.native_clients.contains_key(service);
-        let has_topics = plan.queueing.receiver(service).is_some_and(|it| !it.topics.is_empty());
+        let has_topics =
+            plan.consumer(service).and_then(|it| it.receiver.as_ref()).is_some_and(|it| !it.topics.is_empty());
         Link {
             host: host.clone(),
             kind,
             port: if uses_jms_producer_port(plan, service) { JMS_PRODUCER_PORT } else { AMQP_PORT },
             reconnects: Reconnects::new(kind, plan.broker_order(service, instance)),
             heartbeat: heartbeat
-                .or((kind == ClientKind::Jms || is_native).then_some(JMS_INACTIVITY))
+                .or((kind != ActiveMqClient::Amqp).then_some(JMS_INACTIVITY))
                 .filter(|it| !it.is_zero()),
             client_id: has_topics.then(|| host.name().to_string()),
             credentials: credentials(plan),
@@ -92,8 +92,10 @@ impl Link {
     pub async fn connect(&mut self, cause: EventId) -> Connection {
         let (connect_timeout, handshake_timeout) = match self.kind {
             // Proton applies its idle timeout to the handshake, and needs two periods to notice.
-            ClientKind::Amqp => (NO_TIMEOUT, self.heartbeat.map_or(NO_TIMEOUT, |it| 2 * it)),
-            ClientKind::Jms => (JMS_CONNECT_TIMEOUT, JMS_HANDSHAKE_TIMEOUT),
+            ActiveMqClient::Amqp | ActiveMqClient::OpenWire { .. } | ActiveMqClient::Stomp { .. } => {
+                (NO_TIMEOUT, self.heartbeat.map_or(NO_TIMEOUT, |it| 2 * it))
+            }
+            ActiveMqClient::Jms => (JMS_CONNECT_TIMEOUT, JMS_HANDSHAKE_TIMEOUT),
         };
         loop {
             if let Some(socket) = self.try_next_broker(self.port, amqp_client::framing(), connect_timeout, cause).await
@@ -167,7 +169,7 @@ impl Link {
     fn config(&self) -> Config {
         let (process, container_id, credentials) = (process_id(&self.host), self.client_id(), self.credentials());
         let config = Config { container_id, credentials, idle_timeout: self.heartbeat, ..Config::default() };
-        if self.kind == ClientKind::Amqp {
+        if self.kind != ActiveMqClient::Jms {
             return config;
         }
         let properties = [(OPENWIRE_PROPERTY, Value::Bool(true)), (CONNECTION_ID_PROPERTY, Value::String(process))];
@@ -182,7 +184,7 @@ impl Link {
     /// Runs `work`. Meanwhile a JMS client ends the connection if the broker falls silent.
     pub async fn monitor<T>(&self, connection: &Connection, work: impl Future<Output = T>) -> T {
         let monitor = async {
-            if let (ClientKind::Jms, Some(period)) = (self.kind, self.heartbeat) {
+            if let (ActiveMqClient::Jms, Some(period)) = (self.kind, self.heartbeat) {
                 self.wait_for_inactivity(connection, period).await;
                 connection.abort(connection.opened());
             }

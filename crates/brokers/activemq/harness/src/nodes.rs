@@ -64,16 +64,18 @@ pub fn run_role(host: Host, plan: Rc<Plan>, state: SharedState, role: Role) -> L
         match role {
             Role::Producer(index, instance) => {
                 let node = (&plan.producers[index], instance);
-                match plan.queueing.native_clients.get(&node.0.name) {
-                    Some(client) => Box::pin(native::produce(host, &plan, node, *client, &state)).await,
-                    None => produce(host, &plan, node, &state).await,
+                if node.0.activemq_client.is_native() {
+                    Box::pin(native::produce(host, &plan, node, &state)).await
+                } else {
+                    produce(host, &plan, node, &state).await
                 }
             }
             Role::Consumer(index, instance, stop) => {
                 let node = (&plan.consumers[index], instance);
-                match plan.queueing.native_clients.get(&node.0.name) {
-                    Some(client) => Box::pin(native::consume(host, &plan, node, *client, &state, stop)).await,
-                    None => consume(host, &plan, node, &state, stop).await,
+                if node.0.activemq_client.is_native() {
+                    Box::pin(native::consume(host, &plan, node, &state, stop)).await
+                } else {
+                    consume(host, &plan, node, &state, stop).await
                 }
             }
             Role::Setup => create_destinations(host, &plan, &state).await,

@@ -4,7 +4,7 @@ use amqp_client::v10::SendError;
 use amqp_client::{Connection, Error, Outcome, Sender, Settled, Target};
 use harness::context::RunState;
 use host::{Host, Time};
-use plan::{ClientKind, Plan};
+use plan::{ActiveMqClient, Plan};
 use queue_harness::outbox::{Attempt, Completion};
 use queue_harness::producer::{FULL_SOCKET_POLL, MAX_UNSENT_BYTES, Producer};
 use queue_harness::services::{REOPEN_DELAY, wait_for_owned_queues};
@@ -17,10 +17,10 @@ use super::message::{self, Expiry, OpenWireId, queue_address, topic_address};
 pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
     let mut cause = state.wait_for_setup(&host).await;
     wait_for_owned_queues(&host, plan, state).await;
-    let (producer, kind) = (Producer::new(&host, plan, (spec, instance), state), plan.queueing.client_kind(&spec.name));
+    let (producer, kind) = (Producer::new(&host, plan, (spec, instance), state), spec.activemq_client);
     let mut link = Link::new(&host, plan, (&spec.name, instance), producer.source.publisher.heartbeat);
     let mut service = Service {
-        producer: if kind == ClientKind::Jms { producer.blocking() } else { producer },
+        producer: if kind == ActiveMqClient::Jms { producer.blocking() } else { producer },
         kind,
         id: OpenWireId { producer: process_id(&host), sequence: 0 },
         is_unanswered: false,
@@ -35,7 +35,7 @@ pub async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer
 
 struct Service<'a> {
     producer: Producer<'a>,
-    kind: ClientKind,
+    kind: ActiveMqClient,
     /// The id of the latest message.
     id: OpenWireId,
     /// Whether the latest message of a JMS client has no outcome yet, so that its next attempt is the failover transport's.
@@ -90,7 +90,8 @@ impl Service<'_> {
     /// Sends the waiting messages as far as the credit and the socket allow. Returns the time at which there may be more to do.
     fn send_waiting(&mut self, connection: &Connection, sender: &Sender) -> Time {
         // The Java client writes to its socket in the sender's thread.
-        let (now, limit) = (self.producer.host.now(), if self.kind == ClientKind::Jms { 1 } else { MAX_UNSENT_BYTES });
+        let (now, limit) =
+            (self.producer.host.now(), if self.kind == ActiveMqClient::Jms { 1 } else { MAX_UNSENT_BYTES });
         while sender.credit() > 0 && !self.producer.outbox.is_empty() {
             if connection.unsent_bytes() >= limit {
                 return now + FULL_SOCKET_POLL;
@@ -111,11 +112,15 @@ impl Service<'_> {
         let expiry = publisher.expiration.map(|ttl| {
             // A value of 0 would mean no limit.
             let ttl = ttl.millis().clamp(1, u32::MAX.into()) as u32;
-            if self.kind == ClientKind::Jms { Expiry::At(self.sent_at + i64::from(ttl)) } else { Expiry::After(ttl) }
+            if self.kind == ActiveMqClient::Jms {
+                Expiry::At(self.sent_at + i64::from(ttl))
+            } else {
+                Expiry::After(ttl)
+            }
         });
         match sender.try_send(cause, &message::build(&mut self.producer.source, attempt.number, &self.id, expiry)) {
             Ok(number) if publisher.confirms => {
-                self.is_unanswered = self.kind == ClientKind::Jms;
+                self.is_unanswered = self.kind == ActiveMqClient::Jms;
                 self.is_blocked = self.is_unanswered;
                 self.producer.outbox.on_published(number, attempt);
             }

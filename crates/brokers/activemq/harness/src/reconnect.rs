@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plan::ClientKind;
+use plan::ActiveMqClient;
 use queue_harness::services::RECONNECT_DELAY;
 
 /// `initialReconnectDelay` of the `failover:` transport.
@@ -12,7 +12,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
 /// An AMQP client pauses before each attempt. A JMS client tries all brokers at once, and doubles its pause between such rounds.
 pub struct Reconnects {
-    kind: ClientKind,
+    kind: ActiveMqClient,
     brokers: Vec<u32>,
     attempts: usize,
     /// The attempts since the last connection.
@@ -20,7 +20,7 @@ pub struct Reconnects {
 }
 
 impl Reconnects {
-    pub fn new(kind: ClientKind, brokers: Vec<u32>) -> Reconnects {
+    pub fn new(kind: ActiveMqClient, brokers: Vec<u32>) -> Reconnects {
         Reconnects { kind, brokers, attempts: 0, recent_attempts: 0 }
     }
 
@@ -29,9 +29,9 @@ impl Reconnects {
         let count = self.brokers.len();
         let pause = match self.kind {
             _ if self.attempts == 0 => Duration::ZERO,
-            ClientKind::Amqp => RECONNECT_DELAY,
-            ClientKind::Jms if !self.recent_attempts.is_multiple_of(count) => Duration::ZERO,
-            ClientKind::Jms => (INITIAL_BACKOFF * (1 << (self.recent_attempts / count).min(16))).min(MAX_BACKOFF),
+            ActiveMqClient::Amqp | ActiveMqClient::OpenWire { .. } | ActiveMqClient::Stomp { .. } => RECONNECT_DELAY,
+            ActiveMqClient::Jms if !self.recent_attempts.is_multiple_of(count) => Duration::ZERO,
+            ActiveMqClient::Jms => (INITIAL_BACKOFF * (1 << (self.recent_attempts / count).min(16))).min(MAX_BACKOFF),
         };
         let broker = self.brokers[self.attempts % count];
         self.attempts += 1;
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     /// The pauses in milliseconds and the brokers of the attempts that follow a connection to broker 1.
-    fn attempts(kind: ClientKind, count: usize) -> Vec<(u128, u32)> {
+    fn attempts(kind: ActiveMqClient, count: usize) -> Vec<(u128, u32)> {
         let mut reconnects = Reconnects::new(kind, vec![1, 2]);
         assert_eq!(reconnects.next_attempt(), (Duration::ZERO, 1));
         reconnects.on_connected();
@@ -58,12 +58,12 @@ mod tests {
 
     #[test]
     fn an_amqp_client_pauses_before_each_broker() {
-        assert_eq!(attempts(ClientKind::Amqp, 3), [(300, 2), (300, 1), (300, 2)]);
+        assert_eq!(attempts(ActiveMqClient::Amqp, 3), [(300, 2), (300, 1), (300, 2)]);
     }
 
     #[test]
     fn a_jms_client_doubles_its_pause_between_rounds_up_to_30_s() {
-        let attempts = attempts(ClientKind::Jms, 200);
+        let attempts = attempts(ActiveMqClient::Jms, 200);
         assert_eq!(attempts[..5], [(10, 2), (0, 1), (20, 2), (0, 1), (40, 2)]);
         assert_eq!([attempts[22], attempts[24], attempts[198]], [(20_480, 2), (30_000, 2), (30_000, 2)]);
     }

@@ -38,13 +38,13 @@ pub(super) fn context(plan: &Plan) -> Context {
             ..producer_spec(&producer.config)
         };
         for node in nodes_of(plan, &producer.name) {
-            let tombstones = services::tombstones(plan, &producer.name, node);
+            let tombstones = services::tombstones(plan, producer, node);
             clients.insert(node, ClientSpec { tombstones, ..spec.clone() });
         }
     }
     for consumer in &plan.consumers {
         for node in nodes_of(plan, &consumer.name) {
-            let topics = harness::services::failing::sources(plan, consumer);
+            let topics = harness::services::failing::sources(consumer);
             let group = consumer.group.as_deref().map(Name::new);
             let commits = match consumer.commit {
                 Commit::None => Commits::Never,
@@ -53,7 +53,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 Commit::Auto => Commits::Automatically,
             };
             let output = consumer.output.as_ref();
-            let policy = plan.failure_policies.get(&consumer.name);
+            let policy = consumer.failures.can_fail().then_some(&consumer.failures);
             let reaction = policy.map(|policy| &policy.on_failure);
             let copier = policy.and_then(|policy| policy.destinations().next()).map(|_| services::copier_config());
             let writer = output.map(|output| &output.config).or(copier.as_ref());
@@ -70,7 +70,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
                 may_skip: reaction == Some(&Reaction::Skip),
                 may_block: matches!(reaction, Some(Reaction::Crash | Reaction::Retry))
-                    && plan.share_group(&consumer.name).is_none(),
+                    && consumer.share_group().is_none(),
                 ..writer.map_or_else(ClientSpec::default, producer_spec)
             };
             clients.insert(node, spec);

@@ -39,7 +39,7 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     },
     KnownDifference {
         id: "share-fetch-size",
-        applies: |run| !run.state.share_groups.is_empty() && !run.plan.programs.is_empty(),
+        applies: |run| !run.state.share_groups.is_empty() && run.plan.has_programs(),
         influence: Influence::Outcome,
         text: "ShareFetch ignores a program's batch size, and reads at most 1 MiB of a partition. Repeat the run with --original",
     },
@@ -71,7 +71,7 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
 
 fn has_built_in_producer(run: &Evidence<'_>, library: ClientLibrary) -> bool {
     let plan = run.plan;
-    plan.producers.iter().any(|it| plan.program(&it.name).is_none() && it.config.library() == library)
+    plan.producers.iter().any(|it| it.program.is_none() && it.config.library() == library)
 }
 
 fn has_deleted_records(run: &Evidence<'_>) -> bool {

@@ -40,7 +40,7 @@ struct PartitionHistory {
 impl TopicHistory {
     pub fn new(plan: &Plan) -> TopicHistory {
         TopicHistory {
-            topics: plan.programs.is_empty().then(|| flows::ends(plan)),
+            topics: !plan.has_programs().then(|| flows::ends(plan)),
             partitions: Map::new(),
             is_verifying: false,
         }
@@ -169,7 +169,7 @@ fn is_built_in_producer(plan: &Plan, node: Name) -> bool {
 impl PartitionHistory {
     /// The progress of a record whose readers or groups the scenario does not declare, as far as fetches and commits show it.
     fn observed_progress(&self, plan: &Plan, offset: i64, topic_has_commits: impl Fn() -> bool) -> Progress {
-        if plan.programs.is_empty()
+        if !plan.has_programs()
             || plan.consumers.iter().any(|it| it.group.as_ref().is_some_and(|it| plan.is_share_group(it)))
         {
             return Progress::Unknown;
@@ -178,7 +178,7 @@ impl PartitionHistory {
             return *progress;
         }
         let consumers = plan.consumers.iter().map(|it| it.name.as_str()).filter(|it| plan.program(it).is_none());
-        let programs = plan.programs.iter().map(|it| it.service.as_str());
+        let programs = plan.programs().map(|it| it.service.as_str());
         let readers = programs.chain(consumers);
         let is_served = |offset: i64| readers.clone().any(|service| self.was_served(service, offset));
         // A reader that never commits and has stopped reading may still hold its last records.

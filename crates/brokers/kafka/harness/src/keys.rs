@@ -28,7 +28,9 @@ pub(super) fn check(plan: &Plan, recording: &Recording) -> Vec<Warning> {
 fn may_differ(plan: &Plan, recording: &Recording, topic: Name) -> bool {
     plan.producers.iter().filter(|it| it.topic == topic.as_str()).count() != 1
         || plan.consumers.iter().any(|it| it.output.as_ref().is_some_and(|output| output.to == topic.as_str()))
-        || !(plan.programs.is_empty() && plan.failure_policies.is_empty() && recording.user_services.is_empty())
+        || plan.has_programs()
+        || plan.consumers.iter().any(|it| it.failures.can_fail())
+        || !recording.user_services.is_empty()
 }
 
 fn describe(plan: &Plan, recording: &Recording, split: &SplitKeys) -> String {

@@ -34,8 +34,7 @@ impl KafkaView<'_> {
     fn is_read_by_programs(&self, target: &Target) -> bool {
         let (Target::Name(name) | Target::Partition(name, _)) = target else { return false };
         let mut readers = self.plan.consumers.iter().filter(|it| it.topics.contains(name)).peekable();
-        self.plan.program(name).is_some()
-            || readers.peek().is_some() && readers.all(|it| self.plan.program(&it.name).is_some())
+        self.plan.program(name).is_some() || readers.peek().is_some() && readers.all(|it| it.program.is_some())
     }
 
     /// The clients of the producer or consumer `name`.
@@ -110,7 +109,7 @@ impl KafkaView<'_> {
             self.plan.program(&reader.name).is_some() || context::reads_committed(reader)
         });
         // Kafka's tools count every offset, so the marker behind a transaction's last record remains as a lag of 1.
-        let counts_all = self.plan.options_of(&reader.name).commit_offset == plan::CommitOffset::LastRecord;
+        let counts_all = reader.commit_offset == plan::CommitOffset::LastRecord;
         let mut lag = 0;
         for (partition, state) in &self.state.partitions {
             if topics.contains(partition.topic.as_str()) {
@@ -140,7 +139,7 @@ impl KafkaView<'_> {
             let committed = |partition: &Partition| group?.committed.get(partition).map(|it| it.offset);
             return self.lag_from(member, &topics, |partition| committed(partition).unwrap_or(0));
         }
-        if let Some(group) = self.plan.share_group(name) {
+        if let Some(group) = self.plan.consumer(name).and_then(plan::Consumer::share_group) {
             return self.share_value("lag", group);
         }
         // The position of a program is known only by the commits of its group.

@@ -140,7 +140,7 @@ fn zookeeper_times(plan: &Plan, settings: &Settings) -> ControlTimes {
 
 /// The longest `transaction.timeout.ms` of any producer.
 fn transaction_timeout(plan: &Plan, settings: &Settings) -> u64 {
-    if !plan.programs.is_empty() {
+    if plan.has_programs() {
         return settings.longest("transaction.max.timeout.ms");
     }
     let producers = plan.producers.iter().filter(|it| it.transactions.is_some()).map(|it| &it.config);
@@ -169,7 +169,7 @@ fn readers(plan: &Plan, context: &Context) -> Map<Name, u64> {
             && consumer.process.nanos() == 0
             && !reads_committed(consumer)
             && !consumer.config.gives("client.rack")
-            && !plan.failure_policies.contains_key(&consumer.name)
+            && !consumer.failures.can_fail()
     };
     let mut readers = Map::new();
     for consumer in plan.consumers.iter().filter(only_fetches) {

@@ -76,13 +76,13 @@ fn max_bytes(plan: &Plan, topic: &Topic) -> Option<u64> {
             Payload::Template(template) => text(template),
             Payload::Fields(fields) => fields.iter().map(|(name, template)| text(name) + text(template)).sum(),
         };
-        let headers = plan.inputs.get(&producer.name).into_iter().flat_map(|input| &input.headers);
-        let schema = plan.inputs.get(&producer.name).and_then(|input| input.schema.as_ref());
+        let headers = producer.input.iter().flat_map(|input| &input.headers);
+        let schema = producer.input.as_ref().and_then(|input| input.schema.as_ref());
         // A schema's defaults add to the value.
         let value = value + schema.map_or(0, |schema| text(&schema.text));
         let value = value + headers.map(|(name, template)| text(name) + text(template)).sum::<u64>();
         let records = plan.latest_end().nanos() / producer.rate.interval().nanos().max(1) + 1;
-        let records = records + plan.burst_records(&producer.name);
+        let records = records + producer.burst_records();
         // Doubled to allow for duplicates from retries.
         let size = (value + text(&producer.key) + RECORD_OVERHEAD).saturating_mul(2);
         records.saturating_mul(producer.count.into()).saturating_mul(size)

@@ -12,7 +12,7 @@ use crate::metrics::KafkaView;
 /// Moves the share consumers of `context` from its consumer groups to its share groups.
 pub(super) fn add_to_context(plan: &Plan, context: &mut Context) {
     for consumer in &plan.consumers {
-        let Some(group) = plan.share_group(&consumer.name) else { continue };
+        let Some(group) = consumer.share_group() else { continue };
         let config = plan.group_config(group);
         let spec = context.share_groups.entry(Name::new(group)).or_insert_with(|| ShareGroupSpec {
             members: Vec::new(),

@@ -107,7 +107,7 @@ impl Topology for QueueCluster {
     }
 
     fn named_destination<'p>(&self, plan: &'p Plan, producer: &'p Producer) -> Option<&'p str> {
-        plan.queueing.publisher(&producer.name).filter(|it| it.exchange.is_empty()).map(|it| it.routing_key.as_str())
+        producer.publisher.as_ref().filter(|it| it.exchange.is_empty()).map(|it| it.routing_key.as_str())
     }
 
     fn hops(&self, plan: &Plan, producer: &Producer) -> u32 {
@@ -115,9 +115,7 @@ impl Topology for QueueCluster {
         let leaves_broker = |queue: &Queue| match queue.queue_type {
             QueueType::Classic => false,
             QueueType::Quorum | QueueType::Mirrored => plan.cluster.brokers > 1,
-            QueueType::Shared => {
-                queue.durable && plan.queueing.publisher(&producer.name).is_some_and(|it| it.persistent)
-            }
+            QueueType::Shared => queue.durable && producer.publisher.as_ref().is_some_and(|it| it.persistent),
         };
         if queues.any(leaves_broker) { 3 } else { 2 }
     }

@@ -28,14 +28,14 @@ impl<'a> MessageSource<'a> {
     pub fn new(
         host: &'a Host,
         plan: &'a Plan,
-        producer: &Producer,
+        producer: &'a Producer,
         instance: u32,
         state: &'a RunState,
     ) -> MessageSource<'a> {
         MessageSource {
             node: host.name(),
-            publisher: plan.queueing.publisher(&producer.name).expect("every producer has its options"),
-            is_text_message: plan.inputs.get(&producer.name).is_some_and(|input| input.is_text_message),
+            publisher: producer.publisher.as_ref().expect("every producer has its options"),
+            is_text_message: producer.input.as_ref().is_some_and(|input| input.is_text_message),
             host,
             state,
             renderer: producer.renderer(plan.warmup_seed(), instance),

@@ -19,8 +19,9 @@ impl Reporter for QueueCluster {
         let RecordCounts { acked, failed, unknown, .. } = summary.total;
         // A dead letter counts in the queue that it left, and not again in a target without consumers.
         let is_counted = |row: &&FateRow| {
-            let is_original =
-                |it: &ClientRow| it.topic == row.topic && !plan.failure_policies.contains_key(service_of(it.client));
+            let handles_failures =
+                |client| plan.consumer(service_of(client)).is_some_and(|it| it.failures.has_own_handling());
+            let is_original = |it: &ClientRow| it.topic == row.topic && !handles_failures(it.client);
             self.is_consumed(plan, row) || summary.clients.iter().any(is_original)
         };
         let fates: Vec<FateRow> = recording.results.fates.iter().filter(is_counted).cloned().collect();

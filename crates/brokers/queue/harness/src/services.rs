@@ -35,7 +35,7 @@ pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
 
 /// Waits until a program has declared the producer's queue, if the scenario leaves that to one.
 pub async fn wait_for_undeclared_queue(host: &Host, plan: &Plan, state: &RunState, producer: &Producer) {
-    let is_direct = plan.queueing.publisher(&producer.name).is_some_and(|it| it.exchange.is_empty());
+    let is_direct = producer.publisher.as_ref().is_some_and(|it| it.exchange.is_empty());
     while is_direct
         && plan.undeclared.contains(&producer.topic)
         && !state.created_topics.borrow().contains(&producer.topic)

@@ -98,14 +98,14 @@ pub struct Worker<'a> {
 
 impl<'a> Worker<'a> {
     /// Creates an idle worker.
-    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &plan::Consumer, state: &'a RunState) -> Worker<'a> {
-        let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has its options");
+    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &'a plan::Consumer, state: &'a RunState) -> Worker<'a> {
+        let subscriber = consumer.subscriber.as_ref().expect("every consumer has its options");
         Worker {
             host,
             plan,
             state,
             subscriber,
-            failures: FailureHandler::new(host, plan, &subscriber.name, &state.failing_records),
+            failures: FailureHandler::new(host, plan, consumer, &state.failing_records),
             processing_time: consumer.process.into(),
             jobs: RefCell::default(),
             is_finishing: Cell::new(false),

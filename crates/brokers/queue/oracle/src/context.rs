@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 
 use judge::{QueueContext, Visibility, service_of};
-use plan::{Ack, ClientKind, Publisher, Queue, Subscriber, Subscription};
+use plan::{Ack, ActiveMqClient, Publisher, Queue, Receiver, Subscriber, Subscription};
 use trace::{EventId, Name};
 
 use crate::broker::{Broker, Properties, Texts};
@@ -54,11 +54,15 @@ impl BrokerContext {
     }
 
     pub fn publisher(&self, node: Name) -> Option<&Publisher> {
-        self.router.topology.publisher(service_of(node))
+        self.router.producer(service_of(node))?.publisher.as_ref()
     }
 
     pub fn subscriber(&self, node: Name) -> Option<&Subscriber> {
-        self.router.topology.subscriber(service_of(node))
+        self.router.consumer(service_of(node))?.subscriber.as_ref()
+    }
+
+    pub fn receiver(&self, node: Name) -> Option<&Receiver> {
+        self.router.consumer(service_of(node))?.receiver.as_ref()
     }
 
     pub fn ack_mode(&self, node: Name) -> Ack {
@@ -80,7 +84,9 @@ impl BrokerContext {
     }
 
     pub fn is_jms(&self, node: Name) -> bool {
-        self.router.topology.client_kind(service_of(node)) == ClientKind::Jms
+        let service = service_of(node);
+        let of_producer = self.router.producer(service).map(|it| it.activemq_client);
+        of_producer.or_else(|| self.router.consumer(service).map(|it| it.activemq_client)) == Some(ActiveMqClient::Jms)
     }
 
     /// A program's message is persistent if any attempt to publish it is.
@@ -95,7 +101,7 @@ impl BrokerContext {
     /// Whether the selector of the consumer's node, if it has one, matches the message. False if that is unknown, because
     /// the selector or the message is a program's.
     pub fn selects(&self, node: Name, life: &MessageLife) -> bool {
-        let receiver = self.router.topology.receiver(service_of(node)).filter(|it| it.selector.is_some());
+        let receiver = self.receiver(node).filter(|it| it.selector.is_some());
         if self.programs.get(&node).is_some_and(|it| it.has_selector)
             || (receiver.is_some() && self.is_from_program(life))
         {

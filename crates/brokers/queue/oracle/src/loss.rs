@@ -55,7 +55,7 @@ pub(crate) fn removed_without_rule(rules: &Rules, removal: &MessageStep, reason:
 }
 
 pub(crate) fn has_auto_ack(ledger: &Ledger, queue: Name) -> bool {
-    let subscriber = |name: &Name| ledger.context.router.topology.subscriber(name.as_str());
+    let subscriber = |name: &Name| ledger.context.router.consumer(name.as_str())?.subscriber.as_ref();
     ledger.auto_acked.contains(&queue)
         || ledger
             .context

@@ -47,7 +47,7 @@ impl Service<'_> {
         };
         while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
             let subscription = |queue| Box::pin(self.stay_subscribed(&connection, queue)) as BoxFuture<'_, ()>;
-            join_all(failing::sources(self.plan, self.consumer).into_iter().map(subscription).collect()).await;
+            join_all(failing::sources(self.consumer).into_iter().map(subscription).collect()).await;
             let Some(error) = self.process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
         }

@@ -86,7 +86,7 @@ fn waits_for_a_start(run: &Evidence<'_>) -> bool {
 }
 
 fn writes_without_confirms(run: &Evidence<'_>) -> bool {
-    let is_unconfirmed = run.plan.queueing.publishers.iter().any(|publisher| !publisher.confirms);
+    let is_unconfirmed = run.plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| !publisher.confirms);
     has_classic_queue(run) && (is_unconfirmed || run.has_reached("dead-lettered"))
 }
 
@@ -99,7 +99,7 @@ fn steps_a_clock_under_a_time_to_live(run: &Evidence<'_>) -> bool {
     let has_step =
         run.plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Clock { jump, .. } if jump.nanos() > 0));
     let expires = queueing.queues.iter().any(|queue| queue.integer("x-message-ttl").is_some())
-        || queueing.publishers.iter().any(|publisher| publisher.expiration.is_some());
+        || run.plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| publisher.expiration.is_some());
     has_step && expires
 }
 

@@ -67,9 +67,9 @@ impl Broker for RabbitMq {
     }
 
     fn describe_accepted(&self, plan: &Plan, count: u64) -> String {
-        let publishers = &plan.queueing.publishers;
+        let publishers = Vec::from_iter(plan.producers.iter().flat_map(|it| &it.publisher));
         // The scenario does not say whether a program uses confirms.
-        if !plan.programs.is_empty() {
+        if plan.has_programs() {
             return format!("{count} messages confirmed or sent");
         }
         match publishers.iter().filter(|publisher| publisher.confirms).count() {

@@ -37,9 +37,9 @@ impl Lag {
     pub fn new(plan: Option<&Plan>) -> Lag {
         let mut readers: BTreeMap<Name, ReaderSpec> = BTreeMap::new();
         for (plan, consumer) in plan.into_iter().flat_map(|plan| plan.consumers.iter().map(move |it| (plan, it))) {
-            let is_program = plan.program(&consumer.name).is_some();
+            let is_program = consumer.program.is_some();
             // A program's level is unknown, so aborted records are not held against it.
-            let level = match plan.share_group(&consumer.name) {
+            let level = match consumer.share_group() {
                 Some(group) => plan.group_config(group).text("share.isolation.level"),
                 None => consumer.config.text("isolation.level"),
             };

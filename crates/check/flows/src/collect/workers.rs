@@ -7,7 +7,7 @@ pub fn workers<'a>(plan: &'a Plan, flow: &Flow) -> Vec<&'a Consumer> {
     let FlowEnd::Messages(from) = &flow.from else { return Vec::new() };
     let is_reader = |consumer: &&Consumer| consumer.topics.contains(from) || is_only_program(plan, consumer);
     let mut readers: Vec<&Consumer> = plan.consumers.iter().filter(is_reader).collect();
-    let is_program = |consumer: &&Consumer| plan.program(&consumer.name).is_some();
+    let is_program = |consumer: &&Consumer| consumer.program.is_some();
     if plan.consumers.iter().any(|consumer| is_declared_writer(plan, flow, consumer)) {
         readers.retain(|reader| is_declared_writer(plan, flow, reader));
     } else if readers.iter().any(is_program) || has_undeclared_reader(plan) {

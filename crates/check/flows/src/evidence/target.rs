@@ -40,7 +40,7 @@ impl Target {
                 };
                 Target::Rows { server: Name::new(&server.name), query: name, text: text.to_lowercase() }
             }
-            None if plan.programs.iter().any(|program| program.reports(&name)) => Target::Printed(name),
+            None if plan.programs().any(|program| program.reports(&name)) => Target::Printed(name),
             None => Target::Requests(name, plan.stubs.iter().map(|stub| Name::new(&stub.name)).collect()),
         }
     }

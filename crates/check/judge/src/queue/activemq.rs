@@ -42,7 +42,7 @@ fn recovery_timeouts(plan: &Plan) -> Option<RecoveryTimeouts> {
     let nanos = |key| longest_setting(plan, key) * MILLISECOND;
     let heartbeat = nanos("wireFormat.idleTimeout").max(nanos("wireFormat.maxInactivityDuration"));
     // A client of OpenWire or STOMP chooses the period itself.
-    let period = |subscriber: &plan::Subscriber| match plan.queueing.native_clients.contains_key(&subscriber.name) {
+    let period = |consumer: &plan::Consumer, subscriber: &plan::Subscriber| match consumer.activemq_client.is_native() {
         true => subscriber.heartbeat.unwrap_or(plan::Duration::from_secs(30)).nanos(),
         false => heartbeat,
     };

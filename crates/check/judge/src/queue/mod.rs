@@ -103,7 +103,7 @@ impl Context {
     pub fn for_queues(plan: &Plan, visibility: Visibility) -> Context {
         let mut consumers: Map<Name, Vec<Name>> = Map::new();
         for consumer in &plan.consumers {
-            let stages = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|it| &it.retry_stages);
+            let stages = consumer.failures.retry_stages.iter();
             for queue in consumer.topics.iter().chain(stages.map(|stage| &stage.to)) {
                 consumers.entry(Name::new(queue)).or_default().push(Name::new(&consumer.name));
             }
@@ -113,9 +113,9 @@ impl Context {
             Payload::Template(_) | Payload::Fields(_) => None,
         });
         let router = Arc::new(Router::of(plan));
-        let (largest_body, nodes) = (largest_body.filter(|_| plan.programs.is_empty()), program_nodes(plan));
+        let (largest_body, nodes) = (largest_body.filter(|_| !plan.has_programs()), program_nodes(plan));
         let programs = nodes.iter().map(|node| (*node, ProgramOptions::default())).collect();
-        let policies = plan.consumers.iter().map(|it| (Name::new(&it.name), plan.failure_policy(&it.name)));
+        let policies = plan.consumers.iter().map(|it| (Name::new(&it.name), &it.failures));
         let blocking = policies.filter(|(_, policy)| may_block(policy));
         let blocking_consumers = blocking.map(|(name, it)| (name, it.on_failure == Reaction::Crash)).collect();
         Context {
@@ -125,7 +125,7 @@ impl Context {
                 largest_body,
                 visibility,
                 programs,
-                may_skip: plan.failure_policies.values().any(|it| it.on_failure == Reaction::Skip),
+                may_skip: plan.consumers.iter().any(|it| it.failures.on_failure == Reaction::Skip),
                 blocking_consumers,
                 brokers: plan.cluster.brokers as usize,
                 ..broker_settings(plan.system, Some(plan))
@@ -172,7 +172,7 @@ fn may_block(policy: &FailurePolicy) -> bool {
 /// The nodes of the built-in producers, with their intervals.
 fn built_in_producers(plan: &Plan) -> Map<Name, ClientSpec> {
     let mut nodes = Map::new();
-    for producer in plan.producers.iter().filter(|it| plan.program(&it.name).is_none()) {
+    for producer in plan.producers.iter().filter(|it| it.program.is_none()) {
         let spec = ClientSpec { interval_ns: producer.rate.interval().nanos(), ..ClientSpec::default() };
         nodes.extend(plan.group(&producer.name).unwrap_or_default().iter().map(|it| (Name::new(it), spec.clone())));
     }

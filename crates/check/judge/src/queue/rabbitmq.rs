@@ -1,6 +1,6 @@
 //! Reads the settings of RabbitMQ that oracles depend on.
 
-use plan::{Plan, Subscriber};
+use plan::{Consumer, Plan, Subscriber};
 
 use super::timeouts::{MILLISECOND, SECOND, longest_setting};
 use super::{QueueContext, RecoveryTimeouts};
@@ -18,7 +18,7 @@ fn recovery_timeouts(plan: &Plan) -> Option<RecoveryTimeouts> {
         return None;
     }
     let has_heartbeats = (1..=plan.cluster.brokers).all(|id| plan.cluster.broker_config(id).integer("heartbeat") > 0);
-    let heartbeat = |subscriber: &Subscriber| match subscriber.heartbeat {
+    let heartbeat = |_: &Consumer, subscriber: &Subscriber| match subscriber.heartbeat {
         Some(heartbeat) => heartbeat.nanos(),
         None if has_heartbeats => longest_setting(plan, "heartbeat") * SECOND,
         None => 0,

@@ -1,6 +1,6 @@
 //! Derives from a plan's settings how long each step of a recovery may take. All times are in nanoseconds.
 
-use plan::{FaultKind, Plan, Selector, Subscriber};
+use plan::{Consumer, FaultKind, Plan, Selector, Subscriber};
 use sorted::Map;
 use trace::{Name, broker_name};
 
@@ -38,15 +38,15 @@ pub struct RecoveryTimeouts {
 impl RecoveryTimeouts {
     /// The times that every broker has; those of one broker are 0. `heartbeat` gives the period at which a broker checks a
     /// consumer's connection, or 0. Returns `None` if the network or the disks are slow without any fault.
-    pub(super) fn of(plan: &Plan, heartbeat: &dyn Fn(&Subscriber) -> u64) -> Option<RecoveryTimeouts> {
+    pub(super) fn of(plan: &Plan, heartbeat: &dyn Fn(&Consumer, &Subscriber) -> u64) -> Option<RecoveryTimeouts> {
         let (latency, sync) = (plan.network.latency.p99.nanos(), plan.disk.sync.p99.nanos());
         if latency > MAX_LATENCY || sync > MAX_SYNC || !plan.has_bounded_delays() {
             return None;
         }
         // A broker gives a client up within three periods.
-        let idle_timeout = |subscriber: &Subscriber| {
-            let period = heartbeat(subscriber);
-            (period > 0).then(|| (Name::new(&subscriber.name), 3 * period))
+        let idle_timeout = |consumer: &Consumer| {
+            let period = heartbeat(consumer, consumer.subscriber.as_ref()?);
+            (period > 0).then(|| (Name::new(&consumer.name), 3 * period))
         };
         let (mut lingers, mut exceptions) = (Map::new(), Map::new());
         for fault in &plan.faults {
@@ -72,7 +72,7 @@ impl RecoveryTimeouts {
             poll_interval: 0,
             net_tick: 0,
             lock_interval: 0,
-            idle_timeouts: plan.queueing.subscribers.iter().filter_map(idle_timeout).collect(),
+            idle_timeouts: plan.consumers.iter().filter_map(idle_timeout).collect(),
             lingers,
             exceptions,
         })

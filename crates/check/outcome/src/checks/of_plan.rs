@@ -40,7 +40,7 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
     checks.extend(sometimes.iter().map(|mark| CheckRecord::held(CheckKind::Sometimes, mark).optional()));
     let faults = plan.faults.iter().filter(|fault| !fault.optional);
     checks.extend(faults.map(|fault| CheckRecord::held(CheckKind::Fault, &fault.id)));
-    checks.extend(plan.programs.iter().map(|program| CheckRecord::held(CheckKind::Service, &program.service)));
+    checks.extend(plan.programs().map(|program| CheckRecord::held(CheckKind::Service, &program.service)));
     checks
 }
 

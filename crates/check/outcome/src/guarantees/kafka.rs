@@ -17,7 +17,7 @@ pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     }
     for consumer in plan.consumers.iter().filter(|it| it.topics.iter().any(|topic| is_built_in(&it.name, topic))) {
         let subject = format!("{} reads {}", consumer.name, consumer.topics.join(" and "));
-        if plan.share_group(&consumer.name).is_none() {
+        if consumer.share_group().is_none() {
             let commit = Commit::NAMES.iter().find(|(_, it)| *it == consumer.commit && *it != Commit::None);
             commit.iter().for_each(|(name, _)| all.add(&subject, COMMIT, name));
             for aspect in [OFFSET_RESET, ISOLATION] {

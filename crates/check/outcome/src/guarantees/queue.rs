@@ -8,19 +8,19 @@ use super::{Guarantees, switch};
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     let queueing = &plan.queueing;
     // A program's own declaration replaces that of a provisional queue.
-    let is_stated = |name| !queueing.subscriptions.contains_key(name) && !plan.provisional_queues.contains(name);
-    queueing.queues.iter().filter(|it| is_stated(&it.name)).for_each(|queue| add_queue(queue, all));
-    for producer in plan.producers.iter().filter(|it| plan.program(&it.name).is_none()) {
-        let Some(publisher) = queueing.publishers.iter().find(|it| it.name == producer.name) else { continue };
+    let is_stated = |queue: &&Queue| !queueing.subscriptions.contains_key(&queue.name) && !queue.is_provisional;
+    queueing.queues.iter().filter(is_stated).for_each(|queue| add_queue(queue, all));
+    for producer in plan.producers.iter().filter(|it| it.program.is_none()) {
+        let Some(publisher) = &producer.publisher else { continue };
         let subject = format!("{} writes {}", producer.name, producer.topic);
         all.add(&subject, CONFIRMS, switch(publisher.confirms));
         all.add(&subject, PERSISTENT, switch(publisher.persistent));
         all.add(&subject, MANDATORY, switch(publisher.mandatory));
         all.add(&subject, RESENDS, switch(producer.resends));
     }
-    for consumer in plan.consumers.iter().filter(|it| plan.program(&it.name).is_none()) {
-        let Some(subscriber) = queueing.subscribers.iter().find(|it| it.name == consumer.name) else { continue };
-        let of_topics = queueing.receiver(&consumer.name).filter(|it| !it.topics.is_empty());
+    for consumer in plan.consumers.iter().filter(|it| it.program.is_none()) {
+        let Some(subscriber) = &consumer.subscriber else { continue };
+        let of_topics = consumer.receiver.as_ref().filter(|it| !it.topics.is_empty());
         let sources = of_topics.map_or(&consumer.topics, |receiver| &receiver.topics);
         let subject = format!("{} reads {}", consumer.name, sources.join(" and "));
         all.add(&subject, ACK, subscriber.ack.name());

@@ -46,10 +46,16 @@ impl Requests {
     /// `None` if the plan has no programs.
     pub fn new(plan: &Plan) -> Option<Requests> {
         let intern = |name: &String| Name::new(name).as_str();
-        (!plan.programs.is_empty()).then(|| Requests {
-            services: plan.programs.iter().map(|it| intern(&it.service)).collect(),
+        (plan.has_programs()).then(|| Requests {
+            services: plan.programs().map(|it| intern(&it.service)).collect(),
             named_queues: plan.queueing.queues.iter().map(|it| &it.name).chain(&plan.undeclared).map(intern).collect(),
-            declared: plan.provisional_queues.iter().map(|name| (intern(name), None)).collect(),
+            declared: plan
+                .queueing
+                .queues
+                .iter()
+                .filter(|it| it.is_provisional)
+                .map(|it| (intern(&it.name), None))
+                .collect(),
             ..Requests::default()
         })
     }

@@ -1,6 +1,6 @@
 //! ActiveMQ's own events, its words for events and its settings.
 
-use plan::{ClientKind, Scope, WireProtocol};
+use plan::{ActiveMqClient, Scope};
 use trace::{EventKind, QueueType};
 
 use super::Dialect;
@@ -28,10 +28,9 @@ pub(super) static DIALECT: Dialect = Dialect {
 
 /// Only STOMP's client chooses the time after which the broker closes its connection.
 fn silent_consumer_setting(plan: &plan::Plan, service: &str) -> (Scope, &'static str) {
-    let protocol = plan.queueing.native_clients.get(service).map(|client| client.protocol);
-    match (protocol, plan.queueing.client_kind(service)) {
-        (Some(WireProtocol::Stomp), _) => (Scope::Consumer, "heartbeat"),
-        (None, ClientKind::Amqp) => (Scope::Broker, "wireFormat.idleTimeout"),
+    match plan.activemq_client(service) {
+        ActiveMqClient::Stomp { .. } => (Scope::Consumer, "heartbeat"),
+        ActiveMqClient::Amqp => (Scope::Broker, "wireFormat.idleTimeout"),
         _ => (Scope::Broker, "wireFormat.maxInactivityDuration"),
     }
 }

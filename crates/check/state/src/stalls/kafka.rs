@@ -43,8 +43,8 @@ pub(crate) struct KafkaActivities {
 impl KafkaActivities {
     pub fn new(plan: &Plan) -> KafkaActivities {
         let mut readers: Map<Name, Reader> = Map::new();
-        let consumers = plan.consumers.iter().filter(|it| !plan.topics.is_empty() && plan.program(&it.name).is_none());
-        for consumer in consumers.filter(|it| plan.share_group(&it.name).is_none()) {
+        let consumers = plan.consumers.iter().filter(|it| !plan.topics.is_empty() && it.program.is_none());
+        for consumer in consumers.filter(|it| it.share_group().is_none()) {
             let reader = readers.entry(Name::new(consumer.group.as_ref().unwrap_or(&consumer.name))).or_default();
             reader.nodes.extend(plan.group(&consumer.name).iter().flatten().map(Name::from));
             reader.topics.extend(consumer.topics.iter().map(Name::from));

@@ -375,7 +375,7 @@ impl Stalls {
             |node: &Name, processed: u64| state.clients.get(node).is_some_and(|it| it.processed == processed);
         let (node, (event, _)) =
             self.failures.iter().find(|(node, (_, processed))| is_reader(**node) && is_stuck(node, *processed))?;
-        let is_jms = self.plan.queueing.client_kind(NodeName::of(*node).group()) == plan::ClientKind::Jms;
+        let is_jms = self.plan.activemq_client(NodeName::of(*node).group()) == plan::ActiveMqClient::Jms;
         let diagnosis =
             Diagnosis::new(*event, format!("{node} fails on a message, and later ones wait for its next attempt"));
         Some(diagnosis.decided_by(Scope::Consumer, if is_jms { "redelivery_delay" } else { "on_failure" }))

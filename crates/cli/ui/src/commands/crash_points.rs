@@ -53,21 +53,21 @@ pub(super) fn run_tables(
         let plan = input::resolve(scenario, None, None)?;
         match crash_points::check(&plan) {
             Ok(()) => scenarios.push((*file, scenario)),
-            Err(problem) if plan.programs.is_empty() && !arguments.scenarios.iter().any(|it| it == file) => {
+            Err(problem) if !plan.has_programs() && !arguments.scenarios.iter().any(|it| it == file) => {
                 errln!("note: {} is skipped: {}", file.display(), problem.lines().next().unwrap_or_default());
             }
             Err(problem) => return Err(CliError::invalid(file, problem)),
         }
         crash_points::accepted::read(file)?;
         let plan = crash_points::without_faults(&plan);
-        input::warn([&plan].into_iter().filter(|plan| !plan.programs.is_empty()));
+        input::warn([&plan].into_iter().filter(|plan| plan.has_programs()));
         plans.push(plan);
     }
     if scenarios.is_empty() {
         return Err(CliError::input("error: no scenario has a service with a `command`, so there are no crash points"));
     }
     if let Some(name) = arguments.service.iter().find(|name| plans.iter().all(|plan| plan.program(name).is_none())) {
-        let known: Vec<&str> = plans.iter().flat_map(|plan| &plan.programs).map(|it| it.service.as_str()).collect();
+        let known: Vec<&str> = plans.iter().flat_map(|plan| plan.programs()).map(|it| it.service.as_str()).collect();
         return Err(CliError::input(format!(
             "error: --service {name}: the services with a `command` are {}",
             known.join(", ")

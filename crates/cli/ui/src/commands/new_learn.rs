@@ -179,7 +179,7 @@ impl Runner for Runs<'_> {
 /// The addresses at which the programs were refused. Sweeps store the warnings by problem and service, so that form is stable.
 fn refused_addresses(plan: &Plan, report: &Report) -> Vec<String> {
     let warnings = serde_json::json!(report.programs.as_ref().map(|it| &it.summary.warnings));
-    let lists = plan.programs.iter().filter_map(|it| warnings["address-refused"][&it.service].as_array());
+    let lists = plan.programs().filter_map(|it| warnings["address-refused"][&it.service].as_array());
     lists.flatten().filter_map(|it| it.as_str().map(str::to_owned)).collect()
 }
 

@@ -134,7 +134,7 @@ fn print_original(out: &mut impl Write, original: &plan::Original) -> std::io::R
 fn print_programs(out: &mut impl Write, plan: &plan::Plan) -> std::io::Result<()> {
     let masker = plan.masker();
     let shown = |text: &str, node: &str| masker.hide(plan.expand(text, node));
-    for program in &plan.programs {
+    for program in plan.programs() {
         let node = format!("{}-0", program.service);
         let words: Vec<String> =
             program.described_words().into_iter().map(|it| shell_quote(&shown(&it, &node))).collect();

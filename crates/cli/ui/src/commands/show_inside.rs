@@ -109,7 +109,7 @@ fn subject(arguments: &Show, plan: &Plan) -> Result<Subject, CliError> {
             "server",
             plan.servers.iter().filter(|it| it.preset.is_some()).map(|it| it.name.as_str()).collect(),
         ),
-        None => ("--stacks", "program", plan.programs.iter().map(|it| it.service.as_str()).collect()),
+        None => ("--stacks", "program", plan.programs().map(|it| it.service.as_str()).collect()),
     };
     let is_node = |node: &str| {
         arguments.stacks && names.iter().any(|it| plan.group(it).is_some_and(|all| all.iter().any(|it| it == node)))

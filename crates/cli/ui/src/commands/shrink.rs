@@ -72,7 +72,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         let runs = (attempts as u64).saturating_mul(target().schedules);
         note_cost(runs, recorded.as_ref().map(|record| record.wall_seconds / jobs as f64));
     }
-    let is_cached = !plan.programs.is_empty() && !arguments.no_checkpoints;
+    let is_cached = plan.has_programs() && !arguments.no_checkpoints;
     let (shrunk_plan, tried) = Checkpoints::scope(is_cached, |checkpoints| {
         let (shared, mut pool) = (shrinking::Shared::new(), Pool::new(Some(jobs)));
         let mut search =

@@ -22,7 +22,7 @@ pub type ConnectionTable = Map<(String, String), Connections>;
 /// The label of each node of a program, a caller, a server or a stub, such as `api (service)`.
 pub fn own_nodes(plan: &Plan) -> Map<Name, String> {
     let callers = plan.callers.iter().map(|it| (&it.name, "caller"));
-    let programs = plan.programs.iter().map(|it| (&it.service, "service"));
+    let programs = plan.programs().map(|it| (&it.service, "service"));
     let servers = plan.servers.iter().map(|it| (&it.name, "server"));
     let parts = callers.chain(programs).chain(servers).chain(plan.stubs.iter().map(|it| (&it.name, "stub")));
     let nodes = |(name, role): (&String, &str)| {

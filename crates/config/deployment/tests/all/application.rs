@@ -102,7 +102,7 @@ pub fn command(dockerfile: &str, files: &[&str]) -> Result<String, String> {
 #[test]
 fn a_broker_gets_its_names_and_listeners_as_aliases() {
     let plan = plan(read(&[KAFKA], &[]));
-    assert_eq!(strings(&plan.cluster_aliases), ["events", "kafka", "kafka:29092", "localhost:19092", "kafka:19092"]);
+    assert_eq!(strings(&plan.cluster.aliases), ["events", "kafka", "kafka:29092", "localhost:19092", "kafka:19092"]);
     assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (1, 1));
 }
 
@@ -120,7 +120,7 @@ fn two_independent_brokers_share_one_simulated_node_with_a_warning() {
         ["\n  jobs: {image: rabbitmq:4}\n  events: {image: rabbitmq:4, environment: [RABBITMQ_DEFAULT_USER=e]}"];
     assert_warns(&read(&services, &[]), "nothing joins `events` to `jobs`");
     let first = plan(read(&services, &[]));
-    assert_eq!((first.cluster.brokers, strings(&first.cluster_aliases)), (1, strings(&["jobs", "events"])));
+    assert_eq!((first.cluster.brokers, strings(&first.cluster.aliases)), (1, strings(&["jobs", "events"])));
     let chosen = read_with(&services, &[], &Options { cluster: Some("events".into()), ..Options::default() });
     assert_warns(&chosen, "nothing joins `jobs` to `events`");
     assert!(plan(chosen).expand("{url}", "").starts_with("amqp://e:"));
@@ -134,7 +134,7 @@ fn artemis_gets_a_warning_that_names_the_option_for_activemq_classic() {
         let replaced = read_with(&[&service], &[], &Options { cluster: Some("activemq".into()), ..Options::default() });
         assert_warns(&replaced, "one broker of ActiveMQ with default settings is simulated");
         let plan = plan(replaced);
-        assert_eq!((plan.system, strings(&plan.cluster_aliases)), (System::ActiveMq, strings(&["mq"])));
+        assert_eq!((plan.system, strings(&plan.cluster.aliases)), (System::ActiveMq, strings(&["mq"])));
     }
 }
 
@@ -202,7 +202,7 @@ fn a_compatible_broker_is_simulated_as_kafka_with_a_warning() {
         "\n  panda:\n    image: redpandadata/redpanda\n    command: redpanda start --advertise-kafka-addr panda:29092";
     let application = read(&[service], &[]);
     assert_warns(&application, "one broker of Kafka with default settings");
-    assert_eq!(strings(&plan(application).cluster_aliases), ["panda", "panda:29092"]);
+    assert_eq!(strings(&plan(application).cluster.aliases), ["panda", "panda:29092"]);
 }
 
 #[test]
@@ -384,7 +384,7 @@ fn the_name_of_activemq_is_an_alias_without_a_port_so_that_openwire_is_reached()
     let mut application = read(&[broker, worker], &[("Dockerfile", "FROM eclipse-temurin")]);
     application.set_command("worker", "java -jar w.jar").unwrap();
     assert!(!text(&application).contains("OpenWire"), "{}", text(&application));
-    let aliases = plan(application).cluster_aliases;
+    let aliases = plan(application).cluster.aliases;
     assert_eq!(aliases.iter().map(|it| (it.host.as_str(), it.port)).collect::<Vec<_>>(), [("activemq", None)]);
 }
 
@@ -399,7 +399,7 @@ fn each_mount_of_a_service_becomes_a_volume_or_a_warning_and_no_folder_is_shared
     tmpfs: /run/api
     volumes: [./api:/app, /app/node_modules, spool:/spool, /app/data, ./a.ini:/etc/a.ini:ro, ./absent:/in, /sys/a]";
     let text = text(&read(&[service], &[("api/a.js", ""), ("api/data/old", ""), ("a.ini", "")]));
-    assert_eq!(parse(&text).programs[0].shared_folders, [""; 0]);
+    assert_eq!(parse(&text).programs().next().unwrap().shared_folders, [""; 0]);
     for part in [
         r#"[".:/app", "/app/data", "../a.ini:/etc/a.ini", "/in", "/run/api", "/spool"]"#,
         "in place of the volume at /app/node_modules",
@@ -422,7 +422,7 @@ fn a_mail_catcher_listens_on_the_port_of_its_variable() {
 fn a_file_of_variables_that_is_named_again_keeps_its_first_position() {
     let api = "\n  api: { build: ., command: sleep 1, env_file: [a.env, b.env, ./a.env] }";
     let files = [("Dockerfile", "FROM base"), ("a.env", "A=a"), ("b.env", "A=b")];
-    assert_eq!(plan(read(&[api], &files)).programs[0].env["A"], "b");
+    assert_eq!(plan(read(&[api], &files)).programs().next().unwrap().env["A"], "b");
 }
 
 #[test]

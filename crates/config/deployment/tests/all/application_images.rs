@@ -25,7 +25,7 @@ fn with_images(services: &[&str], files: &[(&str, &str)]) -> Application {
 #[test]
 fn an_entry_point_of_one_empty_word_removes_that_of_the_image() {
     let plan = parse(&text(&with_images(&["\n  api: {image: shop, entrypoint: [''], command: [serve]}"], &[])));
-    assert_eq!(plan.programs[0].container.as_ref().unwrap().entrypoint, Some(Vec::new()));
+    assert_eq!(plan.programs().next().unwrap().container.as_ref().unwrap().entrypoint, Some(Vec::new()));
 }
 
 #[test]
@@ -47,7 +47,8 @@ secrets: {key: {file: key.txt}}
 name: shop";
     let application = with_images(&[services], &[("a.sql", ""), ("key.txt", "")]);
     let plan = parse(&text(&application));
-    let ([db, s3], [migrate, proxy, api]) = (&plan.servers[..], &plan.programs[..]) else {
+    let programs: Vec<_> = plan.programs().collect();
+    let ([db, s3], [migrate, proxy, api]) = (&plan.servers[..], &programs[..]) else {
         panic!("{}", text(&application))
     };
     assert_eq!(
@@ -126,7 +127,7 @@ fn published_ports_at_the_gateway_and_external_links_become_aliases() {
     assert_warns(&application, "the link to `gone` leads out");
     let plan = plan(application);
     assert_eq!(strings(&plan.servers[0].aliases), ["sql", "localhost:15432", "host.docker.internal:15432"]);
-    assert_eq!(strings(&plan.cluster_aliases), ["bus", "events", "kafka", "kafka:29092", "host.docker.internal:9092"]);
+    assert_eq!(strings(&plan.cluster.aliases), ["bus", "events", "kafka", "kafka:29092", "host.docker.internal:9092"]);
 }
 
 #[test]
@@ -152,5 +153,5 @@ fn the_files_of_a_folder_are_those_of_compose_file() {
 fn a_worker_is_no_job_although_its_name_has_the_word_of_one() {
     let plan =
         parse(&text(&with_images(&["\n  create-user-worker: {build: .}\n  api-init: {build: .}\nname: shop"], &[])));
-    assert_eq!(Vec::from_iter(plan.programs.iter().map(|it| it.is_job)), [false, true]);
+    assert_eq!(Vec::from_iter(plan.programs().map(|it| it.is_job)), [false, true]);
 }

@@ -145,7 +145,7 @@ impl Plan {
     /// Whether a producer or processor of the plan names this topic as its output, or whether a message may reach this queue.
     /// A program may write anywhere.
     pub fn has_writer(&self, topic: &str) -> bool {
-        !self.programs.is_empty() || self.has_declared_writer(topic)
+        self.has_programs() || self.has_declared_writer(topic)
     }
 
     /// As [`Plan::has_writer`], but a program writes only where the scenario says.

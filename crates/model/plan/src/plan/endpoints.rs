@@ -14,7 +14,7 @@ impl Plan {
             endpoints.push(Endpoint { url, ..endpoint });
         }
         endpoints.extend(self.servers.iter().map(crate::Server::endpoint));
-        for program in &self.programs {
+        for program in self.programs() {
             let nodes = self.group(&program.service).unwrap_or_default();
             endpoints.push(Endpoint::http(&program.service, &program.aliases, program.port, nodes));
         }

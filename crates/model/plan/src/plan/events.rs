@@ -79,7 +79,7 @@ pub(crate) fn count_if(can_occur: bool, count: u64) -> u64 {
 static OF_PROGRAMS: &[EventForm] = &[
     event("fact", Role::Program, Cause::Traffic, |plan| count_if(reports_facts(plan), 4), "A program, a stub or a user's service reported a fact."),
     event("http-request", Role::Program, Cause::Traffic, |plan| count_if(!plan.stubs.is_empty(), 4), "A stub received a request."),
-    event("output", Role::Program, Cause::Traffic, |plan| count_if(plan.programs.iter().any(|it| !it.facts.is_empty()), 4), "A program printed a line."),
+    event("output", Role::Program, Cause::Traffic, |plan| count_if(plan.programs().any(|it| !it.facts.is_empty()), 4), "A program printed a line."),
 ];
 
 /// The kind of event at which a `hold` has caught its frame.

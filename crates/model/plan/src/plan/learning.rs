@@ -54,7 +54,7 @@ impl Plan {
             return format!("{} {}", caller.method, target.split('?').next().unwrap_or_default());
         } else if let Some(server) = self.servers.iter().find(|server| server.queries.contains_key(name)) {
             return format!("{}.{name}", server.name);
-        } else if let Some(path) = self.programs.iter().find_map(|program| program.files.get(name)) {
+        } else if let Some(path) = self.programs().find_map(|program| program.files.get(name)) {
             return format!("file {path}");
         }
         match self.stubs.iter().find(|stub| stub.facts().any(|fact| fact == name)) {

@@ -63,31 +63,12 @@ declare_keys! {
         pub definitions: crate::tables::rabbitmq::definitions::PlanDefinitions,
         /// The services that write.
         pub producers: Vec<Producer>,
-        /// The `delay` of each producer that has one, by its name.
-        pub producer_delays: BTreeMap<String, crate::Duration>,
-        /// The `bursts` of each producer or caller that has some, by its name; see [`Plan::bursts_of`].
-        pub bursts: BTreeMap<String, Vec<crate::Burst>>,
-        /// The `timestamp_age` of each producer that has one, by its name.
-        pub timestamp_ages: BTreeMap<String, crate::Duration>,
-        /// The content of each producer that has typed fields, samples, formats or properties, by its name.
-        pub inputs: BTreeMap<String, crate::tables::input::Input>,
-        /// The services that read, including processors.
+                /// The services that read, including processors.
         pub consumers: Vec<Consumer>,
-        /// The `tombstones` of each producer that has some, by its name.
-        pub tombstones: BTreeMap<String, crate::Ratio>,
-        /// The options of each Kafka consumer that has any, by its name; see [`Plan::options_of`].
-        pub consumer_options: BTreeMap<String, crate::ConsumerOptions>,
-        /// The policy of each consumer that fails on records, unless its `Subscriber` says all; see [`Plan::failure_policy`].
-        pub failure_policies: BTreeMap<String, crate::FailurePolicy>,
-        /// The groups that have settings, in file order.
+                /// The groups that have settings, in file order.
         pub groups: Vec<crate::Group>,
-        /// The user's programs that run in place of some of the producers and consumers.
-        pub programs: Vec<crate::Program>,
-        /// The programs that are neither producers nor consumers. Each has an entry in `programs`.
-        pub services: Vec<crate::Service>,
-        /// The host names that lead to the brokers as `localhost` does.
-        pub cluster_aliases: Vec<crate::Alias>,
-        /// The HTTP servers that programs can call.
+                /// The programs that are neither producers nor consumers.         pub services: Vec<crate::Service>,
+                /// The HTTP servers that programs can call.
         pub stubs: Vec<crate::Stub>,
         /// The real servers that programs can use, such as databases.
         pub servers: Vec<crate::Server>,
@@ -95,9 +76,7 @@ declare_keys! {
         pub callers: Vec<crate::Caller>,
         /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
         pub undeclared: Vec<String>,
-        /// The queues that have `provisional = true`.
-        pub provisional_queues: Vec<String>,
-                /// Set by `odradek new --learn`, and not a part of the plan's text.
+                        /// Set by `odradek new --learn`, and not a part of the plan's text.
         pub learning: Option<crate::Learning>,
         /// The default properties of links.
         pub network: Network = Network::blank(),
@@ -155,18 +134,18 @@ impl PartialEq for Origin {
 impl Plan {
     /// Whether the plan has programs or callers, which must show that they work again after the faults.
     pub fn has_application(&self) -> bool {
-        !self.programs.is_empty() || !self.callers.is_empty()
+        self.has_programs() || !self.callers.is_empty()
     }
 
     /// The names of the callers and the built-in producers.
     pub fn input_sources(&self) -> impl Iterator<Item = &String> {
-        let producers = self.producers.iter().map(|it| &it.name).filter(|name| self.program(name).is_none());
+        let producers = self.producers.iter().filter(|it| it.program.is_none()).map(|it| &it.name);
         producers.chain(self.callers.iter().map(|caller| &caller.name))
     }
 
     /// The rates of the callers and the built-in producers.
     pub fn input_rates(&self) -> impl Iterator<Item = crate::Rate> {
-        let producers = self.producers.iter().filter(|producer| self.program(&producer.name).is_none());
+        let producers = self.producers.iter().filter(|producer| producer.program.is_none());
         producers.map(|producer| producer.rate).chain(self.callers.iter().map(|caller| caller.rate))
     }
 
@@ -180,7 +159,8 @@ impl Plan {
 
     /// Removes the faults, the timing of the inputs that is written for them, and the marks and violations that they should cause.
     pub fn remove_faults(&mut self) {
-        (self.faults, self.reseeds, self.notes, self.buggify, self.bursts) = Default::default();
+        (self.faults, self.reseeds, self.notes, self.buggify) = Default::default();
+        self.set_bursts(&[]);
         (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
         self.phases = Phases {
             core: Core::All,

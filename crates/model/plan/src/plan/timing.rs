@@ -50,7 +50,7 @@ impl Plan {
     pub fn max_wait(&self) -> crate::Duration {
         const DEFAULT: crate::Duration = crate::Duration::from_secs(600);
         let limit = self.expect.flows.iter().map(|flow| flow.within.unwrap_or(DEFAULT)).max().unwrap_or(DEFAULT);
-        let may_wait = !self.programs.is_empty() && self.max_extension().nanos() > 0;
+        let may_wait = self.has_programs() && self.max_extension().nanos() > 0;
         if may_wait { limit.max(self.max_extension()) } else { self.max_extension() }
     }
 

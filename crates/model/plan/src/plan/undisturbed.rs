@@ -26,7 +26,7 @@ impl Plan {
         plan.phases.inputs_stop = Some(end_of_inputs);
         plan.phases.chaos = end_of_inputs.plus(Duration::from_secs(1));
         plan.phases.settle = ARRIVAL;
-        for producer in plan.producers.iter_mut().filter(|producer| self.program(&producer.name).is_none()) {
+        for producer in plan.producers.iter_mut().filter(|producer| producer.program.is_none()) {
             producer.rate = rate;
         }
         for caller in &mut plan.callers {

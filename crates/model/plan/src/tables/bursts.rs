@@ -10,10 +10,3 @@ pub struct Burst {
     /// The number of records; at least 1.
     pub count: u32,
 }
-
-impl Burst {
-    /// A burst of `count` records.
-    pub fn new(at: Duration, count: u32) -> Burst {
-        Burst { at, count }
-    }
-}

@@ -1,7 +1,7 @@
 //! The tables `[cluster]` and `[[cluster.broker]]`.
 
 use crate::keys::{Custom, declare_keys};
-use crate::{Config, Duration, Scope};
+use crate::{Alias, Config, Duration, Scope};
 
 declare_keys! {
     /// The machines and their settings.
@@ -21,6 +21,8 @@ declare_keys! {
         pub config: Config = Config::new(Scope::Cluster),
         /// The delay before a supervisor restarts a broker that exited; `None` if there is no supervisor.
         pub restart: Option<Duration> = Some(Cluster::RESTART),
+        /// The host names that lead to the brokers as `localhost` does.
+        pub aliases: Vec<Alias>,
         /// Per-broker racks and settings.
         pub overrides: Vec<BrokerOverride>,
     }

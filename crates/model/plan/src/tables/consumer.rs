@@ -1,7 +1,7 @@
 //! The tables `[[consumer]]` and `[[processor]]`. A queue broker has its further keys in `queue/subscriber.rs`.
 
 use crate::keys::{Choice, declare_keys};
-use crate::{CommitOffset, Config, Duration, Scope};
+use crate::{ActiveMqClient, CommitOffset, Config, Duration, FailurePolicy, Program, Receiver, Scope, Subscriber};
 
 declare_keys! {
     /// A service that reads records. A `[[processor]]` is a consumer with an [`Output`].
@@ -11,12 +11,20 @@ declare_keys! {
         pub name: String,
         /// The initial number of nodes.
         pub count: u32,
-        /// The consumer group or share group; see [`crate::Plan::share_group`]. Without one, each node reads every partition.
+        /// The user's program that runs in place of the built-in client.
+        pub program: Option<Program>,
+        /// The consumer group or share group. Without one, each node reads every partition.
         pub group: Option<String>,
+        /// Whether `group` is a share group.
+        pub is_share: bool,
         /// The topics or queues to read. With `pattern`, the scenario's topics that match it.
         pub topics: Vec<String>,
         /// The subscription pattern, in which `.*` matches any text.
         pub pattern: Option<String>,
+        /// The regular expression that the coordinator matches. `topics` are the declared ones that match.
+        pub regex: Option<String>,
+        /// The records on which processing fails, and the reaction.
+        pub failures: FailurePolicy,
         /// The point at which offsets are committed.
         pub commit: Commit,
         /// The delay before a supervisor restarts a process that exited, such as a fenced static member; `None` for never.
@@ -25,6 +33,12 @@ declare_keys! {
         pub output: Option<Output>,
         /// The settings of Kafka's consumer.
         pub config: Config = Config::new(Scope::Consumer),
+        /// The way in which it consumes from a queue broker; `None` on Kafka.
+        pub subscriber: Option<Subscriber>,
+        /// The client library on ActiveMQ.
+        pub activemq_client: ActiveMqClient,
+        /// Its topics, selector and redelivery policy on ActiveMQ; `None` on another broker.
+        pub receiver: Option<Receiver>,
     }
 
     /// The group and the topics of a consumer of Kafka.
@@ -57,10 +71,11 @@ declare_keys! {
         COMMIT("commit", example = r#""after-processing""#): Commit;
         /// The offset that the service commits: "position", the default, or "last-record", the offset after its last
         /// record. The latter leaves a lag of 1 before a transaction marker.
-        COMMIT_OFFSET("commit_offset", example = r#""last-record""#): CommitOffset = CommitOffset::Position;
+        COMMIT_OFFSET("commit_offset", example = r#""last-record""#):
+            CommitOffset = CommitOffset::Position => commit_offset;
         /// In a share group: the interval at which the service renews the locks of the records that it has not
         /// finished; default: never.
-        RENEW_EVERY("renew_every", example = r#""10s""#): Duration, delay;
+        RENEW_EVERY("renew_every", example = r#""10s""#): Option<Duration> = None, delay => renew_every;
         /// The delay before a process that exited, such as a fenced static member, is restarted; default: never, and 1s
         /// with on_failure = "crash".
         RESTART("restart", example = r#""5s""#): Duration, for_programs;
@@ -72,6 +87,11 @@ declare_keys! {
 impl Consumer {
     /// The default delay before a processor that exited is restarted, such as one whose `transactional.id` was fenced.
     pub const RESTART: Duration = Duration::from_secs(1);
+
+    /// The share group, if the consumer is in one.
+    pub fn share_group(&self) -> Option<&str> {
+        self.group.as_deref().filter(|_| self.is_share)
+    }
 }
 
 declare_keys! {

@@ -1,7 +1,7 @@
 //! Defines the records that a consumer cannot process and its reaction to them, on any kind of broker.
 
 use crate::keys::{Custom, TypedKey, declare_keys};
-use crate::{Duration, Failures, OnFailure};
+use crate::{Duration, Failures};
 
 /// The records on which a consumer fails, and the steps that follow: retries in place, retry stages, then the reaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -69,14 +69,22 @@ impl FailurePolicy {
         self.retry_stages.iter().map(|stage| &stage.to).chain(dead_letter).map(String::as_str)
     }
 
-    /// The policy that the fields of a [`Subscriber`] express.
-    pub fn of_subscriber(fails: &Failures, on_failure: OnFailure) -> FailurePolicy {
-        let on_failure = match on_failure {
-            OnFailure::Requeue => Reaction::Requeue,
-            OnFailure::Reject => Reaction::Reject,
-            OnFailure::Crash => Reaction::Crash,
-        };
-        FailurePolicy { fails: fails.clone(), on_failure, ..FailurePolicy::default() }
+    /// Whether processing fails on any record.
+    pub fn can_fail(&self) -> bool {
+        self.fails != Failures::Never
+    }
+
+    /// Whether the consumer does more after a failure than to requeue the record, reject it or crash.
+    pub fn has_own_handling(&self) -> bool {
+        let retries = self.retries > 0 || self.backoff != Duration::ZERO || !self.retry_stages.is_empty();
+        retries
+            || self.fails_for.is_some()
+            || !matches!(self.on_failure, Reaction::Requeue | Reaction::Reject | Reaction::Crash)
+    }
+
+    /// The policy of a queue's consumer without `fails`.
+    pub fn of_queues() -> FailurePolicy {
+        FailurePolicy { on_failure: Reaction::Requeue, ..FailurePolicy::default() }
     }
 }
 

@@ -2,9 +2,9 @@
 
 use indexmap::IndexMap;
 
-use super::input::Format;
+use super::input::{Format, Input};
 use crate::keys::{Custom, declare_keys};
-use crate::{Config, Duration, Rate, Ratio, Scope, Size};
+use crate::{ActiveMqClient, Burst, Config, Duration, Program, Publisher, Rate, Ratio, Scope, Size};
 
 declare_keys! {
     /// A service that writes records.
@@ -14,22 +14,32 @@ declare_keys! {
         pub name: String,
         /// The number of nodes.
         pub count: u32,
+        /// The user's program that runs in place of the built-in client.
+        pub program: Option<Program>,
         /// The topic to write to, or the queue or exchange. With `direct`, the name of the called service.
         pub topic: String,
         /// The consumer to call directly, without a broker, as a baseline for comparison.
         pub direct: Option<String>,
         /// The rate at which each node sends records, with constant spacing.
         pub rate: Rate = Rate::LOWEST,
+        /// The records that each node sends in addition to its rate, in time order.
+        pub bursts: Vec<Burst>,
         /// The template of a key: `{k}` is its number, below `keys`.
         pub key: String,
         /// The content of the values.
         pub payload: Payload = Payload::Bytes(workload::VALUE.default_value()),
+        /// The typed fields, samples, formats and properties, if there are any.
+        pub input: Option<Input>,
         /// `None` if the producer is not transactional.
         pub transactions: Option<Transactions>,
         /// Whether the service sends a record again after Kafka's producer reported it as failed.
         pub resends: bool,
         /// The settings of Kafka's producer.
         pub config: Config = Config::new(Scope::Producer),
+        /// The way in which it publishes to a queue broker; `None` on Kafka.
+        pub publisher: Option<Publisher>,
+        /// The client library on ActiveMQ.
+        pub activemq_client: ActiveMqClient,
     }
 
     /// The place to which a producer of Kafka writes.
@@ -72,17 +82,17 @@ declare_keys! {
     pub mod kafka {
         /// The time for which each node waits before its first record, so that consumers that start at `latest` miss
         /// none; default: 0s.
-        DELAY("delay", example = r#""10s""#): Duration, delay;
+        DELAY("delay", example = r#""10s""#): Option<Duration> = None, delay => delay;
         /// The encoding of a key: `text`, the default, `hex`, `base64`, or `int` or `long` as Java's serializers write
         /// them. With the last two, `key` defaults to `{k}`.
         KEY_FORMAT("key_format", example = r#""long""#): Format = Format::Text;
         /// The headers of each record. The values are templates.
         HEADERS("headers", example = r#"{ type = "OrderPlaced" }"#): Custom;
         /// The share of records that have no value, and so delete their key in a compacted topic; default: none.
-        TOMBSTONES("tombstones", example = r#""10%""#): Ratio;
+        TOMBSTONES("tombstones", example = r#""10%""#): Option<Ratio> = None => tombstones;
         /// The age of each record's timestamp when it is sent, as in a replay of old events. Retention counts from the
         /// timestamp; default: 0s.
-        TIMESTAMP_AGE("timestamp_age", example = r#""10d""#): Duration;
+        TIMESTAMP_AGE("timestamp_age", example = r#""10d""#): Option<Duration> = None => timestamp_age;
         /// The number of records per transaction; default: no transactions.
         TRANSACTION("transaction", example = "10"): u32;
         /// The share of transactions that the producer aborts on purpose; default: none.
@@ -117,6 +127,11 @@ pub enum Payload {
 }
 
 impl Producer {
+    /// The number of records in all bursts of one node.
+    pub fn burst_records(&self) -> u64 {
+        self.bursts.iter().map(|burst| u64::from(burst.count)).sum()
+    }
+
     /// Whether the producer is idempotent; see [`is_idempotent`].
     pub fn idempotent(&self) -> bool {
         is_idempotent(&self.config)

@@ -7,10 +7,10 @@ use crate::keys::{Section, declare_keys};
 use crate::{Alias, Duration};
 
 declare_keys! {
-    /// An unmodified program that is a [`Service`], or runs in place of a built-in producer, consumer or processor.
+    /// An unmodified program that is a [`Service`](crate::Service), or runs in place of a built-in producer, consumer or processor.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Program {
-        /// The name of its entry in the plan's producers, consumers or services.
+        /// The name of the service, producer, consumer or server that has the program.
         pub service: String,
         /// The program and its arguments, with placeholders.
         pub command: Vec<String>,

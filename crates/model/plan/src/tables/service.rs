@@ -1,21 +1,17 @@
 //! The table `[[service]]`, and the keys that producers, consumers and processors share with it.
 
+use crate::Program;
 use crate::keys::declare_keys;
 
-/// The nodes of a [`Program`](crate::Program) that declares no topics or queues, and need not use a broker.
+/// The nodes of a [`Program`] that declares no topics or queues, and need not use a broker.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Service {
     /// The name, which is also the host name that its nodes share.
     pub name: String,
     /// The number of nodes.
     pub count: u32,
-}
-
-impl Service {
-    /// A service with `count` nodes.
-    pub fn new(name: String, count: u32) -> Service {
-        Service { name, count }
-    }
+    /// The program that each node runs.
+    pub program: Program,
 }
 
 declare_keys! {

@@ -1,18 +1,18 @@
 //! Writes `[[caller]]`.
 
+use crate::Caller;
 use crate::keys::Writer;
 use crate::tables::caller::keys;
 use crate::tables::input::Fields;
-use crate::{Burst, Caller};
 
-pub(super) fn write(out: &mut Writer, caller: &Caller, bursts: &[Burst]) {
+pub(super) fn write(out: &mut Writer, caller: &Caller) {
     out.header("caller");
     out.key(keys::NAME, &caller.name);
     out.key(keys::COUNT, &caller.count);
     out.key(keys::URL, &caller.url);
     out.key(keys::METHOD, &caller.method);
     out.key(keys::RATE, &caller.rate);
-    super::service::write_bursts(out, keys::BURSTS, bursts);
+    super::service::write_bursts(out, keys::BURSTS, &caller.bursts);
     out.key(keys::DELAY, &caller.delay);
     write_content(out, caller);
     out.fields(caller);

@@ -15,7 +15,7 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
     }
     out.key(machines::BROKERS, &cluster.brokers);
     (plan.system.catalogue().write_cluster_keys)(out, plan);
-    out.key(keys::ALIASES, &super::program::alias_texts(&plan.cluster_aliases));
+    out.key(keys::ALIASES, &super::program::alias_texts(&plan.cluster.aliases));
     out.key(keys::TLS, &plan.security.tls);
     // Even an empty `flaws` list would change the default Kafka version to 2.6.
     out.key(keys::FLAWS, &cluster.flaws);

@@ -59,7 +59,7 @@ fn write_plan(out: &mut Writer, plan: &Plan) {
     (plan.system.catalogue().write_deployment)(out, plan);
     for service in &plan.services {
         service::begin(out, "service", &service.name, service.count);
-        program::write(out, plan.program(&service.name).expect("every service has a program"));
+        program::write(out, &service.program);
     }
     for stub in &plan.stubs {
         stub::write(out, stub);
@@ -68,7 +68,7 @@ fn write_plan(out: &mut Writer, plan: &Plan) {
         server::write(out, server);
     }
     for caller in &plan.callers {
-        caller::write(out, caller, plan.bursts_of(&caller.name));
+        caller::write(out, caller);
     }
     out.header("network");
     out.fields(&plan.network);

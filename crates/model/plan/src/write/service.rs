@@ -5,7 +5,7 @@ use crate::tables::failures::{self, Source};
 use crate::tables::producer::workload;
 use crate::tables::service::keys;
 use crate::values::toml::{quoted, text};
-use crate::{Burst, Duration, FailurePolicy, Payload, Plan, Producer, Reaction, RetryStage};
+use crate::{Burst, Duration, FailurePolicy, Payload, Producer, Reaction, RetryStage};
 
 /// Begins the table of a service.
 pub(crate) fn begin(out: &mut Writer, table: &str, name: &str, count: u32) {
@@ -15,13 +15,13 @@ pub(crate) fn begin(out: &mut Writer, table: &str, name: &str, count: u32) {
 }
 
 /// Writes the rate, the keys and the payload.
-pub(crate) fn write_workload(out: &mut Writer, plan: &Plan, producer: &Producer) {
+pub(crate) fn write_workload(out: &mut Writer, producer: &Producer) {
     out.key(workload::RATE, &producer.rate);
-    out.fields(producer);
+    out.key(workload::KEYS, &producer.keys);
     if producer.keys > 0 {
         out.key(workload::KEY, &producer.key);
     }
-    if let Some(input) = plan.inputs.get(&producer.name) {
+    if let Some(input) = &producer.input {
         super::input::write(out, input);
         if input.fields.is_some() || !input.samples.is_empty() {
             // The payload is only an estimate of the input's size.

@@ -29,7 +29,7 @@ struct Application;
 
 /// The nodes of the programs whose name `is_wanted`.
 fn program_nodes(plan: &Plan, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
-    let programs = plan.programs.iter().filter(|program| !program.is_job && is_wanted(&program.service));
+    let programs = plan.programs().filter(|program| !program.is_job && is_wanted(&program.service));
     programs.flat_map(|program| plan.first_nodes(&program.service)).collect()
 }
 
@@ -41,7 +41,7 @@ fn servers(plan: &Plan) -> impl Iterator<Item = &String> {
 fn links(plan: &Plan) -> Vec<(String, &String)> {
     let to_servers =
         servers(plan).flat_map(|server| program_nodes(plan, |_| true).into_iter().map(move |it| (it, server)));
-    let listening = plan.programs.iter().filter(|program| program.port.is_some()).map(|program| &program.service);
+    let listening = plan.programs().filter(|program| program.port.is_some()).map(|program| &program.service);
     let to_services = listening.flat_map(|service| {
         let clients = plan.clients().map(|(name, _)| name).filter(move |name| name != service);
         // Built-in producers and consumers connect only to brokers.

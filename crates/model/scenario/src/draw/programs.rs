@@ -13,7 +13,7 @@ pub(crate) fn aim(chaos: &Chaos, plan: &Plan, mut fault: Fault) -> Option<Fault>
     if plan.lasting_programs().is_empty() {
         return Some(fault);
     }
-    if crate::names::program_faults::check(&fault.kind, &plan.programs, &|name| plan.stub(name).is_some()).is_err() {
+    if crate::names::program_faults::check(&fault.kind, plan, &|name| plan.stub(name).is_some()).is_err() {
         return None;
     }
     let mut stream = Stream::new(plan.seed, &format!("chaos/program/{}", fault.id));

@@ -18,7 +18,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             let subscription = plan.queueing.subscriptions.get(queue);
             subscription.is_some_and(|it| plan.producers.iter().any(|producer| producer.topic == it.topic))
         };
-        let has_other_program = plan.programs.iter().any(|program| program.service != consumer.name);
+        let has_other_program = plan.programs().any(|program| program.service != consumer.name);
         if !has_other_program && !consumer.topics.iter().any(|topic| has_writer(topic) || is_filtered(topic)) {
             let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(dialect, &consumer.topics));
             warnings.add(

@@ -12,7 +12,7 @@ pub(crate) fn check_placeholders(
     warnings: &mut Warnings<'_>,
     problem_of: fn(&Plan, &str) -> Option<Problem>,
 ) {
-    for program in &plan.programs {
+    for program in plan.programs() {
         let texts = program
             .words()
             .chain(&program.health)
@@ -28,7 +28,7 @@ pub(crate) fn check_placeholders(
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     check_placeholders(plan, warnings, unreplaced_placeholder);
-    for stub in plan.stubs.iter().filter(|_| plan.programs.is_empty() && plan.callers.is_empty()) {
+    for stub in plan.stubs.iter().filter(|_| !plan.has_programs() && plan.callers.is_empty()) {
         let message = format!("nothing calls the stub `{}`: only a program can", stub.name);
         warnings.add(&[format!("stub.{}", stub.name)], Problem::with_help(message, "give a service a `command`"));
     }
@@ -79,7 +79,7 @@ fn unreported_fact(plan: &Plan, end: &FlowEnd) -> Option<Problem> {
     let FlowEnd::Facts(fact) = end else { return None };
     let mut of_callers = plan.callers.iter().map(|caller| caller.fact.as_str());
     let is_called = !plan.callers.is_empty() && plan.stubs.iter().flat_map(|stub| stub.facts()).any(|it| it == fact);
-    (plan.programs.is_empty() && !is_called && !of_callers.any(|it| it == fact)).then(|| {
+    (!plan.has_programs() && !is_called && !of_callers.any(|it| it == fact)).then(|| {
         let message = format!("no program reports the fact `{fact}`; only a service in Rust could, with `did`");
         Problem::with_help(message, "give a service `command` and `facts`, or name a topic or queue")
     })

@@ -1,14 +1,14 @@
 //! Decides which faults can act on programs and stubs.
 
-use plan::{FaultGroup, FaultKind, Problem, Program, Selector};
+use plan::{FaultGroup, FaultKind, Plan, Problem, Selector};
 
 /// Checks that the fault can act on each program and stub that it names.
-pub(crate) fn check(kind: &FaultKind, programs: &[Program], is_stub: &dyn Fn(&str) -> bool) -> Result<(), Problem> {
+pub(crate) fn check(kind: &FaultKind, plan: &Plan, is_stub: &dyn Fn(&str) -> bool) -> Result<(), Problem> {
     let (targets, other_side) = kind.selectors();
     let refuse = |role: &str, name: &str, help: &str| {
         Err(Problem::with_help(format!("`{}` cannot act on the {role} `{name}`", kind.name()), help))
     };
-    let is_program = |name: &str| programs.iter().any(|program| program.service == name);
+    let is_program = |name: &str| plan.program(name).is_some();
     if let Some((name, help)) = find_named(targets, &is_program).zip(refusal_for_program(kind)) {
         return refuse("program", &name, help);
     }

@@ -7,7 +7,7 @@ use super::reader::Reader;
 use crate::table::Table;
 use crate::table::key::Delay;
 
-pub(crate) fn read(reader: &mut Reader, producer: &mut Table<'_>, key: &TypedKey<Custom>, name: &str) {
+pub(crate) fn read(reader: &mut Reader, producer: &mut Table<'_>, key: &TypedKey<Custom>) -> Vec<Burst> {
     let mut bursts = Vec::new();
     for mut table in producer.tables(key, &mut reader.report) {
         let at = table.optional(Delay("at"), &mut reader.report).unwrap_or(Duration::ZERO);
@@ -17,8 +17,8 @@ pub(crate) fn read(reader: &mut Reader, producer: &mut Table<'_>, key: &TypedKey
             reader.report.error(table.value_span("count"), problem);
         }
         table.finish(&mut reader.report);
-        bursts.extend(count.map(|count| Burst::new(at, count)));
+        bursts.extend(count.map(|count| Burst { at, count }));
     }
     bursts.sort_by_key(|burst| burst.at);
-    reader.plan.bursts.extend((!bursts.is_empty()).then(|| (name.to_owned(), bursts)));
+    bursts
 }

@@ -59,7 +59,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         reader.report.error(table.key_span(keys::BUGGIFY), Problem::with_help("`buggify` has no effect here", help));
     }
     let buggify = buggify.unwrap_or(keys::BUGGIFY.default_value());
-    if chaos.at_steps.0 > 0 && reader.plan.programs.is_empty() {
+    if chaos.at_steps.0 > 0 && !reader.plan.has_programs() {
         let problem = Problem::with_help("`at_steps` needs a service with a `command`", "write `at_events` instead");
         reader.report.error(table.key_span(keys::AT_STEPS), problem);
     }

@@ -3,7 +3,7 @@
 use plan::keys::TypedKey;
 use plan::tables::producer::workload;
 use plan::tables::service::keys;
-use plan::{Duration, Problem, Producer, Rate, limits};
+use plan::{Duration, Problem, Producer, Program, Rate, limits};
 
 use super::reader::Reader;
 use crate::names::rules::{check_name, check_selectable};
@@ -13,8 +13,15 @@ use crate::table::values::Spanned;
 /// The rate in the entry of a program, whose real rate is unknown. The lowest rate adds nothing to estimates of volume.
 const PROGRAM_RATE: Rate = Rate { count: 1, per: Duration::from_secs(3_600) };
 
+/// The keys that producers, consumers and services share.
+pub(crate) struct Client {
+    pub(crate) name: String,
+    pub(crate) count: u32,
+    pub(crate) program: Option<Program>,
+}
+
 /// Reads a client's name, its node count and its program, and declares the client.
-pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
+pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> Client {
     let given = table.required_spanned(keys::NAME, &mut reader.report);
     let count = table.spanned(keys::COUNT, &mut reader.report);
     // A consumer may start without nodes if `add-member` faults give it some.
@@ -24,8 +31,8 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     }
     let count = count.map_or(keys::COUNT.default_value(), |count| count.value.min(limits::CLIENT_NODES));
     let name = given.map(|name| declare_client(reader, name, count)).unwrap_or_default();
-    crate::read::program::program(reader, table, &name, count);
-    (name, count)
+    let program = crate::read::program::program(reader, table, &name, count);
+    Client { name, count, program }
 }
 
 pub(crate) fn declare_client(
@@ -60,17 +67,18 @@ pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<
 }
 
 /// Reads the records that a producer sends, on any kind of broker. The producer has no destination yet.
-pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, name: &str, count: u32) -> Option<Producer> {
-    let rate = rate(reader, table, name);
-    super::bursts::read(reader, table, workload::BURSTS, name);
-    let producer: Producer = table.section(&mut reader.report);
-    let key = super::input::key(reader, table, name);
+pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, client: Client) -> Producer {
+    let Client { name, count, program } = client;
+    let rate = rate(reader, table, &name).unwrap_or(PROGRAM_RATE);
+    let bursts = super::bursts::read(reader, table, workload::BURSTS);
+    let mut producer: Producer = table.section(&mut reader.report);
+    let key = super::input::key(reader, table, &mut producer.input);
     reader.record_location(format!("producer.{name}.value"), table.value_span(workload::VALUE));
-    let payload = super::input::value(reader, table, name);
+    let payload = super::input::value(reader, table, &mut producer.input);
     if producer.keys == 0 {
-        reader.report.check(table.value_span(workload::KEYS), reader.dialect.check_keyless(table, payload.as_ref()));
+        reader.report.check(table.value_span(workload::KEYS), reader.dialect.check_keyless(table, Some(&payload)));
     }
-    Some(Producer { name: name.to_owned(), count, rate: rate?, key, payload: payload?, ..producer })
+    Producer { name, count, program, rate, bursts, key, payload, ..producer }
 }
 
 fn rate(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> Option<Rate> {

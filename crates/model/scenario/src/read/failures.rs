@@ -4,7 +4,7 @@ pub(crate) use plan::tables::failures::Source;
 
 use plan::tables::failures::keys;
 use plan::tables::kafka::topic::is_internal;
-use plan::{Duration, FailurePolicy, Failures, OnFailure, Problem, Reaction, RetryStage, limits};
+use plan::{Duration, FailurePolicy, Problem, Reaction, RetryStage, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
@@ -14,38 +14,30 @@ use crate::table::values::Spanned;
 /// The attempts after the first that Spring Kafka's `DefaultErrorHandler` makes, without a pause.
 const SPRING_RETRIES: u32 = 9;
 
-/// Reads the policy of a Kafka consumer or processor. Returns its reaction, if it fails on any record.
+/// Reads the policy of a Kafka consumer or processor. Without a record to fail on, that is the default one.
 pub(crate) fn of_kafka(
     reader: &mut Reader,
     table: &mut Table<'_>,
     name: &str,
     source: Source,
     inputs: &[String],
-) -> Option<Reaction> {
+) -> FailurePolicy {
     let policy = policy(reader, table, source, inputs);
-    if policy.fails == Failures::Never {
-        return None;
+    if !policy.can_fail() {
+        return FailurePolicy::default();
     }
     reader.record_location(format!("consumer.{name}.fails"), table.value_span(keys::FAILS));
-    let reaction = policy.on_failure.clone();
-    reader.plan.failure_policies.insert(name.to_owned(), policy);
-    Some(reaction)
+    policy
 }
 
-/// Reads the policy of a queue's consumer, and returns the fields of its `Subscriber`. Keeps a policy that says more.
-pub(crate) fn of_queues(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    name: &str,
-    inputs: &[String],
-) -> (Failures, OnFailure) {
+/// Reads the policy of a queue's consumer. Without a message to fail on, only the reactions "reject" and "crash" are kept.
+pub(crate) fn of_queues(reader: &mut Reader, table: &mut Table<'_>, inputs: &[String]) -> FailurePolicy {
     let policy = policy(reader, table, Source::Queues, inputs);
-    let found = OnFailure::NAMES.into_iter().find(|(name, _)| *name == policy.on_failure.name());
-    let (fails, on_failure) = (policy.fails.clone(), found.map(|(_, it)| it).unwrap_or_default());
-    if fails != Failures::Never && policy != FailurePolicy::of_subscriber(&fails, on_failure) {
-        reader.plan.failure_policies.insert(name.to_owned(), policy);
+    match policy.on_failure {
+        _ if policy.can_fail() => policy,
+        on_failure @ (Reaction::Reject | Reaction::Crash) => FailurePolicy { on_failure, ..FailurePolicy::default() },
+        _ => FailurePolicy::of_queues(),
     }
-    (fails, on_failure)
 }
 
 fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[String]) -> FailurePolicy {

@@ -69,9 +69,9 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let catalogue = reader.names.system.catalogue();
     // A program's disk can be replaced even if a broker's cannot.
     let node = (kind.value == FaultType::ReplaceDisk.name()).then(|| table.entry("node")?.item.text()).flatten();
-    let stem = |node: &'_ str| node.rsplit_once('-').is_some_and(|(stem, _)| reader.program(stem).is_some());
+    let stem = |node: &'_ str| node.rsplit_once('-').is_some_and(|(stem, _)| reader.plan.program(stem).is_some());
     let is_on_program =
-        node.is_some_and(|node| reader.program(node).is_some() || stem(node) || is_server(reader, node));
+        node.is_some_and(|node| reader.plan.program(node).is_some() || stem(node) || is_server(reader, node));
     let mut kinds = catalogue.faults().chain(is_on_program.then_some(FaultType::ReplaceDisk));
     let Some(fault_type) = kinds.find(|fault_type| fault_type.name() == kind.value) else {
         reader.report.error(kind.span, unknown_kind(&kind.value, reader.names.system));
@@ -116,7 +116,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     let prerequisites = super::steps::check_prerequisites(reader, &kind, has_step);
     reader.report.check(kind_span, prerequisites);
     let is_stub = |name: &str| reader.names.stubs.contains(name);
-    reader.report.check(kind_span, crate::names::program_faults::check(&kind, &reader.plan.programs, &is_stub));
+    reader.report.check(kind_span, crate::names::program_faults::check(&kind, &reader.plan, &is_stub));
     let on_server = crate::names::program_faults::check_servers(&kind, &|name| is_server(reader, name));
     reader.report.check(kind_span, on_server);
     Some(Fault { id, trigger: trigger?, step, kind, optional, max_down })

@@ -129,7 +129,7 @@ fn check_shared_starts(reader: &mut Reader, table: &Table<'_>, phases: &Phases) 
 fn check_extension(reader: &mut Reader, table: &Table<'_>, phases: &Phases) {
     let Some(extension) = phases.extension else { return };
     check_length(reader, table.value_span(keys::EXTENSION), keys::EXTENSION, extension);
-    if reader.plan.programs.is_empty() && reader.names.callers.is_empty() {
+    if !reader.plan.has_programs() && reader.names.callers.is_empty() {
         let message = "`extension` needs a caller, or a service with a `command`";
         reader.report.error(table.key_span(keys::EXTENSION), Problem::with_help(message, "change `settle` instead"));
     }
@@ -146,7 +146,7 @@ fn check_with_programs<T>(reader: &mut Reader, table: &Table<'_>, key: &TypedKey
 }
 
 fn require_programs<T>(reader: &mut Reader, table: &Table<'_>, key: &TypedKey<T>, help: &str) {
-    if reader.plan.programs.is_empty() {
+    if !reader.plan.has_programs() {
         let problem = Problem::with_help(format!("`{key}` needs a service with a `command`"), help);
         reader.report.error(table.key_span(key), problem);
     }

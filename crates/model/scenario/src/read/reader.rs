@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use plan::keys::{Section, TypedKey};
-use plan::{Alias, Config, Plan, Program};
+use plan::{Alias, Config, Plan};
 
 use super::config::setting_span;
 use super::dialect::{Dialects, Reading};
@@ -81,11 +81,6 @@ impl Reader {
         self.report.help = help;
         self.report.examples =
             Examples { selector: reading.selector_example(), condition: reading.condition_example(system) };
-    }
-
-    /// The program of a service that has been read, if it has one.
-    pub(crate) fn program(&self, service: &str) -> Option<&Program> {
-        self.plan.programs.iter().find(|program| program.service == service)
     }
 
     /// Records the location of a part, for warnings.

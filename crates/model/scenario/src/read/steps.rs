@@ -16,8 +16,8 @@ pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep>
             .error(fault.key_span(fault::trigger::WHEN), Problem::new("`step` and `when` are mutually exclusive"));
     }
     let service = table.required_spanned(keys::SERVICE, &mut reader.report);
-    if let Some(service) = service.as_ref().filter(|it| reader.program(&it.value).is_none()) {
-        let programs = reader.plan.programs.iter().map(|program| program.service.as_str());
+    if let Some(service) = service.as_ref().filter(|it| reader.plan.program(&it.value).is_none()) {
+        let programs = reader.plan.programs().map(|program| program.service.as_str());
         reader.report.error(service.span, unknown("service with a `command`", &service.value, programs));
     }
     let [before, after] = [keys::BEFORE, keys::AFTER].map(|key| table.optional(key, &mut reader.report));
@@ -53,7 +53,7 @@ pub(super) fn check_prerequisites(reader: &Reader, kind: &FaultKind, has_step: b
     };
     match kind {
         FaultKind::StallConnection { .. } if !has_step => needs_step(kind.name()),
-        FaultKind::ErrorResponse { .. } if reader.plan.programs.is_empty() && reader.names.callers.is_empty() => {
+        FaultKind::ErrorResponse { .. } if !reader.plan.has_programs() && reader.names.callers.is_empty() => {
             let help = "built-in clients get their errors from faults of the brokers, such as `crash`";
             Err(Problem::with_help("`error-response` needs a caller, or a service with a `command`", help))
         }

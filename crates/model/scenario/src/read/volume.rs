@@ -23,7 +23,7 @@ impl Volume {
     pub(crate) fn of_producer(producer: &Producer, plan: &Plan) -> Volume {
         let (time, rate) = (u128::from(plan.phases.producers_stop().nanos()), producer.rate);
         let records = time * u128::from(rate.count) / u128::from(rate.per.nanos()) * u128::from(producer.count);
-        let records = records + u128::from(plan.burst_records(&producer.name)) * u128::from(producer.count);
+        let records = records + u128::from(producer.burst_records()) * u128::from(producer.count);
         let value = match &producer.payload {
             Payload::Bytes(size) => u128::from(size.0),
             Payload::Template(text) => text.len() as u128,

@@ -18,12 +18,12 @@ pub fn search_variant_for_programs(plan: &Plan, keeps_cluster: bool) -> String {
     let seconds = outages.request.max(outages.session).millis() / 1000 + 110;
     let mut set =
         format!("\"phases.chaos\"      = \"{seconds}s\"        # longer than the usual timeouts of clients\n");
-    for consumer in plan.consumers.iter().filter(|it| it.count == 1 && plan.program(&it.name).is_some()) {
+    for consumer in plan.consumers.iter().filter(|it| it.count == 1 && it.program.is_some()) {
         let table = if consumer.output.is_some() { "processor" } else { "consumer" };
         set +=
             &format!("\"{table}.{}.count\" = 2        # remove this if only one instance ever runs\n", consumer.name);
     }
-    for producer in plan.producers.iter().filter(|it| plan.program(&it.name).is_none()) {
+    for producer in plan.producers.iter().filter(|it| it.program.is_none()) {
         set += &format!("\"producer.{}.rate\" = \"1/s\"\n", producer.name);
     }
     let chaos = "at_steps  = \"70%\"                   # in this share of the seeds, faults hit the requests of your services\n";

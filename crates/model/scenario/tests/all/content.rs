@@ -51,7 +51,7 @@ fn typed_fields_keep_their_types_and_their_order_on_every_broker() {
 fn texts_with_the_earlier_placeholders_need_no_input_and_keep_their_bytes_beside_headers() {
     for value in [r#"fields = { a = "{n}\"{key}", b = "{client}{n:int}" }"#, r#"template = "{k}{UUID}""#, ""] {
         let plan = parse(KAFKA, value).unwrap();
-        assert!(plan.inputs.is_empty());
+        assert!(plan.producers.iter().all(|producer| producer.input.is_none()));
         let (plain, record) =
             (plan.producers[0].render(1, 0, 3), record(KAFKA, &format!("{value}\nheaders.a = \"b\""), 3));
         assert_eq!((plain.key.into_bytes(), plain.value.into_bytes()), (record.key, record.value));

@@ -24,9 +24,12 @@ fn services_and_aliases_round_trip_on_every_broker_and_without_one() {
     for cluster in CLUSTERS.into_iter().chain([""]) {
         let plan = Plan::parse("s", &format!("{SERVICES}{cluster}")).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(Plan::parse("s", &plan.to_toml()).ok().as_ref(), Some(&plan), "{}", plan.to_toml());
-        assert_eq!(plan.cluster_aliases.len(), usize::from(plan.has_cluster()));
+        assert_eq!(plan.cluster.aliases.len(), usize::from(plan.has_cluster()));
         assert_eq!(plan.group("clients").unwrap(), ["web-0", "api-0", "api-1"]);
-        assert_eq!(plan.expand(&plan.programs[0].command.join(" "), "web-0"), "web http://api:8080 api:8080");
+        assert_eq!(
+            plan.expand(&plan.programs().next().unwrap().command.join(" "), "web-0"),
+            "web http://api:8080 api:8080"
+        );
     }
 }
 

@@ -26,21 +26,21 @@ fn queues(system: &str) -> String {
 #[test]
 fn by_default_a_kafka_consumer_crashes_and_restarts_and_a_queue_consumer_requeues() {
     let kafka = parse(KAFKA, &[]).unwrap();
-    assert_eq!(kafka.failure_policy("c").on_failure, Reaction::Crash);
+    assert_eq!(kafka.consumers[0].failures.on_failure, Reaction::Crash);
     assert_eq!(kafka.consumers[0].restart, Some(Duration::from_secs(1)));
     let rabbitmq = parse(&queues("rabbitmq"), &[]).unwrap();
-    assert_eq!(rabbitmq.failure_policy("c").on_failure, Reaction::Requeue);
-    assert!(rabbitmq.failure_policies.is_empty());
+    assert_eq!(rabbitmq.consumers[0].failures.on_failure, Reaction::Requeue);
+    assert!(!rabbitmq.consumers[0].failures.has_own_handling());
 }
 
 #[test]
 fn every_system_reads_the_preset_the_retry_stages_and_dead_letters() {
     for (text, kind) in [(KAFKA.to_owned(), "topic"), (queues("rabbitmq"), "queue"), (queues("activemq"), "queue")] {
-        let spring = parse(&text, &["consumer.c.on_failure=spring"]).unwrap().failure_policy("c");
+        let spring = parse(&text, &["consumer.c.on_failure=spring"]).unwrap().consumers.remove(0).failures;
         assert_eq!((spring.retries, spring.backoff, spring.on_failure), (9, Duration::ZERO, Reaction::Skip));
         let stages = format!("consumer.c.retry_{kind}s=[{{ {kind} = \"retry\", delay = \"10s\" }}]");
         let set = [&stages, "consumer.c.dead_letter=dead", "consumer.c.fails_for=ever"];
-        let policy = parse(&text, &set).unwrap().failure_policy("c");
+        let policy = parse(&text, &set).unwrap().consumers.remove(0).failures;
         assert_eq!(policy.destinations().collect::<Vec<_>>(), ["retry", "dead"]);
         assert_eq!(policy.fails_for, Some(Duration::NEVER));
     }

@@ -32,8 +32,11 @@ pub fn parse(text: &str, set: &[&str]) -> Result<Plan, String> {
 fn a_plan_keeps_the_options_and_settings_of_its_groups() {
     let plan = parse(PLAN, &[]).unwrap();
     assert_eq!(plan.consumers[0].topics, ["orders", "refunds"], "a regular expression matches whole names");
-    assert_eq!(plan.options_of("modern").commit_offset, CommitOffset::LastRecord);
-    assert_eq!((plan.share_group("worker"), plan.share_group("modern")), (Some("jobs"), None));
+    assert_eq!(plan.consumer("modern").unwrap().commit_offset, CommitOffset::LastRecord);
+    assert_eq!(
+        (plan.consumer("worker").unwrap().share_group(), plan.consumer("modern").unwrap().share_group()),
+        (Some("jobs"), None)
+    );
     assert_eq!(plan.consumers[1].config.text("share.acknowledgement.mode").as_deref(), Some("explicit"));
     let config = plan.group_config("jobs");
     assert_eq!(

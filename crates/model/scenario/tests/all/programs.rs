@@ -67,7 +67,7 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
         );
         assert_eq!(plan.expect.flows[0].by, FlowKey::Field(vec!["key".into()]));
         assert_eq!(plan.stubs[0].routes[0].method.as_deref(), Some("POST"));
-        plan.programs[1].hashes.insert("lib/a \"b\".py".into(), "9f86".into());
+        plan.programs_mut().nth(1).unwrap().hashes.insert("lib/a \"b\".py".into(), "9f86".into());
         assert_round_trips(&plan);
     }
 }
@@ -201,7 +201,7 @@ fn a_generated_scenario_for_requests_has_a_service_with_a_caller_and_a_flow_to_i
         let (name, command, writes) = ("shop".into(), vec!["shop".into()], vec!["orders".into()]);
         let template = ProgramTemplate { system, name, command, dir: "..".into(), reads: Vec::new(), writes };
         let generated = resolve(&template.render_for_requests(8080, "orders"), &[]);
-        assert_eq!((generated.services.len(), generated.programs[0].port), (1, Some(8080)));
+        assert_eq!((generated.services.len(), generated.programs().next().unwrap().port), (1, Some(8080)));
         assert_eq!(
             (&*generated.callers[0].url, generated.expect.flows[0].name()),
             ("{url:shop}/orders", "fact(accepted) to orders".into())
@@ -223,7 +223,7 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_says
         let text = template.render();
         let generated = resolve(&text, &[]);
         assert_eq!(
-            (&generated.programs[0].command, generated.expect.flows.len()),
+            (&generated.programs().next().unwrap().command, generated.expect.flows.len()),
             (&template.command, has_flow.into())
         );
         assert_eq!(generated.warnings(), [], "{text}");

@@ -66,7 +66,7 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
     let plan = parse("controllers = 1", &format!("{}{SERVICE}{env}", users.concat())).unwrap();
     assert_eq!(plan.masker().hide(r#"hunter-two "say\"when""#.into()), r#"********** "*********""#);
     let masked = Plan::parse("header", &plan.document().masked()).unwrap();
-    let env = &masked.programs[0].env;
+    let env = &masked.programs().next().unwrap().env;
     assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
 }
 

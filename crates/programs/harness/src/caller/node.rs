@@ -36,7 +36,7 @@ pub async fn run(host: Host, run: RunContext, client: Rc<CallerClient>, instance
     let interval = Duration::from(client.caller.rate.interval());
     let mut due = host.now() + interval / client.caller.count * instance;
     let process = Rc::new(Process { host: host.clone(), run, client });
-    if !process.run.plan.bursts_of(&process.client.caller.name).is_empty() {
+    if !process.client.caller.bursts.is_empty() {
         host.spawn("bursts", process.clone().send_bursts());
     }
     loop {
@@ -56,7 +56,7 @@ impl Process {
     /// Begins the requests of each burst whose time has not passed.
     async fn send_bursts(self: Rc<Self>) {
         let RunContext { world, plan, state, .. } = &self.run;
-        for burst in plan.bursts_of(&self.client.caller.name) {
+        for burst in &self.client.caller.bursts {
             let Some(wait) = plan.phases.chaos_starts().plus(burst.at).nanos().checked_sub(world.now_ns()) else {
                 continue;
             };

@@ -80,11 +80,10 @@ fn only_inputs(plan: &Plan, server: &Server) -> Server {
 
 /// A plan in which the server is the only node that programs can reach.
 fn alone(plan: &Plan, server: Server) -> Plan {
-    let (producers, consumers, services, programs, stubs, callers, cluster_aliases) = Default::default();
+    let (producers, consumers, services, stubs, callers) = Default::default();
     let servers = vec![server];
-    let mut plan =
-        Plan { servers, producers, consumers, services, programs, stubs, callers, cluster_aliases, ..plan.clone() };
-    (plan.cluster.brokers, plan.original) = Default::default();
+    let mut plan = Plan { servers, producers, consumers, services, stubs, callers, ..plan.clone() };
+    (plan.cluster.brokers, plan.cluster.aliases, plan.original) = Default::default();
     plan
 }
 

@@ -3,7 +3,7 @@
 use activemq_harness::{
     JMS_PRODUCER_PORT, OPENWIRE_OPTIONS, OPENWIRE_PORT, STOMP_PORT, may_have_native_clients, uses_jms_producer_port,
 };
-use plan::{Plan, WireProtocol};
+use plan::{ActiveMqClient, Plan};
 
 use super::release::ActiveMq;
 
@@ -24,9 +24,9 @@ pub fn arguments(plan: &Plan, has_stomp: bool) -> Vec<String> {
 /// Refuses a release without STOMP, if a built-in service speaks it or a program is given that address.
 pub fn check(plan: &Plan, release: &ActiveMq) -> Result<(), String> {
     let is_stomp = |text: &String| text.contains("{stomp}") || text.contains(&STOMP_PORT.to_string());
-    let programs = plan.programs.iter().filter(|it| it.command.iter().chain(it.env.values()).any(is_stomp));
-    let built_in = plan.queueing.native_clients.iter().filter(|(_, client)| client.protocol == WireProtocol::Stomp);
-    match programs.map(|it| &it.service).chain(built_in.map(|(service, _)| service)).next() {
+    let programs = plan.programs().filter(|it| it.command.iter().chain(it.env.values()).any(is_stomp));
+    let built_in = plan.activemq_clients().filter(|(_, client)| matches!(client, ActiveMqClient::Stomp { .. }));
+    match programs.map(|it| it.service.as_str()).chain(built_in.map(|(service, _)| service).min()).next() {
         Some(service) if !release.has_module(STOMP_MODULE) => Err(format!(
             "{service} uses STOMP, and {} has no {}\n\
              help: add that jar, or remove the folder and run `odradek install activemq {}` again",

@@ -1,14 +1,15 @@
 //! Lists the parts of a plan that the original ActiveMQ follows only in part.
 
 use outcome::Warning;
-use plan::{ClientKind, Plan};
+use plan::{ActiveMqClient, Plan};
 
 /// A warning for each service that stands for the Java client. Such a service speaks AMQP, and only the built-in broker
 /// treats it as a client of OpenWire.
 pub fn warnings(plan: &Plan) -> Vec<Warning> {
-    let services = plan.queueing.client_kinds.iter().filter(|(_, kind)| **kind == ClientKind::Jms);
-    let warning = |(service, _): (&String, _)| {
-        let difference = match plan.queueing.publisher(service) {
+    let mut services: Vec<_> = plan.activemq_clients().filter(|(_, client)| *client == ActiveMqClient::Jms).collect();
+    services.sort_by_key(|(service, _)| *service);
+    let warning = |(service, _): (&str, _)| {
+        let difference = match plan.producer(service) {
             Some(_) => "stores a message twice if it is sent again after a failover",
             None => "counts the deliveries to it by the rules of AMQP",
         };
@@ -18,7 +19,7 @@ pub fn warnings(plan: &Plan) -> Vec<Warning> {
         );
         Warning::new("jms-over-amqp", service, message)
     };
-    services.map(warning).collect()
+    services.into_iter().map(warning).collect()
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use trace::{GroupType, Name};
 
 /// The consumer's group, and the type that the consumer gives it.
 pub fn group_of(plan: &Plan, consumer: &Consumer) -> Option<(Name, GroupType)> {
-    let group_type = match plan.share_group(&consumer.name) {
+    let group_type = match consumer.share_group() {
         Some(_) => GroupType::Share,
         None if consumer.uses_consumer_protocol() => GroupType::Consumer,
         None => GroupType::Classic,

@@ -34,7 +34,7 @@ impl<'a> Service<'a> {
     }
 
     fn of_consumer(consumer: &'a Consumer, plan: &'a Plan, cluster: &dyn Topology) -> Service<'a> {
-        let copies = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|policy| policy.destinations());
+        let copies = consumer.failures.destinations();
         let reads_committed = cluster.reads_committed(consumer);
         Service {
             name: &consumer.name,

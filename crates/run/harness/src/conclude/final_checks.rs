@@ -76,8 +76,7 @@ pub(crate) fn check(
     let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
     // A row that fails a server's check may be under a lease or a schedule, as an input of a flow may.
     let has_failed_check = context.period.has_faults && folds.queries.as_ref().is_some_and(|it| it.violations > 0);
-    let may_wait =
-        !plan.programs.is_empty() && (has_retry_backlog(flows, findings, first_of_oracles) || has_failed_check);
+    let may_wait = plan.has_programs() && (has_retry_backlog(flows, findings, first_of_oracles) || has_failed_check);
     let (unrecovered, extensions) =
         recovery::judge(&context, flows, &folds.served_readers, &mut components.callers, may_wait);
     findings.splice(first_of_oracles..first_of_oracles, unrecovered);
@@ -135,7 +134,7 @@ fn reports_wait(flow: &FlowResult, finding: &Finding) -> bool {
 
 /// Says how to accept the loss of a message that no flow has missed, such as a heartbeat or the reply to a caller that has left.
 fn name_allowances(plan: &Plan, flows: &[FlowResult], findings: &mut [Finding]) {
-    if plan.programs.is_empty() || flows.is_empty() || flows.iter().any(|flow| flow.success.is_none()) {
+    if !plan.has_programs() || flows.is_empty() || flows.iter().any(|flow| flow.success.is_none()) {
         return;
     }
     for finding in findings.iter_mut().filter(|it| Signature(&it.signature).is_dropped_message()) {

@@ -53,7 +53,7 @@ pub(super) fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary
             written: writes.map(|row| row.topic.as_str()).collect(),
         }
     };
-    plan.programs.iter().map(usage).collect()
+    plan.programs().map(usage).collect()
 }
 
 fn list<'a>(names: impl IntoIterator<Item = &'a &'a str>) -> String {

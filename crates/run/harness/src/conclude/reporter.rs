@@ -57,7 +57,7 @@ pub(crate) struct WithoutCluster;
 
 impl Reporter for WithoutCluster {
     fn title(&self, plan: &Plan) -> String {
-        let (programs, stubs) = (counted(plan.programs.len(), "program"), counted(plan.stubs.len(), "stub"));
+        let (programs, stubs) = (counted(plan.programs().count(), "program"), counted(plan.stubs.len(), "stub"));
         format!("{programs}, {stubs}")
     }
 

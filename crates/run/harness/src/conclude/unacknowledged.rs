@@ -18,7 +18,7 @@ impl UnacknowledgedWrites<'_> {
         if self.plan.program(name).is_some() || self.recording.user_services.contains(name) {
             return self.recording.unconfirmed_publishers().any(|service| service == name);
         }
-        match self.plan.queueing.publisher(name) {
+        match self.plan.producer(name).and_then(|it| it.publisher.as_ref()) {
             Some(publisher) => !publisher.confirms,
             None => config.text("acks").as_deref() == Some("0"),
         }

@@ -205,7 +205,7 @@ fn conditions(plan: &Plan, recording: &Recording) -> Vec<Vacuity> {
     let is_written = |topic: &str, index: Option<u32>| {
         let mut of_topic = written.iter().filter(|partition| partition.topic.as_str() == topic);
         // User code could have written to a topic that has no writer in the scenario, such as a dead-letter topic.
-        let has_user_code = !recording.user_services.is_empty() || !plan.programs.is_empty();
+        let has_user_code = !recording.user_services.is_empty() || plan.has_programs();
         let is_open = has_user_code && !plan.has_writer(topic);
         is_open || of_topic.any(|partition| index.is_none_or(|index| partition.index == index as i32))
     };

@@ -54,7 +54,7 @@ impl Sources<'_> {
             end.expect("only a scenario with a cluster can name a topic or a queue")
         };
         let backlog = folds.iter().find_map(|fold| fold.backlog());
-        let with_programs = folds.iter().filter(|_| !plan.programs.is_empty());
+        let with_programs = folds.iter().filter(|_| plan.has_programs());
         let all_messages = with_programs.flat_map(|fold| fold.messages(self)).collect();
         read(&FinishedRun {
             plan,

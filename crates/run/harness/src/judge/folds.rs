@@ -155,7 +155,7 @@ pub fn initial_state(plan: &Plan) -> ClusterState {
 fn without_retry_stages(plan: &Plan, rows: &[FateRow]) -> Vec<FateRow> {
     let is_retry_stage = |row: &FateRow| {
         let is_reader = |it: &&plan::Consumer| it.group.as_ref().unwrap_or(&it.name) == row.reader.as_str();
-        let policies = plan.consumers.iter().filter(is_reader).filter_map(|it| plan.failure_policies.get(&it.name));
+        let policies = plan.consumers.iter().filter(is_reader).map(|it| &it.failures);
         policies.flat_map(|policy| &policy.retry_stages).any(|stage| stage.to == row.topic.as_str())
             && plan.producers.iter().all(|producer| producer.topic != row.topic.as_str())
     };

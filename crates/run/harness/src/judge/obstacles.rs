@@ -93,11 +93,10 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
 
 /// Names the `delay` of a retry topic or queue, as a suffix. Several services may each have a delay for it.
 fn describe_retry_delay(name: &str, view: &View<'_>) -> Option<String> {
-    let stages = view
-        .plan
-        .failure_policies
-        .iter()
-        .flat_map(|(service, it)| it.retry_stages.iter().map(move |stage| (service, stage)));
+    let mut consumers: Vec<_> = view.plan.consumers.iter().collect();
+    consumers.sort_by_key(|consumer| &consumer.name);
+    let stages =
+        consumers.into_iter().flat_map(|it| it.failures.retry_stages.iter().map(move |stage| (&it.name, stage)));
     let delays = stages
         .filter(|(_, stage)| stage.to == name)
         .map(|(service, it)| format!("{service} has delay = \"{}\"", it.delay));

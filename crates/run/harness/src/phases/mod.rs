@@ -119,7 +119,7 @@ impl Driver {
             component.after_start(run, judge, warmup).await;
         }
         run.world.sleep_until(run.plan.phases.chaos_starts().nanos()).await;
-        if !run.plan.programs.is_empty() {
+        if run.plan.has_programs() {
             run.progress.end_warmup();
         }
     }

@@ -78,7 +78,7 @@ impl Driver {
     /// The number of acknowledged records of each node of the built-in producers.
     fn acknowledged_counts(&self) -> Vec<u64> {
         let plan = &self.run.plan;
-        let producers = plan.producers.iter().filter(|it| plan.program(&it.name).is_none() && it.direct.is_none());
+        let producers = plan.producers.iter().filter(|it| it.program.is_none() && it.direct.is_none());
         let nodes = producers.flat_map(|producer| plan.first_nodes(&producer.name));
         self.judge
             .view(|view| nodes.map(|node| view.state.clients.get(&Name::new(&node)).map_or(0, |it| it.acked)).collect())

@@ -21,10 +21,8 @@ pub struct BurstProgress {
 impl BurstProgress {
     pub(crate) fn new(world: &World, plan: &Plan) -> BurstProgress {
         BurstProgress {
-            world: (!plan.bursts.is_empty()
-                || plan.phases.inputs_start.is_some()
-                || plan.phases.inputs_pause.is_some())
-            .then(|| world.clone()),
+            world: (plan.has_bursts() || plan.phases.inputs_start.is_some() || plan.phases.inputs_pause.is_some())
+                .then(|| world.clone()),
             sent: RefCell::default(),
         }
     }
@@ -58,7 +56,7 @@ impl SendSchedule {
     ) -> SendSchedule {
         let (now, elapsed) = (host.now(), progress.world.as_ref().map_or(0, World::now_ns));
         let delay = delay.max(Duration::from_nanos(plan.start_of_inputs().nanos().saturating_sub(elapsed)));
-        let bursts = plan.bursts_of(&producer.name).iter().scan(0, |total, burst| {
+        let bursts = producer.bursts.iter().scan(0, |total, burst| {
             *total += u64::from(burst.count);
             let wait = plan.phases.chaos_starts().plus(burst.at).nanos().saturating_sub(elapsed);
             Some((now + Duration::from_nanos(wait).max(delay), *total))

@@ -68,7 +68,7 @@ fn describe_copies(plan: &Plan, story: &Story, violation: &ViolationRecord) -> S
 
 /// Names the producer whose retries a broker cannot recognise, if there is one.
 pub fn describe_resender(plan: &Plan) -> Option<String> {
-    let mut built_in = plan.producers.iter().filter(|producer| plan.program(&producer.name).is_none());
+    let mut built_in = plan.producers.iter().filter(|producer| producer.program.is_none());
     let lacks_idempotence = |producer: &&Producer| producer.transactions.is_none() && !is_idempotent(&producer.config);
     if let Some(Producer { name, .. }) = built_in.clone().find(lacks_idempotence) {
         return Some(format!("{name} is not idempotent, and its client repeated requests that had got no response"));

@@ -79,7 +79,7 @@ impl ProgramReport {
             plan: plan.to_toml(),
             output: output::file_content(log),
             summary,
-            files_by_service: plan.programs.iter().map(|it| (it.service.clone(), files::recorded_by(it))).collect(),
+            files_by_service: plan.programs().map(|it| (it.service.clone(), files::recorded_by(it))).collect(),
             installed: files::installed(log, started),
             steps: log.steps.clone(),
             peers: log.peers.clone(),

@@ -44,7 +44,7 @@ pub struct Programs {
 impl Programs {
     pub(super) fn new(plan: Option<&Plan>) -> Programs {
         let Some(plan) = plan else { return Programs::default() };
-        let programs = plan.programs.iter().filter_map(|program| plan.group(&program.service)).flatten();
+        let programs = plan.programs().filter_map(|program| plan.group(&program.service)).flatten();
         let programs = programs.map(|node| (Name::new(&node), ProgramRole::Program));
         let stubs = plan.stubs.iter().map(|stub| (Name::new(&stub.name), ProgramRole::Stub));
         Programs { nodes: programs.chain(stubs).collect(), ..Programs::default() }

@@ -146,7 +146,7 @@ fn reader<'a>(readers: &'a mut BTreeMap<Name, Reader>, node: Name, state: &Clust
 
 impl Services {
     pub(super) fn new(plan: Option<&Plan>) -> Services {
-        let programs = plan.iter().flat_map(|plan| plan.consumers.iter().filter(|it| plan.program(&it.name).is_some()));
+        let programs = plan.iter().flat_map(|plan| plan.consumers.iter().filter(|it| it.program.is_some()));
         let groups = programs.filter_map(|it| Some((Name::new(it.group.as_ref()?), Name::new(&it.name))));
         Services { program_groups: groups.collect(), ..Services::default() }
     }

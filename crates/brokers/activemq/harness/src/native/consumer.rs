@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use harness::context::RunState;
 use host::{BoxFuture, Host};
-use plan::{Ack, NativeClient, Plan, Receiver};
+use plan::{Ack, ActiveMqClient, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
 use queue_harness::copies::{CopyResult, CopySender, Original};
 use queue_harness::worker::{Delivery, Rollback};
@@ -27,7 +27,6 @@ pub(crate) async fn consume(
     host: Host,
     plan: &Plan,
     (consumer, instance): (&plan::Consumer, u32),
-    client: NativeClient,
     state: &RunState,
     stop: BoxFuture<'_, EventId>,
 ) {
@@ -36,8 +35,8 @@ pub(crate) async fn consume(
     let retry_queues = stages.map(|stage| plan::Source { queue: &stage.to, topic: None });
     let service = Service {
         process,
-        client,
-        options: plan.queueing.receiver(&consumer.name).expect("every consumer has its options"),
+        client: consumer.activemq_client,
+        options: consumer.receiver.as_ref().expect("every consumer has its options"),
         sources: plan.sources_of(&consumer.name, instance).into_iter().chain(retry_queues).collect(),
         current: RefCell::default(),
         subscriptions: RefCell::default(),
@@ -54,7 +53,7 @@ pub(crate) async fn consume(
 
 struct Service<'a> {
     process: &'a Consumer<'a>,
-    client: NativeClient,
+    client: ActiveMqClient,
     options: &'a Receiver,
     sources: Vec<plan::Source<'a>>,
     current: RefCell<Option<Rc<Session>>>,
@@ -67,7 +66,7 @@ impl Service<'_> {
         let process = self.process;
         let mut cause = process.state.wait_for_setup(process.host).await;
         while let Some((session, socket, login)) =
-            process.unless_stopped(Session::open(&mut link, self.client.protocol, cause)).await
+            process.unless_stopped(Session::open(&mut link, self.client, cause)).await
         {
             self.current.replace(Some(session.clone()));
             let requested = RefCell::default();
@@ -108,7 +107,7 @@ impl Service<'_> {
                     .map(|it| it.text().to_owned()),
                 prefetch: subscriber.prefetch,
                 ack: subscriber.ack,
-                is_transacted: self.client.is_transacted,
+                is_transacted: self.client.is_transacted(),
             };
             requested.borrow_mut().insert(number, queue);
             let Ok(response) = session.call(Request::Subscribe(number, options), cause).await else { return };
@@ -146,7 +145,7 @@ impl Service<'_> {
             session: session.clone(),
             delivery,
             expiration,
-            is_transacted: self.client.is_transacted,
+            is_transacted: self.client.is_transacted(),
             commit: None,
         };
         worker.add(queue, info, info.delivery_count > 0, (Box::new(held), original), cause);

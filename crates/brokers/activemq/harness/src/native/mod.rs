@@ -8,7 +8,7 @@ mod stomp;
 
 use bytes::Bytes;
 use host::Framing;
-use plan::{Ack, WireProtocol};
+use plan::{Ack, ActiveMqClient};
 
 pub(crate) use self::consumer::consume;
 pub(crate) use self::producer::produce;
@@ -102,9 +102,9 @@ trait Codec {
 }
 
 /// The port, the framing and the codec of a new connection.
-fn open(protocol: WireProtocol) -> (u16, Framing, Box<dyn Codec>) {
-    match protocol {
-        WireProtocol::Stomp => {
+fn open(client: ActiveMqClient) -> (u16, Framing, Box<dyn Codec>) {
+    match client {
+        ActiveMqClient::Stomp { .. } => {
             (activemq_broker::STOMP_PORT, activemq_broker::stomp_framing(), Box::<stomp::Stomp>::default())
         }
         _ => {

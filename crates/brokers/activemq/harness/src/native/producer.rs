@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use harness::component::input::Record;
 use harness::context::RunState;
 use host::Host;
-use plan::{NativeClient, Plan};
+use plan::Plan;
 use queue_harness::producer::Producer;
 use queue_harness::services::wait_for_owned_queues;
 use trace::EventId;
@@ -19,23 +19,17 @@ use crate::message::{queue_address, topic_address};
 const TRANSACTION_SIZE: usize = 10;
 
 /// Runs node `instance` of a producer until it is killed.
-pub(crate) async fn produce(
-    host: Host,
-    plan: &Plan,
-    (spec, instance): (&plan::Producer, u32),
-    client: NativeClient,
-    state: &RunState,
-) {
+pub(crate) async fn produce(host: Host, plan: &Plan, (spec, instance): (&plan::Producer, u32), state: &RunState) {
     let mut cause = state.wait_for_setup(&host).await;
     wait_for_owned_queues(&host, plan, state).await;
     let mut producer = Producer::new(&host, plan, (spec, instance), state);
     let mut link = Link::new(&host, plan, (&spec.name, instance), producer.source.publisher.heartbeat);
     loop {
         let (session, socket, login) =
-            producer.create_messages_during(Session::open(&mut link, client.protocol, cause)).await;
+            producer.create_messages_during(Session::open(&mut link, spec.activemq_client, cause)).await;
         let send = async {
             producer.create_messages_during(session.log_in(login, cause)).await?;
-            Some(send_all(&mut producer, &session, client.is_transacted).await)
+            Some(send_all(&mut producer, &session, spec.activemq_client.is_transacted()).await)
         };
         // The end of the socket comes first, so that a lost connection is not taken for a refusal.
         cause = tokio::select! {

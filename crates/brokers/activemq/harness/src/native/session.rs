@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use host::{FrameReceiver, FrameSender, Host, Notify};
-use plan::WireProtocol;
+use plan::ActiveMqClient;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use trace::{EventId, Name};
@@ -41,8 +41,8 @@ pub(super) struct Socket {
 
 impl Session {
     /// Tries the brokers in turn until one accepts the socket. The login is the first request of the session.
-    pub async fn open(link: &mut Link, protocol: WireProtocol, cause: EventId) -> (Rc<Session>, Socket, Login) {
-        let (port, framing, codec) = super::open(protocol);
+    pub async fn open(link: &mut Link, client: ActiveMqClient, cause: EventId) -> (Rc<Session>, Socket, Login) {
+        let (port, framing, codec) = super::open(client);
         let host::Connection { sender, receiver, peer, .. } = link.open_next_socket(port, framing, cause).await;
         let (requests, outbox) = unbounded_channel();
         let (host, codec, (last_number, calls)) = (link.host().clone(), RefCell::new(codec), Default::default());

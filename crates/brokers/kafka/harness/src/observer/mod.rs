@@ -26,7 +26,7 @@ use self::writes::Writes;
 
 /// Lets the run's consumers and its final read identify the records of programs.
 pub(super) fn install_origins(plan: &Plan, origins: Rc<RefCell<Origins>>) {
-    if !plan.programs.is_empty() {
+    if plan.has_programs() {
         origins.replace(Origins::new(plan));
         client::set_origin_lookup(Rc::new(move |partition, epoch, record| {
             origins.borrow_mut().find(partition, epoch, record)

@@ -44,7 +44,7 @@ pub(super) struct Attempts<'a> {
 
 impl<'a> Attempts<'a> {
     pub fn new(host: &'a Host, plan: &Plan, consumer: &plan::Consumer, state: &'a RunState) -> Attempts<'a> {
-        let handler = FailureHandler::new(host, plan, &consumer.name, &state.failing_records);
+        let handler = FailureHandler::new(host, plan, consumer, &state.failing_records);
         let (processing_time, (failed, paused)) = (Duration::from(consumer.process), Default::default());
         Attempts { host, state, handler, processing_time, failed, paused }
     }

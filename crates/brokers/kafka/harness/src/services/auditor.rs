@@ -121,7 +121,7 @@ pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
             reads.into_iter().max_by_key(|(read, _)| (read.error.is_none(), read.records.last().map(|last| last.0)));
         let Some((read, source)) = furthest else { continue };
         // A program may have copied an input to any topic.
-        let may_have_copies = plan.keeps_contents() && !plan.programs.is_empty() && !read.records.is_empty();
+        let may_have_copies = plan.keeps_contents() && plan.has_programs() && !read.records.is_empty();
         if plan.reads_all_places() || may_have_copies || flows::ends(plan).contains(&partition.topic) {
             state.contents.set_partition(partition, read_contents(&host, source.clone(), &read).await);
         }

@@ -58,10 +58,10 @@ pub fn copier_config() -> Config {
 
 /// Subscribes a member to the service's topics and its retry topics.
 pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &plan::Consumer) {
-    let subscribed = match (&plan.options_of(&consumer.name).regex, &consumer.pattern) {
+    let subscribed = match (&consumer.regex, &consumer.pattern) {
         (Some(regex), _) => kafka.subscribe_regex(regex),
         (None, Some(pattern)) => kafka.subscribe_pattern(pattern),
-        (None, None) => kafka.subscribe(&failing::sources(plan, consumer)),
+        (None, None) => kafka.subscribe(&failing::sources(consumer)),
     };
     subscribed.expect("the consumer has a group.id, and a protocol that supports its subscription");
 }
@@ -122,7 +122,7 @@ struct Service<'a> {
 
 impl Service<'_> {
     async fn consume_standalone(&self) {
-        self.kafka.assign(&failing::sources(self.plan, self.consumer));
+        self.kafka.assign(&failing::sources(self.consumer));
         while !self.attempts.handler.is_active() {
             self.process_receipts(self.kafka.poll_receipts(POLL_TIMEOUT).await).await;
         }
@@ -138,7 +138,7 @@ impl Service<'_> {
     /// Runs until `stop` or a fatal group error, such as being fenced.
     async fn consume_in_group(&self, stop: impl Future<Output = EventId>) -> ExitReason {
         subscribe(&self.kafka, self.plan, self.consumer);
-        let commits_last_record = self.plan.options_of(&self.consumer.name).commit_offset == CommitOffset::LastRecord;
+        let commits_last_record = self.consumer.commit_offset == CommitOffset::LastRecord;
         let mut stop = pin!(stop);
         loop {
             let polled = tokio::select! {

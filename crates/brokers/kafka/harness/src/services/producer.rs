@@ -42,15 +42,15 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
         topic: Name::new(&producer.topic),
         renderer: producer.renderer(plan.warmup_seed(), index),
         input: InputRecords::new(plan, producer, index),
-        tombstones: tombstones(plan, &producer.name, host.name()),
+        tombstones: tombstones(plan, producer, host.name()),
         has_keys: producer.keys > 0,
         has_copies: false,
-        timestamp_age_ms: plan.timestamp_ages.get(&producer.name).map(|age| age.millis() as i64),
+        timestamp_age_ms: producer.timestamp_age.map(|age| age.millis() as i64),
         host: host.clone(),
         state: state.clone(),
     };
     let next = state.next_number(&host);
-    let delay = plan.producer_delays.get(&producer.name).filter(|_| next.get() == 0);
+    let delay = producer.delay.filter(|_| next.get() == 0);
     let delay = Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
     let mut schedule = SendSchedule::new(&host, plan, producer, &state.bursts, delay);
     let mut is_copy = false;
@@ -172,8 +172,8 @@ pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config
 }
 
 /// The records with a null value that this node of a producer sends.
-pub fn tombstones(plan: &Plan, producer: &str, node: Name) -> Option<Tombstones> {
-    plan.tombstones.get(producer).map(|share| Tombstones::new(plan.warmup_seed(), node, share.0))
+pub fn tombstones(plan: &Plan, producer: &plan::Producer, node: Name) -> Option<Tombstones> {
+    producer.tombstones.map(|share| Tombstones::new(plan.warmup_seed(), node, share.0))
 }
 
 /// Generates and sends a service's records.

@@ -80,7 +80,7 @@ fn add_consumer(run: &RunContext, index: usize, node: Name) {
         let stop = shutdowns.clone().wait_for_request(node);
         Box::pin(async move {
             let consumer = &plan.consumers[index];
-            match (&consumer.output, plan.share_group(&consumer.name)) {
+            match (&consumer.output, consumer.share_group()) {
                 (Some(output), _) => process(host, &plan, (consumer, output), state, stop).await,
                 (None, Some(group)) => consume_shared(host, &plan, (consumer, group), state, stop).await,
                 (None, None) => consume(host, &plan, consumer, state, stop).await,

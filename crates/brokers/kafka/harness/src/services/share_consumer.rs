@@ -31,8 +31,8 @@ pub async fn consume_shared(
     });
     let mut service = Service {
         kafka: ShareConsumer::new(host.clone(), bootstrap_of(plan, &consumer.config), config.clone()),
-        failures: FailureHandler::new(&host, plan, &consumer.name, &state.failing_records),
-        renew_every: plan.options_of(&consumer.name).renew_every.map(|it| Duration::from_nanos(it.nanos())),
+        failures: FailureHandler::new(&host, plan, consumer, &state.failing_records),
+        renew_every: consumer.renew_every.map(|it| Duration::from_nanos(it.nanos())),
         records: VecDeque::new(),
         renew_at: None,
         plan: consumer,

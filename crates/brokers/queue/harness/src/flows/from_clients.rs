@@ -20,6 +20,7 @@ const DEFAULT_DELIVERY_LIMIT: i64 = 20;
 /// The publishes and the reads of the messages in the queues that flows name.
 pub(super) struct FromClients {
     queueing: Queueing,
+    consumers: Vec<plan::Consumer>,
     /// The attempts to publish each message id.
     attempts: BTreeMap<u64, Vec<Stamp>>,
     /// By queue and message id.
@@ -47,7 +48,12 @@ struct StoredCopy {
 
 impl FromClients {
     pub fn new(plan: &Plan) -> FromClients {
-        FromClients { queueing: plan.queueing.clone(), attempts: BTreeMap::new(), messages: BTreeMap::new() }
+        FromClients {
+            queueing: plan.queueing.clone(),
+            consumers: plan.consumers.clone(),
+            attempts: BTreeMap::new(),
+            messages: BTreeMap::new(),
+        }
     }
 
     /// Applies an event. `before` is the cluster state before that event, and `ends` has the queues that flows name.
@@ -70,7 +76,8 @@ impl FromClients {
             EventKind::MessageReceived { queue, message, delivery_tag, redelivered, delivery_count, deaths }
                 if ends.contains(&queue) =>
             {
-                let is_auto = self.queueing.subscriber(service_of(node)).is_some_and(|it| it.ack == Ack::Auto);
+                let consumer = self.consumers.iter().find(|it| it.name == service_of(node));
+                let is_auto = consumer.and_then(|it| it.subscriber.as_ref()).is_some_and(|it| it.ack == Ack::Auto);
                 let settled = is_auto.then_some((RemovalReason::Acked, stamp));
                 let (attempts, seen) = self.seen(queue, message);
                 seen.delivery_count = seen.delivery_count.max(delivery_count);

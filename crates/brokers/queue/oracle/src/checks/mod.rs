@@ -58,7 +58,9 @@ pub(super) fn applies(id: Id, context: &Context, queues: &BrokerContext) -> bool
         && match id {
             Id::SingleActiveConsumer => topology.queues.iter().any(single_active_consumer::is_enabled),
             Id::Prefetch => {
-                has_no_plan || !queues.programs.is_empty() || topology.subscribers.iter().any(prefetch::is_limited)
+                has_no_plan
+                    || !queues.programs.is_empty()
+                    || queues.router.consumers.iter().flat_map(|it| &it.subscriber).any(prefetch::is_limited)
             }
             Id::Skipped => queues.may_skip,
             // Nodes record the events for this oracle only if the scenario names it.

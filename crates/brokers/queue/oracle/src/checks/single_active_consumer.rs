@@ -52,7 +52,7 @@ impl QueueOracle for SingleActiveConsumer {
         let active = &state.consumers[&previous];
         let is_busy = state.copy_of(event.node, change).is_some_and(|it| it.unacked.values().any(|id| *id == previous));
         let has_priorities = !ledger.context.programs.is_empty()
-            || ledger.context.router.topology.subscribers.iter().any(|it| it.priority.is_some());
+            || ledger.context.router.consumers.iter().flat_map(|it| &it.subscriber).any(|it| it.priority.is_some());
         let is_excused = !is_busy && (self.last_disruption > assigned || has_priorities);
         if !findings.count_occasion("two-active", is_excused) {
             let other = state.consumers.get(&id).map_or(format!("consumer {id}"), |it| it.client.to_string());

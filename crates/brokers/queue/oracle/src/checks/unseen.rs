@@ -116,9 +116,10 @@ fn is_delayed_by_clock(ledger: &Ledger, life: &MessageLife) -> bool {
 /// Reports each consumer whose selector matches none of the messages that were sent to its queues and topics.
 fn check_selectors(ctx: &FinalContext, findings: &mut Findings) {
     let context = &ctx.ledger.context;
-    for receiver in &context.router.topology.receivers {
+    for consumer in &context.router.consumers {
+        let Some(receiver) = &consumer.receiver else { continue };
         let Some(selector) = receiver.selector.as_ref().map(|it| it.text()) else { continue };
-        let (service, node) = (Name::new(&receiver.name), Name::new(&format!("{}-0", receiver.name)));
+        let (service, node) = (Name::new(&consumer.name), Name::new(&format!("{}-0", consumer.name)));
         let is_offered = |life: &&MessageLife| {
             receiver.topics.iter().any(|topic| topic == life.exchange.as_str())
                 || life.queues.iter().any(|queue| context.consumers_of(*queue).contains(&service))

@@ -146,7 +146,7 @@ impl ClientCheck<'_> {
     /// The time from which the queue must give its ready messages to this idle consumer; `None` if they may be for others.
     fn takes_ready_from(&self, client: Name, name: Name, queue: &QueueState) -> Option<u64> {
         let context = &self.ledger.context;
-        let receiver = context.router.topology.receiver(service_of(client));
+        let receiver = context.receiver(client);
         if receiver.is_some_and(|it| it.selector.is_some()) {
             return None;
         }

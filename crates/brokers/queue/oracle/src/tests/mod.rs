@@ -158,7 +158,7 @@ impl TestRun {
     }
 
     fn publish(&mut self, message: u64) -> &mut TestRun {
-        let publisher = &self.plan.queueing.publishers[0];
+        let publisher = &self.plan.producers[0].publisher.as_ref().unwrap();
         let k = plan::Producer { key: "{k}".into(), ..self.plan.producers[0].clone() }.render(1, 0, message).key;
         let routing_key = Name::new(&publisher.routing_key.replace("{k}", &k));
         let (exchange, text) = (Name::new(&publisher.exchange), Text(None));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use plan::keys::Section;
-use plan::{Binding, Exchange, ExchangeType, Plan, Producer, Queueing};
+use plan::{Binding, Consumer, Exchange, ExchangeType, Plan, Producer, Queueing};
 use sorted::Map;
 use trace::{EventKind, Name};
 
@@ -13,8 +13,12 @@ use trace::{EventKind, Name};
 /// and an alternate exchange gets nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Router {
-    /// The exchanges and bindings. With a plan, also its queues and the options of its clients.
+    /// The exchanges and bindings. With a plan, also its queues.
     pub topology: Queueing,
+    /// The producers of the plan, without their inputs.
+    pub producers: Vec<Producer>,
+    /// The consumers of the plan.
+    pub consumers: Vec<Consumer>,
     is_planned: bool,
     seed: u64,
     /// The producer and index of each node whose messages have headers. The producer renders a key as its number.
@@ -30,8 +34,10 @@ impl Router {
     /// A router with the plan's topology and the headers of its producers.
     pub fn of(plan: &Plan) -> Router {
         let mut router = Router { seed: plan.warmup_seed(), ..Router::new(plan.queueing.clone()) };
-        let has_headers = |name: &str| plan.queueing.publisher(name).is_some_and(|it| !it.headers.is_empty());
-        for producer in plan.producers.iter().filter(|producer| has_headers(&producer.name)) {
+        router.producers = plan.producers.iter().map(|it| Producer { input: None, ..it.clone() }).collect();
+        router.consumers.clone_from(&plan.consumers);
+        let has_headers = |producer: &&Producer| producer.publisher.as_ref().is_some_and(|it| !it.headers.is_empty());
+        for producer in router.producers.iter().filter(has_headers) {
             for (node, index) in plan.group(&producer.name).unwrap_or_default().iter().zip(0..) {
                 router
                     .header_sources
@@ -41,11 +47,21 @@ impl Router {
         router
     }
 
+    /// The plan's producer with this name.
+    pub fn producer(&self, name: &str) -> Option<&Producer> {
+        self.producers.iter().find(|producer| producer.name == name)
+    }
+
+    /// The plan's consumer with this name.
+    pub fn consumer(&self, name: &str) -> Option<&Consumer> {
+        self.consumers.iter().find(|consumer| consumer.name == name)
+    }
+
     /// The headers of the message with this number from this node.
     pub fn headers(&self, node: Name, sequence: u64) -> BTreeMap<String, String> {
         let Some((producer, index)) = self.header_sources.get(&node) else { return BTreeMap::new() };
         let key = producer.render(self.seed, *index, sequence).key.parse().expect("the key is rendered as its number");
-        self.topology.publisher(&producer.name).map(|publisher| publisher.headers_for(key)).unwrap_or_default()
+        producer.publisher.as_ref().map(|publisher| publisher.headers_for(key)).unwrap_or_default()
     }
 
     /// The queues that a message reaches through `exchange`, sorted by name.

@@ -58,7 +58,7 @@ impl ReadFiles {
         let is_of_others = |file: &Path| {
             SYSTEM_FOLDERS.iter().any(|it| file.starts_with(it)) || of_runtimes.iter().any(|it| file.starts_with(it))
         };
-        let is_in_command = |file: &Path| plan.programs.iter().any(|program| is_named(program, file));
+        let is_in_command = |file: &Path| plan.programs().any(|program| is_named(program, file));
         let files = self.0.iter().map(PathBuf::as_path).filter(|file| is_in_command(file) || !is_of_others(file));
         files
             .filter(|file| (is_archive(file) || is_native(file)) && !is_runtime(file) && !is_in_package(file))

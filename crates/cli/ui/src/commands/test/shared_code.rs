@@ -137,7 +137,7 @@ impl Sides<'_> {
         }
         let [of_base, current] = installed;
         let images_differ =
-            self.shared_images().is_empty() && self.plans[1].programs.iter().all(|it| it.container.is_some());
+            self.shared_images().is_empty() && self.plans[1].programs().all(|it| it.container.is_some());
         if images_differ || !of_base.is_subset(&current) && !current.is_subset(&of_base) {
             return Vec::new();
         }
@@ -148,10 +148,7 @@ impl Sides<'_> {
                 return interpreters.contains(interpreter);
             }
             // A built service may have the packages inside.
-            self.plans[1]
-                .programs
-                .iter()
-                .any(|program| Path::new(&program.dir).starts_with(list.parent().unwrap_or(list)))
+            self.plans[1].programs().any(|program| Path::new(&program.dir).starts_with(list.parent().unwrap_or(list)))
         };
         let changes = self.base.changes.iter();
         let lists = changes.filter(|(list, role)| matches!(role, Role::Packages(it) if is_used(list, it)));
@@ -202,7 +199,7 @@ impl Sides<'_> {
     }
 
     fn shared_images(&self) -> Vec<String> {
-        let with_image = self.plans[1].programs.iter().filter(|program| program.container.is_some());
+        let with_image = self.plans[1].programs().filter(|program| program.container.is_some());
         let shared = with_image
             .filter(|new| self.plans[0].program(&new.service).is_some_and(|it| it.container == new.container));
         shared.map(|program| format!("the image of {}", program.service)).collect()

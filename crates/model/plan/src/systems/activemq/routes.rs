@@ -2,9 +2,20 @@
 
 use crate::keys::Section;
 use crate::tables::activemq::subscriptions::{shared_queue, subscription_name, virtual_topic_of};
-use crate::{Binding, DEAD_LETTER_QUEUE, Plan, Queue, Source, Subscription, System};
+use crate::{ActiveMqClient, Binding, DEAD_LETTER_QUEUE, Plan, Queue, Source, Subscription, System};
 
 impl Plan {
+    /// The name and the client library of each producer and consumer.
+    pub fn activemq_clients(&self) -> impl Iterator<Item = (&str, ActiveMqClient)> {
+        let of_producers = self.producers.iter().map(|it| (it.name.as_str(), it.activemq_client));
+        of_producers.chain(self.consumers.iter().map(|it| (it.name.as_str(), it.activemq_client)))
+    }
+
+    /// The client library of a service. One that is no producer or consumer has the default.
+    pub fn activemq_client(&self, service: &str) -> ActiveMqClient {
+        self.activemq_clients().find(|(name, _)| *name == service).map(|(_, client)| client).unwrap_or_default()
+    }
+
     /// The queues and topics from which node `index` of a consumer receives. [`Consumer::topics`](crate::Consumer::topics)
     /// has the subscriptions of all its nodes.
     pub fn sources_of(&self, consumer: &str, index: u32) -> Vec<Source<'_>> {
@@ -25,7 +36,7 @@ impl Plan {
         }
         let subscriptions = self.possible_subscriptions();
         for consumer in &mut self.consumers {
-            if self.queueing.receiver(&consumer.name).is_some_and(|it| !it.topics.is_empty()) {
+            if consumer.receiver.as_ref().is_some_and(|it| !it.topics.is_empty()) {
                 let own = subscriptions.iter().filter(|(_, it)| it.consumer == consumer.name);
                 consumer.topics = own.map(|(name, _)| name.clone()).collect();
             }
@@ -50,7 +61,7 @@ impl Plan {
     fn possible_subscriptions(&self) -> Vec<(String, Subscription)> {
         let mut subscriptions = Vec::new();
         for consumer in &self.consumers {
-            let Some(receiver) = self.queueing.receiver(&consumer.name) else { continue };
+            let Some(receiver) = &consumer.receiver else { continue };
             for (node, index) in self.group(&consumer.name).unwrap_or_default().into_iter().zip(0..) {
                 subscriptions.extend(receiver.topics.iter().map(|topic| {
                     let subscription = Subscription {

@@ -7,7 +7,7 @@ use crate::tables::producer::workload;
 use crate::tables::queue::{publisher, subscriber, topology};
 use crate::values::toml::text;
 use crate::write::{program, service};
-use crate::{ClientKind, Consumer, Plan, Producer};
+use crate::{ActiveMqClient, Consumer, Plan, Producer};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
@@ -21,27 +21,28 @@ pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
         out.key(subscriptions::topic::NAME, &topic.name);
     }
     for producer in &plan.producers {
-        write_producer(out, plan, producer);
-        service::write_bursts(out, workload::BURSTS, plan.bursts_of(&producer.name));
+        write_producer(out, producer);
+        service::write_bursts(out, workload::BURSTS, &producer.bursts);
     }
     for consumer in &plan.consumers {
-        write_consumer(out, plan, consumer);
+        write_consumer(out, consumer);
     }
 }
 
-fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
-    let publisher = plan.queueing.publisher(&producer.name).expect("every producer has a publisher");
+fn write_producer(out: &mut Writer, producer: &Producer) {
+    let publisher = producer.publisher.as_ref().expect("every producer has a publisher");
     service::begin(out, "producer", &producer.name, producer.count);
     if !publisher.exchange.is_empty() {
         out.key(publisher::activemq_destination::TOPIC, &producer.topic);
     } else if !producer.topic.is_empty() {
         out.key(publisher::activemq_destination::QUEUE, &producer.topic);
     }
-    if let Some(program) = plan.program(&producer.name) {
+    if let Some(program) = &producer.program {
         return program::write(out, program);
     }
-    write_client(out, plan, &producer.name);
-    service::write_workload(out, plan, producer);
+    write_client(out, producer.activemq_client);
+    service::write_workload(out, producer);
+    out.fields(producer);
     out.fields(publisher);
     out.key(publisher::keys::RESENDS, &producer.resends);
     out.key(publisher::keys::HEADERS, &publisher.headers);
@@ -49,20 +50,17 @@ fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
     write_connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn write_client(out: &mut Writer, plan: &Plan, service: &str) {
-    match plan.queueing.native_clients.get(service) {
-        Some(native) => {
-            out.literal(clients::keys::CLIENT, text(native.name()));
-            out.key(clients::keys::TRANSACTED, &native.is_transacted);
-        }
-        None => out.literal(clients::keys::CLIENT, text(plan.queueing.client_kind(service).name())),
+fn write_client(out: &mut Writer, client: ActiveMqClient) {
+    out.literal(clients::keys::CLIENT, text(client.name()));
+    if client.is_native() {
+        out.key(clients::keys::TRANSACTED, &client.is_transacted());
     }
 }
 
-fn write_consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
-    let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has a subscriber");
-    let receiver = plan.queueing.receiver(&consumer.name).expect("every consumer has a receiver");
-    let program = plan.program(&consumer.name);
+fn write_consumer(out: &mut Writer, consumer: &Consumer) {
+    let subscriber = consumer.subscriber.as_ref().expect("every consumer has a subscriber");
+    let receiver = consumer.receiver.as_ref().expect("every consumer has a receiver");
+    let program = &consumer.program;
     service::begin(out, "consumer", &consumer.name, consumer.count);
     if receiver.topics.is_empty() {
         out.key(subscriber::source::QUEUES, &consumer.topics);
@@ -71,7 +69,7 @@ fn write_consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
         out.key(subscriber::activemq_source::DURABLE, &receiver.durable);
     }
     if program.is_none() {
-        write_client(out, plan, &consumer.name);
+        write_client(out, consumer.activemq_client);
     }
     out.literal(
         subscriber::activemq_source::SELECTOR,
@@ -81,8 +79,8 @@ fn write_consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
         return program::write(out, program);
     }
     out.key(subscriber::activemq::PREFETCH, &subscriber.prefetch);
-    write_processing(out, plan, consumer, subscriber);
-    if plan.queueing.client_kind(&consumer.name) == ClientKind::Jms {
+    write_processing(out, consumer, subscriber);
+    if consumer.activemq_client == ActiveMqClient::Jms {
         let limit = receiver.redelivery.max_redeliveries.map_or(-1, i64::from);
         out.literal(subscriber::activemq::MAX_REDELIVERIES, limit.to_string());
         out.key(subscriber::activemq::REDELIVERY_DELAY, &receiver.redelivery.delay);

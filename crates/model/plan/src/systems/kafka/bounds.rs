@@ -58,7 +58,7 @@ fn topics_of_client<'p>(plan: &'p Plan, name: &str) -> Vec<&'p str> {
 
 pub(super) fn has_writer(plan: &Plan, topic: &str) -> bool {
     let mut outputs = plan.consumers.iter().filter_map(|it| it.output.as_ref());
-    let mut copies = plan.failure_policies.values().flat_map(|policy| policy.destinations());
+    let mut copies = plan.consumers.iter().flat_map(|consumer| consumer.failures.destinations());
     plan.producers.iter().any(|it| it.topic == topic)
         || outputs.any(|it| it.to == topic)
         || copies.any(|to| to == topic)

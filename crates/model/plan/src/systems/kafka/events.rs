@@ -113,15 +113,15 @@ fn has_compaction(plan: &Plan) -> bool {
 
 /// A program's client library emits no events.
 fn has_own_producer(plan: &Plan) -> bool {
-    plan.producers.iter().any(|producer| plan.program(&producer.name).is_none())
+    plan.producers.iter().any(|producer| producer.program.is_none())
 }
 
 fn own_consumers(plan: &Plan) -> impl Iterator<Item = &Consumer> {
-    plan.consumers.iter().filter(|consumer| plan.program(&consumer.name).is_none())
+    plan.consumers.iter().filter(|consumer| consumer.program.is_none())
 }
 
 fn has_own_member(plan: &Plan) -> bool {
-    own_consumers(plan).any(|consumer| consumer.group.is_some() && plan.share_group(&consumer.name).is_none())
+    own_consumers(plan).any(|consumer| consumer.group.is_some() && consumer.share_group().is_none())
 }
 
 /// Whether the consumer commits offsets outside transactions.

@@ -46,7 +46,7 @@ pub fn has_groups(plan: &Plan) -> bool {
 
 /// Whether a group uses the classic rebalance protocol.
 pub fn has_classic_groups(plan: &Plan) -> bool {
-    members(plan).any(|member| !member.uses_consumer_protocol() && plan.share_group(&member.name).is_none())
+    members(plan).any(|member| !member.uses_consumer_protocol() && member.share_group().is_none())
 }
 
 /// Whether a group uses the consumer protocol (KIP-848).
@@ -61,9 +61,8 @@ pub fn is_exactly_once(consumer: &Consumer) -> bool {
 
 /// Whether the consumer commits offsets. A program is assumed to.
 pub fn commits(plan: &Plan, consumer: &Consumer) -> bool {
-    let is_member = consumer.group.is_some() && plan.share_group(&consumer.name).is_none();
-    is_member
-        && (consumer.commit != Commit::None || is_exactly_once(consumer) || plan.program(&consumer.name).is_some())
+    let is_member = consumer.group.is_some() && consumer.share_group().is_none();
+    is_member && (consumer.commit != Commit::None || is_exactly_once(consumer) || consumer.program.is_some())
 }
 
 /// The name and the producer's settings of each client that writes in transactions.
@@ -113,7 +112,7 @@ fn quorum_timeout(plan: &Plan) -> Duration {
 
 fn member_session(plan: &Plan, member: &Consumer) -> Duration {
     let of_group = |name| plan.group_config(member.group.as_deref().unwrap_or_default()).duration(name);
-    match plan.share_group(&member.name) {
+    match member.share_group() {
         Some(_) => of_group("share.session.timeout.ms"),
         None if member.uses_consumer_protocol() => of_group("consumer.session.timeout.ms"),
         None => member.config.duration("session.timeout.ms"),
@@ -134,7 +133,7 @@ pub fn timeouts(plan: &Plan) -> Vec<Duration> {
     for member in members(plan) {
         timeouts.extend([member_session(plan, member), member.config.duration("max.poll.interval.ms")]);
         let lock = |group| plan.group_config(group).duration("share.record.lock.duration.ms");
-        timeouts.extend(plan.share_group(&member.name).map(lock));
+        timeouts.extend(member.share_group().map(lock));
     }
     timeouts
 }

@@ -26,14 +26,14 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
         write_topic(out, topic);
     }
     for producer in &plan.producers {
-        write_producer(out, plan, producer);
+        write_producer(out, producer);
     }
     for consumer in plan.consumers.iter().filter(|consumer| consumer.output.is_none()) {
-        write_consumer(out, plan, consumer);
+        write_consumer(out, consumer);
     }
     for consumer in &plan.consumers {
         if let Some(output) = &consumer.output {
-            write_processor(out, plan, consumer, output);
+            write_processor(out, consumer, output);
         }
     }
     for group in &plan.groups {
@@ -54,22 +54,20 @@ fn write_topic(out: &mut Writer, topic: &Topic) {
     out.fields(topic);
 }
 
-fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
-    let name = &producer.name;
-    service::begin(out, "producer", name, producer.count);
+fn write_producer(out: &mut Writer, producer: &Producer) {
+    service::begin(out, "producer", &producer.name, producer.count);
     if let Some(called) = &producer.direct {
         out.key(kafka_destination::DIRECT, called);
     } else if !producer.topic.is_empty() {
         out.key(kafka_destination::TOPIC, &producer.topic);
     }
-    if let Some(program) = plan.program(name) {
+    if let Some(program) = &producer.program {
         return program::write(out, program);
     }
-    service::write_workload(out, plan, producer);
-    service::write_bursts(out, workload::BURSTS, plan.bursts_of(name));
-    out.optional(producer::kafka::TIMESTAMP_AGE, plan.timestamp_ages.get(name));
-    out.optional(producer::kafka::DELAY, plan.producer_delays.get(name));
-    out.optional(producer::kafka::TOMBSTONES, plan.tombstones.get(name));
+    service::write_workload(out, producer);
+    service::write_bursts(out, workload::BURSTS, &producer.bursts);
+    out.key(producer::kafka::TIMESTAMP_AGE, &producer.timestamp_age);
+    out.fields(producer);
     if let Some(transactions) = &producer.transactions {
         out.key(producer::kafka::TRANSACTION, &transactions.records);
         out.key(producer::kafka::ABORTS, &transactions.aborted);
@@ -79,43 +77,41 @@ fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
     out.config(producer::kafka::CONFIG, &producer.config);
 }
 
-fn write_consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
-    let options = plan.options_of(&consumer.name);
+fn write_consumer(out: &mut Writer, consumer: &Consumer) {
     service::begin(out, "consumer", &consumer.name, consumer.count);
-    let group_key = if options.is_share { kafka_source::SHARE_GROUP } else { kafka_source::GROUP };
+    let group_key = if consumer.is_share { kafka_source::SHARE_GROUP } else { kafka_source::GROUP };
     out.optional(group_key, consumer.group.as_ref());
-    out.optional(kafka_source::REGEX, options.regex.as_ref());
+    out.optional(kafka_source::REGEX, consumer.regex.as_ref());
     out.optional(kafka_source::PATTERN, consumer.pattern.as_ref());
-    if consumer.pattern.is_none() && options.regex.is_none() {
+    if consumer.pattern.is_none() && consumer.regex.is_none() {
         out.key(kafka_source::TOPICS, &consumer.topics);
     }
-    if let Some(program) = plan.program(&consumer.name) {
+    if let Some(program) = &consumer.program {
         return program::write(out, program);
     }
-    out.fields(consumer);
+    out.key(consumer::keys::PROCESS, &consumer.process);
     out.key(consumer::kafka::COMMIT, &consumer.commit);
-    out.key(consumer::kafka::COMMIT_OFFSET, &options.commit_offset);
-    out.optional(consumer::kafka::RENEW_EVERY, options.renew_every.as_ref());
-    if let Some(policy) = plan.failure_policies.get(&consumer.name) {
-        service::write_failure_policy(out, policy, Source::Topics);
+    out.fields(consumer);
+    if consumer.failures.can_fail() {
+        service::write_failure_policy(out, &consumer.failures, Source::Topics);
     }
     out.optional(consumer::kafka::RESTART, consumer.restart.as_ref());
     out.key(client::keys::CLIENT, &consumer.config.library());
     out.config(consumer::kafka::CONFIG, &consumer.config);
 }
 
-fn write_processor(out: &mut Writer, plan: &Plan, consumer: &Consumer, output: &Output) {
+fn write_processor(out: &mut Writer, consumer: &Consumer, output: &Output) {
     service::begin(out, "processor", &consumer.name, consumer.count);
     out.optional(processor::GROUP, consumer.group.as_ref());
     out.key(processor::FROM, &consumer.topics);
     out.key(processor::TO, &output.to);
-    if let Some(program) = plan.program(&consumer.name) {
+    if let Some(program) = &consumer.program {
         return program::write(out, program);
     }
     out.fields(output);
     out.fields(consumer);
-    if let Some(policy) = plan.failure_policies.get(&consumer.name) {
-        service::write_failure_policy(out, policy, Source::Topics);
+    if consumer.failures.can_fail() {
+        service::write_failure_policy(out, &consumer.failures, Source::Topics);
     }
     out.key(processor::RESTART, &consumer.restart.unwrap_or(Consumer::RESTART));
     out.key(client::keys::CLIENT, &consumer.config.library());

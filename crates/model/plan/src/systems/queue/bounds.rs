@@ -17,7 +17,7 @@ pub(crate) fn zero_bound(bounds: &Bounds<'_>, function: &Function, target: &Targ
     };
     let reachable = plan.reachable_queues();
     // A program may publish to any queue.
-    let is_written = !plan.programs.is_empty() || queues.iter().any(|queue| reachable.contains(queue.as_str()));
+    let is_written = plan.has_programs() || queues.iter().any(|queue| reachable.contains(queue.as_str()));
     (!is_written).then(|| Bound::Unwritten(queues.to_vec()))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::plan::events::{Cause, EventForm, Role, count_if, event};
 use crate::values::random::Stream;
-use crate::{Duration, Failures, Plan, Queue, Selector};
+use crate::{Duration, Plan, Queue, Selector};
 
 /// The number of messages among which a fault at a message's event falls.
 const MESSAGES: u64 = 8;
@@ -33,7 +33,7 @@ fn count_consumed(plan: &Plan) -> u64 {
 
 /// `has_target` says whether the dead letters of a queue go anywhere.
 pub(crate) fn count_dead_letters(plan: &Plan, has_target: fn(&Queue) -> bool) -> u64 {
-    let has_failures = plan.queueing.subscribers.iter().any(|it| it.fails != Failures::Never);
+    let has_failures = plan.consumers.iter().any(|it| it.failures.can_fail());
     count_if(has_failures && plan.queueing.queues.iter().any(has_target), 2)
 }
 

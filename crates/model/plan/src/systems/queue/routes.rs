@@ -9,8 +9,8 @@ impl Plan {
     ///
     /// Without `brokers` in the scenario, services and their nodes start at successive brokers, as behind a load balancer.
     pub fn broker_order(&self, client: &str, index: u32) -> Vec<u32> {
-        let of_publisher = self.queueing.publisher(client).map(|it| &it.brokers);
-        let given = of_publisher.or_else(|| self.queueing.subscriber(client).map(|it| &it.brokers));
+        let of_publisher = self.producer(client).and_then(|it| it.publisher.as_ref()).map(|it| &it.brokers);
+        let given = of_publisher.or_else(|| Some(&self.consumer(client)?.subscriber.as_ref()?.brokers));
         if let Some(given) = given.filter(|given| !given.is_empty()) {
             return given.clone();
         }
@@ -22,7 +22,7 @@ impl Plan {
     /// The queues to which a producer's messages are routed, without those that they reach as dead letters. Only the
     /// first 1,000 keys are examined.
     pub fn queues_of(&self, producer: &Producer) -> BTreeSet<&str> {
-        let Some(publisher) = self.queueing.publisher(&producer.name) else { return BTreeSet::new() };
+        let Some(publisher) = &producer.publisher else { return BTreeSet::new() };
         let route =
             |k| self.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
         publisher.examined_keys(producer.keys).flat_map(route).collect()
@@ -31,10 +31,10 @@ impl Plan {
     /// The queues that a message of a producer may reach, directly or as a dead letter.
     pub fn reachable_queues(&self) -> BTreeSet<&str> {
         let queueing = &self.queueing;
-        let copies = self.failure_policies.values().flat_map(|policy| policy.destinations());
+        let copies = self.consumers.iter().flat_map(|consumer| consumer.failures.destinations());
         let mut reachable: BTreeSet<&str> = copies.collect();
         for producer in &self.producers {
-            let Some(publisher) = queueing.publisher(&producer.name) else { continue };
+            let Some(publisher) = &producer.publisher else { continue };
             let keys = publisher.examined_keys(producer.keys);
             if keys.end > 1 && keys.end < producer.keys {
                 // The other keys may reach any queue.

@@ -4,13 +4,13 @@ use crate::keys::Writer;
 use crate::tables::failures::Source;
 use crate::tables::queue::{connection, subscriber};
 use crate::write::service;
-use crate::{Consumer, Duration, Plan, Subscriber};
+use crate::{Consumer, Duration, Subscriber};
 
 /// Writes the way in which a consumer handles its deliveries.
-pub(crate) fn write_processing(out: &mut Writer, plan: &Plan, consumer: &Consumer, subscriber: &Subscriber) {
+pub(crate) fn write_processing(out: &mut Writer, consumer: &Consumer, subscriber: &Subscriber) {
     out.key(subscriber::keys::ACK, &subscriber.ack);
     out.fields(consumer);
-    service::write_failure_policy(out, &plan.failure_policy(&consumer.name), Source::Queues);
+    service::write_failure_policy(out, &consumer.failures, Source::Queues);
     out.literal(subscriber::keys::RESTART, service::restart(consumer.restart));
     out.fields(subscriber);
 }

@@ -43,17 +43,16 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
     }
     for queue in &queueing.queues {
         write_queue(out, queue);
-        out.key(rabbitmq_queue::PROVISIONAL, &plan.provisional_queues.contains(&queue.name));
     }
     for binding in &queueing.bindings {
         write_binding(out, binding);
     }
     for producer in &plan.producers {
-        write_producer(out, plan, producer);
-        service::write_bursts(out, workload::BURSTS, plan.bursts_of(&producer.name));
+        write_producer(out, producer);
+        service::write_bursts(out, workload::BURSTS, &producer.bursts);
     }
     for consumer in &plan.consumers {
-        write_consumer(out, plan, consumer);
+        write_consumer(out, consumer);
     }
 }
 
@@ -86,13 +85,15 @@ fn write_queue(out: &mut Writer, queue: &Queue) {
     out.key(queue::NAME, &queue.name);
     out.key(rabbitmq_queue::TYPE, &queue.queue_type);
     out.key(rabbitmq_queue::DURABLE, &queue.durable);
-    out.fields(queue);
+    out.key(rabbitmq_queue::AUTO_DELETE, &queue.auto_delete);
+    out.key(rabbitmq_queue::EXCLUSIVE, &queue.exclusive);
     match &queue.owner {
         Some(owner) => out.key(rabbitmq_queue::OWNER, owner),
         None => out.key(rabbitmq_queue::LEADER, &queue.leader),
     }
     let arguments = queue.arguments.iter().map(|(name, value)| format!("{name} = {}", value.to_toml()));
     out.literal(rabbitmq_queue::ARGUMENTS, table_unless_empty(arguments));
+    out.fields(queue);
 }
 
 fn write_binding(out: &mut Writer, binding: &Binding) {
@@ -104,8 +105,8 @@ fn write_binding(out: &mut Writer, binding: &Binding) {
     out.key(binding::HEADERS, &binding.headers);
 }
 
-fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
-    let publisher = plan.queueing.publisher(&producer.name).expect("every producer has a publisher");
+fn write_producer(out: &mut Writer, producer: &Producer) {
+    let publisher = producer.publisher.as_ref().expect("every producer has a publisher");
     service::begin(out, "producer", &producer.name, producer.count);
     if !publisher.exchange.is_empty() {
         out.key(publisher::rabbitmq_destination::EXCHANGE, &publisher.exchange);
@@ -113,10 +114,11 @@ fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
     } else if !publisher.routing_key.is_empty() {
         out.key(publisher::rabbitmq_destination::QUEUE, &publisher.routing_key);
     }
-    if let Some(program) = plan.program(&producer.name) {
+    if let Some(program) = &producer.program {
         return program::write(out, program);
     }
-    service::write_workload(out, plan, producer);
+    service::write_workload(out, producer);
+    out.fields(producer);
     out.key(publisher::rabbitmq::CONFIRMS, &publisher.confirms);
     out.key(publisher::keys::PERSISTENT, &publisher.persistent);
     out.key(publisher::rabbitmq::MANDATORY, &publisher.mandatory);
@@ -127,14 +129,14 @@ fn write_producer(out: &mut Writer, plan: &Plan, producer: &Producer) {
     write_connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
-fn write_consumer(out: &mut Writer, plan: &Plan, consumer: &Consumer) {
-    let subscriber = plan.queueing.subscriber(&consumer.name).expect("every consumer has a subscriber");
+fn write_consumer(out: &mut Writer, consumer: &Consumer) {
+    let subscriber = consumer.subscriber.as_ref().expect("every consumer has a subscriber");
     service::begin(out, "consumer", &consumer.name, consumer.count);
     out.key(subscriber::source::QUEUES, &consumer.topics);
-    if let Some(program) = plan.program(&consumer.name) {
+    if let Some(program) = &consumer.program {
         return program::write(out, program);
     }
     out.key(subscriber::rabbitmq::PREFETCH, &subscriber.prefetch);
-    write_processing(out, plan, consumer, subscriber);
+    write_processing(out, consumer, subscriber);
     write_connection(out, &subscriber.brokers, subscriber.heartbeat);
 }

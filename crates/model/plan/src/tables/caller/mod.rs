@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 
 use super::input::Fields;
 use crate::keys::{Custom, Section, declare_keys};
-use crate::{Duration, Rate, limits};
+use crate::{Burst, Duration, Rate, limits};
 
 pub use self::url::HttpUrl;
 
@@ -22,6 +22,8 @@ declare_keys! {
         pub method: String,
         /// The requests of each node.
         pub rate: Rate = Rate::LOWEST,
+        /// The requests that each node begins in addition to its rate, in time order.
+        pub bursts: Vec<Burst>,
         /// The body as a JSON object. Excludes `body`.
         pub fields: Option<Fields>,
         /// The template of the body.

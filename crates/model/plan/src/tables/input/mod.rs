@@ -89,13 +89,6 @@ pub struct Schema {
     pub message: Option<String>,
 }
 
-impl Schema {
-    /// A schema, with the name of its message for Protobuf.
-    pub fn new(text: String, message: Option<String>) -> Schema {
-        Schema { text, message }
-    }
-}
-
 impl Choice for Format {
     fn choices() -> Vec<(&'static str, Format)> {
         Format::ALL.to_vec()

@@ -1,7 +1,7 @@
 //! Defines the settings of groups, and the options of consumers in consumer groups (KIP-848) and share groups (KIP-932).
 
 use crate::keys::{Choice, declare_keys};
-use crate::{Config, Consumer, Duration, Scope};
+use crate::{Config, Consumer, Scope};
 
 declare_keys! {
     /// A `[[group]]`: the settings that an operator gives one group before the clients start.
@@ -20,19 +20,6 @@ declare_keys! {
         /// The group-level settings. Most default to the brokers' setting with `group.` before the name.
         CONFIG("config", example = r#"{ consumer.session.timeout.ms = "50s" }"#): Config;
     }
-}
-
-/// The options of a Kafka consumer that [`Consumer`] does not have.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ConsumerOptions {
-    /// Whether the consumer's `group` is a share group.
-    pub is_share: bool,
-    /// The regular expression that the coordinator matches. The consumer's `topics` are the declared ones that match.
-    pub regex: Option<String>,
-    /// The interval at which a share consumer renews the locks of unfinished records (KIP-1222).
-    pub renew_every: Option<Duration>,
-    /// The offset that the consumer commits.
-    pub commit_offset: CommitOffset,
 }
 
 /// The offset that a consumer commits for a partition.

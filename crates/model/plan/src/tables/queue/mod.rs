@@ -8,7 +8,7 @@ pub mod topology;
 
 use std::collections::BTreeMap;
 
-use crate::{Binding, ClientKind, Exchange, Publisher, Queue, Receiver, Subscriber, Subscription};
+use crate::{Binding, Exchange, Queue, Subscription};
 
 /// The argument that names the exchange for a queue's dead letters.
 pub const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
@@ -16,7 +16,7 @@ pub const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
 /// The argument that replaces the routing key of a queue's dead letters.
 pub const DEAD_LETTER_ROUTING_KEY: &str = "x-dead-letter-routing-key";
 
-/// The queues of a plan, the routes to them, and the way in which its services use them. Empty in a plan for Kafka.
+/// The queues of a plan, and the routes to them. Empty in a plan for Kafka.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Queueing {
     /// The version of the broker that the cluster behaves like, such as `4.2`.
@@ -27,16 +27,6 @@ pub struct Queueing {
     pub exchanges: Vec<Exchange>,
     /// The bindings, in file order.
     pub bindings: Vec<Binding>,
-    /// One entry for each of [`Plan::producers`](crate::Plan::producers).
-    pub publishers: Vec<Publisher>,
-    /// One entry for each of [`Plan::consumers`](crate::Plan::consumers).
-    pub subscribers: Vec<Subscriber>,
-    /// On ActiveMQ: the client library of each producer and consumer, by its name.
-    pub client_kinds: BTreeMap<String, ClientKind>,
-    /// On ActiveMQ: the producers and consumers that speak OpenWire or STOMP, by their names.
-    pub native_clients: BTreeMap<String, crate::NativeClient>,
-    /// On ActiveMQ: one entry for each of [`Plan::consumers`](crate::Plan::consumers).
-    pub receivers: Vec<Receiver>,
     /// On ActiveMQ: the subscriptions, by the name of their queue.
     /// [`Plan::derive_routes`](crate::Plan::derive_routes) computes them.
     pub subscriptions: BTreeMap<String, Subscription>,
@@ -51,15 +41,5 @@ impl Queueing {
     /// The declared exchange with this name.
     pub fn exchange(&self, name: &str) -> Option<&Exchange> {
         self.exchanges.iter().find(|exchange| exchange.name == name)
-    }
-
-    /// The options of the producer with this name.
-    pub fn publisher(&self, producer: &str) -> Option<&Publisher> {
-        self.publishers.iter().find(|publisher| publisher.name == producer)
-    }
-
-    /// The options of the consumer with this name.
-    pub fn subscriber(&self, consumer: &str) -> Option<&Subscriber> {
-        self.subscribers.iter().find(|subscriber| subscriber.name == consumer)
     }
 }

@@ -4,18 +4,12 @@ use crate::keys::{Choice, Custom, ToToml, declare_keys};
 use crate::{Duration, Ratio, limits};
 
 declare_keys! {
-    /// The way in which a [`Consumer`](crate::Consumer) consumes. The consumer has the queues (as `topics`), `process` and `restart`.
+    /// The way in which a [`Consumer`](crate::Consumer) consumes. The consumer has the queues (as `topics`), `process`, `restart` and its failures.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Subscriber {
-        /// The consumer's name.
-        pub name: String,
-        /// The maximum number of unacknowledged deliveries of each subscription; 0 for no limit.
+                /// The maximum number of unacknowledged deliveries of each subscription; 0 for no limit.
         pub prefetch: u16,
-        /// The deliveries on which processing fails.
-        pub fails: Failures,
-        /// The reaction to a failure.
-        pub on_failure: OnFailure,
-        /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
+                /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
         pub brokers: Vec<u32>,
         /// The heartbeat timeout in whole seconds, zero for no heartbeats; `None` accepts the broker's.
         pub heartbeat: Option<Duration>,
@@ -103,29 +97,6 @@ pub enum Failures {
     Share(Ratio),
     /// Every delivery of the messages with these numbers. Each node of a producer counts its messages from 0.
     Messages(Vec<u64>),
-}
-
-/// A consumer's reaction to a failure. A delivery that is already acknowledged is neither requeued nor rejected.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum OnFailure {
-    /// The consumer gives the message back to the queue.
-    #[default]
-    Requeue,
-    /// The consumer rejects the message, which is dead-lettered or dropped.
-    Reject,
-    /// The process exits, and starts again after the consumer's `restart`.
-    Crash,
-}
-
-impl OnFailure {
-    /// Every reaction with its name.
-    pub const NAMES: [(&'static str, OnFailure); 3] =
-        [("requeue", OnFailure::Requeue), ("reject", OnFailure::Reject), ("crash", OnFailure::Crash)];
-
-    /// The value of `on_failure`.
-    pub fn name(self) -> &'static str {
-        Self::NAMES[self as usize].0
-    }
 }
 
 impl Choice for Ack {

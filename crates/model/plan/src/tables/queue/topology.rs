@@ -48,7 +48,7 @@ declare_keys! {
         LEADER("leader", example = "2"): u32 = 1, always;
         /// If a program declares the queue differently during warmup, the run starts again without this [[queue]] and
         /// its bindings, and warns. Default: false, and the run fails.
-        PROVISIONAL("provisional", example = "true"): bool = false;
+        PROVISIONAL("provisional", example = "true"): bool = false => is_provisional;
         /// The arguments of the declaration.
         ARGUMENTS("arguments", example = r#"{ x-message-ttl = "30s" }"#): Custom;
     }

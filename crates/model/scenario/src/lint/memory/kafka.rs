@@ -47,7 +47,7 @@ fn loads(plan: &Plan) -> BTreeMap<&str, Load> {
     for producer in &plan.producers {
         loads.entry(&producer.topic).or_default().add(Load::of(plan, producer), 1.0);
     }
-    for consumer in plan.consumers.iter().filter(|it| plan.program(&it.name).is_none()) {
+    for consumer in plan.consumers.iter().filter(|it| it.program.is_none()) {
         let Some(output) = &consumer.output else { continue };
         for topic in &consumer.topics {
             let input = loads.get(topic.as_str()).copied().unwrap_or_default();

@@ -55,7 +55,7 @@ struct Load {
 impl Load {
     /// The load of a producer. That of a program is unknown.
     fn of(plan: &Plan, producer: &Producer) -> Load {
-        if plan.program(&producer.name).is_some() {
+        if producer.program.is_some() {
             return Load::default();
         }
         let Volume { records, value_bytes } = Volume::of_producer(producer, plan);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plan::{ClientKind, Plan, Producer, Queue, QueueType};
+use plan::{ActiveMqClient, Plan, Producer, Queue, QueueType};
 
 use super::{Estimate, Load, MIB, seconds};
 
@@ -92,8 +92,8 @@ pub(crate) fn estimate(plan: &Plan, broker: &BrokerCosts) -> Estimate {
 
 /// The load that a producer can send. A JMS client waits for each response, which takes four frames and a sync.
 fn sent(plan: &Plan, producer: &Producer) -> Load {
-    let is_blocking = plan.queueing.client_kind(&producer.name) == ClientKind::Jms
-        && plan.queueing.publisher(&producer.name).is_some_and(|publisher| publisher.confirms);
+    let is_blocking = producer.activemq_client == ActiveMqClient::Jms
+        && producer.publisher.as_ref().is_some_and(|publisher| publisher.confirms);
     // The mean of a latency with the default spread is 1.6 times its median.
     let send = 1.6 * (4.0 * seconds(plan.network.latency.p50) + seconds(plan.disk.sync.p50));
     let share = if is_blocking { (seconds(producer.rate.interval()) / send).min(1.0) } else { 1.0 };
@@ -106,7 +106,7 @@ fn sent(plan: &Plan, producer: &Producer) -> Load {
 fn loads<'p>(plan: &'p Plan, broker: &BrokerCosts) -> BTreeMap<&'p str, Load> {
     let mut loads: BTreeMap<&str, Load> = BTreeMap::new();
     for producer in &plan.producers {
-        let Some(publisher) = plan.queueing.publisher(&producer.name) else { continue };
+        let Some(publisher) = &producer.publisher else { continue };
         let (load, keys) = (sent(plan, producer), publisher.examined_keys(producer.keys).take(SAMPLED_KEYS));
         let share = 1.0 / keys.len() as f64;
         for k in keys {
@@ -126,7 +126,7 @@ fn waiting_share(plan: &Plan, queue: &Queue, load: Load) -> f64 {
         |name: &str| ["max-length", "ttl", "Usage", "watermark", "max_message"].iter().any(|it| name.contains(it));
     let is_bounded = queue.arguments.keys().any(|name| is_limit(name))
         || plan.cluster.config.given().any(|(name, _)| is_limit(name))
-        || plan.queueing.publishers.iter().any(|publisher| publisher.expiration.is_some());
+        || plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| publisher.expiration.is_some());
     let consumers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(&queue.name));
     let rate: f64 = consumers.map(|consumer| f64::from(consumer.count) / seconds(consumer.process)).sum();
     let consumed = rate * seconds(plan.phases.producers_stop());

@@ -32,7 +32,7 @@ fn caller(reader: &mut Reader, mut table: Table<'_>) -> Option<Caller> {
     caller.name = name.map(|name| declare_client(reader, name, caller.count)).unwrap_or_default();
     let has_url = request(reader, &mut table, &mut caller);
     let rate = table.required(keys::RATE, &mut reader.report);
-    super::bursts::read(reader, &mut table, keys::BURSTS, &caller.name);
+    caller.bursts = super::bursts::read(reader, &mut table, keys::BURSTS);
     caller.setup = setup(reader, &mut table);
     if caller.timeout == Duration::ZERO {
         reader.report.error(table.value_span(keys::TIMEOUT), Problem::new("`timeout` must be longer than 0s"));

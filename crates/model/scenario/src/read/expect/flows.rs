@@ -139,7 +139,7 @@ fn end(reader: &Reader, text: &str) -> Result<FlowEnd, Problem> {
 fn check_fact(reader: &Reader, fact: &str) -> Result<(), Problem> {
     check_name(fact)?;
     // A service in Rust reports facts that the scenario does not declare. Such a scenario has no program.
-    if reader.names.facts.contains(fact) || reader.plan.programs.is_empty() {
+    if reader.names.facts.contains(fact) || !reader.plan.has_programs() {
         return Ok(());
     }
     let problem = unknown("fact", fact, reader.names.facts.iter().map(String::as_str));

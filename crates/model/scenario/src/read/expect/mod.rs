@@ -29,7 +29,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
     reader.crash_points = table.optional(keys::CRASH_POINTS.name(), &mut reader.report).unwrap_or_default();
     check_unchecked_services(reader, &table, &expect.unchecked_services);
     let has_checks = table.has(keys::FLOWS) || !expect.unchecked_services.is_empty();
-    if reader.crash_points != CrashPoints::None && (!has_checks || reader.plan.programs.is_empty()) {
+    if reader.crash_points != CrashPoints::None && (!has_checks || !reader.plan.has_programs()) {
         let problem = Problem::with_help(
             "`crash_points` needs a service with a `command`, and `flows`",
             "add them, or remove this key",
@@ -134,14 +134,14 @@ fn reference(reader: &mut Reader, expect: &mut Table<'_>) -> Option<Reference> {
 /// Checks a key that follows the inputs of built-in producers and callers through programs.
 fn check_has_inputs(reader: &mut Reader, expect: &Table<'_>, key: &'static str) {
     let plan = &reader.plan;
-    if plan.programs.is_empty() || !expect.has(keys::FLOWS) || plan.input_sources().next().is_none() {
+    if !plan.has_programs() || !expect.has(keys::FLOWS) || plan.input_sources().next().is_none() {
         let message = format!("`{key}` needs a service with a `command`, a built-in producer or a caller, and `flows`");
         reader.report.error(expect.key_span(key), Problem::with_help(message, "add them, or remove this key"));
     }
 }
 
 fn check_unchecked_services(reader: &mut Reader, expect: &Table<'_>, services: &[String]) {
-    let programs: Vec<&str> = reader.plan.programs.iter().map(|program| program.service.as_str()).collect();
+    let programs: Vec<&str> = reader.plan.programs().map(|program| program.service.as_str()).collect();
     for service in services.iter().filter(|service| !programs.contains(&service.as_str())) {
         reader
             .report

@@ -23,7 +23,7 @@ pub(super) fn read(reader: &mut Reader, expect: &mut Table<'_>) -> IndexMap<Stri
             message = table.optional("message", report)
         });
         let Some(text) = text else { continue };
-        let schema = Schema::new(text, message);
+        let schema = Schema { text, message };
         if reader.report.check(item.span, check(&schema)).is_some() {
             schemas.insert(name.clone(), schema);
         }

@@ -18,7 +18,7 @@ const EXAMPLE_KEYS: u32 = 256;
 pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) -> Option<()> {
     let mut embedded_bytes = 0;
     for (producer, table) in plan.producers.iter().zip(document.elements("producer")) {
-        let Some(input) = plan.inputs.get(&producer.name) else { continue };
+        let Some(input) = &producer.input else { continue };
         let texts = input.samples.iter().chain(input.schema.as_ref().map(|schema| &schema.text));
         embedded_bytes += texts.map(|text| text.len() as u64).sum::<u64>();
         let result = if embedded_bytes > limits::INPUT_BYTES {
@@ -44,12 +44,13 @@ fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item
         return Err((span_of(table, &[key]), Problem::new(message)));
     }
     // The oracles compute a message's route from the number of its key.
-    let selectors = || plan.queueing.receivers.iter().filter_map(|receiver| receiver.selector.as_ref());
+    let selectors =
+        || plan.consumers.iter().flat_map(|it| &it.receiver).filter_map(|receiver| receiver.selector.as_ref());
     let is_routed_by = |name: &str| {
         plan.queueing.bindings.iter().any(|binding| binding.headers.contains_key(name))
             || selectors().any(|selector| selector.names().contains(name))
     };
-    let mut headers = plan.queueing.publisher(&producer.name).into_iter().flat_map(|publisher| &publisher.headers);
+    let mut headers = producer.publisher.iter().flat_map(|publisher| &publisher.headers);
     headers.find(|(name, template)| varies_by_record(template) && is_routed_by(name)).map_or(Ok(()), |(name, _)| {
         let message =
             format!("a binding or a selector reads the header `{name}`, so it may have no placeholder but {{k}}");
@@ -61,7 +62,7 @@ fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item
 fn check_examples(plan: &Plan, producer: &Producer, input: &Input, table: &Item) -> Result<(), (Span, Problem)> {
     let generator = Generator::new(plan, producer, producer.count - 1).map_err(|error| locate(&error, table, None))?;
     let mut generator = generator.expect("the producer has an input");
-    let last = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + plan.burst_records(&producer.name);
+    let last = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + producer.burst_records();
     let last_key = producer.keys.saturating_sub(1);
     let numbers = (0..20).map(|exponent| 10_u64.pow(exponent)).take_while(|n| *n < last).chain([last]);
     let examples = (0..input.samples.len().max(1)).map(|sample| (0, 0, sample));

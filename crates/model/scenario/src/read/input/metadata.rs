@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use plan::diagnostic::unknown;
-use plan::input::{Format, Placeholders};
+use plan::input::{Format, Input, Placeholders};
 use plan::keys::{Custom, TypedKey};
 use plan::tables::producer::kafka;
 use plan::tables::queue::publisher;
 use plan::{IDENTITY_HEADER, Problem};
 
-use super::{input_of, varies_by_record};
+use super::varies_by_record;
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
 use crate::syntax::span::Span;
@@ -17,26 +17,26 @@ use crate::table::Table;
 use crate::table::values::Read;
 
 /// Reads the `headers` of a Kafka producer.
-pub(crate) fn kafka_headers(reader: &mut Reader, table: &mut Table<'_>, producer: &str) {
+pub(crate) fn kafka_headers(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) {
     let headers = templates(reader, table, kafka::HEADERS, |name| match name {
         IDENTITY_HEADER => Err(Problem::new(format!("the header `{name}` is reserved for a record's origin"))),
         _ => Ok(()),
     });
     if !headers.is_empty() {
-        input_of(reader, producer).headers = headers;
+        input.get_or_insert_default().headers = headers;
     }
 }
 
 /// Checks the template of one of a queue producer's `headers`.
-pub(crate) fn check_queue_header(reader: &mut Reader, producer: &str, template: &str, span: Span) {
+pub(crate) fn check_queue_header(reader: &mut Reader, input: &mut Option<Input>, template: &str, span: Span) {
     check_placeholders(template, span, &[&["k"][..], &Placeholders::NAMES].concat(), &mut reader.report);
     if varies_by_record(template) {
-        input_of(reader, producer);
+        input.get_or_insert_default();
     }
 }
 
 /// Reads `properties`, which may have these names.
-pub(crate) fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str, names: &[&str]) {
+pub(crate) fn properties(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>, names: &[&str]) {
     let properties = templates(reader, table, publisher::keys::PROPERTIES, |name| match name {
         _ if names.contains(&name) => Ok(()),
         "message_id" => {
@@ -45,16 +45,16 @@ pub(crate) fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &
         _ => Err(unknown("property", name, names.iter().copied())),
     });
     if !properties.is_empty() {
-        input_of(reader, producer).properties = properties;
+        input.get_or_insert_default().properties = properties;
     }
 }
 
 /// Reads `message_type`, after the producer's `format`.
-pub(crate) fn message_type(reader: &mut Reader, table: &mut Table<'_>, producer: &str) {
+pub(crate) fn message_type(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) {
     let is_text =
         table.one_of(publisher::activemq::MESSAGE_TYPE, &[("bytes", false), ("text", true)], &mut reader.report);
     if is_text == Some(true) {
-        let input = input_of(reader, producer);
+        let input = input.get_or_insert_default();
         input.is_text_message = true;
         if input.format != Format::Text {
             let message = format!("a text message cannot have format = \"{}\"", input.format.name());

@@ -13,17 +13,10 @@ pub(crate) use check::check;
 pub(crate) use metadata::{check_queue_header, kafka_headers, message_type, properties};
 pub(crate) use value::{key, value};
 
-use plan::input::{Input, Placeholders};
+use plan::input::Placeholders;
 
-use super::reader::Reader;
-
-/// The placeholders that only a producer with an [`Input`] can render.
+/// The placeholders that only a producer with an [`Input`](plan::input::Input) can render.
 const GENERATED: [&str; 5] = ["{uuid}", "{timestamp}", "{millis}", "{brace}", Placeholders::CYCLE];
-
-/// The input of a producer, which is added to the plan by this call.
-fn input_of<'a>(reader: &'a mut Reader, producer: &str) -> &'a mut Input {
-    reader.plan.inputs.entry(producer.to_owned()).or_default()
-}
 
 /// Whether a template depends on more than the number of the record's key.
 fn varies_by_record(template: &str) -> bool {

@@ -1,12 +1,12 @@
 //! Reads the keys and values of a producer.
 
 use indexmap::IndexMap;
-use plan::input::{Field, Fields, Format, Placeholders, Schema};
+use plan::input::{Field, Fields, Format, Input, Placeholders, Schema};
 use plan::tables::producer::{kafka, workload};
 use plan::{Payload, Problem, Size, limits};
 
 use super::content::content;
-use super::{GENERATED, fields, input_of, varies_by_record};
+use super::{GENERATED, fields, varies_by_record};
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
 use crate::table::Table;
@@ -14,7 +14,7 @@ use crate::table::report::Report;
 use crate::table::values::Spanned;
 
 /// Reads `key` and `key_format`, and returns the template of a key.
-pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> String {
+pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> String {
     // A broker without `key_format` sends no keys: they only group its messages, by `{k}`.
     let is_sent = table.declaration(reader.report.system, kafka::KEY_FORMAT.name()).is_some();
     let formats: Vec<_> = Format::ALL.iter().copied().filter(|(_, format)| !format.needs_schema()).collect();
@@ -27,13 +27,13 @@ pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, producer: &str) ->
     let key =
         key.unwrap_or_else(|| if matches!(format, Format::Int | Format::Long) { "{k}" } else { "key-{k}" }.into());
     if format != Format::Text || varies_by_record(&key) {
-        input_of(reader, producer).key_format = format;
+        input.get_or_insert_default().key_format = format;
     }
     key
 }
 
 /// Reads `value`, `template`, `fields`, `samples`, `format` and `schema`.
-pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> Option<Payload> {
+pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> Payload {
     let report = &mut reader.report;
     let size = table.spanned(workload::VALUE, report);
     if let Some(size) = size.as_ref().filter(|size| size.value.0 > limits::VALUE_BYTES) {
@@ -72,12 +72,12 @@ pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, producer: &str) 
         _ => (Payload::Bytes(size.map_or(workload::VALUE.default_value(), |size| size.value)), true),
     };
     if !is_plain || format != Format::Text {
-        let input = input_of(reader, producer);
+        let input = input.get_or_insert_default();
         (input.fields, input.samples, input.format, input.schema) = (fields, samples, format, schema);
         // Fields that the payload has are not kept twice.
         input.fields.take_if(|_| matches!(payload, Payload::Fields(_)));
     }
-    Some(payload)
+    payload
 }
 
 /// The fields, if all are texts.
@@ -123,5 +123,5 @@ fn schema(table: &mut Table<'_>, format: Format, report: &mut Report) -> Option<
     let text = content(&entry.item, "schema", report, |table, report| {
         message = (format != Format::Avro).then(|| table.optional("message", report)).flatten();
     })?;
-    Some(Schema::new(text, message))
+    Some(Schema { text, message })
 }

@@ -20,7 +20,7 @@ pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Pro
 
 /// Checks `depends_on` and `health`, after all programs and servers have been read.
 pub(crate) fn check(reader: &mut Reader, servers: &[Server]) {
-    let all: Vec<&Program> = reader.plan.programs.iter().chain(servers.iter().map(|server| &server.program)).collect();
+    let all: Vec<&Program> = reader.plan.programs().chain(servers.iter().map(|server| &server.program)).collect();
     let find = |name: &str| all.iter().copied().find(|program| program.service == name);
     let is_server = |name: &str| servers.iter().any(|server| server.name == name);
     for Program { service, depends_on, health, is_job, .. } in &all {

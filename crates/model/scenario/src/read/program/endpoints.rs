@@ -27,8 +27,8 @@ pub(crate) fn aliases(
     read_aliases(reader, table, key, &AliasOwner::Named(name.to_owned()))
 }
 
-pub(crate) fn cluster_aliases(reader: &mut Reader, table: &mut Table<'_>) {
-    reader.plan.cluster_aliases = read_aliases(reader, table, cluster::keys::ALIASES, &AliasOwner::Cluster);
+pub(crate) fn cluster_aliases(reader: &mut Reader, table: &mut Table<'_>) -> Vec<Alias> {
+    read_aliases(reader, table, cluster::keys::ALIASES, &AliasOwner::Cluster)
 }
 
 fn read_aliases(

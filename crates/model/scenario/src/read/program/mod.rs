@@ -21,11 +21,12 @@ use crate::table::Table;
 use crate::table::key::KeyName;
 use crate::table::values::Spanned;
 
-/// Reads the program of a service that has `command` or `image`, and adds it to the reader's programs.
-pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str, count: u32) {
+/// Reads the program of a service that has `command` or `image`.
+pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str, count: u32) -> Option<Program> {
     if !table.is_program() {
         container::reject_keys(reader, table);
-        return reject_program_keys(reader, table);
+        reject_program_keys(reader, table);
+        return None;
     }
     reject_built_in_keys(reader, table);
     for key in [process::COMMAND.name(), process::ENV.name()] {
@@ -43,7 +44,7 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
         reader.report.error(table.value_span(service::keys::COUNT), Problem::new(message));
     }
     reader.names.programs.insert(service.to_owned());
-    reader.plan.programs.push(program);
+    Some(program)
 }
 
 /// Reads the keys that programs and servers share. `label` names the kind of table in errors.

@@ -3,11 +3,11 @@
 use plan::tables::service::keys;
 use plan::{Problem, Service};
 
-use crate::read::clients::client;
+use crate::read::clients::{Client, client};
 use crate::read::reader::Reader;
 use crate::table::Table;
 
-/// Reads and declares the services. Their programs are added to the reader's.
+/// Reads and declares the services.
 pub(crate) fn services(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Service> {
     let tables = root.tables("service", &mut reader.report);
     tables.into_iter().filter_map(|table| service(reader, table)).collect()
@@ -20,7 +20,7 @@ fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
         reader.report.error(table.span, Problem::with_help("`command` is missing in [[service]]", help));
         return None;
     }
-    let (name, count) = client(reader, &mut table);
+    let Client { name, count, program } = client(reader, &mut table);
     if name.eq_ignore_ascii_case("localhost") {
         let help = "choose a name such as \"api\"; localhost with the service's `port` leads to the service too";
         let problem = Problem::with_help(format!("a service cannot be named `{name}`"), help);
@@ -28,5 +28,5 @@ fn service(reader: &mut Reader, mut table: Table<'_>) -> Option<Service> {
     }
     reader.names.services.insert(name.clone());
     table.finish(&mut reader.report);
-    Some(Service::new(name, count))
+    Some(Service { name, count, program: program? })
 }

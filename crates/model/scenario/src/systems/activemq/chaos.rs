@@ -101,7 +101,8 @@ impl Generator for FaultGenerator<'_> {
 
     fn timeouts(&self, plan: &Plan) -> Vec<Duration> {
         let of_brokers = ["wireFormat.idleTimeout", "wireFormat.maxInactivityDuration"];
-        let (publishers, subscribers) = (plan.queueing.publishers.iter(), plan.queueing.subscribers.iter());
+        let (publishers, subscribers) =
+            (plan.producers.iter().flat_map(|it| &it.publisher), plan.consumers.iter().flat_map(|it| &it.subscriber));
         let of_clients = publishers.filter_map(|it| it.heartbeat).chain(subscribers.filter_map(|it| it.heartbeat));
         // A silent peer is given up after about two periods.
         let periods = of_brokers.into_iter().map(|setting| plan.cluster.config.duration(setting)).chain(of_clients);
@@ -165,7 +166,8 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws a consumer, unless another node could exceed the limit on subscriptions.
     fn consumer_with_room(&mut self, plan: &Plan) -> Option<Selector> {
-        let topics = |name| plan.queueing.receiver(name).map_or(0, |receiver| receiver.topics.len());
+        let topics =
+            |name| plan.consumer(name).and_then(|it| it.receiver.as_ref()).map_or(0, |receiver| receiver.topics.len());
         let subscriptions: usize = plan.clients().map(|(name, nodes)| topics(name) * (nodes as usize + 1)).sum();
         self.consumer(plan).filter(|_| subscriptions <= limits::QUEUES)
     }

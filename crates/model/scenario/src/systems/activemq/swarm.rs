@@ -25,7 +25,7 @@ fn draw_nodes(_: &Plan, draw: &mut Draw<'_>) {
 fn draw_libraries(plan: &Plan, draw: &mut Draw<'_>) {
     for (producer, path) in swarm::producers(plan) {
         let client = *draw.stream.pick(&["amqp", "jms"]);
-        let is_persistent = plan.queueing.publisher(&producer.name).is_some_and(|it| it.persistent);
+        let is_persistent = producer.publisher.as_ref().is_some_and(|it| it.persistent);
         let anomalies: &[&str] = if client == "jms" && !is_persistent { &["lost-write/async-send"] } else { &[] };
         draw.choice().set_text(format!("{path}.client"), client).allow(anomalies);
     }

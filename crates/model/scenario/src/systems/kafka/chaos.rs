@@ -423,7 +423,7 @@ impl<'a> FaultGenerator<'a> {
     fn group_requests(&mut self, plan: &Plan) -> (&'static [&'static str], Selector, Selector) {
         let members: Vec<&plan::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
         let member = *self.stream.pick(&members);
-        let apis = match plan.share_group(&member.name) {
+        let apis = match member.share_group() {
             Some(_) => SHARE_APIS,
             None if member.uses_consumer_protocol() => CONSUMER_PROTOCOL_APIS,
             None => GROUP_APIS,

@@ -70,7 +70,7 @@ pub(super) fn draw(
 }
 
 fn has_subscription_by_pattern(plan: &Plan) -> bool {
-    plan.consumers.iter().any(|it| it.pattern.is_some() || plan.options_of(&it.name).regex.is_some())
+    plan.consumers.iter().any(|it| it.pattern.is_some() || it.regex.is_some())
 }
 
 /// Removes the scratch topics, so that no other fault is drawn for one.

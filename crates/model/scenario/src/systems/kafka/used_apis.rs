@@ -145,7 +145,7 @@ fn add_consumer(plan: &Plan, consumer: &Consumer, apis: &mut Vec<UsedApi>) {
     let mut route = route(apis, &consumer.name, BROKERS);
     // A processor's producer sends Metadata too.
     route.add_if(consumer.output.is_none(), &["Metadata"], LEADER_FAILOVER);
-    let is_share = plan.share_group(&consumer.name).is_some();
+    let is_share = consumer.share_group().is_some();
     route.add(&[if is_share { "ShareFetch" } else { "Fetch" }], Traffic);
     route.add_if(!is_share && profile::is_replicated(plan), &["OffsetForLeaderEpoch"], LEADER_FAILOVER);
     let Some(group) = &consumer.group else { return };
@@ -157,7 +157,7 @@ fn add_consumer(plan: &Plan, consumer: &Consumer, apis: &mut Vec<UsedApi>) {
     }
     route.add(&["OffsetFetch"], MEMBER_RESTART);
     if profile::commits(plan, consumer) && !profile::is_exactly_once(consumer) {
-        let is_automatic = consumer.commit == plan::Commit::Auto || plan.program(&consumer.name).is_some();
+        let is_automatic = consumer.commit == plan::Commit::Auto || consumer.program.is_some();
         let period = if is_automatic { consumer.config.duration("auto.commit.interval.ms") } else { TRAFFIC_PERIOD };
         route.add_periodic("OffsetCommit", period);
     }

@@ -8,7 +8,7 @@ use plan::{Argument, Cluster, Consumer, Function, Problem, Producer, Queueing, S
 use super::{NoCluster, keys, needs_cluster};
 use crate::names::dialect::Naming;
 use crate::names::{Names, UnknownNode};
-use crate::read::clients::{client, workload};
+use crate::read::clients::{Client, client, workload};
 use crate::read::dialect::{Deployment, Reading};
 use crate::read::reader::Reader;
 use crate::syntax::document::Item;
@@ -80,23 +80,23 @@ impl Reading for NoCluster {
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, _: bool) -> Deployment {
         let cluster = Cluster::blank();
         let tables = root.tables("producer", &mut reader.report);
-        let producers = tables.into_iter().filter_map(|table| producer(reader, table)).collect();
+        let producers = tables.into_iter().map(|table| producer(reader, table)).collect();
         let tables = root.tables("consumer", &mut reader.report);
         let consumers = tables.into_iter().map(|table| consumer(reader, table)).collect();
         Deployment { cluster, topics: Vec::new(), queueing: Queueing::default(), producers, consumers }
     }
 }
 
-fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
-    let (name, count) = client(reader, &mut table);
-    let producer = workload(reader, &mut table, &name, count);
+fn producer(reader: &mut Reader, mut table: Table<'_>) -> Producer {
+    let client = client(reader, &mut table);
+    let producer = workload(reader, &mut table, client);
     table.finish(&mut reader.report);
     producer
 }
 
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
-    let (name, count) = client(reader, &mut table);
+    let Client { name, count, program } = client(reader, &mut table);
     table.finish(&mut reader.report);
     reader.names.members.insert(name.clone());
-    Consumer { restart: reader.program(&name).map(|program| program.restart), name, count, ..Consumer::blank() }
+    Consumer { restart: program.as_ref().map(|program| program.restart), name, count, program, ..Consumer::blank() }
 }

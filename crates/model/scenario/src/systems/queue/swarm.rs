@@ -16,12 +16,12 @@ pub(crate) fn cluster(setting: &str) -> String {
 
 /// The built-in producers, each with the path of its table.
 pub(crate) fn producers(plan: &Plan) -> impl Iterator<Item = (&Producer, String)> {
-    plan.producers.iter().filter(|it| plan.program(&it.name).is_none()).map(|it| (it, format!("producer.{}", it.name)))
+    plan.producers.iter().filter(|it| it.program.is_none()).map(|it| (it, format!("producer.{}", it.name)))
 }
 
 /// The built-in consumers, each with the path of its table.
 pub(crate) fn consumers(plan: &Plan) -> impl Iterator<Item = (&Consumer, String)> {
-    plan.consumers.iter().filter(|it| plan.program(&it.name).is_none()).map(|it| (it, format!("consumer.{}", it.name)))
+    plan.consumers.iter().filter(|it| it.program.is_none()).map(|it| (it, format!("consumer.{}", it.name)))
 }
 
 /// The paths of the tables of all built-in services.
@@ -48,7 +48,7 @@ pub(crate) fn propose_settle(plan: &Plan, draw: &mut Draw<'_>, recovery: Duratio
     /// The time for elections, back-offs and backlogs, which no timeout bounds.
     const MARGIN: Duration = Duration::from_secs(20);
     // A program's timeouts are unknown.
-    if plan.programs.is_empty() {
+    if !plan.has_programs() {
         let seconds = recovery.plus(MARGIN).millis().div_ceil(1_000);
         draw.choice().set_text("phases.settle", Duration::from_secs(2 * seconds));
     }

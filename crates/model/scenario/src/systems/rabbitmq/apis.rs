@@ -3,7 +3,7 @@
 use plan::events::Cause;
 use plan::queue::events::{CONSUMER_RESTART, any_of, message_period};
 use plan::rabbitmq::events::{ELECTION, HANDOVER, OWNER_RECONNECTION, count_groups, count_owned, has_quorum_queue};
-use plan::{Failures, Plan, Selector};
+use plan::{Plan, Selector};
 
 use crate::draw::generator::{Side, UsedApi, other};
 
@@ -14,17 +14,17 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
         let from = if matches!(cause, Cause::Traffic) { any_of(client) } else { Selector::Group("clients".into()) };
         apis.push(UsedApi { api, from, to: Selector::Group("brokers".into()), side, cause, period });
     };
-    for publisher in &plan.queueing.publishers {
-        of_client(&publisher.name, "basic.publish", Side::Request, Cause::Traffic);
-        if publisher.confirms {
-            of_client(&publisher.name, "basic.ack", Side::Response, Cause::Traffic);
+    for producer in &plan.producers {
+        of_client(&producer.name, "basic.publish", Side::Request, Cause::Traffic);
+        if producer.publisher.as_ref().is_some_and(|it| it.confirms) {
+            of_client(&producer.name, "basic.ack", Side::Response, Cause::Traffic);
         }
     }
-    for subscriber in &plan.queueing.subscribers {
-        let name = &subscriber.name;
+    for consumer in &plan.consumers {
+        let name = &consumer.name;
         of_client(name, "basic.deliver", Side::Response, Cause::Traffic);
         of_client(name, "basic.ack", Side::Request, Cause::Traffic);
-        if subscriber.fails != Failures::Never {
+        if consumer.failures.can_fail() {
             of_client(name, "basic.nack", Side::Request, Cause::Traffic);
         }
         for api in ["connection.open", "basic.consume"] {

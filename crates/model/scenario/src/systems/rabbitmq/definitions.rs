@@ -173,9 +173,8 @@ pub(super) fn check_tables(reader: &mut Reader, span: Span, queueing: &Queueing,
             format!("[[binding]] and [[exchange]] belong to the default virtual host, and cannot name `{name}`");
         problems.push(Problem::with_help(message, "add the route to the definitions file"));
     }
-    for consumer in consumers.iter().filter(|consumer| reader.program(&consumer.name).is_none()) {
-        let copies =
-            reader.plan.failure_policies.get(&consumer.name).into_iter().flat_map(|policy| policy.destinations());
+    for consumer in consumers.iter().filter(|consumer| consumer.program.is_none()) {
+        let copies = consumer.failures.destinations();
         let vhosts: BTreeSet<_> = consumer.topics.iter().map(String::as_str).chain(copies).map(vhost_of).collect();
         if vhosts.len() > 1 {
             let message = format!("the consumer `{}` names queues of several virtual hosts", consumer.name);

@@ -20,7 +20,8 @@ use plan::{Duration, Plan};
 fn heartbeats(plan: &Plan) -> impl Iterator<Item = Duration> {
     let proposed = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer("heartbeat"));
     let proposed = Duration::from_secs(proposed.max().unwrap_or(0).unsigned_abs());
-    let (publishers, subscribers) = (plan.queueing.publishers.iter(), plan.queueing.subscribers.iter());
+    let (publishers, subscribers) =
+        (plan.producers.iter().flat_map(|it| &it.publisher), plan.consumers.iter().flat_map(|it| &it.subscriber));
     let chosen = publishers.map(|it| it.heartbeat).chain(subscribers.map(|it| it.heartbeat));
     chosen.map(move |heartbeat| heartbeat.unwrap_or(proposed))
 }

@@ -26,9 +26,6 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     queueing.exchanges = topology::exchanges(reader, root);
     queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
         check_type(reader, table, queue, is_version_3);
-        if table.value(rabbitmq_queue::PROVISIONAL, &mut reader.report) {
-            reader.plan.provisional_queues.push(queue.name.clone());
-        }
         if let Some(given) = table.table(rabbitmq_queue::ARGUMENTS, &mut reader.report) {
             queue.arguments = arguments::read(given.all(), queue.queue_type, is_version_3, &mut reader.report);
             for entry in given.all() {
@@ -37,7 +34,7 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
         }
     });
     queueing.bindings = topology::bindings(reader, root);
-    let (producers, consumers) = clients::services(reader, root, &mut queueing);
+    let (producers, consumers) = clients::services(reader, root, &queueing);
     definitions::check_tables(reader, span, &queueing, &consumers);
     Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
 }

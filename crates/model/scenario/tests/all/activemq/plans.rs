@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ::plan::{ClientKind, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Selector, Source, System};
+use ::plan::{ActiveMqClient, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Selector, Source, System};
 use odradek_scenario::{Scenario, explain};
 
 use super::{fault, parse, plan};
@@ -19,8 +19,8 @@ fn the_defaults_are_amqp_clients_persistent_messages_and_durable_subscriptions()
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "store-1", "shop-0", "till-0", "mailer-0", "audit-0"]);
     let queues: Vec<&str> = queueing.queues.iter().map(|queue| queue.name.as_str()).collect();
     assert_eq!(queues, ["mail", "audit-0:orders", DEAD_LETTER_QUEUE]);
-    assert!(queueing.publishers.iter().all(|it| it.persistent && it.confirms));
-    assert!(queueing.client_kinds.values().all(|kind| *kind == ClientKind::Amqp));
+    assert!(plan.producers.iter().flat_map(|it| &it.publisher).all(|it| it.persistent && it.confirms));
+    assert!(plan.activemq_clients().all(|(_, client)| client == ActiveMqClient::Amqp));
     assert!(queueing.subscriptions["audit-0:orders"].durable);
     assert_eq!(plan.warnings(), []);
     assert_round_trips(&plan);
@@ -37,14 +37,14 @@ fn only_activemq_has_the_oracle_one_primary() {
 fn a_jms_consumer_has_the_prefetch_and_the_redelivery_policy_of_the_java_client() {
     let prefetches = |extra: &str| {
         let plan = plan("", &["consumer.mailer.client=jms", "consumer.audit.client=jms", extra]);
-        assert_eq!(plan.queueing.receivers[0].redelivery, RedeliveryPolicy::default());
+        assert_eq!(plan.consumers[0].receiver.as_ref().unwrap().redelivery, RedeliveryPolicy::default());
         assert_round_trips(&plan);
-        plan.queueing.subscribers.iter().map(|it| it.prefetch).collect::<Vec<_>>()
+        plan.consumers.iter().flat_map(|it| &it.subscriber).map(|it| it.prefetch).collect::<Vec<_>>()
     };
     assert_eq!(prefetches("consumer.audit.durable=true"), [1_000, 100]);
     assert_eq!(prefetches("consumer.audit.durable=false"), [1_000, 32_767]);
     let unlimited = plan("", &["consumer.mailer.client=jms", "consumer.mailer.max_redeliveries=-1"]);
-    assert_eq!(unlimited.queueing.receivers[0].redelivery.max_redeliveries, None);
+    assert_eq!(unlimited.consumers[0].receiver.as_ref().unwrap().redelivery.max_redeliveries, None);
     assert_round_trips(&unlimited);
 }
 
@@ -65,7 +65,13 @@ fn a_selector_filters_a_subscription_and_leaves_the_route_to_a_queue() {
     let plan = plan("", &["consumer.audit.selector=\"shelf IN ('s1', 's2')\"", "consumer.mailer.selector=\"a = 'b'\""]);
     assert_eq!((route(&plan, "orders", "s1").len(), route(&plan, "orders", "s3").len()), (1, 0));
     assert!(plan.queues_of(&plan.producers[0]).contains("mail"));
-    assert!(!plan.queueing.receivers[0].selects(&plan.queueing.publishers[0].headers_for(0)));
+    assert!(
+        !plan.consumers[0]
+            .receiver
+            .as_ref()
+            .unwrap()
+            .selects(&plan.producers[0].publisher.as_ref().unwrap().headers_for(0))
+    );
     assert_round_trips(&plan);
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ::plan::{
-    Ack, ClusterView, Condition, Config, Core, Duration, Failures, OnFailure, Options, QueueType, Selector, System,
+    Ack, ClusterView, Condition, Config, Core, Duration, Failures, Options, QueueType, Reaction, Selector, System,
     Value,
 };
 use odradek_scenario::{QUEUE_ARGUMENTS, Scenario, explain};
@@ -19,10 +19,17 @@ fn the_defaults_are_a_quorum_queue_confirms_and_acks_after_processing() {
         (queueing.version.as_str(), queue.queue_type, queue.durable, queue.leader),
         ("4.2", QueueType::Quorum, true, 1)
     );
-    let (shop, mailer) = (&queueing.publishers[0], &queueing.subscribers[0]);
+    let (shop, mailer) =
+        (plan.producers[0].publisher.as_ref().unwrap(), plan.consumers[0].subscriber.as_ref().unwrap());
     assert!(shop.confirms && shop.persistent && shop.mandatory && plan.producers[0].resends);
-    assert_eq!((mailer.prefetch, mailer.ack, &mailer.fails), (10, Ack::AfterProcessing, &Failures::Never));
-    assert_eq!((mailer.on_failure, plan.consumers[0].restart), (OnFailure::Requeue, Some(Duration::from_secs(1))));
+    assert_eq!(
+        (mailer.prefetch, mailer.ack, &plan.consumers[0].failures.fails),
+        (10, Ack::AfterProcessing, &Failures::Never)
+    );
+    assert_eq!(
+        (&plan.consumers[0].failures.on_failure, plan.consumers[0].restart),
+        (&Reaction::Requeue, Some(Duration::from_secs(1)))
+    );
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "broker-3", "shop-0", "mailer-0"]);
     assert!(plan.oracles().contains(&"one-holder") && !plan.oracles().contains(&"isr-safety"));
     assert_eq!(plan.warnings(), []);

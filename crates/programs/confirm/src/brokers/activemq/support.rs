@@ -1,6 +1,6 @@
 //! Lists the parts of a plan that real ActiveMQ over a local folder cannot follow.
 
-use plan::{ClientKind, Fault, FaultKind, Plan, STORE_NODE, Selector};
+use plan::{ActiveMqClient, Fault, FaultKind, Plan, STORE_NODE, Selector};
 use trace::{BrokerList, Event, EventKind};
 
 use super::release::ActiveMq;
@@ -91,15 +91,17 @@ pub fn adapt(plan: &mut Plan, release: &ActiveMq) -> Vec<Obstacle> {
         let reason = format!("the simulated brokers behave like {planned}: name such a release with --activemq DIR");
         obstacles.push(Obstacle::new(format!("version {}", release.version), reason));
     }
-    for (service, kind) in plan.queueing.client_kinds.iter_mut().filter(|(_, kind)| **kind == ClientKind::Jms) {
-        *kind = ClientKind::Amqp;
-        let reason = "the Java client's audits need OpenWire, which the services do not speak; the real run has client = \"amqp\"";
-        obstacles.push(Obstacle::new(format!("client = \"jms\" of {service}"), reason));
-    }
-    for (service, client) in std::mem::take(&mut plan.queueing.native_clients) {
-        let reason =
-            "the services reach the real brokers through their port for AMQP; the real run has client = \"amqp\"";
+    let mut replaced: Vec<_> = plan.activemq_clients().filter(|(_, client)| *client != ActiveMqClient::Amqp).collect();
+    replaced.sort_by_key(|(service, client)| (client.is_native(), *service));
+    for (service, client) in replaced {
+        let reason = if client.is_native() {
+            "the services reach the real brokers through their port for AMQP; the real run has client = \"amqp\""
+        } else {
+            "the Java client's audits need OpenWire, which the services do not speak; the real run has client = \"amqp\""
+        };
         obstacles.push(Obstacle::new(format!("client = \"{}\" of {service}", client.name()), reason));
     }
+    plan.producers.iter_mut().for_each(|producer| producer.activemq_client = ActiveMqClient::Amqp);
+    plan.consumers.iter_mut().for_each(|consumer| consumer.activemq_client = ActiveMqClient::Amqp);
     obstacles
 }

@@ -6,7 +6,7 @@ use original::activemq::launcher::SOURCES;
 use original::activemq::observer::Observer;
 use original::activemq::status::Status;
 use outcome::Outcome;
-use plan::{ClientKind, Plan, STORE_NODE, System};
+use plan::{ActiveMqClient, Plan, STORE_NODE, System};
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, StopReason, broker_name};
 
@@ -57,7 +57,7 @@ fn a_jms_client_another_version_and_checks_from_inside_the_broker_are_left_out()
         "never lock-lost",
         "oracle one-primary",
     ];
-    assert_eq!((left_out(&real), real.plan.queueing.client_kind("screen")), (expected.to_vec(), ClientKind::Amqp));
+    assert_eq!((left_out(&real), real.plan.activemq_client("screen")), (expected.to_vec(), ActiveMqClient::Amqp));
 }
 
 #[test]

@@ -40,7 +40,11 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
     let is_known = |comparison: &Comparison| match (comparison.function.name, &comparison.target) {
         ("reached", Target::Name(mark)) => MARKS.contains(&mark.as_str()),
         // The lag of a share group needs the state of each record, which only the partition's leader has.
-        ("lag", Target::Name(name)) if plan.is_share_group(name) || plan.share_group(name).is_some() => false,
+        ("lag", Target::Name(name))
+            if plan.is_share_group(name) || plan.consumer(name).and_then(plan::Consumer::share_group).is_some() =>
+        {
+            false
+        }
         // Markers and aborted records have offsets, and do not count as lag.
         ("lag", _) => !has_transactions(plan),
         (name, _) => FUNCTIONS.contains(&name),

@@ -77,7 +77,9 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
         (_, Target::Events(kind, _)) if kind == "unfencing" || kind == "topic-deletion" => plan.cluster.controllers > 0,
         (_, Target::Events(kind, _)) => EVENTS.contains(&kind.as_str()),
         // The lag of a share group needs the state of each record, which only the memory of the partition's leader has.
-        ("lag", Target::Name(name)) => !plan.is_share_group(name) && plan.share_group(name).is_none(),
+        ("lag", Target::Name(name)) => {
+            !plan.is_share_group(name) && plan.consumer(name).and_then(plan::Consumer::share_group).is_none()
+        }
         (name, _) => super::FUNCTIONS.contains(&name) || FUNCTIONS.contains(&name),
     };
     let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;
@@ -100,9 +102,7 @@ pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
         "retention" => topics().any(|topic| kafka_harness::expires(plan, &topic)),
         "ensemble" | "control-fencing" => !is_kraft,
         "quorum" => is_kraft,
-        "assignment" | "group-offsets" => {
-            !plan.programs.is_empty() || plan.consumers.iter().any(|it| it.group.is_some())
-        }
+        "assignment" | "group-offsets" => plan.has_programs() || plan.consumers.iter().any(|it| it.group.is_some()),
         _ => {
             let lists = [&super::ORACLES[..], &super::ORACLES_WITHOUT_TRANSACTIONS, &ORACLES];
             return lists.iter().any(|list| list.contains(&oracle));

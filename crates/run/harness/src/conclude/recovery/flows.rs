@@ -23,8 +23,7 @@ pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -
         _ => None,
     };
     let has_long_limit = extension == Some(Extension::SecondHalf) && flow.within > Some(context.plan.max_extension());
-    let wait =
-        ((timeline.has_stored || has_long_limit) && !context.plan.programs.is_empty()).then_some(Extension::Wait);
+    let wait = ((timeline.has_stored || has_long_limit) && context.plan.has_programs()).then_some(Extension::Wait);
     for problem in [unrecovered, check_delays(context, flow, timeline)].into_iter().flatten() {
         match problem {
             Problem::Violation(finding) => {

@@ -11,8 +11,8 @@ pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recordin
     // A seed's own faults may keep any record from being sent or delivered, and other seeds do not have them.
     let is_directed = !plan.faults.iter().any(is_drawn);
     let mut found = Vec::new();
-    for Producer { name, count, .. } in &plan.producers {
-        let planned = plan.burst_records(name) * u64::from(*count);
+    for producer @ Producer { name, count, .. } in &plan.producers {
+        let planned = producer.burst_records() * u64::from(*count);
         let sent: u64 = nodes_of(plan, name).iter().filter_map(|it| recording.services.sent_in_bursts.get(it)).sum();
         if sent < planned {
             let message = format!(
@@ -28,10 +28,10 @@ pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recordin
             });
         }
     }
-    for Consumer { name, .. } in &plan.consumers {
-        if let Some(message) = describe_missing_failures(plan, name, &recording.services) {
+    for consumer @ Consumer { name, failures, .. } in &plan.consumers {
+        if let Some(message) = describe_missing_failures(plan, consumer, &recording.services) {
             // The records of a share are drawn, like the faults of `[chaos]`.
-            let is_required = is_directed && matches!(plan.failure_policy(name).fails, Failures::Messages(_));
+            let is_required = is_directed && matches!(failures.fails, Failures::Messages(_));
             found.push(Shortfall { kind: "never-failed", service: name.clone(), key: "fails", message, is_required });
         }
     }
@@ -39,10 +39,11 @@ pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recordin
     found
 }
 
-fn describe_missing_failures(plan: &Plan, consumer: &str, services: &ServiceRecords) -> Option<String> {
+fn describe_missing_failures(plan: &Plan, consumer: &Consumer, services: &ServiceRecords) -> Option<String> {
+    let Consumer { name: consumer, failures, .. } = consumer;
     let record = Terms::of(plan.system).record;
     let failed = services.failed_numbers.get(&trace::Name::new(consumer)).cloned().unwrap_or_default();
-    match plan.failure_policy(consumer).fails {
+    match failures.fails.clone() {
         Failures::Never => None,
         Failures::Share(share) => (share.0 > 0 && failed.is_empty()).then(|| {
             format!("{consumer} failed on no {record}, although `fails` is {share}. Raise `fails` or `rate`.")
@@ -53,7 +54,7 @@ fn describe_missing_failures(plan: &Plan, consumer: &str, services: &ServiceReco
             let listed: Vec<String> = numbers.iter().take(MAX_LISTED).map(u64::to_string).collect();
             let listed = listed.join(", ") + if numbers.len() > MAX_LISTED { " and more" } else { "" };
             // The records of the user's code are numbered elsewhere.
-            let reason = if lowest >= sent && sent > 0 && plan.programs.is_empty() {
+            let reason = if lowest >= sent && sent > 0 && !plan.has_programs() {
                 format!("no node sent more than {sent}, numbered from 0. Choose a lower number, or raise `rate`.")
             } else {
                 format!("it began to process no such {record}. Choose one that reaches it.")

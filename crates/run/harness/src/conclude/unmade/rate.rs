@@ -17,7 +17,7 @@ pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recordin
     let stop = recording.services.stopped_at.filter(|_| plan.phases.ends_early).unwrap_or(plan.end_of_inputs().nanos());
     // The user's code sets its own rate, and a direct call never waits for an earlier one.
     let is_checked = |it: &&Producer| {
-        let is_built_in = plan.program(&it.name).is_none() && !recording.user_services.contains(&it.name);
+        let is_built_in = it.program.is_none() && !recording.user_services.contains(&it.name);
         is_built_in && it.direct.is_none() && !plan.is_created_by_a_fault(&it.topic)
     };
     plan.producers
@@ -35,10 +35,9 @@ fn shortfall(
     Recording { results, .. }: &Recording,
 ) -> Option<Shortfall> {
     let Producer { name, rate, count, .. } = producer;
-    let start =
-        results.tally.first_sent_at()?.saturating_add(plan.producer_delays.get(name).map_or(0, |it| it.nanos()));
+    let start = results.tally.first_sent_at()?.saturating_add(producer.delay.map_or(0, |it| it.nanos()));
     let due_by = |time: u64| {
-        let bursts = plan.bursts_of(name).iter();
+        let bursts = producer.bursts.iter();
         let begun = bursts.filter(|it| plan.phases.chaos_starts().plus(it.at).nanos().max(start) < time);
         let in_bursts: u64 = begun.map(|it| u64::from(it.count)).sum();
         let pause = plan.pause_of_inputs();
@@ -57,7 +56,7 @@ fn shortfall(
         let (record, due) = (Terms::of(plan.system).record, due_by(stop));
         let faults = if first_fault.is_some() { "and was behind before the first fault" } else { "without any fault" };
         let waits = cluster.wording().producer_waits;
-        let rate = if plan.bursts_of(name).is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
+        let rate = if producer.bursts.is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };
         let message = format!(
             "{name} did not reach its rate of {rate}: it sent {sent} of about {due} {record}s, {faults}. \
              A node can wait {waits}; `count` divides a load among more nodes."

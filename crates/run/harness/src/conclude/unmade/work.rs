@@ -26,7 +26,7 @@ pub(super) fn unchecked_services(
     recording: &Recording,
     summary: &Summary,
 ) -> Vec<CheckRecord> {
-    if plan.programs.is_empty() || recording.results.has_user_checks {
+    if !plan.has_programs() || recording.results.has_user_checks {
         return Vec::new();
     }
     let services = services(plan, cluster, summary);
@@ -52,7 +52,7 @@ fn services<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary: &'a Sum
     let programs = usages(plan, cluster, summary).into_iter();
     let mut services: Vec<_> =
         programs.map(|it| Service { name: it.service, read: it.read, written: it.written }).collect();
-    let built_in = plan.consumers.iter().filter(|consumer| plan.program(&consumer.name).is_none());
+    let built_in = plan.consumers.iter().filter(|consumer| consumer.program.is_none());
     let others =
         built_in.map(|consumer| (consumer.name.as_str(), consumer.topics.iter().map(String::as_str).collect()));
     for (name, mut read) in others.chain(plan.servers.iter().map(|server| (server.name.as_str(), Set::new()))) {
@@ -80,7 +80,7 @@ fn checked_services<'a>(plan: &'a Plan, services: &[Service<'a>], recording: &Re
     let are_peers = |one: &str, other: &str| peers.iter().any(|pair| *pair == (one, other) || *pair == (other, one));
 
     let mut checked: Set<&str> = Set::new();
-    checked.extend(plan.programs.iter().filter(|it| has_checked_fact(it)).map(|it| it.service.as_str()));
+    checked.extend(plan.programs().filter(|it| has_checked_fact(it)).map(|it| it.service.as_str()));
     for server in &plan.servers {
         let has_check = server.checks.keys().any(|name| !queries::is_allowed(plan, name));
         let has_flow = server.queries.keys().any(|name| is_checked_fact(name)) || has_checked_fact(&server.program);

@@ -48,12 +48,12 @@ pub struct FailureHandler<'a> {
 
 impl<'a> FailureHandler<'a> {
     /// Creates the handler for a process of `consumer`.
-    pub fn new(host: &Host, plan: &Plan, consumer: &str, records: &'a FailingRecords) -> FailureHandler<'a> {
+    pub fn new(host: &Host, plan: &Plan, consumer: &plan::Consumer, records: &'a FailingRecords) -> FailureHandler<'a> {
         FailureHandler {
             host: host.clone(),
-            consumer: Name::new(consumer),
+            consumer: Name::new(&consumer.name),
             seed: plan.seed,
-            policy: plan.failure_policy(consumer),
+            policy: consumer.failures.clone(),
             records,
             entropy: RefCell::new(host.entropy("failures")),
         }
@@ -62,7 +62,7 @@ impl<'a> FailureHandler<'a> {
     /// Whether the consumer fails on any record.
     #[inline]
     pub fn is_active(&self) -> bool {
-        self.policy.fails != Failures::Never
+        self.policy.can_fail()
     }
 
     /// Whether the consumer may copy records to another topic or queue.
@@ -119,8 +119,8 @@ impl<'a> FailureHandler<'a> {
 }
 
 /// The topics or queues that a consumer reads: its own, then those of its retry stages.
-pub fn sources(plan: &Plan, consumer: &plan::Consumer) -> Vec<Name> {
-    let stages = plan.failure_policies.get(&consumer.name).into_iter().flat_map(|policy| &policy.retry_stages);
+pub fn sources(consumer: &plan::Consumer) -> Vec<Name> {
+    let stages = consumer.failures.retry_stages.iter();
     consumer.topics.iter().chain(stages.map(|stage| &stage.to)).map(|name| Name::new(name)).collect()
 }
 

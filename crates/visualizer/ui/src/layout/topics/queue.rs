@@ -41,7 +41,7 @@ fn heading(at: Instant, name: Name, _: Option<Name>) -> Heading {
         Vec::from_iter(service.filter(is_consumer).map(|it| ("+ consumer".to_owned(), Experiment::AddConsumer(it))));
     let publisher = plan.filter(|plan| !plan.has_processes()).and_then(|plan| {
         let producer = plan.producers.iter().find(|it| it.topic == name.as_str())?;
-        plan.queueing.publishers.iter().find(|it| it.name == producer.name)
+        producer.publisher.as_ref()
     });
     experiments.extend(publisher.map(|it| {
         let text = if it.persistent { "persistent \u{2192} transient" } else { "transient \u{2192} persistent" };

@@ -10,7 +10,7 @@ const MAX_WAYS: usize = 2;
 
 /// Paints nothing unless the run has programs and flows.
 pub fn ui(Scene { model, tokens, .. }: &Scene, ui: &mut Ui) {
-    let Some(plan) = model.plan().filter(|plan| !plan.programs.is_empty()) else { return };
+    let Some(plan) = model.plan().filter(|plan| plan.has_programs()) else { return };
     for way in ways(plan, &Vec::from_iter(model.journeys())).iter().take(MAX_WAYS) {
         ui.horizontal_wrapped(|ui| {
             for (index, stop) in way.iter().enumerate() {

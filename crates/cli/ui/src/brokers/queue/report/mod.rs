@@ -47,7 +47,7 @@ impl Layout {
             }
         }
         let Terms { published, acked, unconfirmed, .. } = Terms::of(plan.system);
-        let has_confirms = plan.queueing.publishers.iter().all(|publisher| publisher.confirms);
+        let has_confirms = plan.producers.iter().flat_map(|it| &it.publisher).all(|publisher| publisher.confirms);
         let accepted = if has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
         let counts = [published, &accepted, "failed", "unknown", "delivered", "duplicated", "lost"];
         let sections = html! {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use plan::input::Input;
 use plan::tables::activemq::clients;
 use plan::tables::activemq::subscriptions::subscription_name;
 use plan::tables::failures::keys;
@@ -9,8 +10,8 @@ use plan::tables::queue::connection;
 use plan::tables::queue::publisher::{self, activemq_destination};
 use plan::tables::queue::subscriber::{self, activemq_source};
 use plan::{
-    Ack, ClientKind, Consumer, MessageSelector, NativeClient, OnFailure, Problem, Producer, Publisher, Queueing,
-    Receiver, RedeliveryPolicy, Subscriber, WireProtocol, limits,
+    Ack, ActiveMqClient, Consumer, FailurePolicy, MessageSelector, Problem, Producer, Publisher, Reaction, Receiver,
+    RedeliveryPolicy, Subscriber, limits,
 };
 
 use crate::read::clients::{client, workload};
@@ -26,35 +27,30 @@ use crate::table::values::Spanned;
 /// The properties of a message in AMQP 1.0 that a producer may set. `type` is the subject, which JMS calls `JMSType`.
 const PROPERTIES: [&str; 5] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id"];
 
-/// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
-pub(super) fn services(
-    reader: &mut Reader,
-    root: &mut Table<'_>,
-    queueing: &mut Queueing,
-) -> (Vec<Producer>, Vec<Consumer>) {
+/// Reads `[[producer]]` and `[[consumer]]`.
+pub(super) fn services(reader: &mut Reader, root: &mut Table<'_>) -> (Vec<Producer>, Vec<Consumer>) {
     let tables = root.tables("producer", &mut reader.report);
-    let producers = tables.into_iter().filter_map(|table| producer(reader, table, queueing)).collect();
+    let producers = tables.into_iter().map(|table| producer(reader, table)).collect();
     let tables = root.tables("consumer", &mut reader.report);
-    (producers, tables.into_iter().map(|table| consumer(reader, table, queueing)).collect())
+    (producers, tables.into_iter().map(|table| consumer(reader, table)).collect())
 }
 
-fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Option<Producer> {
-    let (name, count) = client(reader, &mut table);
-    let (kind, native) = client_library(reader, &mut table);
-    let (exchange, routing_key) = destination(reader, &mut table, &name);
-    let workload = workload(reader, &mut table, &name, count);
-    input::properties(reader, &mut table, &name, &PROPERTIES);
-    input::message_type(reader, &mut table, &name);
+fn producer(reader: &mut Reader, mut table: Table<'_>) -> Producer {
+    let client = client(reader, &mut table);
+    let library = client_library(reader, &mut table);
+    let (exchange, routing_key) = destination(reader, &mut table, &client.name);
+    let mut producer = workload(reader, &mut table, client);
+    input::properties(reader, &mut table, &mut producer.input, &PROPERTIES);
+    input::message_type(reader, &mut table, &mut producer.input);
     let fields: Publisher = table.section(&mut reader.report);
     let resends = table.value(publisher::keys::RESENDS, &mut reader.report);
     let publisher = Publisher {
-        name: name.clone(),
         exchange,
         routing_key,
         // The Java client sends non-persistent messages asynchronously.
-        confirms: fields.persistent || kind == ClientKind::Amqp,
+        confirms: fields.persistent || library != ActiveMqClient::Jms,
         mandatory: false,
-        headers: properties(reader, &mut table, &name),
+        headers: properties(reader, &mut table, &mut producer.input),
         expiration: table.optional(publisher::activemq::EXPIRATION, &mut reader.report),
         brokers: brokers(reader, &mut table),
         heartbeat: table.optional(connection::keys::HEARTBEAT, &mut reader.report),
@@ -65,25 +61,19 @@ fn producer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
         reader.report.error(table.value_span(publisher::activemq::EXPIRATION), problem);
     }
     table.finish(&mut reader.report);
-    let producer = finish_producer(workload?, &publisher, resends);
-    queueing.native_clients.extend(native.map(|client| (name.clone(), client)));
-    queueing.client_kinds.insert(name, kind);
-    queueing.publishers.push(publisher);
-    Some(producer)
+    Producer { activemq_client: library, ..finish_producer(producer, publisher, resends) }
 }
 
 /// Reads `client` and `transacted`.
-fn client_library(reader: &mut Reader, table: &mut Table<'_>) -> (ClientKind, Option<NativeClient>) {
-    let over_amqp = ClientKind::NAMES.map(|(name, kind)| (name, (kind, None)));
-    let others = WireProtocol::NAMES.map(|(name, protocol)| (name, (ClientKind::Amqp, Some(protocol))));
-    let (kind, protocol) =
-        table.one_of(clients::keys::CLIENT, &[over_amqp, others].concat(), &mut reader.report).unwrap_or_default();
+fn client_library(reader: &mut Reader, table: &mut Table<'_>) -> ActiveMqClient {
     let is_transacted = table.value(clients::keys::TRANSACTED, &mut reader.report);
-    if is_transacted && protocol.is_none() {
+    let names = ActiveMqClient::all(is_transacted).map(|client| (client.name(), client));
+    let client = table.one_of(clients::keys::CLIENT, &names, &mut reader.report).unwrap_or_default();
+    if is_transacted && !client.is_native() {
         let problem = Problem::with_help("this client has no transactions", "write client = \"openwire\" or \"stomp\"");
         reader.report.error(table.value_span(clients::keys::TRANSACTED), problem);
     }
-    (kind, protocol.map(|protocol| NativeClient::new(protocol, is_transacted)))
+    client
 }
 
 /// Reads a producer's queue or topic, as the exchange and the routing key of its [`Publisher`].
@@ -112,11 +102,11 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
 }
 
 /// Reads `headers`, which become the application properties of each message.
-fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> BTreeMap<String, String> {
+fn properties(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> BTreeMap<String, String> {
     let (headers, span) =
         (headers(reader, table, publisher::keys::HEADERS), table.value_span(publisher::keys::HEADERS));
     for (name, value) in &headers {
-        crate::read::input::check_queue_header(reader, producer, value, span);
+        crate::read::input::check_queue_header(reader, input, value, span);
         if name.starts_with("JMS") || name.starts_with("AMQ_") {
             let help = "choose a name that does not begin with `JMS` or `AMQ_`; \
                         only a program can use message groups, and scheduled delivery is not simulated";
@@ -126,9 +116,9 @@ fn properties(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> BTr
     headers
 }
 
-fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) -> Consumer {
-    let (name, count) = start_consumer(reader, &mut table);
-    let (kind, native) = client_library(reader, &mut table);
+fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
+    let client = start_consumer(reader, &mut table);
+    let library = client_library(reader, &mut table);
     if table.has(subscriber::source::QUEUES) || !table.is_program() {
         require_one_of(
             reader,
@@ -138,29 +128,28 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>, queueing: &mut Queueing) 
         );
     }
     let queues = table.entry(subscriber::source::QUEUES).map(|_| queues(reader, &mut table)).unwrap_or_default();
-    let receiver = Receiver::new(
-        name.clone(),
-        topics(reader, &mut table, &name),
-        table.value(activemq_source::DURABLE, &mut reader.report),
-        selector(reader, &mut table, &name),
-        redelivery_policy(reader, &mut table),
-    );
+    let receiver = Receiver {
+        topics: topics(reader, &mut table, &client.name),
+        durable: table.value(activemq_source::DURABLE, &mut reader.report),
+        selector: selector(reader, &mut table, &client.name),
+        redelivery: redelivery_policy(reader, &mut table),
+    };
     let prefetch = table.optional(subscriber::activemq::PREFETCH, &mut reader.report);
-    let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &queues);
+    let failures = failures::of_queues(reader, &mut table, &queues);
     let subscriber = Subscriber {
-        name: name.clone(),
-        prefetch: prefetch.unwrap_or(receiver.default_prefetch(kind)),
-        fails,
-        on_failure,
+        prefetch: prefetch.unwrap_or(receiver.default_prefetch(library)),
         ..subscriber_fields(reader, &mut table)
     };
-    report_conflicts(reader, &table, kind, &subscriber);
-    native.iter().for_each(|client| report_native_conflicts(reader, &table, *client, &subscriber, &receiver));
-    queueing.native_clients.extend(native.map(|client| (name.clone(), client)));
-    queueing.client_kinds.insert(name.clone(), kind);
-    queueing.receivers.push(receiver);
-    queueing.subscribers.push(subscriber);
-    finish_consumer(reader, table, name, count, queues)
+    report_conflicts(reader, &table, library, &subscriber, &failures);
+    report_native_conflicts(reader, &table, library, &subscriber, &receiver);
+    Consumer {
+        topics: queues,
+        failures,
+        subscriber: Some(subscriber),
+        activemq_client: library,
+        receiver: Some(receiver),
+        ..finish_consumer(reader, table, client)
+    }
 }
 
 /// Reads a consumer's topics, and declares the subscriptions of its nodes.
@@ -207,13 +196,19 @@ fn redelivery_policy(reader: &mut Reader, table: &mut Table<'_>) -> RedeliveryPo
 }
 
 /// Reports the keys that the consumer's client or source does not have.
-fn report_conflicts(reader: &mut Reader, table: &Table<'_>, kind: ClientKind, subscriber: &Subscriber) {
+fn report_conflicts(
+    reader: &mut Reader,
+    table: &Table<'_>,
+    client: ActiveMqClient,
+    subscriber: &Subscriber,
+    failures: &FailurePolicy,
+) {
     let mut report = |span, message: &str, help| reader.report.error(span, Problem::with_help(message, help));
     if table.has(activemq_source::DURABLE) && table.has(subscriber::source::QUEUES) {
         let help = "leave it out: a queue always keeps its messages while its consumers are away";
         report(table.key_span(activemq_source::DURABLE), "`durable` requires `topics`", help);
     }
-    if kind == ClientKind::Amqp {
+    if client != ActiveMqClient::Jms {
         for key in [subscriber::activemq::MAX_REDELIVERIES.name(), subscriber::activemq::REDELIVERY_DELAY.name()]
             .into_iter()
             .filter(|key| table.has(*key))
@@ -227,7 +222,7 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, kind: ClientKind, su
         let help = "write \"after-processing\", which is what AUTO_ACKNOWLEDGE does with a listener";
         report(table.value_span(subscriber::keys::ACK), "a JMS client acknowledges every message itself", help);
     }
-    if subscriber.on_failure == OnFailure::Reject {
+    if failures.on_failure == Reaction::Reject {
         let help = "write on_failure = \"requeue\" and max_redeliveries = 0, which sends it to ActiveMQ.DLQ at once";
         report(table.value_span(keys::ON_FAILURE), "a JMS client cannot reject a message", help);
     }
@@ -236,14 +231,14 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, kind: ClientKind, su
 fn report_native_conflicts(
     reader: &mut Reader,
     table: &Table<'_>,
-    client: NativeClient,
+    client: ActiveMqClient,
     subscriber: &Subscriber,
     receiver: &Receiver,
 ) {
     let mut report =
         |key, message: &str, help| reader.report.error(table.value_span(key), Problem::with_help(message, help));
-    let is_openwire = client.protocol == WireProtocol::OpenWire;
-    if subscriber.ack == Ack::Auto && (is_openwire || client.is_transacted) {
+    let is_openwire = matches!(client, ActiveMqClient::OpenWire { .. });
+    if subscriber.ack == Ack::Auto && (is_openwire || client.is_transacted()) {
         report(
             subscriber::keys::ACK.name(),
             "this client acknowledges every message itself",

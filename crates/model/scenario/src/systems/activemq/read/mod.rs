@@ -44,7 +44,7 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
         }
         table.finish(&mut reader.report);
     }
-    let (producers, consumers) = clients::services(reader, root, &mut queueing);
+    let (producers, consumers) = clients::services(reader, root);
     Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
 }
 

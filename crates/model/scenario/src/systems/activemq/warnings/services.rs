@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use plan::tables::activemq::subscriptions::virtual_topic_of;
-use plan::{
-    Consumer, DEAD_LETTER_QUEUE, Failures, OnFailure, Plan, Problem, Producer, Queue, Receiver, RedeliveryPolicy,
-    Subscriber,
-};
+use plan::{Consumer, DEAD_LETTER_QUEUE, Plan, Problem, Producer, Queue, Reaction, Receiver, RedeliveryPolicy};
 
 use crate::lint::warnings::Warnings;
 use crate::systems::queue::warnings::ineffective_failures;
@@ -23,20 +20,22 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             warnings.add(&[format!("producer.{}", producer.name)], problem);
         }
     }
-    let publishers = queueing.publishers.iter().map(|it| ("producer", &it.name, &it.brokers));
-    let subscribers = queueing.subscribers.iter().map(|it| ("consumer", &it.name, &it.brokers));
+    let publishers =
+        plan.producers.iter().filter_map(|it| Some(("producer", &it.name, &it.publisher.as_ref()?.brokers)));
+    let subscribers =
+        plan.consumers.iter().filter_map(|it| Some(("consumer", &it.name, &it.subscriber.as_ref()?.brokers)));
     for (table, name, brokers) in publishers.chain(subscribers) {
         if let Some(problem) = untried_broker(plan, name, brokers) {
             warnings.add(&[format!("{table}.{name}.brokers"), format!("{table}.{name}")], problem);
         }
     }
     for consumer in &plan.consumers {
-        let (name, path) = (&consumer.name, format!("consumer.{}", consumer.name));
-        let (Some(subscriber), Some(receiver)) = (queueing.subscriber(name), queueing.receiver(name)) else { continue };
+        let path = format!("consumer.{}", consumer.name);
+        let Some(receiver) = &consumer.receiver else { continue };
         if let Some(problem) = selects_nothing(plan, consumer, receiver) {
             warnings.add(&[format!("{path}.selector"), path.clone()], problem);
         }
-        if let Some(problem) = ineffective_failures(plan, subscriber).or_else(|| unused_policy(subscriber, receiver)) {
+        if let Some(problem) = ineffective_failures(plan, consumer).or_else(|| unused_policy(consumer, receiver)) {
             warnings.add(&[format!("{path}.fails"), format!("{path}.on_failure"), path], problem);
         }
     }
@@ -49,7 +48,7 @@ fn missing_virtual_topic(plan: &Plan, queue: &Queue) -> Option<Problem> {
 }
 
 fn no_subscription(plan: &Plan, producer: &Producer) -> Option<Problem> {
-    let topic = &plan.queueing.publisher(&producer.name)?.exchange;
+    let topic = &producer.publisher.as_ref()?.exchange;
     (!topic.is_empty() && plan.queueing.bindings.iter().all(|it| it.exchange != *topic)).then(|| {
         let message = format!("`{topic}` has no subscription, so the broker drops the messages of `{}`", producer.name);
         let help = match topic.starts_with("VirtualTopic.") {
@@ -69,11 +68,11 @@ fn untried_broker(plan: &Plan, service: &str, brokers: &[u32]) -> Option<Problem
 
 fn selects_nothing(plan: &Plan, consumer: &Consumer, receiver: &Receiver) -> Option<Problem> {
     // The headers of a program's messages are not known.
-    let has_other_program = plan.programs.iter().any(|program| program.service != consumer.name);
+    let has_other_program = plan.programs().any(|program| program.service != consumer.name);
     let selector = receiver.selector.as_ref().filter(|_| !has_other_program)?;
     let mut headers: Vec<BTreeMap<String, String>> = Vec::new();
     for producer in plan.producers.iter().filter(|it| sends_to(it, consumer, receiver)) {
-        let publisher = plan.queueing.publisher(&producer.name)?;
+        let publisher = producer.publisher.as_ref()?;
         let keys = publisher.examined_keys(producer.keys);
         if keys.end > 1 && keys.end < producer.keys {
             return None; // one of the other keys may match
@@ -99,11 +98,12 @@ fn sends_to(producer: &Producer, consumer: &Consumer, receiver: &Receiver) -> bo
     receiver.topics.contains(&producer.topic) || consumer.topics.iter().any(is_source)
 }
 
-fn unused_policy(subscriber: &Subscriber, receiver: &Receiver) -> Option<Problem> {
-    let is_used = subscriber.fails != Failures::Never && subscriber.on_failure == OnFailure::Requeue;
+fn unused_policy(consumer: &Consumer, receiver: &Receiver) -> Option<Problem> {
+    let is_used =
+        consumer.failures.can_fail() && !matches!(consumer.failures.on_failure, Reaction::Reject | Reaction::Crash);
     // The limit also applies to a message that comes again after a crash, so only the delay is known to be unused.
     (!is_used && receiver.redelivery.delay != RedeliveryPolicy::default().delay).then(|| {
-        let message = format!("`redelivery_delay` has no effect: `{}` gives no message back", subscriber.name);
+        let message = format!("`redelivery_delay` has no effect: `{}` gives no message back", consumer.name);
         Problem::with_help(message, "write `fails`, with on_failure = \"requeue\"")
     })
 }

@@ -2,7 +2,7 @@
 //!
 //! ActiveMQ reads a connection's next message only after the previous persistent one is synced.
 
-use plan::{ClientKind, Latency, Plan, Problem, Producer};
+use plan::{ActiveMqClient, Latency, Plan, Problem, Producer};
 
 use crate::lint::warnings::Warnings;
 
@@ -18,7 +18,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn is_stored(plan: &Plan, producer: &Producer) -> bool {
-    plan.queueing.publisher(&producer.name).is_some_and(|publisher| publisher.persistent)
+    producer.publisher.as_ref().is_some_and(|publisher| publisher.persistent)
         && plan.queues_of(producer).iter().any(|name| plan.queueing.queue(name).is_some_and(|queue| queue.durable))
 }
 
@@ -31,8 +31,7 @@ fn exceeded_limit(plan: &Plan, producer: &Producer) -> Option<Problem> {
     let round_trip = mean_ns(&plan.network.latency).saturating_mul(2);
     let write = round_trip.saturating_add(mean_ns(&plan.disk.sync));
     // A JMS client also waits for the response. A send waits for a part of another connection's write, or for all of it.
-    let waits = plan.queueing.client_kind(&producer.name) == ClientKind::Jms
-        || plan.queueing.native_clients.contains_key(&producer.name);
+    let waits = producer.activemq_client != ActiveMqClient::Amqp;
     let response = if waits { round_trip } else { 0 };
     let alone = write.saturating_add(response);
     let contended = write.saturating_mul(2).saturating_add(response / 2);

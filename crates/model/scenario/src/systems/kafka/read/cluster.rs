@@ -58,7 +58,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
     reader.record_location("cluster.zookeepers", table.value_span(kafka::ZOOKEEPERS));
     cluster.config = settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster);
-    crate::read::program::endpoints::cluster_aliases(reader, &mut table);
+    cluster.aliases = crate::read::program::endpoints::cluster_aliases(reader, &mut table);
     crate::read::security::tls(reader, &mut table);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
     cluster.restart = restart(reader, &mut table, keys::RESTART, Cluster::RESTART);

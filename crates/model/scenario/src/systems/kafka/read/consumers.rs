@@ -8,15 +8,13 @@ use plan::tables::failures::topics::RETRY_TOPICS;
 use plan::tables::kafka::client;
 use plan::tables::kafka::groups::has_consumer_protocol;
 use plan::tables::kafka::topic::is_internal;
-use plan::{
-    ClientLibrary, Commit, CommitOffset, Config, Consumer, ConsumerOptions, Duration, Problem, Reaction, Value, limits,
-};
+use plan::{ClientLibrary, Commit, CommitOffset, Config, Consumer, Duration, Problem, Reaction, Value, limits};
 
 use super::client_config::{apply_version_defaults, group_conflicts, unknown_address};
 use super::groups::{membership, protocol_conflicts};
 use super::libraries::{apply_library, library};
 use super::pattern;
-use crate::read::clients::{client, topics};
+use crate::read::clients::{Client, client, topics};
 use crate::read::config::{config, setting_span};
 use crate::read::failures::{self, Source};
 use crate::read::reader::Reader;
@@ -29,13 +27,15 @@ pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consum
     let consumers: Vec<Consumer> =
         root.tables("consumer", &mut reader.report).into_iter().map(|table| consumer(reader, table)).collect();
     for (called, span) in std::mem::take(&mut reader.names.direct_targets) {
-        if !consumers.iter().any(|consumer| consumer.name == called) {
+        let Some(consumer) = consumers.iter().find(|consumer| consumer.name == called) else {
             let known = consumers.iter().map(|consumer| consumer.name.as_str());
             reader.report.error(span, unknown("consumer", &called, known));
-        } else if reader.program(&called).is_some() {
+            continue;
+        };
+        if consumer.program.is_some() {
             let message = format!("`{called}` is a program, which cannot be called directly");
             reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
-        } else if reader.plan.failure_policies.contains_key(&called) {
+        } else if consumer.failures.can_fail() {
             let message = format!("`{called}` has `fails`, which direct calls do not simulate");
             reader.report.error(span, Problem::with_help(message, "write `topic` instead of `direct`"));
         }
@@ -44,7 +44,7 @@ pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consum
 }
 
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
-    let (name, count) = client(reader, &mut table);
+    let Client { name, count, program } = client(reader, &mut table);
     let (group, is_share) = membership(reader, &mut table);
     match group {
         Some(_) => reader.names.members.insert(name.clone()),
@@ -61,29 +61,35 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
     };
     let fields: Consumer = table.section(&mut reader.report);
     let commit = commit(reader, &mut table, group.is_some());
-    let options = ConsumerOptions {
-        is_share,
-        regex,
-        renew_every: table.optional(kafka::RENEW_EVERY, &mut reader.report),
-        commit_offset: table.choice(kafka::COMMIT_OFFSET, &mut reader.report),
-    };
     let source = if is_share { Source::ShareGroup } else { Source::Topics };
-    let reaction = failures::of_kafka(reader, &mut table, &name, source, &topics);
-    let restart = match reader.program(&name) {
+    let failures = failures::of_kafka(reader, &mut table, &name, source, &topics);
+    let reaction = failures.can_fail().then(|| failures.on_failure.clone());
+    let restart = match &program {
         Some(program) => Some(program.restart),
         None => restart(reader, &mut table, group.is_some(), reaction == Some(Reaction::Crash)),
     };
     let mut config = settings(reader, &mut table, &name, group.as_deref(), is_share);
     let is_settled = matches!(reaction, Some(Reaction::Requeue | Reaction::Reject));
-    if is_share && (is_settled || options.renew_every.is_some()) {
+    if is_share && (is_settled || fields.renew_every.is_some()) {
         require_explicit_mode(reader, &table, &mut config);
     }
-    let consumer = Consumer { name, count, group, topics, pattern, commit, restart, config, ..fields };
-    report_conflicts(reader, &table, &consumer, &options);
+    let consumer = Consumer {
+        name,
+        count,
+        program,
+        group,
+        is_share,
+        topics,
+        pattern,
+        regex,
+        failures,
+        commit,
+        restart,
+        config,
+        ..fields
+    };
+    report_conflicts(reader, &table, &consumer);
     table.finish(&mut reader.report);
-    if options != ConsumerOptions::default() {
-        reader.plan.consumer_options.insert(consumer.name.clone(), options);
-    }
     consumer
 }
 
@@ -122,10 +128,10 @@ fn require_explicit_mode(reader: &mut Reader, table: &Table<'_>, config: &mut Co
 }
 
 /// Reports the keys that the consumer's kind of group does not have.
-fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer, options: &ConsumerOptions) {
+fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer) {
     let mut report =
         |key, message: &str, help| reader.report.error(table.value_span(key), Problem::with_help(message, help));
-    if options.is_share {
+    if consumer.is_share {
         for key in [kafka_source::PATTERN.name(), kafka_source::REGEX.name()].into_iter().filter(|key| table.has(*key))
         {
             report(key, "a share consumer cannot subscribe by pattern", "list its `topics`");
@@ -137,22 +143,22 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer,
                 "write \"after-processing\" or \"auto\"",
             );
         }
-    } else if options.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.is_program() {
+    } else if consumer.regex.is_some() && !has_consumer_protocol(&consumer.config) && !table.is_program() {
         let help = "write group.protocol = \"consumer\" in `config`, or `pattern`, which the client matches";
         report(kafka_source::REGEX.name(), "`regex` requires the consumer protocol", help);
     }
     if consumer.group.is_none() && table.has(RETRY_TOPICS) {
         report(RETRY_TOPICS.name(), "only a consumer with a `group` can use retry topics", "give it a `group`");
     }
-    if (consumer.pattern.is_some() || options.regex.is_some()) && table.has(RETRY_TOPICS) {
+    if (consumer.pattern.is_some() || consumer.regex.is_some()) && table.has(RETRY_TOPICS) {
         report(
             RETRY_TOPICS.name(),
             "a consumer that subscribes by pattern cannot use retry topics",
             "list its `topics`",
         );
     }
-    match options.renew_every {
-        Some(_) if !options.is_share => {
+    match consumer.renew_every {
+        Some(_) if !consumer.is_share => {
             report(kafka::RENEW_EVERY.name(), "`renew_every` requires `share_group`", "leave it out")
         }
         Some(interval) if interval.millis() < 100 => {
@@ -165,8 +171,8 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer,
         _ => {}
     }
     let commits_offsets =
-        !options.is_share && matches!(consumer.commit, Commit::AfterProcessing | Commit::BeforeProcessing);
-    if options.commit_offset != CommitOffset::Position && !commits_offsets {
+        !consumer.is_share && matches!(consumer.commit, Commit::AfterProcessing | Commit::BeforeProcessing);
+    if consumer.commit_offset != CommitOffset::Position && !commits_offsets {
         let help = "write a `group`, and commit = \"after-processing\" or \"before-processing\"";
         report(kafka::COMMIT_OFFSET.name(), "the service does not commit offsets itself", help);
     }

@@ -124,7 +124,7 @@ pub(crate) fn groups(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
         }
         if let Some(Spanned { value: name, span }) = name {
             // A program may be in a group that the scenario does not name.
-            if !reader.names.groups.contains(&name) && reader.plan.programs.is_empty() {
+            if !reader.names.groups.contains(&name) && !reader.plan.has_programs() {
                 reader.report.error(span, unknown("group", &name, reader.names.groups.iter().map(String::as_str)));
             } else if groups.iter().any(|group| group.name == name) {
                 reader.report.error(span, Problem::new(format!("duplicate group `{name}`")));

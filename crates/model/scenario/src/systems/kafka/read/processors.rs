@@ -9,19 +9,19 @@ use super::client_config::{
 };
 use super::groups::{declare_group, protocol_conflicts};
 use super::libraries::{apply_library, library};
-use crate::read::clients::{check_topic, client, topics};
+use crate::read::clients::{Client, check_topic, client, topics};
 use crate::read::config::{self, config};
 use crate::read::failures::{self, Source};
 use crate::read::reader::Reader;
 use crate::table::Table;
 
 pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
-    root.tables("processor", &mut reader.report).into_iter().filter_map(|table| processor(reader, table)).collect()
+    root.tables("processor", &mut reader.report).into_iter().map(|table| processor(reader, table)).collect()
 }
 
-fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
-    let (name, count) = client(reader, &mut table);
-    let program_restart = reader.program(&name).map(|program| program.restart);
+fn processor(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
+    let Client { name, count, program } = client(reader, &mut table);
+    let program_restart = program.as_ref().map(|program| program.restart);
     let group = match program_restart {
         Some(_) => table.spanned(processor::GROUP, &mut reader.report),
         None => table.required_spanned(processor::GROUP, &mut reader.report),
@@ -48,24 +48,25 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let fields: Consumer = table.section(&mut reader.report);
     let restart = program_restart.unwrap_or_else(|| table.value(processor::RESTART, &mut reader.report));
     let used: Vec<String> = topics.iter().cloned().chain(to.iter().map(|to| to.value.clone())).collect();
-    failures::of_kafka(reader, &mut table, &name, Source::Topics, &used);
+    let failures = failures::of_kafka(reader, &mut table, &name, Source::Topics, &used);
     let library = library(reader, &mut table);
     let input = input_config(reader, &mut table, &name, group.as_deref(), library, exactly_once);
     let output_config = output_config(reader, &mut table, &name, library, exactly_once);
     table.finish(&mut reader.report);
-    Some(Consumer {
+    Consumer {
         name,
         count,
+        program,
         // With `exactly_once`, the offsets are committed in the transaction of the output.
         commit: if group.is_some() { Commit::AfterProcessing } else { Commit::None },
         group,
         topics,
-
+        failures,
         restart: Some(restart),
-        output: Some(Output { to: to?.value, config: output_config, ..output }),
+        output: Some(Output { to: to.map(|to| to.value).unwrap_or_default(), config: output_config, ..output }),
         config: input,
         ..fields
-    })
+    }
 }
 
 /// Reads the settings of the processor's consumer.

@@ -1,7 +1,7 @@
 //! Reads the `[[producer]]` tables of a Kafka scenario.
 
 use plan::tables::producer::{kafka, kafka_destination, workload};
-use plan::{Payload, Problem, Producer, Scope, Transactions, limits};
+use plan::{Duration, Payload, Problem, Producer, Scope, Transactions, limits};
 
 use super::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts, unknown_address};
 use super::libraries::{apply_library, library};
@@ -16,7 +16,8 @@ pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Produc
 }
 
 fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
-    let (name, count) = client(reader, &mut table);
+    let client = client(reader, &mut table);
+    let name = client.name.clone();
     reader.record_location(format!("producer.{name}"), config::setting_span(&table, kafka::CONFIG, "acks"));
     let direct = table.spanned(kafka_destination::DIRECT, &mut reader.report);
     // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
@@ -31,17 +32,16 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     if let Some(direct) = &direct {
         reader.names.direct_targets.insert(direct.value.clone(), direct.span);
     }
-    let workload = workload(reader, &mut table, &name, count);
-    crate::read::input::kafka_headers(reader, &mut table, &name);
-    let delay = table.optional(kafka::DELAY, &mut reader.report);
-    reader.plan.producer_delays.extend(delay.map(|delay| (name.clone(), delay)));
-    let tombstones = table.optional(kafka::TOMBSTONES, &mut reader.report).filter(|share| share.0 > 0);
-    if tombstones.is_some() && direct.is_some() {
+    let mut producer = workload(reader, &mut table, client);
+    crate::read::input::kafka_headers(reader, &mut table, &mut producer.input);
+    producer.tombstones.take_if(|share| share.0 == 0);
+    if producer.tombstones.is_some() && direct.is_some() {
         let problem = Problem::new("`direct` and `tombstones` are mutually exclusive");
         reader.report.error(table.key_span(kafka::TOMBSTONES), problem);
     }
-    reader.plan.tombstones.extend(tombstones.map(|share| (name.clone(), share)));
-    timestamp_age(reader, &mut table, &name);
+    if let Some(age) = producer.timestamp_age {
+        check_timestamp_age(reader, &table, age);
+    }
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
     let resends = table.spanned(kafka::RESENDS, &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
@@ -63,7 +63,6 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.report.error(config::setting_span(&table, kafka::CONFIG, setting), problem);
     }
     table.finish(&mut reader.report);
-    let producer = workload?;
     let direct = direct.map(|direct| direct.value);
     let topic = direct.clone().or(target.map(|target| target.value)).or(is_program.then(String::new))?;
     Some(Producer { topic, direct, transactions, resends, config, ..producer })
@@ -85,15 +84,13 @@ pub(crate) fn check_keyless(table: &Table<'_>, payload: Option<&Payload>) -> Res
     })
 }
 
-fn timestamp_age(reader: &mut Reader, table: &mut Table<'_>, name: &str) {
-    let Some(age) = table.optional(kafka::TIMESTAMP_AGE, &mut reader.report) else { return };
+fn check_timestamp_age(reader: &mut Reader, table: &Table<'_>, age: Duration) {
     let span = table.value_span(kafka::TIMESTAMP_AGE);
     if table.has(kafka_destination::DIRECT) {
         reader.report.error(span, Problem::new("`direct` and `timestamp_age` are mutually exclusive"));
     } else if age > limits::TIME_TO_LIVE {
         reader.report.error(span, Problem::new("`timestamp_age` must be at most 3650d"));
     }
-    reader.plan.timestamp_ages.insert(name.to_owned(), age);
 }
 
 fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {

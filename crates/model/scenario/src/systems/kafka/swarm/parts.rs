@@ -33,7 +33,7 @@ pub(super) struct Writer<'a> {
 }
 
 pub(super) fn writers(plan: &Plan) -> Vec<Writer<'_>> {
-    let producers = plan.producers.iter().filter(|it| it.direct.is_none() && plan.program(&it.name).is_none());
+    let producers = plan.producers.iter().filter(|it| it.direct.is_none() && it.program.is_none());
     let producers = producers.map(|it| Writer {
         settings: ClientConfig { service: format!("producer.{}", it.name), key: "config", config: &it.config },
         is_transactional: it.transactions.is_some(),
@@ -57,7 +57,7 @@ pub(super) fn writers(plan: &Plan) -> Vec<Writer<'_>> {
 
 /// The built-in consumers and processors.
 pub(super) fn readers(plan: &Plan) -> impl Iterator<Item = (&Consumer, ClientConfig<'_>)> {
-    plan.consumers.iter().filter(|it| plan.program(&it.name).is_none()).map(|it| {
+    plan.consumers.iter().filter(|it| it.program.is_none()).map(|it| {
         let (table, key) = if it.output.is_some() { ("processor", "consumer") } else { ("consumer", "config") };
         (it, ClientConfig { service: format!("{table}.{}", it.name), key, config: &it.config })
     })
@@ -65,7 +65,7 @@ pub(super) fn readers(plan: &Plan) -> impl Iterator<Item = (&Consumer, ClientCon
 
 /// The built-in members of consumer groups, without those of share groups.
 pub(super) fn members(plan: &Plan) -> impl Iterator<Item = (&Consumer, ClientConfig<'_>)> {
-    readers(plan).filter(|(it, _)| it.group.is_some() && plan.share_group(&it.name).is_none())
+    readers(plan).filter(|(it, _)| it.group.is_some() && it.share_group().is_none())
 }
 
 pub(super) fn is_kraft(plan: &Plan) -> bool {
@@ -73,7 +73,7 @@ pub(super) fn is_kraft(plan: &Plan) -> bool {
 }
 
 pub(super) fn has_groups(plan: &Plan) -> bool {
-    !plan.programs.is_empty() || plan.consumers.iter().any(|it| it.group.is_some())
+    plan.has_programs() || plan.consumers.iter().any(|it| it.group.is_some())
 }
 
 pub(super) fn has_transactions(plan: &Plan) -> bool {

@@ -13,7 +13,7 @@ const MAX_CATCH_UP: Duration = Duration::from_secs(30);
 /// After healing, the cluster waits for a session and a request to time out. Then each client waits for its own timeouts.
 pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
     // A program's timeouts are unknown.
-    if !plan.programs.is_empty() {
+    if plan.has_programs() {
         return;
     }
     let of_cluster = |setting| plan.cluster.config.duration(setting);
@@ -33,7 +33,7 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
     for (consumer, _) in readers(plan) {
         let request = consumer.config.duration("request.timeout.ms");
         waits.push(request.plus(request));
-        if let Some(group) = plan.share_group(&consumer.name) {
+        if let Some(group) = consumer.share_group() {
             let config = plan.group_config(group);
             let lock = config.duration("share.record.lock.duration.ms");
             let max_poll_records = consumer.config.integer("max.poll.records").unsigned_abs();

@@ -52,7 +52,7 @@ fn draw_segments(plan: &Plan, draw: &mut Draw<'_>) {
         _ => None,
     });
     let min = values.chain(largest_batch.map(|bytes| bytes as u64)).max().unwrap_or(0).max(1_024) * 2;
-    if plan.programs.is_empty() && draw.stream.one_in(2) {
+    if !plan.has_programs() && draw.stream.one_in(2) {
         draw.number(cluster("log.segment.bytes"), min, min * 4);
     }
     if !draw.gives(&cluster("log.roll.hours")) && draw.stream.one_in(2) {

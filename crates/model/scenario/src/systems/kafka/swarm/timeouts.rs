@@ -106,7 +106,7 @@ fn draw_producer(writer: &Writer<'_>, draw: &mut Draw<'_>) {
 /// Draws the times after which brokers forget producers, transactional ids and offsets, each in a share of the seeds.
 pub(super) fn draw_expirations(plan: &Plan, draw: &mut Draw<'_>) {
     // A flow counts the duplicates that follow, and a program's settings are unknown.
-    if !plan.programs.is_empty() || !plan.expect.flows.is_empty() {
+    if plan.has_programs() || !plan.expect.flows.is_empty() {
         return;
     }
     if draw.stream.one_in(5) {

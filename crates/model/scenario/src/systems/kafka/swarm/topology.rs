@@ -8,7 +8,7 @@ use crate::draw::swarm::Draw;
 /// Draws the metadata nodes and the number of brokers.
 pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
     // A program's library may need a recent Kafka, and only the program knows.
-    let may_have_zookeeper = plan.programs.is_empty();
+    let may_have_zookeeper = !plan.has_programs();
     // A voter with a new disk can lose committed metadata (scenarios/hazards/metadata-lost.toml).
     let may_combine = !draw.gives("chaos.weights.replace-disk");
     let count = *draw.stream.pick(&[1, 3, 3, 3, 5]);
@@ -23,7 +23,7 @@ pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
 
 /// Draws the version, the log directories and the partitions.
 pub(super) fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
-    if plan.programs.is_empty() {
+    if !plan.has_programs() {
         let versions: &[&str] = match is_kraft(plan) {
             // Share groups are modelled only as in 4.3.
             true if plan.has_share_groups() => &["4.3"],

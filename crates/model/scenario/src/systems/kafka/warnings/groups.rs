@@ -7,7 +7,7 @@ use crate::lint::warnings::cluster_setting_paths;
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // A program has settings of its own, and may be in a group that the scenario does not name.
-    let is_program = |consumer: &Consumer| plan.program(&consumer.name).is_some();
+    let is_program = |consumer: &Consumer| consumer.program.is_some();
     if plan.consumers.iter().any(|consumer| consumer.group.is_some() || is_program(consumer)) {
         check_internal_topic(plan, OFFSETS_TOPIC, "offsets.topic.replication.factor", "consumer", warnings);
     }
@@ -17,13 +17,13 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     }
     plan.groups.iter().for_each(|group| check_group_settings(plan, group, warnings));
     for member in plan.consumers.iter().filter(|consumer| consumer.group.is_some() && !is_program(consumer)) {
-        if !member.uses_consumer_protocol() && plan.share_group(&member.name).is_none() {
+        if !member.uses_consumer_protocol() && member.share_group().is_none() {
             check_session_timeout(plan, member, warnings);
         }
         if plan.expect.violation.is_empty() {
             check_instance_ids(plan, member, warnings);
             // A share consumer that leaves its group keeps its records.
-            if plan.share_group(&member.name).is_none() {
+            if member.share_group().is_none() {
                 check_poll_interval(member, warnings);
             }
         }
@@ -33,12 +33,12 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 /// A group's setting applies only to the protocol that its name begins with.
 fn check_group_settings(plan: &Plan, group: &Group, warnings: &mut Warnings<'_>) {
     let members = || plan.consumers.iter().filter(|it| it.group.as_ref() == Some(&group.name));
-    if members().all(|it| plan.program(&it.name).is_some()) {
+    if members().all(|it| it.program.is_some()) {
         return;
     }
     let (prefix, kind) = if plan.is_share_group(&group.name) {
         (Some("share."), "a share group")
-    } else if members().any(|it| it.uses_consumer_protocol() || plan.program(&it.name).is_some()) {
+    } else if members().any(|it| it.uses_consumer_protocol() || it.program.is_some()) {
         (Some("consumer."), "a consumer group")
     } else {
         (None, "a group with the classic protocol")

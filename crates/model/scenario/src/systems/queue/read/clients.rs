@@ -6,7 +6,7 @@ use plan::tables::queue::{connection, subscriber};
 use plan::{Consumer, Problem, Producer, Publisher, Queue, Queueing, Subscriber};
 
 use super::{check_short_string, headers, require_destination, with_largest_key};
-use crate::read::clients::{client, workload};
+use crate::read::clients::{Client, client, workload};
 use crate::read::cluster::restart;
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
@@ -17,17 +17,16 @@ use crate::table::values::Spanned;
 /// The properties of a message in AMQP 0-9-1 that a producer may set.
 const PROPERTIES: [&str; 6] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id", "app_id"];
 
-/// Reads `[[producer]]` and `[[consumer]]`, and adds their options to `queueing`.
+/// Reads `[[producer]]` and `[[consumer]]`.
 pub(crate) fn services(
     reader: &mut Reader,
     root: &mut Table<'_>,
-    queueing: &mut Queueing,
+    queueing: &Queueing,
 ) -> (Vec<Producer>, Vec<Consumer>) {
     let tables = root.tables("producer", &mut reader.report);
-    let (producers, publishers) = tables.into_iter().filter_map(|table| producer(reader, table)).unzip();
+    let producers = tables.into_iter().map(|table| producer(reader, table)).collect();
     let tables = root.tables("consumer", &mut reader.report);
-    let (consumers, subscribers): (Vec<_>, _) = tables.into_iter().map(|table| consumer(reader, table)).unzip();
-    (queueing.publishers, queueing.subscribers) = (publishers, subscribers);
+    let consumers: Vec<Consumer> = tables.into_iter().map(|table| consumer(reader, table)).collect();
     for queue in &queueing.queues {
         if let (Some(owner), Some(span)) = (&queue.owner, reader.names.owner_spans.get(&queue.name)) {
             let result = check_owner(reader, queue, owner, &consumers);
@@ -37,24 +36,23 @@ pub(crate) fn services(
     (producers, consumers)
 }
 
-fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<(Producer, Publisher)> {
-    let (name, count) = client(reader, &mut table);
-    let (exchange, routing_key) = destination(reader, &mut table, &name);
-    let workload = workload(reader, &mut table, &name, count);
+fn producer(reader: &mut Reader, mut table: Table<'_>) -> Producer {
+    let client = client(reader, &mut table);
+    let (exchange, routing_key) = destination(reader, &mut table, &client.name);
+    let mut producer = workload(reader, &mut table, client);
     let fields: Publisher = table.section(&mut reader.report);
     let resends = table.value(publisher::keys::RESENDS, &mut reader.report);
-    input::properties(reader, &mut table, &name, &PROPERTIES);
+    input::properties(reader, &mut table, &mut producer.input, &PROPERTIES);
     let headers = headers(reader, &mut table, publisher::keys::HEADERS);
     let span = table.value_span(publisher::keys::HEADERS);
     for (header, value) in &headers {
-        input::check_queue_header(reader, &name, value, span);
+        input::check_queue_header(reader, &mut producer.input, value, span);
         if header == "CC" || header == "BCC" {
             let message = format!("the header `{header}` lists further routing keys, which is not supported");
             reader.report.error(span, Problem::with_help(message, "add a [[binding]] instead"));
         }
     }
     let publisher = Publisher {
-        name,
         exchange,
         routing_key,
         headers,
@@ -64,13 +62,13 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<(Producer, Publ
         ..fields
     };
     table.finish(&mut reader.report);
-    Some((finish_producer(workload?, &publisher, resends), publisher))
+    finish_producer(producer, publisher, resends)
 }
 
-/// Gives a producer the destination of its publisher.
-pub(crate) fn finish_producer(producer: Producer, publisher: &Publisher, resends: bool) -> Producer {
+/// Gives a producer its publisher, and the destination of that.
+pub(crate) fn finish_producer(producer: Producer, publisher: Publisher, resends: bool) -> Producer {
     let topic = if publisher.exchange.is_empty() { &publisher.routing_key } else { &publisher.exchange };
-    Producer { topic: topic.clone(), resends, ..producer }
+    Producer { topic: topic.clone(), resends, publisher: Some(publisher), ..producer }
 }
 
 /// Reads a producer's exchange and routing key.
@@ -110,25 +108,25 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
     (exchange.value, routing_key)
 }
 
-/// Reads a consumer's name and node count, and declares the consumer.
-pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
-    let (name, count) = client(reader, table);
+/// Reads a consumer's name, node count and program, and declares the consumer.
+pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> Client {
+    let client = client(reader, table);
+    let name = &client.name;
     reader.names.members.insert(name.clone());
     reader.record_location(format!("consumer.{name}"), table.span);
     for key in [keys::FAILS.name(), keys::ON_FAILURE.name()].into_iter().filter(|key| table.has(*key)) {
         reader.record_location(format!("consumer.{name}.{key}"), table.value_span(key));
     }
-    (name, count)
+    client
 }
 
-fn consumer(reader: &mut Reader, mut table: Table<'_>) -> (Consumer, Subscriber) {
-    let (name, count) = start_consumer(reader, &mut table);
+fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
+    let client = start_consumer(reader, &mut table);
     let topics = queues(reader, &mut table);
-    let (fails, on_failure) = failures::of_queues(reader, &mut table, &name, &topics);
+    let failures = failures::of_queues(reader, &mut table, &topics);
     let prefetch = table.value(subscriber::rabbitmq::PREFETCH, &mut reader.report);
-    let subscriber =
-        Subscriber { name: name.clone(), prefetch, fails, on_failure, ..subscriber_fields(reader, &mut table) };
-    (finish_consumer(reader, table, name, count, topics), subscriber)
+    let subscriber = Subscriber { prefetch, ..subscriber_fields(reader, &mut table) };
+    Consumer { topics, failures, subscriber: Some(subscriber), ..finish_consumer(reader, table, client) }
 }
 
 /// Reads the keys of a subscriber that have a field, and those of its connection.
@@ -140,18 +138,13 @@ pub(crate) fn subscriber_fields(reader: &mut Reader, table: &mut Table<'_>) -> S
 }
 
 /// Reads `process` and `restart`, and finishes the table.
-pub(crate) fn finish_consumer(
-    reader: &mut Reader,
-    mut table: Table<'_>,
-    name: String,
-    count: u32,
-    topics: Vec<String>,
-) -> Consumer {
-    let restart = reader
-        .program(&name)
+pub(crate) fn finish_consumer(reader: &mut Reader, mut table: Table<'_>, client: Client) -> Consumer {
+    let Client { name, count, program } = client;
+    let restart = program
+        .as_ref()
         .map(|it| it.restart)
         .or_else(|| restart(reader, &mut table, subscriber::keys::RESTART, Consumer::RESTART));
-    let consumer = Consumer { name, count, topics, restart, ..table.section(&mut reader.report) };
+    let consumer = Consumer { name, count, program, restart, ..table.section(&mut reader.report) };
     table.finish(&mut reader.report);
     consumer
 }

@@ -38,7 +38,7 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
         restart: restart(reader, &mut table, keys::RESTART, Cluster::RESTART),
         ..table.section(&mut reader.report)
     };
-    crate::read::program::endpoints::cluster_aliases(reader, &mut table);
+    cluster.aliases = crate::read::program::endpoints::cluster_aliases(reader, &mut table);
     crate::read::security::tls(reader, &mut table);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
     for mut broker in table.tables(keys::BROKER, &mut reader.report) {

@@ -84,9 +84,20 @@ pub(crate) fn queues(reader: &mut Reader, root: &mut Table<'_>, read_rest: &Queu
     queues
 }
 
+/// The keys with which the help for an unknown key of a queue begins.
+const QUEUE_KEYS_FIRST_IN_HELP: &[&str] = &[
+    rabbitmq_queue::TYPE.name(),
+    rabbitmq_queue::AUTO_DELETE.name(),
+    rabbitmq_queue::EXCLUSIVE.name(),
+    rabbitmq_queue::DURABLE.name(),
+    rabbitmq_queue::OWNER.name(),
+    rabbitmq_queue::LEADER.name(),
+];
+
 fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
     reader.record_location(format!("queue.{name}"), table.span);
     let report = &mut reader.report;
+    table.list_first(QUEUE_KEYS_FIRST_IN_HELP);
     let fields: Queue = table.section(report);
     let durable = table.optional(rabbitmq_queue::DURABLE, report).unwrap_or(!fields.exclusive);
 

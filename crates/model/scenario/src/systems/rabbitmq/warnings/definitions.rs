@@ -66,7 +66,7 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
         }
     }
     // Programs declare further queues, and a file may describe more than the scenario uses.
-    let is_unused = !is_matched && plan.programs.is_empty() && plan.origin.locations.contains_key(&path(kind, policy));
+    let is_unused = !is_matched && !plan.has_programs() && plan.origin.locations.contains_key(&path(kind, policy));
     let unused =
         || Problem::with_help(format!("{subject} matches no queue or exchange"), "change `pattern` or `apply_to`");
     unsupported.filter(|_| !is_applied).or_else(|| is_unused.then(unused))
@@ -74,7 +74,7 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
 
 /// A user of the scenario replaces the file's user of that name, and has every permission.
 fn check_shadowed_users(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for (name, _) in plan.cluster.amqp_users(&plan.security.users).into_iter().filter(|_| !plan.programs.is_empty()) {
+    for (name, _) in plan.cluster.amqp_users(&plan.security.users).into_iter().filter(|_| plan.has_programs()) {
         let mut permissions = plan.definitions.content.permissions.iter().filter(|it| it["user"] == name);
         if permissions.any(|it| ["configure", "write", "read"].iter().any(|key| it[key] != ".*")) {
             let message = format!("the file's permissions of `{name}` are not applied: the scenario's users have all");

@@ -9,18 +9,18 @@ use crate::systems::queue::warnings::ineffective_failures;
 const MAX_MESSAGE_BYTES_3: i64 = 128 << 20;
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for producer in plan.producers.iter().filter(|producer| plan.program(&producer.name).is_none()) {
+    for producer in plan.producers.iter().filter(|producer| producer.program.is_none()) {
         let path = format!("producer.{}", producer.name);
-        if let Some(problem) = plan.queueing.publisher(&producer.name).and_then(|it| unroutable(plan, producer, it)) {
+        if let Some(problem) = producer.publisher.as_ref().and_then(|it| unroutable(plan, producer, it)) {
             warnings.add(std::slice::from_ref(&path), problem);
         }
         if let Some(problem) = too_large(plan, producer) {
             warnings.add(&[format!("{path}.value"), path], problem);
         }
     }
-    for subscriber in plan.consumers.iter().filter_map(|consumer| plan.queueing.subscriber(&consumer.name)) {
-        if let Some(problem) = ineffective_failures(plan, subscriber) {
-            let path = format!("consumer.{}", subscriber.name);
+    for consumer in &plan.consumers {
+        if let Some(problem) = ineffective_failures(plan, consumer) {
+            let path = format!("consumer.{}", consumer.name);
             warnings.add(&[format!("{path}.fails"), format!("{path}.on_failure"), path], problem);
         }
     }
