@@ -90,7 +90,7 @@ pub use tables::reference::Reference;
 pub use tables::render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use tables::reseed::Reseed;
 pub use tables::secret::Secret;
-pub use tables::security::{Security, User};
+pub use tables::security::User;
 pub use tables::server::{Query, Server, ServerInit, ServerPreset, ServerReady};
 pub use tables::service::Service;
 pub use tables::step::AtStep;

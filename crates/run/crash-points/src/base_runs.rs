@@ -176,7 +176,10 @@ impl Search<'_> {
         };
         let subject = format!("{kind} inputs");
         let cell = (
-            whole_run(&plan.programs().next().unwrap().service, &format!("{subject} without a fault")),
+            whole_run(
+                &plan.programs().next().expect("crash points need a program").service,
+                &format!("{subject} without a fault"),
+            ),
             Failure::Error,
         );
         let (jobs, problem) = ([(plan, Load::Single)], format!("the scenario does not pass with {subject}"));

@@ -40,7 +40,7 @@ pub trait Topology {
     fn destinations<'p>(&self, plan: &'p Plan, producer: &'p Producer) -> Vec<&'p str>;
 
     /// The topic or queue that the producer names as its destination, if it names one.
-    fn named_destination<'p>(&self, plan: &'p Plan, producer: &'p Producer) -> Option<&'p str>;
+    fn named_destination<'p>(&self, producer: &'p Producer) -> Option<&'p str>;
 
     /// See [`RunRecord::hops`](outcome::RunRecord::hops).
     fn hops(&self, plan: &Plan, producer: &Producer) -> u32;

@@ -46,7 +46,7 @@ pub fn address(id: u32) -> Address {
 
 /// The login of built-in services, which is that of the first user.
 pub fn credentials(plan: &Plan) -> Option<(String, String)> {
-    plan.security.users.first().map(|user| (user.name.clone(), user.password.clone()))
+    plan.users.first().map(|user| (user.name.clone(), user.password.clone()))
 }
 
 /// A name that no other process of the run has.

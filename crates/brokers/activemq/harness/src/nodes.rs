@@ -42,7 +42,7 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
         Config::new(BrokerList::new(1..=plan.cluster.brokers as i32), Address::new(STORE_NODE, STORE_PORT));
     config.flaws = flaws(plan);
     (config.openwire_port, config.stomp_port) = (Some(OPENWIRE_PORT), Some(STOMP_PORT));
-    plan.security.users.iter().for_each(|user| config.add_user(&user.name, &user.password));
+    plan.users.iter().for_each(|user| config.add_user(&user.name, &user.password));
     plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
     // ActiveMQ lowers a limit that is above the free space of its disk (`BrokerService.checkUsageLimit`). That space is
     // taken to be 95% of the disk, so that the journal has room for acknowledgements.

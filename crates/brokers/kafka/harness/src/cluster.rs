@@ -136,7 +136,7 @@ impl Topology for Kafka {
         vec![&producer.topic]
     }
 
-    fn named_destination<'p>(&self, _: &'p Plan, producer: &'p Producer) -> Option<&'p str> {
+    fn named_destination<'p>(&self, producer: &'p Producer) -> Option<&'p str> {
         Some(&producer.topic)
     }
 

@@ -40,7 +40,7 @@ struct PartitionHistory {
 impl TopicHistory {
     pub fn new(plan: &Plan) -> TopicHistory {
         TopicHistory {
-            topics: !plan.has_programs().then(|| flows::ends(plan)),
+            topics: (!plan.has_programs()).then(|| flows::ends(plan)),
             partitions: Map::new(),
             is_verifying: false,
         }

@@ -46,7 +46,7 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
 fn users(plan: &Plan) -> Users {
     let programs: Vec<String> = plan.all_programs().map(|program| program.service.clone()).collect();
     let is_program = move |node: Name| programs.iter().any(|it| it == service_of(node) || it == node.as_str());
-    let users = plan.security.users.iter().fold(Users::default(), |all, user| all.with(&user.name, &user.password));
+    let users = plan.users.iter().fold(Users::default(), |all, user| all.with(&user.name, &user.password));
     users.required_of(Rc::new(is_program))
 }
 

@@ -106,7 +106,7 @@ impl Topology for QueueCluster {
         plan.queues_of(producer).into_iter().collect()
     }
 
-    fn named_destination<'p>(&self, plan: &'p Plan, producer: &'p Producer) -> Option<&'p str> {
+    fn named_destination<'p>(&self, producer: &'p Producer) -> Option<&'p str> {
         producer.publisher.as_ref().filter(|it| it.exchange.is_empty()).map(|it| it.routing_key.as_str())
     }
 

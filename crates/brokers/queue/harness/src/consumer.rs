@@ -30,7 +30,7 @@ pub struct Consumer<'a> {
 
 impl<'a> Consumer<'a> {
     /// Creates the state of one process of `consumer`.
-    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &plan::Consumer, state: &'a RunState) -> Consumer<'a> {
+    pub fn new(host: &'a Host, plan: &'a Plan, consumer: &'a plan::Consumer, state: &'a RunState) -> Consumer<'a> {
         let worker = Worker::new(host, plan, consumer, state);
         Consumer { host, state, subscriber: worker.subscriber, worker, stopped: SetOnce::new() }
     }

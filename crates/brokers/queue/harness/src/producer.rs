@@ -40,7 +40,7 @@ impl<'a> Producer<'a> {
     pub fn new(
         host: &'a Host,
         plan: &'a Plan,
-        (producer, instance): (&plan::Producer, u32),
+        (producer, instance): (&'a plan::Producer, u32),
         state: &'a RunState,
     ) -> Producer<'a> {
         let source = MessageSource::new(host, plan, producer, instance, state);

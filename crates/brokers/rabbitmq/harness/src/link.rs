@@ -14,8 +14,7 @@ pub fn address(id: u32) -> Address {
 /// The configuration of a client with the plan's first user and virtual host.
 pub fn login(plan: &plan::Plan) -> ClientConfig {
     let [user, password, virtual_host] = plan.cluster.amqp_login();
-    let (user, password) =
-        plan.security.users.first().map_or((user, password), |it| (it.name.clone(), it.password.clone()));
+    let (user, password) = plan.users.first().map_or((user, password), |it| (it.name.clone(), it.password.clone()));
     ClientConfig { user, password, virtual_host: virtual_host.as_str().into(), heartbeat: None }
 }
 

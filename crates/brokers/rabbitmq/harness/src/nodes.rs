@@ -55,9 +55,9 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
 fn start_options(plan: &Plan, config: &Config) -> Result<StartOptions, String> {
     let mut options = StartOptions::default();
     options.management_port = Some(MANAGEMENT_PORT);
-    options.advertised = plan.security.tls.then_some(Ports::new(5671, 15671, true));
-    if !plan.security.users.is_empty() {
-        let users = plan.security.users.iter().map(|user| User::administrator(&user.name, &user.password)).collect();
+    options.advertised = plan.cluster.tls.then_some(Ports::new(5671, 15671, true));
+    if !plan.users.is_empty() {
+        let users = plan.users.iter().map(|user| User::administrator(&user.name, &user.password)).collect();
         let given: Vec<&str> = plan.cluster.config.given().map(|(key, _)| key).collect();
         options.replace_default_user(users, &config.settings, &given);
     }

@@ -83,7 +83,7 @@ name: depot";
         &[(".env", "TAG=7"), ("one.env", one), ("two.env", "URL=//$HOST"), ("raw.env", "RAW=\"a\" #$$")],
     );
     assert_warns(&application, "the variable PREFIX has no value, and is empty in TOPIC");
-    let app = plan(application).programs.remove(0);
+    let app = plan(application).programs().next().unwrap().clone();
     assert_eq!(app.command, ["--bind", "#.created", "--verbose"]);
     assert_eq!(
         Vec::from_iter(app.env.values()),

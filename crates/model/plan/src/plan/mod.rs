@@ -51,8 +51,8 @@ declare_keys! {
         pub cluster: Cluster = Cluster::blank(),
         /// The original broker that runs in place of the built-in one, if any.
         pub original: crate::Original,
-        /// The users and the encryption with which programs connect.
-        pub security: crate::Security,
+        /// The accounts on the brokers, in file order. With any, programs must log in.
+        pub users: Vec<crate::User>,
         /// The entries of `[[secret]]`, each with its value if that is available.
         pub secrets: Vec<crate::Secret>,
         /// The declared topics, in file order.
@@ -63,12 +63,13 @@ declare_keys! {
         pub definitions: crate::tables::rabbitmq::definitions::PlanDefinitions,
         /// The services that write.
         pub producers: Vec<Producer>,
-                /// The services that read, including processors.
+        /// The services that read, including processors.
         pub consumers: Vec<Consumer>,
-                /// The groups that have settings, in file order.
+        /// The groups that have settings, in file order.
         pub groups: Vec<crate::Group>,
-                /// The programs that are neither producers nor consumers.         pub services: Vec<crate::Service>,
-                /// The HTTP servers that programs can call.
+        /// The programs that are neither producers nor consumers.
+        pub services: Vec<crate::Service>,
+        /// The HTTP servers that programs can call.
         pub stubs: Vec<crate::Stub>,
         /// The real servers that programs can use, such as databases.
         pub servers: Vec<crate::Server>,
@@ -76,7 +77,7 @@ declare_keys! {
         pub callers: Vec<crate::Caller>,
         /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
         pub undeclared: Vec<String>,
-                        /// Set by `odradek new --learn`, and not a part of the plan's text.
+        /// Set by `odradek new --learn`, and not a part of the plan's text.
         pub learning: Option<crate::Learning>,
         /// The default properties of links.
         pub network: Network = Network::blank(),
@@ -84,9 +85,9 @@ declare_keys! {
         pub disk: Disk = Disk::blank(),
         /// The duration of each phase, and the timing of inputs and programs.
         pub phases: Phases = Phases::blank(),
-                /// The faults, in file order.
+        /// The faults, in file order.
         pub faults: Vec<Fault>,
-                /// The points at which random streams restart from another seed, in time order.
+        /// The points at which random streams restart from another seed, in time order.
         pub reseeds: Vec<Reseed>,
         /// The author's comments for the story.
         pub notes: Vec<Note>,

@@ -63,7 +63,7 @@ impl Plan {
 
     /// Selects the scheme of the brokers' URLs.
     pub(crate) fn scheme(&self, plain: &'static str, with_tls: &'static str) -> &'static str {
-        if self.security.tls { with_tls } else { plain }
+        if self.cluster.tls { with_tls } else { plain }
     }
 }
 

@@ -64,7 +64,7 @@ declare_keys! {
         ALIASES("aliases", example = r#"["kafka:29092"]"#): Vec<String> = Vec::new();
         /// Whether programs must use TLS to reach the brokers. `{ca}` and `{truststore}` name the files with the
         /// certificate authority. Default: false.
-        TLS("tls", example = "true"): bool = false;
+        TLS("tls", example = "true"): bool = false => tls;
         /// Settings of all brokers and of the ensemble.
         CONFIG("config", example = r#"{ replica.lag.time.max.ms = "10s" }"#): Config;
         /// Historical bugs that are switched on.

@@ -14,16 +14,8 @@ declare_keys! {
     pub struct Container {
         /// A tag, a digest, or the path of an OCI layout or an archive, which starts at the program's `dir`.
         pub image: String,
-        /// The digest of the image's configuration. `None` accepts any.
-        pub digest: Option<String>,
         /// The words before the program's `command`, with placeholders.
         pub entrypoint: Option<Vec<String>>,
-        /// `USER` or `USER:GROUP`, as names or numbers.
-        pub run_as: Option<String>,
-        /// The current directory of the first process.
-        pub workdir: Option<String>,
-        /// The signal that asks the program to stop.
-        pub stop_signal: Option<String>,
     }
 
     /// The keys of a program or a server with `image`.
@@ -33,15 +25,15 @@ declare_keys! {
         IMAGE("image", example = r#""shop:1.4""#): String;
         /// The digest that the image's configuration must have. The plan of a run records it.
         DIGEST("digest", example = r#""sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08""#):
-            String;
+            Option<String> = None => digest;
         /// Replaces the image's `ENTRYPOINT`, and removes its `CMD`.
         ENTRYPOINT("entrypoint", example = r#"["/bin/sh", "-c"]"#): Vec<String>;
         /// Replaces the image's `USER`.
-        RUN_AS("run_as", example = r#""1000:1000""#): String;
+        RUN_AS("run_as", example = r#""1000:1000""#): Option<String> = None => run_as;
         /// Replaces the image's `WORKDIR`.
-        WORKDIR("workdir", example = r#""/app""#): String;
+        WORKDIR("workdir", example = r#""/app""#): Option<String> = None => workdir;
         /// Replaces the image's `STOPSIGNAL`.
-        STOP_SIGNAL("stop_signal", example = r#""SIGINT""#): String;
+        STOP_SIGNAL("stop_signal", example = r#""SIGINT""#): Option<String> = None => stop_signal;
         /// Whether the program is the child of an init process, as with `docker run --init`. By default it is process
         /// 1.
         INIT_PROCESS("init_process", example = "true"): bool = false => init_process;

@@ -11,13 +11,6 @@ pub struct Alias {
     pub port: Option<u16>,
 }
 
-impl Alias {
-    /// An alias for one port, or for all.
-    pub fn new(host: String, port: Option<u16>) -> Alias {
-        Alias { host, port }
-    }
-}
-
 /// Prints `HOST` or `HOST:PORT`.
 impl fmt::Display for Alias {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -9,15 +9,6 @@ pub const CA_PATH: &str = "/odradek-work/.tmp/odradek-ca.pem";
 /// The value of `{truststore}`: the same certificate in a Java key store.
 pub const TRUSTSTORE_PATH: &str = "/odradek-work/.tmp/odradek-truststore.jks";
 
-/// The key `tls` of `[cluster]`, and the tables `[[user]]`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Security {
-    /// Whether programs must use TLS to reach the brokers.
-    pub tls: bool,
-    /// The users, in file order. With any, programs must log in.
-    pub users: Vec<User>,
-}
-
 /// An account on the brokers. `Debug` leaves out the password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct User {

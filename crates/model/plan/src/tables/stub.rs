@@ -1,6 +1,6 @@
 //! The table `[[stub]]`: an HTTP or mail server that programs can call.
 
-use crate::keys::{Custom, Section, declare_keys};
+use crate::keys::{Custom, declare_keys};
 use crate::{Alias, Duration};
 
 declare_keys! {
@@ -43,11 +43,6 @@ declare_keys! {
 }
 
 impl Stub {
-    /// A stub without a preset.
-    pub fn new(name: String, port: u16, routes: Vec<StubRoute>) -> Stub {
-        Stub { name, port, routes, ..Stub::blank() }
-    }
-
     /// The scheme of the stub's URL.
     pub fn scheme(&self) -> &'static str {
         if matches!(self.preset, Some(StubPreset::Smtp { .. })) { "smtp" } else { "http" }
@@ -67,10 +62,6 @@ declare_keys! {
     /// The response of a [`Stub`] to some requests.
     #[derive(Clone, Debug, PartialEq)]
     pub struct StubRoute {
-        /// The request's method in upper case, or `None` for any.
-        pub method: Option<String>,
-        /// The request's path without its query. `*` matches any text, and [`StubRoute::ID`] one segment.
-        pub path: String,
         /// The name of the fact that each request reports.
         pub fact: String,
     }
@@ -78,9 +69,9 @@ declare_keys! {
     /// The keys of an entry of `routes`.
     pub mod route {
         /// The request's method; default: any.
-        METHOD("method", example = r#""POST""#): String;
+        METHOD("method", example = r#""POST""#): Option<String> = None => method;
         /// The request's path without its query, in which `*` matches any text and `{id}` one segment; default: any.
-        PATH("path", example = r#""/orders/*""#): String = "*".to_owned(), always;
+        PATH("path", example = r#""/orders/*""#): String = "*".to_owned(), always => path;
         /// The response's status code; default: 200.
         STATUS("status", example = "503"): u16 = 200, range(200, 599), always => status;
         /// Whether a request counts as an output of a flow; default: only with a status below 400.
@@ -99,18 +90,6 @@ declare_keys! {
 }
 
 impl StubRoute {
-    /// A route whose other keys have their defaults.
-    pub fn new(
-        method: Option<String>,
-        path: String,
-        status: u16,
-        body: String,
-        latency: Duration,
-        fact: String,
-    ) -> StubRoute {
-        StubRoute { method, path, status, body, latency, fact, ..StubRoute::blank() }
-    }
-
     /// Whether a request counts as an output of a flow.
     pub fn accepts(&self) -> bool {
         self.accepted.unwrap_or(self.status < 400)

@@ -16,14 +16,13 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
     out.key(machines::BROKERS, &cluster.brokers);
     (plan.system.catalogue().write_cluster_keys)(out, plan);
     out.key(keys::ALIASES, &super::program::alias_texts(&plan.cluster.aliases));
-    out.key(keys::TLS, &plan.security.tls);
+    out.fields(cluster);
     // Even an empty `flaws` list would change the default Kafka version to 2.6.
     out.key(keys::FLAWS, &cluster.flaws);
     if cluster.restart != Some(Cluster::RESTART) {
         out.literal(keys::RESTART, super::service::restart(cluster.restart));
     }
     out.config(keys::CONFIG, &cluster.config);
-    out.fields(cluster);
     for own in &cluster.overrides {
         out.header("cluster.broker");
         out.key(broker::ID, &own.id);
@@ -31,7 +30,7 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
         out.config(broker::CONFIG, &own.config);
     }
     write_original(out, &plan.original);
-    for user in &plan.security.users {
+    for user in &plan.users {
         out.header("user");
         out.key(security::user::NAME, &user.name);
         out.key(security::user::PASSWORD, &user.password);

@@ -25,10 +25,6 @@ pub(crate) fn write(out: &mut Writer, program: &Program) {
 pub(super) fn write_start(out: &mut Writer, program: &Program) {
     if let Some(container) = &program.container {
         out.key(container::keys::IMAGE, &container.image);
-        out.optional(container::keys::DIGEST, container.digest.as_ref());
-        out.optional(container::keys::RUN_AS, container.run_as.as_ref());
-        out.optional(container::keys::WORKDIR, container.workdir.as_ref());
-        out.optional(container::keys::STOP_SIGNAL, container.stop_signal.as_ref());
         out.fields(container);
         out.optional(container::keys::ENTRYPOINT, container.entrypoint.as_ref());
     }

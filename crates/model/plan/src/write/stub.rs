@@ -26,7 +26,7 @@ pub(super) fn write(out: &mut Writer, stub: &Stub) {
 }
 
 fn write_route(out: &mut Writer, route: &StubRoute) {
-    out.optional(route::METHOD, route.method.as_ref());
+    out.key(route::METHOD, &route.method);
     out.key(route::PATH, &route.path);
     out.key(route::STATUS, &route.status);
     out.key(route::BODY, &route.body);

@@ -6,11 +6,11 @@ use super::warnings::Warnings;
 
 pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let needs_program = |message: &str| Problem::with_help(message, "give a service a `command`");
-    if !plan.has_programs() && plan.security.tls {
+    if !plan.has_programs() && plan.cluster.tls {
         warnings.add(&["cluster.tls".into()], needs_program("`tls` has no effect: only programs use TLS"));
     }
     if !plan.has_programs()
-        && let Some(user) = plan.security.users.first()
+        && let Some(user) = plan.users.first()
     {
         warnings.add(&[format!("user.{}", user.name)], needs_program("[[user]] has no effect on built-in services"));
     }

@@ -76,7 +76,7 @@ pub(crate) fn workload(reader: &mut Reader, table: &mut Table<'_>, client: Clien
     reader.record_location(format!("producer.{name}.value"), table.value_span(workload::VALUE));
     let payload = super::input::value(reader, table, &mut producer.input);
     if producer.keys == 0 {
-        reader.report.check(table.value_span(workload::KEYS), reader.dialect.check_keyless(table, Some(&payload)));
+        reader.report.check(table.value_span(workload::KEYS), reader.dialect.check_keyless(table, &payload));
     }
     Producer { name, count, program, rate, bursts, key, payload, ..producer }
 }

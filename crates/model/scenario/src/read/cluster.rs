@@ -1,4 +1,4 @@
-//! Reads the keys of `[cluster]` that every system has: the system itself, node counts, `restart` and flaws.
+//! Reads the keys of `[cluster]` that every system has: the system itself, node counts, aliases, `restart` and flaws.
 
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
@@ -86,4 +86,13 @@ pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers:
         reader.report.error(span, problem);
     }
     names
+}
+
+/// Reads `aliases`, and the keys of `[cluster]` that have a field.
+pub(crate) fn aliases_and_fields(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Cluster) {
+    cluster.aliases = super::program::endpoints::cluster_aliases(reader, table);
+    table.fields(cluster, &mut reader.report);
+    if cluster.tls {
+        reader.record_location("cluster.tls", table.key_span(keys::TLS));
+    }
 }

@@ -22,7 +22,7 @@ pub(crate) trait Reading: Naming + Drawing {
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment;
 
     /// Checks the table of a producer with `keys = 0`.
-    fn check_keyless(&self, _table: &Table<'_>, _payload: Option<&Payload>) -> Result<(), Problem> {
+    fn check_keyless(&self, _table: &Table<'_>, _payload: &Payload) -> Result<(), Problem> {
         Err(Problem::new("`keys` must be at least 1"))
     }
 

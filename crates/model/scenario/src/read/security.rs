@@ -1,19 +1,11 @@
-//! Reads `tls` of `[cluster]`, and `[[user]]`.
+//! Reads `[[user]]`.
 
-use plan::tables::cluster;
 use plan::tables::security::user;
 use plan::{Problem, User, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
-
-pub(crate) fn tls(reader: &mut Reader, cluster: &mut Table<'_>) {
-    reader.plan.security.tls = cluster.value(cluster::keys::TLS, &mut reader.report);
-    if reader.plan.security.tls {
-        reader.record_location("cluster.tls", cluster.key_span(cluster::keys::TLS));
-    }
-}
 
 pub(crate) fn users(reader: &mut Reader, root: &mut Table<'_>) {
     let tables = root.limited_tables("user", "users", limits::USERS, &mut reader.report);
@@ -23,10 +15,10 @@ pub(crate) fn users(reader: &mut Reader, root: &mut Table<'_>) {
         table.finish(&mut reader.report);
         let (Some(Spanned { value: name, span }), Some(password)) = (name, password) else { continue };
         reader.record_location(format!("user.{name}"), span);
-        let user = match reader.plan.security.users.iter().any(|user| user.name == name) {
+        let user = match reader.plan.users.iter().any(|user| user.name == name) {
             true => Err(format!("duplicate user `{name}`")),
             false => User::new(name, password),
         };
-        reader.plan.security.users.extend(reader.report.check(span, user.map_err(Problem::new)));
+        reader.plan.users.extend(reader.report.check(span, user.map_err(Problem::new)));
     }
 }

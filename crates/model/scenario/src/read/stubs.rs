@@ -112,17 +112,17 @@ fn check_host_name(reader: &Reader, name: &str) -> Result<(), Problem> {
 
 /// The route that answers every request at once, with an empty body.
 fn default_route(stub: &str) -> StubRoute {
-    let mut route = StubRoute::blank();
-    route.path = route::PATH.default_value();
-    route.fact = stub.to_owned();
-    route
+    StubRoute { fact: stub.to_owned(), ..StubRoute::blank() }
 }
 
 fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
     let mut route = default_route(stub);
-    route.method = text(reader, &mut table, route::METHOD, check_method).map(|method| method.to_ascii_uppercase());
-    route.path = text(reader, &mut table, route::PATH, check_path).unwrap_or(route.path);
     table.fields(&mut route, &mut reader.report);
+    if let Some(method) = &mut route.method {
+        reader.report.check(table.value_span(route::METHOD), check_method(method));
+        method.make_ascii_uppercase();
+    }
+    reader.report.check(table.value_span(route::PATH), check_path(&route.path));
     route.fact = text(reader, &mut table, route::FACT, check_name).unwrap_or(route.fact);
     table.finish(&mut reader.report);
     route

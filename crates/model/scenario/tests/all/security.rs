@@ -32,7 +32,7 @@ fn with_tls_the_placeholders_name_its_schemes_and_ports() {
         let plan = parse(&format!("{cluster}\ntls = true"), &format!("{USER}{SERVICE}")).unwrap();
         assert_eq!(plan.expand(placeholders, "app-0"), expected);
         assert_round_trips(&plan);
-        assert!(!format!("{:?}{}", plan.security, plan.document().masked()).contains("hunter"));
+        assert!(!format!("{:?}{}", plan.users, plan.document().masked()).contains("hunter"));
     }
 }
 

@@ -90,7 +90,7 @@ impl Runnable {
         command.extend(["-cp", &class_path(&self.jars), "Broker", FOLDER, "."].map(str::to_owned));
         command.extend(connectors::arguments(plan, self.has_stomp));
         command.extend(settings(plan, id));
-        let users = plan.security.users.iter().map(|user| format!("{}\t{}\n", user.name, user.password));
+        let users = plan.users.iter().map(|user| format!("{}\t{}\n", user.name, user.password));
         let users = Some(users.collect::<String>()).filter(|it| !it.is_empty());
         command.extend(users.as_ref().map(|_| format!("users={USERS_FILE}")));
         let files = users.into_iter().map(|it| (USERS_FILE.to_owned(), it.into_bytes())).collect();

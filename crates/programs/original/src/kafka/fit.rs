@@ -23,7 +23,7 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
     if let Some((reason, help)) = missing_zookeeper_mode(plan, kafka) {
         return Err(format!("{reason}\nhelp: {help}"));
     }
-    if !plan.security.users.is_empty() && plan.all_programs().next().is_some() {
+    if !plan.users.is_empty() && plan.all_programs().next().is_some() {
         let help = "remove the [[user]] tables and switch SASL off in the programs, or leave out --original";
         return Err(format!("SASL is not set up on the original {title}, and this scenario has users\nhelp: {help}"));
     }

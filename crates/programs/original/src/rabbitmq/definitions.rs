@@ -8,14 +8,14 @@ pub const FILE: &str = "definitions.json";
 
 /// The file's content; `None` if the formed cluster has all that the plan needs.
 pub fn content(plan: &Plan) -> Option<String> {
-    if plan.definitions.is_empty() && plan.security.users.is_empty() {
+    if plan.definitions.is_empty() && plan.users.is_empty() {
         return None;
     }
     let mut definitions = plan.definitions.for_brokers();
     let [default_user, _, default_vhost] = plan.cluster.amqp_login();
     let vhosts: Vec<String> = definitions.vhosts.iter().map(|it| it.name.clone()).chain([default_vhost]).collect();
     // As on the built-in brokers, the scenario's users replace the file's, and have every permission.
-    for (name, password) in plan.cluster.amqp_users(&plan.security.users) {
+    for (name, password) in plan.cluster.amqp_users(&plan.users) {
         definitions.users.retain(|user| user["name"] != name);
         definitions.users.push(json!({ "name": name, "password": password, "tags": ["administrator"] }));
         definitions.permissions.retain(|permission| permission["user"] != name);

@@ -33,7 +33,7 @@ impl<'a> Service<'a> {
         Service { name: &producer.name, group: None, reads: Vec::new(), writes, needs_transactions }
     }
 
-    fn of_consumer(consumer: &'a Consumer, plan: &'a Plan, cluster: &dyn Topology) -> Service<'a> {
+    fn of_consumer(consumer: &'a Consumer, cluster: &dyn Topology) -> Service<'a> {
         let copies = consumer.failures.destinations();
         let reads_committed = cluster.reads_committed(consumer);
         Service {
@@ -79,7 +79,7 @@ struct Impact<'a> {
 impl<'a> Impact<'a> {
     fn of(exemption: &'a LivenessExemption, plan: &'a Plan, cluster: &dyn Topology) -> Impact<'a> {
         let producers = plan.producers.iter().map(|it| Service::of_producer(it, plan, cluster));
-        let services = producers.chain(plan.consumers.iter().map(|it| Service::of_consumer(it, plan, cluster)));
+        let services = producers.chain(plan.consumers.iter().map(|it| Service::of_consumer(it, cluster)));
         let (blocked, mut others): (Vec<_>, Vec<_>) = services.partition(|it| it.is_blocked_by(exemption, plan));
         let mut impact = Impact { exemption, blocked, downstream: Vec::new() };
         while let Some(index) = others.iter().position(|it| it.reads.iter().any(|topic| impact.has_less_traffic(topic)))

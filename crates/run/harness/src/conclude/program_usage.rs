@@ -38,7 +38,7 @@ pub(super) fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary
         let inputs =
             consumer.into_iter().flat_map(|it| &it.topics).filter(|it| !plan.queueing.subscriptions.contains_key(*it));
         let output = match producer {
-            Some(producer) => cluster.named_destination(plan, producer),
+            Some(producer) => cluster.named_destination(producer),
             None => consumer.and_then(|it| Some(it.output.as_ref()?.to.as_str())),
         };
         Usage {

@@ -50,12 +50,8 @@ impl Experiment {
                 format!("acks={acks}")
             }
             Experiment::Persistent(queue, is_persistent) => {
-                let writes = |name: &str| plan.producers.iter().any(|it| it.name == name && it.topic == queue.as_str());
-                plan.queueing
-                    .publishers
-                    .iter_mut()
-                    .filter(|it| writes(&it.name))
-                    .for_each(|it| it.persistent = is_persistent);
+                let writers = plan.producers.iter_mut().filter(|it| it.topic == queue.as_str());
+                writers.flat_map(|it| &mut it.publisher).for_each(|it| it.persistent = is_persistent);
                 format!("persistent={is_persistent}")
             }
             Experiment::AddConsumer(_) | Experiment::AddPartition(..) => unreachable!("these experiments are faults"),

@@ -38,7 +38,7 @@ pub async fn consume(
         true => (kafka, Some(new_producer(&host, plan, &consumer.name, &copier_config(), None))),
         false => (kafka.without_values(), None),
     };
-    let service = Service { host: &host, plan, consumer, state: &state, kafka, producer, attempts };
+    let service = Service { host: &host, consumer, state: &state, kafka, producer, attempts };
     match &consumer.group {
         None => service.consume_standalone().await,
         Some(_) => {
@@ -57,7 +57,7 @@ pub fn copier_config() -> Config {
 }
 
 /// Subscribes a member to the service's topics and its retry topics.
-pub(super) fn subscribe(kafka: &Consumer, plan: &Plan, consumer: &plan::Consumer) {
+pub(super) fn subscribe(kafka: &Consumer, consumer: &plan::Consumer) {
     let subscribed = match (&consumer.regex, &consumer.pattern) {
         (Some(regex), _) => kafka.subscribe_regex(regex),
         (None, Some(pattern)) => kafka.subscribe_pattern(pattern),
@@ -111,7 +111,6 @@ pub(super) fn report_group_error(host: &Host, error: GroupError) -> ExitReason {
 
 struct Service<'a> {
     host: &'a Host,
-    plan: &'a Plan,
     consumer: &'a plan::Consumer,
     state: &'a RunState,
     kafka: Consumer,
@@ -137,7 +136,7 @@ impl Service<'_> {
 
     /// Runs until `stop` or a fatal group error, such as being fenced.
     async fn consume_in_group(&self, stop: impl Future<Output = EventId>) -> ExitReason {
-        subscribe(&self.kafka, self.plan, self.consumer);
+        subscribe(&self.kafka, self.consumer);
         let commits_last_record = self.consumer.commit_offset == CommitOffset::LastRecord;
         let mut stop = pin!(stop);
         loop {

@@ -53,7 +53,7 @@ pub async fn process(
     let producer = new_producer(&host, plan, &service.name, &output.config, id);
     let attempts = Attempts::new(&host, plan, service, &state);
     let processor = Processor { host: &host, service, output, state: &state, consumer, producer, attempts };
-    let exit_reason = processor.run(plan, stop).await;
+    let exit_reason = processor.run(stop).await;
     processor.consumer.close(CLOSE_TIMEOUT).await;
     if exit_reason == ExitReason::Failed {
         state.report_failure(&host);
@@ -61,12 +61,12 @@ pub async fn process(
 }
 
 impl Processor<'_> {
-    async fn run(&self, plan: &Plan, stop: impl Future<Output = EventId>) -> ExitReason {
+    async fn run(&self, stop: impl Future<Output = EventId>) -> ExitReason {
         let mut stop = pin!(stop);
         if self.output.exactly_once && transactional::init_transactions(&self.producer).await.is_err() {
             return ExitReason::Failed;
         }
-        consumer::subscribe(&self.consumer, plan, self.service);
+        consumer::subscribe(&self.consumer, self.service);
         loop {
             let polled = tokio::select! {
                 biased;

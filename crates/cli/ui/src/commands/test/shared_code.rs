@@ -37,7 +37,7 @@ impl Sides<'_> {
                 "the base has read {copy}, a copy of the changed {file}. Install the project in editable mode"
             ));
         }
-        if self.plans[1].programs.is_empty() {
+        if !self.plans[1].has_programs() {
             return None;
         }
         let lists = self.uncompared_package_lists();
@@ -171,10 +171,10 @@ impl Sides<'_> {
         let ignored: Vec<&Path> = self.shared_entries().into_iter().filter(is_built).collect();
         let mut services: Vec<String> = ignored.iter().map(|entry| self.base.name_of(entry)).collect();
         services.extend(self.shared_images());
-        let (programs, own_builds) = (&self.plans[1].programs, self.own_builds(1));
+        let (programs, own_builds) = (self.plans[1].programs(), self.own_builds(1));
         // Beside a build of its own, a command names only launchers and libraries.
         let without_own: Vec<&Program> =
-            programs.iter().filter(|program| !own_builds.iter().any(|build| is_named(program, build))).collect();
+            programs.filter(|program| !own_builds.iter().any(|build| is_named(program, build))).collect();
         // The command of an interpreted service may begin with a launcher too, such as `uv` or `env`.
         let is_interpreted = !self.read[1].interpreters().is_empty();
         let is_shared_bundle = |file: &&PathBuf| {

@@ -54,7 +54,7 @@ pub(super) static EVENTS: &[EventForm] = &[
     event("member-leave", Broker, Cause::Failover(profile::member), |plan| count_if(has_groups(plan), 1), "A coordinator removed a member from a group."),
     event("target-assignment", Broker, REBALANCE, |plan| count_if(has_consumer_protocol(plan) || plan.has_share_groups(), 2), "A coordinator computed a member's target assignment (KIP-848)."),
     event("reconciliation", Broker, REBALANCE, |plan| count_if(has_consumer_protocol(plan) || plan.has_share_groups(), 3), "A coordinator moved a member towards its target assignment (KIP-848)."),
-    event("offset-commit", Broker, Traffic, |plan| count_if(plan.consumers.iter().any(|it| profile::commits(plan, it)), 2), "A coordinator stored an offset."),
+    event("offset-commit", Broker, Traffic, |plan| count_if(plan.consumers.iter().any(profile::commits), 2), "A coordinator stored an offset."),
     event("transaction-init", Broker, Cause::Restart(profile::transactional_client), |plan| count_if(has_transactions(plan), 1), "A transaction coordinator stored the state Empty, for InitProducerId."),
     event("transaction-ongoing", Broker, Traffic, per_transaction, "A transaction coordinator stored the state Ongoing."),
     event("transaction-offsets", Broker, Traffic, |plan| count_if(plan.consumers.iter().any(profile::is_exactly_once), 3), "A group coordinator stored the offsets of a transaction that is still open."),
@@ -71,7 +71,7 @@ pub(super) static EVENTS: &[EventForm] = &[
     event("ack", Client, Traffic, |plan| count_if(has_own_producer(plan), 8), "A producer reported a record as acknowledged."),
     event("poll", Client, Traffic, |plan| count_if(own_consumers(plan).next().is_some(), 8), "A consumer received a record."),
     event("process", Client, Traffic, |plan| count_if(own_consumers(plan).next().is_some(), 8), "A service processed a record."),
-    event("commit-ack", Client, Traffic, |plan| count_if(own_consumers(plan).any(|it| commits_itself(plan, it)), 2), "A consumer learned that its offset was committed."),
+    event("commit-ack", Client, Traffic, |plan| count_if(own_consumers(plan).any(commits_itself), 2), "A consumer learned that its offset was committed."),
     event("assignment", Client, REBALANCE, |plan| count_if(has_own_member(plan), 2), "A member of a consumer group took its partitions."),
     event("revocation", Client, REBALANCE, |plan| count_if(has_own_member(plan), 1), "A member of a consumer group gave up or lost partitions."),
     event("transaction-end", Client, Traffic, |plan| count_if(profile::transactional_clients(plan).any(|(name, _)| plan.program(name).is_none()), 3), "A producer learned that its transaction was committed or aborted."),
@@ -125,6 +125,6 @@ fn has_own_member(plan: &Plan) -> bool {
 }
 
 /// Whether the consumer commits offsets outside transactions.
-fn commits_itself(plan: &Plan, consumer: &Consumer) -> bool {
-    profile::commits(plan, consumer) && consumer.commit != Commit::None && !profile::is_exactly_once(consumer)
+fn commits_itself(consumer: &Consumer) -> bool {
+    profile::commits(consumer) && consumer.commit != Commit::None && !profile::is_exactly_once(consumer)
 }

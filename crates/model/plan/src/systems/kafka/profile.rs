@@ -60,7 +60,7 @@ pub fn is_exactly_once(consumer: &Consumer) -> bool {
 }
 
 /// Whether the consumer commits offsets. A program is assumed to.
-pub fn commits(plan: &Plan, consumer: &Consumer) -> bool {
+pub fn commits(consumer: &Consumer) -> bool {
     let is_member = consumer.group.is_some() && consumer.share_group().is_none();
     is_member && (consumer.commit != Commit::None || is_exactly_once(consumer) || consumer.program.is_some())
 }

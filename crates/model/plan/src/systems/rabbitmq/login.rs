@@ -23,7 +23,7 @@ impl Cluster {
 /// The URL of the broker at `address`. An empty path would name the empty virtual host.
 pub(super) fn url(plan: &Plan, address: &str) -> Option<String> {
     let [user, password, virtual_host] = plan.cluster.amqp_login();
-    let first = plan.security.users.first();
+    let first = plan.users.first();
     let (user, password) = first.map_or((user, password), |user| (user.name.clone(), user.password.clone()));
     let [user, password, virtual_host] = [user, password, virtual_host].map(percent_encode);
     let scheme = plan.scheme("amqp", "amqps");

@@ -88,7 +88,10 @@ fn write_queue(out: &mut Writer, queue: &Queue) {
     out.key(rabbitmq_queue::AUTO_DELETE, &queue.auto_delete);
     out.key(rabbitmq_queue::EXCLUSIVE, &queue.exclusive);
     match &queue.owner {
-        Some(owner) => out.key(rabbitmq_queue::OWNER, owner),
+        Some(owner) => {
+            out.key(rabbitmq_queue::OWNER, owner);
+            out.omit(rabbitmq_queue::LEADER);
+        }
         None => out.key(rabbitmq_queue::LEADER, &queue.leader),
     }
     let arguments = queue.arguments.iter().map(|(name, value)| format!("{name} = {}", value.to_toml()));

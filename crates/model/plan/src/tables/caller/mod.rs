@@ -5,7 +5,7 @@ mod url;
 use indexmap::IndexMap;
 
 use super::input::Fields;
-use crate::keys::{Custom, Section, declare_keys};
+use crate::keys::{Custom, declare_keys};
 use crate::{Burst, Duration, Rate, limits};
 
 pub use self::url::HttpUrl;
@@ -82,11 +82,6 @@ declare_keys! {
 }
 
 impl Caller {
-    /// A caller of one node that sends GET requests, with the default of each other key.
-    pub fn new(name: String, url: String, rate: Rate) -> Caller {
-        Caller { fact: name.clone(), name, url, method: "GET".to_owned(), rate, ..Caller::blank() }
-    }
-
     /// Whether a response with this status means that the target has accepted the request.
     pub fn accepts(&self, status: u16) -> bool {
         if self.accepted.is_empty() { matches!(status, 200..300) } else { self.accepted.contains(&status) }

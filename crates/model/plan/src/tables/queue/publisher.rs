@@ -9,7 +9,7 @@ declare_keys! {
     /// The way in which a [`Producer`](crate::Producer) publishes. The producer has the rate, the payload and `resends`.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Publisher {
-                /// The exchange; empty for the default exchange, which routes to the queue that the routing key names.
+        /// The exchange; empty for the default exchange, which routes to the queue that the routing key names.
         pub exchange: String,
         /// The template of the routing key: `{k}` is the number of the message's key.
         pub routing_key: String,

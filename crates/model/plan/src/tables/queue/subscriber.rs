@@ -7,9 +7,9 @@ declare_keys! {
     /// The way in which a [`Consumer`](crate::Consumer) consumes. The consumer has the queues (as `topics`), `process`, `restart` and its failures.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Subscriber {
-                /// The maximum number of unacknowledged deliveries of each subscription; 0 for no limit.
+        /// The maximum number of unacknowledged deliveries of each subscription; 0 for no limit.
         pub prefetch: u16,
-                /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
+        /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
         pub brokers: Vec<u32>,
         /// The heartbeat timeout in whole seconds, zero for no heartbeats; `None` accepts the broker's.
         pub heartbeat: Option<Duration>,

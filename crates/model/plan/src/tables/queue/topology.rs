@@ -15,8 +15,6 @@ declare_keys! {
         pub durable: bool,
         /// The consumer that declares the queue and the bindings to it, each time that it connects.
         pub owner: Option<String>,
-        /// The id of the broker through which the queue is declared. Unused if the queue has an `owner`.
-        pub leader: u32 = rabbitmq_queue::LEADER.default_value(),
         /// The arguments of the declaration, such as `x-delivery-limit`, without `x-queue-type`. Times are in
         /// milliseconds and sizes in bytes. A value is an integer, a text or a boolean. In [`Plan::queueing`](crate::Plan)
         /// they include the effect of the queue's policies; see [`Plan::declared_topology`](crate::Plan::declared_topology).
@@ -45,7 +43,7 @@ declare_keys! {
         /// Whether a classic queue belongs to the connection of its `owner`, and is deleted with it; default: false.
         EXCLUSIVE("exclusive", example = "true"): bool = false => exclusive;
         /// The broker through which the queue is declared, and which leads it first; default: 1. Not with `owner`.
-        LEADER("leader", example = "2"): u32 = 1, always;
+        LEADER("leader", example = "2"): u32 = 1, always => leader;
         /// If a program declares the queue differently during warmup, the run starts again without this [[queue]] and
         /// its bindings, and warns. Default: false, and the run fails.
         PROVISIONAL("provisional", example = "true"): bool = false => is_provisional;

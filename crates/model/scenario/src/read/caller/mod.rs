@@ -4,8 +4,9 @@ pub(super) mod check;
 
 use indexmap::IndexMap;
 use plan::input::Placeholders;
+use plan::keys::Section;
 use plan::tables::caller::keys;
-use plan::{Caller, Duration, Problem, Rate, limits};
+use plan::{Caller, Duration, Problem, limits};
 
 use super::clients::declare_client;
 use super::placeholders::check_placeholders;
@@ -74,7 +75,7 @@ fn request(reader: &mut Reader, table: &mut Table<'_>, request: &mut Caller) -> 
 fn setup(reader: &mut Reader, caller: &mut Table<'_>) -> Vec<Caller> {
     let mut requests = Vec::new();
     for mut table in caller.limited_tables(keys::SETUP, "set-up requests", limits::CALLERS, &mut reader.report) {
-        let mut setup = Caller::new(String::new(), String::new(), Rate { count: 1, per: Duration::from_secs(1) });
+        let mut setup = Caller::blank();
         if request(reader, &mut table, &mut setup) {
             requests.push(setup);
         }

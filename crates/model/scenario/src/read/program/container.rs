@@ -1,7 +1,6 @@
 //! Reads `image`, and the keys that replace the image's settings.
 
 use plan::container::{Container, ImageName, digest_hex, signal_number};
-use plan::keys::TypedKey;
 use plan::tables::container::keys;
 use plan::tables::program::process;
 use plan::{Problem, Program};
@@ -10,31 +9,46 @@ use super::{check_text, words};
 use crate::read::reader::Reader;
 use crate::syntax::document::Node;
 use crate::table::Table;
-use crate::table::values::Spanned;
 
 /// Reads the keys after the program's folders.
 pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
     if !table.has(keys::IMAGE) {
         return reject_keys(reader, table);
     }
-    let mut text = |key: &TypedKey<String>, is_valid: fn(&str) -> bool, help: &str| {
-        let Spanned { value, span } = table.spanned(key, &mut reader.report)?;
+    let image = table.optional(keys::IMAGE, &mut reader.report);
+    let mut container: Container = table.section(&mut reader.report);
+    let mut check = |key: &'static str, value: &Option<String>, is_valid: fn(&str) -> bool, help: &str| {
+        let Some(value) = value else { return };
         let problem = Problem::with_help(format!("`{key}` is not valid"), format!("write {help}"));
-        reader
-            .report
-            .check(span, if !value.is_empty() && is_valid(&value) { check_text(&value) } else { Err(problem) });
-        Some(value)
+        let result = if !value.is_empty() && is_valid(value) { check_text(value) } else { Err(problem) };
+        reader.report.check(table.value_span(key), result);
     };
-    let mut container = Container::default();
-    container.image = text(keys::IMAGE, is_image, "a tag such as \"postgres:17\", or a path such as \"./shop.tar\"")
-        .unwrap_or_default();
-    container.digest =
-        text(keys::DIGEST, |it| digest_hex(it).is_some(), "sha256: and 64 digits, as `odradek images` prints them");
-    container.run_as = text(keys::RUN_AS, |it| it.split(':').count() <= 2, "USER or USER:GROUP, such as \"1000:1000\"");
-    container.workdir =
-        text(keys::WORKDIR, |it| it.starts_with('/'), "an absolute path in the container, such as \"/app\"");
-    container.stop_signal = text(keys::STOP_SIGNAL, |it| signal_number(it).is_some(), "a signal such as \"SIGINT\"");
-    table.fields(&mut container, &mut reader.report);
+    check(keys::IMAGE.name(), &image, is_image, "a tag such as \"postgres:17\", or a path such as \"./shop.tar\"");
+    check(
+        keys::DIGEST.name(),
+        &container.digest,
+        |it| digest_hex(it).is_some(),
+        "sha256: and 64 digits, as `odradek images` prints them",
+    );
+    check(
+        keys::RUN_AS.name(),
+        &container.run_as,
+        |it| it.split(':').count() <= 2,
+        "USER or USER:GROUP, such as \"1000:1000\"",
+    );
+    check(
+        keys::WORKDIR.name(),
+        &container.workdir,
+        |it| it.starts_with('/'),
+        "an absolute path in the container, such as \"/app\"",
+    );
+    check(
+        keys::STOP_SIGNAL.name(),
+        &container.stop_signal,
+        |it| signal_number(it).is_some(),
+        "a signal such as \"SIGINT\"",
+    );
+    container.image = image.unwrap_or_default();
     container.entrypoint = table.entry(keys::ENTRYPOINT).and_then(|entry| match &entry.item.node {
         Node::Array(items) if items.is_empty() => Some(Vec::new()),
         _ => words(reader, &entry.item, "entrypoint", true),

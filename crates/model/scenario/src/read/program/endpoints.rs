@@ -66,7 +66,7 @@ fn parse_alias(text: &str) -> Result<Alias, Problem> {
     } else if host == "localhost" && port.is_none() {
         Err(invalid("`localhost` leads to every declared port anyway; write \"localhost:PORT\" for another port"))
     } else {
-        Ok(Alias::new(host, port))
+        Ok(Alias { host, port })
     }
 }
 

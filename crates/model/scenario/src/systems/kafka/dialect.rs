@@ -86,7 +86,7 @@ impl Reading for KafkaDialect {
         super::original::check_setting(name)
     }
 
-    fn check_keyless(&self, table: &Table<'_>, payload: Option<&Payload>) -> Result<(), Problem> {
+    fn check_keyless(&self, table: &Table<'_>, payload: &Payload) -> Result<(), Problem> {
         read::producers::check_keyless(table, payload)
     }
 }

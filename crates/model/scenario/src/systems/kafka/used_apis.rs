@@ -156,7 +156,7 @@ fn add_consumer(plan: &Plan, consumer: &Consumer, apis: &mut Vec<UsedApi>) {
         return;
     }
     route.add(&["OffsetFetch"], MEMBER_RESTART);
-    if profile::commits(plan, consumer) && !profile::is_exactly_once(consumer) {
+    if profile::commits(consumer) && !profile::is_exactly_once(consumer) {
         let is_automatic = consumer.commit == plan::Commit::Auto || consumer.program.is_some();
         let period = if is_automatic { consumer.config.duration("auto.commit.interval.ms") } else { TRAFFIC_PERIOD };
         route.add_periodic("OffsetCommit", period);

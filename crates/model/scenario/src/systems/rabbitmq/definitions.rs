@@ -66,7 +66,7 @@ pub(super) fn declare(
     cluster: &Cluster,
     version: Version,
 ) -> Span {
-    let ([.., default_vhost], users) = (cluster.amqp_login(), cluster.amqp_users(&reader.plan.security.users));
+    let ([.., default_vhost], users) = (cluster.amqp_login(), cluster.amqp_users(&reader.plan.users));
     let checked = check_size(&source.definitions).and_then(|()| check(&source.definitions, &default_vhost, &users));
     reader.report.check(source.span, checked.map_err(|reason| source.problem(&reason)));
     policies::read(reader, root, &mut source.definitions, &default_vhost, version);

@@ -51,7 +51,7 @@ struct GroupMeasures {
 }
 
 fn measure(plan: &Plan, group: Name, events: &[Event]) -> GroupMeasures {
-    let services = plan.consumers.iter().filter(|it| group_of(plan, it).is_some_and(|(id, _)| id == group));
+    let services = plan.consumers.iter().filter(|it| group_of(it).is_some_and(|(id, _)| id == group));
     let members: Set<Name> =
         services.flat_map(|it| plan.group(&it.name).unwrap_or_default()).map(|it| Name::new(&it)).collect();
     let warmup_end = warmup(events).last().map_or(0, |event| event.at);

@@ -25,7 +25,7 @@ pub fn check(plan: &Plan, release: &RabbitMq) -> Result<(), ConfirmError> {
             "a real RabbitMQ cluster can have at most {limit} brokers: lower cluster.brokers"
         )));
     }
-    if !plan.definitions.is_empty() || !plan.security.users.is_empty() {
+    if !plan.definitions.is_empty() || !plan.users.is_empty() {
         return Err(ConfirmError::Mismatch(
             "a run in real time does not apply `definitions`, `vhosts`, [[policy]] or [[user]]: add --simulated".into(),
         ));

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use host::{Entropy, Host};
-use plan::{FailurePolicy, Failures, Plan};
+use plan::{FailurePolicy, Plan};
 use trace::Name;
 
 pub use decision::{Reaction, RecordId};

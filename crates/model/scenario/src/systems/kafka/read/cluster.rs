@@ -6,7 +6,7 @@ use plan::tables::cluster::{broker, kafka, keys, machines};
 use plan::{BrokerOverride, Cluster, Problem};
 
 use super::version::{self, ELR};
-use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
+use crate::read::cluster::{aliases_and_fields, check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
 use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
@@ -58,8 +58,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
     reader.record_location("cluster.zookeepers", table.value_span(kafka::ZOOKEEPERS));
     cluster.config = settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster);
-    cluster.aliases = crate::read::program::endpoints::cluster_aliases(reader, &mut table);
-    crate::read::security::tls(reader, &mut table);
+    aliases_and_fields(reader, &mut table, &mut cluster);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
     cluster.restart = restart(reader, &mut table, keys::RESTART, Cluster::RESTART);
     version::resolve(reader, &mut table, &mut cluster, is_plan);
@@ -68,7 +67,6 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     for broker in table.tables(keys::BROKER, &mut reader.report) {
         broker_override(reader, broker, &mut cluster);
     }
-    table.fields(&mut cluster, &mut reader.report);
     table.finish(&mut reader.report);
     cluster
 }

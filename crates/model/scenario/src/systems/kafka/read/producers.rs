@@ -69,11 +69,11 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
 }
 
 /// Checks that nothing else in the table of a producer with `keys = 0` needs a key.
-pub(crate) fn check_keyless(table: &Table<'_>, payload: Option<&Payload>) -> Result<(), Problem> {
+pub(crate) fn check_keyless(table: &Table<'_>, payload: &Payload) -> Result<(), Problem> {
     let uses = |placeholder: &&str| match payload {
-        Some(Payload::Template(text)) => text.contains(placeholder),
-        Some(Payload::Fields(fields)) => fields.values().any(|text| text.contains(placeholder)),
-        Some(Payload::Bytes(_)) | None => false,
+        Payload::Template(text) => text.contains(placeholder),
+        Payload::Fields(fields) => fields.values().any(|text| text.contains(placeholder)),
+        Payload::Bytes(_) => false,
     };
     let conflict = [workload::KEY.name(), kafka::TOMBSTONES.name(), kafka_destination::DIRECT.name()]
         .into_iter()

@@ -17,7 +17,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         let problem = match list.split(',').map(str::trim).find(|name| !served.contains(name)) {
             // Without programs no client logs in, so a cluster's own properties file needs no change.
             _ if plan.all_programs().next().is_none() => continue,
-            _ if plan.security.users.is_empty() => Problem::with_help(
+            _ if plan.users.is_empty() => Problem::with_help(
                 format!("`{SETTING}` has no effect without users"),
                 "add a [[user]] to make programs log in with SASL",
             ),

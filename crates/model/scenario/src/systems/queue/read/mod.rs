@@ -5,13 +5,13 @@ pub(crate) mod topology;
 
 use std::collections::BTreeMap;
 
-use plan::keys::TypedKey;
+use plan::keys::{Section, TypedKey};
 use plan::settings::Scope;
 use plan::tables::cluster::{broker, keys, machines};
 use plan::tables::queue::publisher::rabbitmq_destination;
 use plan::{BrokerOverride, Cluster, Problem, Selector, limits};
 
-use crate::read::cluster::{check_broker_override, flaws, nodes, restart};
+use crate::read::cluster::{aliases_and_fields, check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
 use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
@@ -36,10 +36,9 @@ pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers
         flaws: flaws(reader, &mut table, false),
         config: settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster),
         restart: restart(reader, &mut table, keys::RESTART, Cluster::RESTART),
-        ..table.section(&mut reader.report)
+        ..Cluster::blank()
     };
-    cluster.aliases = crate::read::program::endpoints::cluster_aliases(reader, &mut table);
-    crate::read::security::tls(reader, &mut table);
+    aliases_and_fields(reader, &mut table, &mut cluster);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
     for mut broker in table.tables(keys::BROKER, &mut reader.report) {
         let id = broker.required_spanned(broker::ID, &mut reader.report);

@@ -91,7 +91,6 @@ const QUEUE_KEYS_FIRST_IN_HELP: &[&str] = &[
     rabbitmq_queue::EXCLUSIVE.name(),
     rabbitmq_queue::DURABLE.name(),
     rabbitmq_queue::OWNER.name(),
-    rabbitmq_queue::LEADER.name(),
 ];
 
 fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
@@ -102,8 +101,7 @@ fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
     let durable = table.optional(rabbitmq_queue::DURABLE, report).unwrap_or(!fields.exclusive);
 
     let owner = table.spanned(rabbitmq_queue::OWNER, report);
-    let leader = table.value(rabbitmq_queue::LEADER, report);
-    report.check(table.value_span(rabbitmq_queue::LEADER), reader.names.check_broker(leader));
+    report.check(table.value_span(rabbitmq_queue::LEADER), reader.names.check_broker(fields.leader));
     if fields.exclusive && !table.has(rabbitmq_queue::OWNER) {
         let help = "write owner = \"CONSUMER\", the consumer whose connection the queue belongs to";
         report.error(
@@ -123,7 +121,7 @@ fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
         reader.names.owner_spans.insert(name.clone(), owner.span);
     }
     let owner = owner.map(|owner| owner.value);
-    Queue { name, durable, owner, leader, ..fields }
+    Queue { name, durable, owner, ..fields }
 }
 
 pub(crate) fn bindings(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Binding> {

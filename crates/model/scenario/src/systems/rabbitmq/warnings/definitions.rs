@@ -74,7 +74,7 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
 
 /// A user of the scenario replaces the file's user of that name, and has every permission.
 fn check_shadowed_users(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for (name, _) in plan.cluster.amqp_users(&plan.security.users).into_iter().filter(|_| plan.has_programs()) {
+    for (name, _) in plan.cluster.amqp_users(&plan.users).into_iter().filter(|_| plan.has_programs()) {
         let mut permissions = plan.definitions.content.permissions.iter().filter(|it| it["user"] == name);
         if permissions.any(|it| ["configure", "write", "read"].iter().any(|key| it[key] != ".*")) {
             let message = format!("the file's permissions of `{name}` are not applied: the scenario's users have all");
