@@ -9,13 +9,11 @@ pub(crate) fn normalized(path: &Path) -> PathBuf {
 
 /// Joins two paths, and resolves `.` and `..` as compose does: without following links.
 pub(crate) fn join(folder: &Path, relative: impl AsRef<Path>) -> PathBuf {
-    let mut path = PathBuf::new();
-    for component in folder.join(relative).components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir if path.file_name().is_some() => _ = path.pop(),
-            _ => path.push(component),
-        }
-    }
-    path
+    clean(&folder.join(relative))
+}
+
+/// Resolves `.` and `..` without following links. The current folder is the empty path, which is the parent of a bare file name.
+pub(crate) fn clean(path: &Path) -> PathBuf {
+    let path = path_clean::clean(path);
+    if path == Path::new(".") { PathBuf::new() } else { path }
 }

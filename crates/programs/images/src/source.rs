@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Take};
 use std::ops::Range;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use crate::error::{ImageError, invalid};
 
@@ -33,14 +33,8 @@ pub fn decompress<'a>(reader: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> 
 
 /// A path without `.` and `..`, which cannot leave the source.
 fn normalize(path: &Path) -> PathBuf {
-    path.components().fold(PathBuf::new(), |mut normal, component| {
-        match component {
-            Component::Normal(name) => normal.push(name),
-            Component::ParentDir => _ = normal.pop(),
-            _ => {}
-        }
-        normal
-    })
+    let from_root = path_clean::clean(Path::new("/").join(path));
+    from_root.components().skip(1).collect()
 }
 
 fn list_archive(path: &Path) -> io::Result<BTreeMap<PathBuf, Range<u64>>> {

@@ -23,8 +23,8 @@ pub enum Tool {
 impl Tool {
     /// The tool that `ODRADEK_IMAGE_TOOL` names, or else the first that is installed.
     pub fn find() -> Option<Tool> {
-        let (chosen, path) = (std::env::var(TOOL_VARIABLE).unwrap_or_default(), std::env::var_os("PATH")?);
-        let is_installed = |tool: &Tool| std::env::split_paths(&path).any(|folder| folder.join(tool.name()).is_file());
+        let chosen = std::env::var(TOOL_VARIABLE).unwrap_or_default();
+        let is_installed = |tool: &Tool| which::which(tool.name()).is_ok();
         [Tool::Docker, Tool::Podman, Tool::Skopeo]
             .into_iter()
             .filter(|tool| ["", tool.name()].contains(&&*chosen))

@@ -88,9 +88,7 @@ impl Project {
 
     /// The path that leads from `dir` to a canonical one.
     fn relative(&self, path: &Path) -> PathBuf {
-        let up = self.dir.ancestors().take_while(|parent| !path.starts_with(parent)).count();
-        let down = path.components().skip(self.dir.components().count() - up);
-        std::iter::repeat_n(Component::ParentDir, up).chain(down).collect()
+        pathdiff::diff_paths(path, &self.dir).unwrap_or_else(|| path.to_owned())
     }
 
     /// Whether an access that is no [`Input`] counts as one to installed software.

@@ -7,6 +7,7 @@ use outcome::causes::SourceLine;
 use plan::secrets::{Masker, hide_secrets};
 use plan::{Plan, Program};
 use tracer::{Runtime, WORKING_DIRECTORY};
+use walkdir::{DirEntry, WalkDir};
 
 use crate::Frame;
 use crate::installed::{PACKAGE_FOLDERS, is_foreign_folder, is_installed_by_pip};
@@ -44,19 +45,15 @@ impl Project {
     }
 
     pub(crate) fn new(dir: PathBuf, is_on_host: bool, masker: Masker) -> Project {
-        let mut files = Vec::new();
-        let mut folders = vec![PathBuf::new()];
-        let mut budget = 0..MAX_ENTRIES;
-        while let Some(folder) = folders.pop() {
-            for (entry, _) in fs::read_dir(dir.join(&folder)).into_iter().flatten().flatten().zip(&mut budget) {
-                let path = folder.join(entry.file_name());
-                if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                    files.push(path);
-                } else if !is_foreign_folder(&entry.path(), folder.as_os_str().is_empty()) {
-                    folders.push(path);
-                }
-            }
-        }
+        let is_own =
+            |entry: &DirEntry| !entry.file_type().is_dir() || !is_foreign_folder(entry.path(), entry.depth() == 1);
+        // A folder's own files come before its subfolders, which may use up the limit.
+        let walk = WalkDir::new(&dir).min_depth(1).sort_by_key(|entry| entry.file_type().is_dir());
+        let entries = walk.into_iter().filter_entry(is_own).take(MAX_ENTRIES).flatten();
+        let mut files: Vec<PathBuf> = entries
+            .filter(|entry| !entry.file_type().is_dir())
+            .filter_map(|entry| entry.path().strip_prefix(&dir).ok().map(Path::to_owned))
+            .collect();
         files.sort();
         let with_extension = |extensions: &str| {
             let matches = |file: &&PathBuf| extensions.split(' ').any(|it| file.extension() == Some(it.as_ref()));

@@ -217,7 +217,6 @@ impl Machine for Disk {
     }
 
     fn has_program(&self, name: &str) -> bool {
-        let folders = env::var_os("PATH").unwrap_or_default();
-        env::split_paths(&folders).any(|folder| self.entry(&folder.join(name)) == Some(EntryKind::Executable))
+        which::which(name).is_ok()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::Write;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use learn::layout::{has_wide_line, with_input_and_checks_first, with_short_lines};
 use learn::samples::{Message, Sample};
@@ -48,7 +48,7 @@ fn current_folder_from(scenario: &Path) -> PathBuf {
         // Only the folder of new scenarios may be missing.
         return "..".into();
     };
-    files::relative(&current, &folder).components().filter(|part| *part != Component::CurDir).collect()
+    pathdiff::diff_paths(&current, folder).unwrap_or(current)
 }
 
 /// Completes the text of a new scenario and writes it, or without a text completes the file.

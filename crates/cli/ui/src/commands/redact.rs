@@ -14,6 +14,7 @@ use runner::files::input::{begins_with, peek};
 use runner::files::output::replace;
 use runner::trace_spool::TRACE_FILE;
 use trace::{Header, TraceReader, TraceWriter};
+use walkdir::WalkDir;
 
 use crate::arguments::Redact;
 use crate::input::redacted::plan_of_scenario;
@@ -64,16 +65,11 @@ pub fn redact(arguments: &Redact) -> Result<Status, CliError> {
 }
 
 fn add_paths(paths: &mut Vec<PathBuf>, folder: &Path) -> Result<(), CliError> {
-    let read_error = |error: std::io::Error| CliError::file(folder, "read", &error);
-    paths.push(folder.to_owned());
-    for entry in folder.read_dir().map_err(read_error)? {
-        let entry = entry.map_err(read_error)?;
-        // A link may lead out of the folder, or back into it.
-        if entry.file_type().map_err(read_error)?.is_dir() {
-            add_paths(paths, &entry.path())?;
-        } else {
-            paths.push(entry.path());
-        }
+    folder.read_dir().map_err(|error| CliError::file(folder, "read", &error))?;
+    // Links are not followed, since one may lead out of the folder, or back into it.
+    for entry in WalkDir::new(folder) {
+        let entry = entry.map_err(|error| CliError::file(folder, "read", &error.into()))?;
+        paths.push(entry.into_path());
     }
     Ok(())
 }

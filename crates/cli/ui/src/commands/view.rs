@@ -62,13 +62,12 @@ fn is_scenario(path: &Path) -> bool {
 
 /// Looks for the app next to this executable, and then on the PATH.
 fn find(executable: &Path) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let folders = executable
-        .parent()
-        .map(Path::to_owned)
-        .into_iter()
-        .chain(env::split_paths(&path).filter(|it| it.is_absolute()));
-    folders.map(|folder| folder.join(APP)).find(|file| file.is_file())
+    let beside = executable.with_file_name(APP);
+    if beside.is_file() {
+        return Some(beside);
+    }
+    // A relative folder of the PATH would start a program of the user's project.
+    which::which_all_global(APP).ok()?.find(|file| file.is_absolute())
 }
 
 /// Returns the command that installs the app for `executable`, which was built from the package in the folder `source`.

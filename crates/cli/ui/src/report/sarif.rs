@@ -1,6 +1,6 @@
 //! Writes SARIF 2.1.0, which code scanning shows as annotations of files: the parts that all results share, and a sweep's findings.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use outcome::causes::SourceLine;
 use results::page::{CodeRow, Entry, Page};
@@ -161,11 +161,8 @@ fn uri(path: &Path) -> String {
 
 /// Returns the URI of a file relative to a folder. Both must exist.
 pub fn uri_from(folder: &Path, file: &Path) -> String {
-    let (folder, file) = (canonical(folder), canonical(file));
-    let shared = folder.components().zip(file.components()).take_while(|(one, other)| one == other).count();
-    encode(&PathBuf::from_iter(
-        folder.components().skip(shared).map(|_| Component::ParentDir).chain(file.components().skip(shared)),
-    ))
+    let file = canonical(file);
+    encode(&pathdiff::diff_paths(&file, canonical(folder)).unwrap_or(file))
 }
 
 fn encode(path: &Path) -> String {

@@ -6,7 +6,6 @@
 //! | its variant `v` | `P/snapshots/a/b@v.snap` |
 //! | `P/b.toml`, below no folder `scenarios` | `P/snapshots/b.toml.snap` |
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use runner::error::CliError;
@@ -59,15 +58,10 @@ impl Project {
     /// Lists the files that are named like a snapshot, each with the scenario that it would belong to.
     pub fn stored(&self, given: Option<&Path>) -> Vec<(PathBuf, PathBuf)> {
         let root = self.snapshots(given);
-        let (mut folders, mut stored) = (vec![root.clone()], Vec::new());
-        while let Some(folder) = folders.pop() {
-            for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-                let path = entry.path();
-                if entry.file_type().is_ok_and(|it| it.is_dir()) {
-                    folders.push(path);
-                } else if let Some(scenario) = path.strip_prefix(&root).ok().and_then(|it| self.scenario_of(it)) {
-                    stored.push((path, scenario));
-                }
+        let mut stored = Vec::new();
+        for file in walkdir::WalkDir::new(&root).into_iter().flatten().filter(|entry| !entry.file_type().is_dir()) {
+            if let Some(scenario) = file.path().strip_prefix(&root).ok().and_then(|path| self.scenario_of(path)) {
+                stored.push((file.into_path(), scenario));
             }
         }
         stored
@@ -143,6 +137,8 @@ impl VerdictOnly {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
 //! The files of a deployment, with the edits that have been applied to them.
 
 use std::collections::BTreeMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use crate::edit::file;
 use crate::{Deployment, Edit, Files, Input, Message, Options};
@@ -95,13 +95,5 @@ impl Files for Sources<'_> {
 
 /// One spelling for `.env`, `./.env` and `kafka/../.env`. As in a [`Location`](crate::Location), it is valid Unicode.
 fn normalized(path: &Path) -> PathBuf {
-    let mut result = PathBuf::new();
-    for component in Path::new(&*path.to_string_lossy()).components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir if result.file_name().is_some() => drop(result.pop()),
-            _ => result.push(component),
-        }
-    }
-    result
+    crate::paths::clean(Path::new(&*path.to_string_lossy()))
 }

@@ -124,11 +124,12 @@ impl Disk {
     }
 
     fn files(&self) -> io::Result<Vec<PathBuf>> {
-        let (mut files, mut directories) = (Vec::new(), self.directories()?);
-        while let Some(directory) = directories.pop() {
-            for entry in fs::read_dir(directory)? {
-                let entry = entry?;
-                if entry.file_type()?.is_dir() { &mut directories } else { &mut files }.push(entry.path());
+        let mut files = Vec::new();
+        for entry in self.directories()?.into_iter().flat_map(|directory| walkdir::WalkDir::new(directory).min_depth(1))
+        {
+            let entry = entry?;
+            if !entry.file_type().is_dir() {
+                files.push(entry.into_path());
             }
         }
         Ok(files)

@@ -8,9 +8,7 @@ const QUOTED_LINES: usize = 4;
 
 /// The first of these programs that is on the PATH, with its absolute path.
 pub(super) fn find(names: &[&'static str]) -> Option<(&'static str, PathBuf)> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let on_path = |name: &str| std::env::split_paths(&path).map(|folder| folder.join(name)).find(|it| it.is_file());
-    names.iter().find_map(|name| Some((*name, std::path::absolute(on_path(name)?).ok()?)))
+    names.iter().find_map(|name| Some((*name, which::which(name).ok()?)))
 }
 
 /// Runs a tool to its end. The error quotes the tool, and ends with `help`.

@@ -66,8 +66,7 @@ impl ClassArchive {
 
 /// A text that changes with the jars and with Java. A JVM ignores an archive of jars with other sizes or times.
 pub fn cache_key(jars: &[PathBuf]) -> String {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let java = std::env::split_paths(&path).find_map(|folder| folder.join("java").canonicalize().ok());
+    let java = which::which("java").ok().and_then(|java| java.canonicalize().ok());
     let state = |file: &PathBuf| (file.clone(), file.metadata().ok().map(|it| (it.len(), it.modified().ok())));
     format!("{:?} {OPTIONS:?}", jars.iter().chain(&java).map(state).collect::<Vec<_>>())
 }

@@ -41,8 +41,7 @@ impl Formatted {
                 tool.args(["format", "-t", CLUSTER_ID, "-c", "properties"]).args(options).current_dir(folder),
             )
         })?;
-        let mut files = Vec::new();
-        read_files(&folder.path().join("data"), Path::new(""), &mut files).map_err(|error| error.to_string())?;
+        let mut files = read_files(&folder.path().join("data")).map_err(|error| error.to_string())?;
         files.retain(|(path, _)| path != Path::new(META_PROPERTIES));
         sorted::sort(&mut files);
         Ok(Formatted(files))
@@ -59,13 +58,15 @@ impl Formatted {
     }
 }
 
-fn read_files(root: &Path, folder: &Path, files: &mut Vec<(PathBuf, Vec<u8>)>) -> std::io::Result<()> {
-    for entry in fs::read_dir(root.join(folder))? {
-        let path = folder.join(entry?.file_name());
-        match root.join(&path).is_dir() {
-            true => read_files(root, &path, files)?,
-            false => files.push((path.clone(), fs::read(root.join(&path))?)),
+/// The files below a folder, with their paths from there.
+fn read_files(root: &Path) -> std::io::Result<Vec<(PathBuf, Vec<u8>)>> {
+    let mut files = Vec::new();
+    for entry in walkdir::WalkDir::new(root) {
+        let entry = entry?;
+        if entry.file_type().is_file() {
+            let name = entry.path().strip_prefix(root).expect("the walk stays below its root");
+            files.push((name.to_owned(), fs::read(entry.path())?));
         }
     }
-    Ok(())
+    Ok(files)
 }

@@ -48,7 +48,7 @@ impl RabbitMq {
     }
 
     fn find_with_path(folder: Option<&Path>, path: &OsStr) -> Result<RabbitMq, RabbitMqError> {
-        let on_path = |program: &str| std::env::split_paths(path).map(|it| it.join(program)).find(|it| it.is_file());
+        let on_path = |program: &str| which::which_in_global(program, Some(path)).ok()?.next();
         let (prefix, (script, version)) = match folder {
             Some(folder) => {
                 (folder.to_owned(), in_prefix(folder).ok_or_else(|| RabbitMqError::NotInFolder(folder.to_owned()))?)

@@ -107,12 +107,15 @@ fn plan_of(scenario: &str, release: &Runnable, brokers: u32) -> Plan {
 
 /// The files at or below a path in a folder, sorted.
 fn read_files(folder: &Path, path: &str) -> io::Result<Files> {
-    if !folder.join(path).is_dir() {
-        return Ok(vec![(path.to_owned(), fs::read(folder.join(path))?)]);
-    }
-    let mut files = vec![(format!("{path}/"), Vec::new())];
-    for entry in folder.join(path).read_dir()? {
-        files.extend(read_files(folder, &format!("{path}/{}", entry?.file_name().display()))?);
+    let mut files = Vec::new();
+    for entry in walkdir::WalkDir::new(folder.join(path)).follow_links(true) {
+        let entry = entry?;
+        let name = entry.path().strip_prefix(folder).expect("the walk stays below its root").display();
+        if entry.file_type().is_dir() {
+            files.push((format!("{name}/"), Vec::new()));
+        } else {
+            files.push((name.to_string(), fs::read(entry.path())?));
+        }
     }
     sorted::sort(&mut files);
     Ok(files)

@@ -114,11 +114,10 @@ impl Search {
     /// The bundled JDK, or that of the same conda environment, or that of the machine.
     fn java_home(&self) -> Option<PathBuf> {
         let of_conda = self.home().ancestors().nth(2).map(|prefix| prefix.join("lib/jvm"));
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let in_path = std::env::split_paths(&path).filter_map(|folder| folder.join("java").canonicalize().ok());
-        let in_path = in_path.filter_map(|java| java.ancestors().nth(2).map(Path::to_owned));
+        let java = which::which("java").ok().and_then(|java| java.canonicalize().ok());
+        let in_path = java.and_then(|java| java.ancestors().nth(2).map(Path::to_owned));
         let given = std::env::var_os("JAVA_HOME").map(PathBuf::from);
-        let mut homes = [Some(self.home().join("jdk")), of_conda, given].into_iter().flatten().chain(in_path);
+        let mut homes = [Some(self.home().join("jdk")), of_conda, given, in_path].into_iter().flatten();
         homes.find(|home| home.join("bin/java").is_file())
     }
 }

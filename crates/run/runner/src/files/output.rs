@@ -3,7 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, Write};
 use std::os::unix::fs::MetadataExt;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
@@ -177,9 +177,7 @@ pub fn folder_of(path: &Path) -> &Path {
 
 /// The path that leads from `base` to `target`. Both are canonical.
 pub fn relative(target: &Path, base: &Path) -> PathBuf {
-    let common = target.components().zip(base.components()).take_while(|(left, right)| left == right).count();
-    let up = base.components().skip(common).map(|_| Component::ParentDir);
-    let path: PathBuf = up.chain(target.components().skip(common)).collect();
+    let path = pathdiff::diff_paths(target, base).unwrap_or_else(|| target.to_owned());
     if path.as_os_str().is_empty() { ".".into() } else { path }
 }
 

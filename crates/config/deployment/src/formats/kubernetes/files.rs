@@ -1,7 +1,7 @@
 //! The files that a container sees: those of its ConfigMaps, and those that the pod's scripts write.
 
 use std::collections::BTreeMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use super::Budget;
@@ -117,14 +117,7 @@ impl FileSystem {
 
     /// A path from the root, without `.` and `..`. One that is too long for Linux is unknown.
     pub fn absolute(&self, path: &str) -> PathBuf {
-        let mut absolute = PathBuf::from("/");
-        for component in self.directory.join(path).components() {
-            match component {
-                Component::Normal(name) => absolute.push(name),
-                Component::ParentDir => _ = absolute.pop(),
-                _ => {}
-            }
-        }
+        let absolute = path_clean::clean(Path::new("/").join(&self.directory).join(path));
         if absolute.as_os_str().len() > 4096 { format!("/{UNKNOWN}").into() } else { absolute }
     }
 

@@ -4,10 +4,11 @@ use std::path::Path;
 
 use super::edits::{self, Editor};
 use super::evaluator::Evaluator;
-use super::source::{Source, normalise};
+use super::source::Source;
 use super::text::TextBuilder;
 use super::value::{Data, Failure, Outcome, Value};
 use crate::edit::Operation;
+use crate::paths::clean;
 use crate::syntax::yaml::{self, Node};
 use crate::{Input, Location, Message};
 
@@ -32,7 +33,7 @@ impl Evaluator<'_> {
 
     fn load(&self, path: &Value, at: &Location) -> Result<Input, Failure> {
         let path = path.text(at)?;
-        let path = normalise(&match path.strip_prefix(MODULE_PATH) {
+        let path = clean(&match path.strip_prefix(MODULE_PATH) {
             Some(rest) => self.module.folder.path.join(rest.trim_start_matches('/')),
             None => self.module.root.join(Path::new(&*path)),
         });

@@ -29,9 +29,9 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 
 use self::evaluator::Budget;
-use self::source::normalise;
 use self::walk::{Calls, Walk};
 use super::{File, Format};
+use crate::paths::clean;
 use crate::reader::Reader;
 use crate::{Input, Message};
 
@@ -51,7 +51,7 @@ fn recognises(file: &File<'_>) -> bool {
 fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let (values, code): (Vec<&Input>, Vec<&Input>) =
         files.iter().map(|file| file.input).partition(|it| it.path.extension().is_some_and(|it| it == "tfvars"));
-    let folder_of = |input: &Input| normalise(input.path.parent().unwrap_or(Path::new("")));
+    let folder_of = |input: &Input| clean(input.path.parent().unwrap_or(Path::new("")));
     let (inputs, folders, declared) = Default::default();
     let mut walk = Walk { inputs, folders, budget: Budget::default(), reader, declared };
     for input in code {

@@ -7,8 +7,9 @@ use std::rc::Rc;
 
 use hcl::edit::structure::{Block, Structure};
 
-use super::source::{Source, normalise};
+use super::source::Source;
 use super::value::{Entries, Outcome};
+use crate::paths::clean;
 use crate::{EditSite, Message};
 
 /// The files of a module.
@@ -58,7 +59,7 @@ impl Folder {
     /// The folders of the other local modules that this one calls.
     pub fn called_folders(&self) -> impl Iterator<Item = PathBuf> {
         let sources = self.blocks().filter_map(|(_, block)| source_of(block)).filter(|source| source.starts_with('.'));
-        sources.map(|source| normalise(&self.path.join(source))).filter(|path| *path != self.path)
+        sources.map(|source| clean(&self.path.join(source))).filter(|path| *path != self.path)
     }
 
     /// Whether the module has a resource of Kafka, or calls a module that may have one.

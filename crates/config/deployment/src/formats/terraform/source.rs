@@ -1,6 +1,6 @@
 //! Parses a file, and finds the lines of its parts.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use hcl::edit::Span;
@@ -83,17 +83,4 @@ impl Source {
 /// Uses only the error's message, because its `Display` quotes the line.
 fn invalid(input: &Input, error: &Error) -> Message {
     Message::new(input.at(error.location().line()), format!("invalid HCL: {}", error.message()))
-}
-
-/// Removes `.` and `..` from a path, so that a folder has one name.
-pub(super) fn normalise(path: &Path) -> PathBuf {
-    let mut normal = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir if normal.file_name().is_some() => _ = normal.pop(),
-            other => normal.push(other),
-        }
-    }
-    normal
 }

@@ -9,8 +9,9 @@ use super::edits::{self, Editor};
 use super::evaluator::{Budget, Evaluator};
 use super::functions::to_set;
 use super::module::{Folder, Module};
-use super::source::{Source, normalise};
+use super::source::Source;
 use super::value::{Data, Entries, Failure, Outcome, Value};
+use crate::paths::clean;
 use crate::reader::Reader;
 use crate::{EditKind, EditSite, Input, Location, Message, environment_names};
 
@@ -32,7 +33,7 @@ pub(super) fn root_module(
 ) -> Result<Module, Message> {
     let (mut default, mut automatic, mut named) = (Vec::new(), Vec::new(), Vec::new());
     for &input in value_files {
-        match is_automatic(input) && normalise(input.path.parent().unwrap_or(&input.path)) == folder.path {
+        match is_automatic(input) && clean(input.path.parent().unwrap_or(&input.path)) == folder.path {
             true if input.path.ends_with(DEFAULT_FILE) => default.push(input),
             true => automatic.push(input),
             false => named.push(input),
@@ -81,7 +82,7 @@ pub(super) fn root_module(
 /// If the files are of several environments, since the last would override the others.
 fn file_of_environment<'a>(named: &[&'a Input], folder: &Folder) -> Result<Option<&'a Input>, Message> {
     let environment = |input: &'a Input| {
-        let path = normalise(&input.path);
+        let path = clean(&input.path);
         let common = folder.path.ancestors().find(|folder| path.starts_with(folder))?;
         Some((input, environment_names::canonical(&environment_names::find(&path, common, &Default::default())?.name)))
     };

@@ -10,10 +10,11 @@ use super::clusters::{Declared, Subject};
 use super::edits::BlockEnd;
 use super::evaluator::{Budget, Evaluator};
 use super::module::{self, Folder, Module};
-use super::source::{Source, normalise};
+use super::source::Source;
 use super::value::Value;
 use super::{msk, providers, topics};
 use crate::kafka::{Part, PartTopic};
+use crate::paths::clean;
 use crate::reader::Reader;
 use crate::{Input, Location, Message};
 
@@ -164,7 +165,7 @@ impl Walk<'_, '_> {
     /// Reads the instances of a local module, if it can concern Kafka.
     fn read_call(&mut self, caller: &Module, source: &Source, block: &Block, calls: &Calls<'_>) -> Result<(), Message> {
         let origin = module::source_of(block).unwrap_or_default();
-        let path = normalise(&caller.folder.path.join(origin));
+        let path = clean(&caller.folder.path.join(origin));
         // The folders of all inputs are parsed before any module is read.
         let is_first_guess = !self.folders.contains_key(&path);
         let folder = self.folder(&path, calls.cause)?;
