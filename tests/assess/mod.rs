@@ -252,17 +252,8 @@ fn bad_input_and_outputs_that_would_replace_a_file_give_status_2_before_any_run(
 fn every_sample_is_understood_alike_in_other_encodings_and_line_endings() {
     let paths = fs::read_dir(file("tests/cases/assess")).unwrap().map(|entry| entry.unwrap().path());
     let samples: Vec<_> = paths.filter(|path| path.is_file()).collect();
-    let encodings: [fn(&str) -> Vec<u8>; 5] = [
-        |text| text.into(),
-        utf_16,
-        |text| format!("\u{feff}{text}").into(),
-        |text| text.replace('\n', "\r\n").into(),
-        // Latin-1, with a comment outside ASCII where the format has comments.
-        |text| {
-            let comment = if text.starts_with('{') { "" } else { "# Grüße\n" };
-            text.chars().chain(comment.chars()).map(|it| u8::try_from(it).unwrap_or(b'?')).collect()
-        },
-    ];
+    let encodings: [fn(&str) -> Vec<u8>; 4] =
+        [|text| text.into(), utf_16, |text| format!("\u{feff}{text}").into(), |text| text.replace('\n', "\r\n").into()];
     let outputs = encodings.map(|encode| {
         let folder = Folder::new("assess-encodings");
         let names: Vec<&str> = samples.iter().map(|path| path.file_name().unwrap().to_str().unwrap()).collect();

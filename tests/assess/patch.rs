@@ -102,7 +102,7 @@ fn a_patch_keeps_the_encoding_and_the_line_endings_shows_no_secret_and_changes_n
     type Encode = fn(&str) -> Vec<u8>;
     let encodings: [(Encode, bool); 4] = [
         (|text| format!("\u{feff}{}", text.replace('\n', "\r\n")).into(), false),
-        (|text| text.chars().map(|it| u8::try_from(it).unwrap()).collect(), false),
+        (|text| text.into(), false),
         (utf_16, true),
         (|text| text.replace('\n', "").into(), true),
     ];

@@ -279,7 +279,7 @@ fn a_scenario_may_come_from_standard_input_in_any_unicode_encoding() {
     assert!(odradek(&folder.0, &printed_arguments(&output_text, "again:")).status.success());
     let output = odradek_with_stdin(&folder.0, &["run", "-"], b"schema = 1\n# Gr\xfc\xdfe\n");
     assert_eq!(output.status.code(), Some(2));
-    assert_contains(&printed(&output), &["standard input: line 2 is not UTF-8, and looks like windows-1252"]);
+    assert_contains(&printed(&output), &["standard input: line 2 is not UTF-8; save the file as UTF-8"]);
 }
 
 #[test]

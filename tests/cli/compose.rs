@@ -38,6 +38,30 @@ fn a_folder_stands_for_its_compose_file_and_override_in_any_encoding() {
 }
 
 #[test]
+fn a_compose_file_or_its_variables_in_cp949_are_refused_with_the_name_of_the_file() {
+    for (name, start) in [("compose.yml", COMPOSE), (".env", "")] {
+        let folder = Folder::with_file("compose-cp949", "compose.yml", COMPOSE);
+        folder.write(name, [start.as_bytes(), b"# \xbe\xc8\xb3\xe7\xc7\xcf\xbc\xbc\xbf\xe4\n"].concat());
+        let expected = format!("{name}: line {} is not UTF-8", start.lines().count() + 1);
+        for arguments in [&["new", "shop", "--from", "compose.yml"][..], &["assess", "compose.yml"], &["assess", "."]] {
+            let output = odradek(&folder.0, arguments);
+            let text = printed(&output);
+            assert!(output.status.code() == Some(2) && text.contains(&expected), "{arguments:?}: {text}");
+        }
+    }
+}
+
+#[test]
+fn an_env_file_is_utf_8_even_if_it_is_named_like_properties() {
+    let folder = Folder::with_file("compose-env-file", "compose.yml", COMPOSE);
+    folder.write("compose.override.yml", "services:\n  api:\n    env_file: api.properties\n");
+    folder.write("api.properties", "GREETING=안녕\n");
+    let (status, text) = new(&folder, &["--from", ".", "--command", "api=sleep 9"]);
+    assert_eq!(status, Some(0), "{text}");
+    assert!(folder.read("scenarios/shop.toml").contains("GREETING = \"안녕\""));
+}
+
+#[test]
 fn services_are_killed_before_the_broker_restarts_so_that_no_kill_repairs_a_lost_connection() {
     let folder = Folder::with_file("compose-order", "compose.yml", COMPOSE);
     assert_eq!(new(&folder, &["--from", "compose.yml", "--command", "api=sleep 9"]).0, Some(0));

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use encoding::Charset;
 use harness::options::RunOptions;
 use harness::services::user::{Broken, Check, ObserverFn, UserServices};
 use outcome::Outcome;
@@ -14,7 +15,7 @@ use trace::Mode;
 
 use crate::checks::Facts;
 use crate::failure::render_failure;
-use crate::files::{read, read_properties};
+use crate::files::read;
 use crate::labels::UsedLabels;
 use crate::observations::Observations;
 use crate::service::{self, ServiceOutput};
@@ -73,7 +74,7 @@ impl Cluster {
     /// If the file cannot be read.
     pub fn from_file(file: impl AsRef<Path>) -> Cluster {
         let file = file.as_ref();
-        Cluster::new(file.to_owned(), read(file))
+        Cluster::new(file.to_owned(), read(file, Charset::Utf8))
     }
 
     /// Creates a cluster from the TOML text of a scenario.
@@ -121,7 +122,7 @@ impl Cluster {
     #[must_use]
     pub fn properties(mut self, argument: &str) -> Cluster {
         let (destination, file) = Destination::split(argument);
-        let properties = Properties::parse(&read_properties(Path::new(file)), destination.scope);
+        let properties = Properties::parse(&read(Path::new(file), Charset::Latin1), destination.scope);
         let properties = properties.unwrap_or_else(|(line, problem)| {
             panic_with(&Diagnostic::of_file(&format!("{file}:{line}"), problem.message, problem.help.as_deref()))
         });

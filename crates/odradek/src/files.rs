@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use encoding::Charset;
 use outcome::Outcome;
 use plan::Plan;
 use trace::TraceWriter;
@@ -14,21 +15,8 @@ const MAX_FILE_BYTES: u64 = plan::limits::FILE_BYTES;
 /// The file that names the test and the scenario that a run's folder belongs to. `odradek replay` looks for it.
 const OWNER_FILE: &str = "test.txt";
 
-/// Reads a scenario file as UTF-8. Panics if it cannot be read.
-pub fn read(file: &Path) -> String {
-    let text = String::from_utf8(read_bytes(file));
-    text.unwrap_or_else(|error| panic!("cannot read {}: {error}; save it as UTF-8", file.display()))
-}
-
-/// Reads a properties file as UTF-8, falling back to Latin-1 as Java does. Panics if it cannot be read.
-pub fn read_properties(file: &Path) -> String {
-    let bytes = read_bytes(file);
-    assert!(!bytes.contains(&0), "cannot read {}: it contains NUL bytes; save it as UTF-8", file.display());
-    String::from_utf8(bytes).unwrap_or_else(|error| error.into_bytes().into_iter().map(char::from).collect())
-}
-
-/// Reads a file, and strips a UTF-8 byte-order mark.
-fn read_bytes(file: &Path) -> Vec<u8> {
+/// Reads a scenario or a properties file. Panics if it cannot be read.
+pub fn read(file: &Path, charset: Charset) -> String {
     let (mut bytes, name) = (Vec::new(), file.display());
     let read = File::open(file).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
     let length = read
@@ -38,7 +26,7 @@ fn read_bytes(file: &Path) -> Vec<u8> {
         "cannot read {name}: it is larger than the limit of {} MiB",
         MAX_FILE_BYTES >> 20
     );
-    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec()
+    charset.decode(&bytes).unwrap_or_else(|reason| panic!("cannot read {name}: {reason}"))
 }
 
 /// Claims the first of the folders `NAME`, `NAME@2`, `NAME@3`, ... under `root` that is new or already belongs to
@@ -89,6 +77,16 @@ fn write_atomically(path: &Path, write: impl FnOnce(&File) -> io::Result<()>) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_scenario_in_utf_16_is_read() {
+        let file = std::env::temp_dir().join(format!("odradek-utf-16-{}.toml", std::process::id()));
+        let units = "\u{feff}intent = \"안녕\"\r\n".encode_utf16();
+        fs::write(&file, Vec::from_iter(units.flat_map(u16::to_le_bytes))).unwrap();
+        let text = read(&file, Charset::Utf8);
+        fs::remove_file(&file).unwrap();
+        assert_eq!(text, "intent = \"안녕\"\n");
+    }
 
     #[test]
     fn claim_folder_reuses_only_a_folder_with_the_same_owner() {

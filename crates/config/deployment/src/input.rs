@@ -30,6 +30,14 @@ pub trait Files {
     /// # Errors
     /// The reason why the file cannot be read.
     fn read(&self, path: &Path) -> Result<Option<String>, String>;
+
+    /// As [`Files::read`], for a file that is UTF-8 even if it is named like Java's properties, such as an `env_file`.
+    ///
+    /// # Errors
+    /// The reason why the file cannot be read.
+    fn read_utf_8(&self, path: &Path) -> Result<Option<String>, String> {
+        self.read(path)
+    }
 }
 
 impl Files for BTreeMap<PathBuf, String> {

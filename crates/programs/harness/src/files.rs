@@ -55,10 +55,8 @@ fn lines(node: &Node, pattern: &str, is_new: &mut dyn FnMut(&Path) -> bool) -> i
         }
         if is_new(&file) {
             let content = fs::read(&file)?;
-            let text = String::from_utf8_lossy(&content);
-            lines.extend(
-                text.trim_start_matches('\u{feff}').lines().filter(|line| !line.trim().is_empty()).map(str::to_owned),
-            );
+            let text = encoding::decode_lossy(&content);
+            lines.extend(text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned));
         }
     }
     Ok(lines)

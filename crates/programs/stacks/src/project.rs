@@ -203,5 +203,5 @@ fn read_line(file: &Path, number: u32) -> Option<String> {
 
 pub(crate) fn read(file: &Path) -> Option<String> {
     file.metadata().ok().filter(|it| it.is_file() && it.len() <= MAX_FILE_BYTES)?;
-    Some(String::from_utf8_lossy(&fs::read(file).ok()?).trim_start_matches('\u{feff}').to_owned())
+    Some(encoding::decode_lossy(&fs::read(file).ok()?).into_owned())
 }

@@ -6,7 +6,7 @@ use plan::secrets::Masker;
 use plan::{Plan, Secret, limits};
 use scenario::SecretPlace;
 
-use crate::files::{encoding, input};
+use crate::files::input;
 
 /// The plan as a run's folder has it. `source` is the file of its scenario.
 pub fn stored_plan(plan: &Plan, source: Option<&Path>) -> String {

@@ -11,7 +11,7 @@ use std::time::SystemTime;
 use results::sweep::Line;
 use runner::error::CliError;
 use runner::files::lines::json_line;
-use runner::files::{encoding, input, output};
+use runner::files::{input, output};
 use serde::{Deserialize, Serialize};
 use sorted::{Map, Set};
 

@@ -8,7 +8,6 @@ use deployment::Location;
 use outcome::Conclusion;
 use runner::Status;
 use runner::error::CliError;
-use runner::files::encoding;
 
 use crate::arguments::{Assess, FailOn};
 use crate::input;
@@ -91,8 +90,7 @@ impl Gate {
 
 /// Reads one id a line. A comment begins with `#`, at the start of a line or after the id.
 fn read_accepted(path: &Path) -> Result<BTreeMap<String, Location>, CliError> {
-    let bytes = input::file::bytes(path, input::file::TEXT_LIMIT)?;
-    let text = encoding::decode_properties(&bytes).map_err(|reason| CliError::invalid(path, reason))?;
+    let text = input::file::text(path)?;
     let mut accepted = BTreeMap::new();
     for (line, content) in (1..).zip(text.lines()) {
         let location = Location { file: path.display().to_string().into(), line };

@@ -17,7 +17,6 @@ pub mod likelihood;
 pub mod new;
 mod new_from;
 mod new_images;
-mod new_layout;
 mod new_learn;
 mod new_secrets;
 pub mod plan;

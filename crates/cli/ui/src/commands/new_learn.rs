@@ -10,11 +10,10 @@ use learn::{Additions, Learned, RunResult, Runner};
 use outcome::{CheckResult, Conclusion};
 use plan::{Options, Plan};
 use runner::error::CliError;
-use runner::files::{encoding, output as files};
+use runner::files::output as files;
 use runner::{Checkpoints, Job, Report, Status, Worker, shell_quote};
 use scenario::Scenario;
 
-use super::new_layout::Layout;
 use super::new_secrets::Referring;
 use crate::arguments::New;
 use crate::arguments::command_line::program;
@@ -106,7 +105,11 @@ fn replace_unchanged(path: &Path, original: &[u8], learned: &str) -> Result<(), 
         let error = std::io::Error::other("it has changed during the runs; repeat the command");
         return Err(CliError::file(path, "write", &error));
     }
-    files::replace(path, files::Kind("a scenario", |_| true), Layout::of(original).encode(learned))
+    // A file with both kinds of line ending gets the more frequent one.
+    let old = encoding::decode_lossy(original);
+    let ending = if 2 * old.matches("\r\n").count() > old.matches('\n').count() { "\r\n" } else { "\n" };
+    let bytes = encoding::Charset::Utf8.encode_like(original, &learned.replace('\n', ending));
+    files::replace(path, files::Kind("a scenario", |_| true), bytes.expect("Unicode has every character"))
 }
 
 /// `offer` has the options for the stubs that the programs seem to need.

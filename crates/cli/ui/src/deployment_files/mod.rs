@@ -8,9 +8,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use deployment::{Deployment, Files, Input, Location, Message, Options, Sources};
+use encoding::Charset;
 use runner::error::CliError;
+use runner::files::input;
 use runner::files::input::TEXT_LIMIT;
-use runner::files::{encoding, input};
 
 /// The maximum number of files and subfolders in all folders together.
 const MAX_ENTRIES: usize = 10_000;
@@ -46,6 +47,8 @@ pub fn collect(paths: &[PathBuf]) -> Result<Collected, CliError> {
 pub struct Collected {
     inputs: Vec<Input>,
     skipped: Vec<Message>,
+    /// The files of folders that do not decode, each with the reason. Their lossy text only shows whether they are needed.
+    undecoded: Vec<(PathBuf, String)>,
     /// The canonical paths that the user named.
     named: BTreeSet<PathBuf>,
     /// The canonical paths that were read. They also end a loop of links.
@@ -61,6 +64,10 @@ impl Collected {
     /// If a file is invalid, or the files describe no cluster or several.
     pub fn read(&self, options: &Options) -> Result<Deployment, CliError> {
         let mut deployment = read_inputs(&self.inputs, options)?;
+        let is_used = |path: &Path| deployment.files.iter().any(|file| Path::new(&file.path) == path);
+        if let Some((path, reason)) = self.undecoded.iter().find(|(path, _)| is_used(path)) {
+            return Err(CliError::invalid(path, reason));
+        }
         deployment.skipped.extend_from_slice(&self.skipped);
         Ok(deployment)
     }
@@ -103,8 +110,12 @@ impl Collected {
             if path.is_dir() {
                 self.add_folder(&path, root)?;
             } else if path.is_file() {
-                match folder_text(&path) {
-                    Ok(text) => {
+                match folder_file(&path) {
+                    Ok(bytes) => {
+                        let text = Charset::of_file(&path).decode(&bytes).unwrap_or_else(|reason| {
+                            self.undecoded.push((path.clone(), reason));
+                            encoding::decode_lossy(&bytes).replace("\r\n", "\n")
+                        });
                         self.folder_bytes += text.len();
                         self.inputs.push(Input { path, text, is_from_folder: true });
                     }
@@ -158,11 +169,15 @@ pub fn input(path: &Path, text: String) -> Input {
 /// # Errors
 /// If the file cannot be read, or is not text.
 pub fn text(path: &Path) -> Result<String, CliError> {
+    text_in(path, Charset::of_file(path))
+}
+
+fn text_in(path: &Path, charset: Charset) -> Result<String, CliError> {
     let bytes = match path == Path::new("-") {
         true => input::standard_input().map_err(|error| CliError::file(&shown_path(path), "read", &error))?,
         false => input::bytes(path, TEXT_LIMIT)?,
     };
-    encoding::decode_properties(&bytes).map_err(|reason| CliError::invalid(&shown_path(path), reason))
+    charset.decode(&bytes).map_err(|reason| CliError::invalid(&shown_path(path), reason))
 }
 
 /// As [`read`], for files that were already read.
@@ -186,21 +201,29 @@ pub struct Disk;
 
 impl Files for Disk {
     fn read(&self, path: &Path) -> Result<Option<String>, String> {
-        // Opening a named pipe or a device could block.
-        let text = path.is_file().then(|| text(path)).transpose();
-        text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
+        referenced_text(path, Charset::of_file(path))
+    }
+
+    fn read_utf_8(&self, path: &Path) -> Result<Option<String>, String> {
+        referenced_text(path, Charset::Utf8)
     }
 }
 
-/// The text of a file in a folder, or the reason why it is skipped.
-fn folder_text(path: &Path) -> Result<String, String> {
-    let peek = |limit| input::peek(path, limit).ok_or("this file cannot be read");
-    let start = peek(SNIFFED_BYTES)?;
-    if start.contains(&0) && encoding_rs::Encoding::for_bom(&start).is_none() {
-        return Err("this is not a text file".into());
-    }
+fn referenced_text(path: &Path, charset: Charset) -> Result<Option<String>, String> {
+    // Opening a named pipe or a device could block.
+    let text = path.is_file().then(|| text_in(path, charset)).transpose();
+    text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
+}
+
+/// The bytes of a text file in a folder, or the reason why it is skipped.
+fn folder_file(path: &Path) -> Result<Vec<u8>, String> {
+    let peek = |limit| {
+        let bytes = input::peek(path, limit).ok_or("this file cannot be read")?;
+        if encoding::decode_lossy(&bytes).contains('\0') { Err("this is not a text file") } else { Ok(bytes) }
+    };
+    peek(SNIFFED_BYTES)?;
     if path.metadata().is_ok_and(|metadata| metadata.len() > TEXT_LIMIT) {
         return Err(format!("this file is larger than the limit of {} MiB", TEXT_LIMIT >> 20));
     }
-    encoding::decode_properties(&peek(TEXT_LIMIT)?)
+    Ok(peek(TEXT_LIMIT)?)
 }

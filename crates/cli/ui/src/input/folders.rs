@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use runner::directory::VERDICT;
 use runner::error::CliError;
-use runner::files::{encoding, input};
+use runner::files::input;
 
 use super::{embedded, source};
 

@@ -9,7 +9,6 @@ use scenario::Scenario;
 use super::embedded;
 use crate::input;
 use runner::error::CliError;
-use runner::files::encoding;
 
 /// A scenario's text.
 pub struct Source {

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use runner::error::CliError;
-use runner::files::encoding;
 use runner::files::input::{TEXT_LIMIT, peek};
 use runner::programs;
 

@@ -91,6 +91,10 @@ impl Files for Sources<'_> {
     fn read(&self, path: &Path) -> Result<Option<String>, String> {
         self.edited.get(&normalized(path)).map_or_else(|| self.files.read(path), |file| Ok(Some(file.after.clone())))
     }
+
+    fn read_utf_8(&self, path: &Path) -> Result<Option<String>, String> {
+        if self.edited.contains_key(&normalized(path)) { Files::read(self, path) } else { self.files.read_utf_8(path) }
+    }
 }
 
 /// One spelling for `.env`, `./.env` and `kafka/../.env`. As in a [`Location`](crate::Location), it is valid Unicode.

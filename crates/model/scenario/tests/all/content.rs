@@ -17,7 +17,7 @@ const ACTIVEMQ: &str =
 
 fn read(path: &Path, _: u64) -> Result<String, String> {
     let text = match path.to_str() {
-        Some("/shop/orders.jsonl") => "\u{feff}{\"b\": 1.50, \"a\": {\"x\": \"{n}\"}}\r\n\r\n{\"b\": 2}\r",
+        Some("/shop/orders.jsonl") => "{\"b\": 1.50, \"a\": {\"x\": \"{n}\"}}\r\n\r\n{\"b\": 2}\r",
         Some("/shop/order.avsc") => r#"{"type": "record", "name": "O", "fields": [{"name": "n", "type": "int"}]}"#,
         _ => return Err(format!("cannot read {}", path.display())),
     };

@@ -165,39 +165,11 @@ async fn run_file(client: &Client, file: &str) -> Result<(), InputError> {
     if let Some(inputs) = &mut *client.run.programs().servers.inputs.borrow_mut() {
         inputs.push(Input { name: file.to_owned(), state: None, is_own: true });
     }
-    let text = decode(&bytes).ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark".to_owned())?;
+    let text = encoding::Charset::Utf8.decode_verbatim(&bytes)?.replace("\r\n", "\n");
     // The original keeps its place, so that it can include the files beside it.
     let shown = match text.as_bytes() == bytes && client.server.node.container.is_none() {
         true => file.to_owned(),
         false => client.write_temporary(&path.file_name().unwrap_or_default().to_string_lossy(), &text)?,
     };
     Ok(preset.run_file(client, &shown, &text).await?)
-}
-
-/// The text of a file, without a byte order mark and with LF as its line ending.
-fn decode(bytes: &[u8]) -> Option<String> {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| match bytes.as_chunks() {
-        (units, []) => char::decode_utf16(units.iter().copied().map(unit)).collect::<Result<String, _>>().ok(),
-        _ => None,
-    };
-    let text = match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok()?,
-    };
-    (!text.contains('\0')).then(|| text.replace("\r\n", "\n"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::decode;
-
-    #[test]
-    fn a_file_has_the_same_text_in_every_encoding_of_unicode() {
-        for bytes in [&b"\xc3\xa9\n"[..], b"\xef\xbb\xbf\xc3\xa9\r\n", b"\xff\xfe\xe9\0\r\0\n\0", b"\xfe\xff\0\xe9\0\n"]
-        {
-            assert_eq!(decode(bytes).as_deref(), Some("é\n"));
-        }
-        assert_eq!([decode(b"\xe9"), decode(b"a\0b\0"), decode(b"\xff\xfea")], [None, None, None]);
-    }
 }

@@ -11,7 +11,6 @@ use super::{
     DIGEST, EarlierRun, FILES, HTML_PREFIX, Location, OUTPUT, PLAN, REDACTED, REDACTED_PREFIX, REPORT, TRACE, VERDICT,
 };
 use crate::error::CliError;
-use crate::files::encoding;
 use crate::files::input::{self, TEXT_LIMIT};
 use crate::files::output::{self, TEMP_PREFIX};
 use crate::secrets::stored_plan;

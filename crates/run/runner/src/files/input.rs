@@ -6,7 +6,6 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use super::encoding;
 use crate::error::CliError;
 
 /// The size limit of a scenario, a plan, a properties file or a verdict, and of one line of a sweep's results, in bytes.

@@ -38,7 +38,7 @@ type ReadEntry<'a> = fn(&mut Reader<'a>, &Value) -> Result<(), String>;
 impl Definitions {
     /// Reads the text of a file. See [`Definitions::from_json`].
     pub fn parse(text: &str, vhost: Option<&str>, version: Version) -> Result<Definitions, String> {
-        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'));
+        let document = serde_json::from_str(text);
         Definitions::from_json(&document.map_err(|error| format!("invalid JSON: {error}"))?, vhost, version)
     }
 

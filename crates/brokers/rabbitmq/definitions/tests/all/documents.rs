@@ -14,8 +14,7 @@ fn read(document: &Value) -> Result<Definitions, String> {
 
 #[test]
 fn an_export_of_rabbitmq_is_read_without_warnings_and_is_the_same_after_writing() {
-    let definitions =
-        Definitions::parse(&format!("\u{feff}{}", EXPORT.replace('\n', "\r\n")), None, Version::V4_2).unwrap();
+    let definitions = Definitions::parse(&EXPORT.replace('\n', "\r\n"), None, Version::V4_2).unwrap();
     assert_eq!(format!("{definitions:?}"), "Definitions(3 vhosts, 3 users, 17 policies, 12 queues)");
     assert_eq!(definitions.vhost("billing").unwrap().default_queue_type, Some(Kind::Quorum));
     assert_eq!(definitions.warnings(), [""; 0]);

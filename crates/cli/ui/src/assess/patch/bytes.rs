@@ -1,30 +1,17 @@
 //! Encodes an edited text as its file is encoded.
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
-use runner::files::encoding::decode_properties;
+use encoding::Charset;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// Returns the bytes of a file whose decoded text changes from `before` to `after`. An unchanged line keeps its line
 /// ending, and a new one gets that of the line in whose place it stands.
-pub fn edited(original: &[u8], before: &str, after: &str) -> Result<Vec<u8>, &'static str> {
-    if decode_properties(original).as_deref() != Ok(before) {
-        return Err("it changed during the assessment; assess it again");
+pub fn edited(original: &[u8], charset: Charset, before: &str, after: &str) -> Result<Vec<u8>, &'static str> {
+    const CHANGED: &str = "it changed during the assessment; assess it again";
+    if charset.decode(original).as_deref() != Ok(before) {
+        return Err(CHANGED);
     }
-    let (encoding, mark_length) = Encoding::for_bom(original).unwrap_or((UTF_8, 0));
-    let (mark, content) = original.split_at(mark_length);
-    let unicode = encoding.decode_without_bom_handling_and_without_replacement(content);
-    let is_latin_1 = unicode.is_none();
-    let text = with_endings(&unicode.unwrap_or_else(|| encoding_rs::mem::decode_latin1(content)), before, after);
-    let utf_16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect();
-    let content: Vec<u8> = match encoding {
-        _ if is_latin_1 => {
-            text.chars().map(u8::try_from).collect::<Result<_, _>>().or(Err("Latin-1 lacks a new character"))?
-        }
-        it if it == UTF_16LE => utf_16(u16::to_le_bytes),
-        it if it == UTF_16BE => utf_16(u16::to_be_bytes),
-        _ => text.into_bytes(),
-    };
-    Ok([mark, &content].concat())
+    let text = with_endings(&charset.decode_verbatim(original).or(Err(CHANGED))?, before, after);
+    charset.encode_like(original, &text).ok_or("Latin-1 lacks a new character")
 }
 
 /// Gives the lines of `after` the endings of `original`, which is `before` with its own endings.
@@ -60,14 +47,14 @@ mod tests {
             (b"\xfe\xff\0a\0=\x001\0\r\0\n", b"\xfe\xff\0a\0=\09\0\r\0\n"),
         ];
         for (original, expected) in cases {
-            let before = decode_properties(original).unwrap();
+            let before = Charset::Latin1.decode(original).unwrap();
             let after = before.replace("a=1", "a=9").replace("c=3", "c=3\nd=4\n");
-            assert_eq!(edited(original, &before, &after).as_deref(), Ok(expected));
+            assert_eq!(edited(original, Charset::Latin1, &before, &after).as_deref(), Ok(expected));
         }
     }
 
     #[test]
     fn a_file_that_changed_since_it_was_read_is_refused() {
-        assert!(edited(b"a=2\n", "a=1\n", "a=9\n").is_err());
+        assert!(edited(b"a=2\n", Charset::Utf8, "a=1\n", "a=9\n").is_err());
     }
 }

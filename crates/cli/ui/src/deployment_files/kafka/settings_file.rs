@@ -8,7 +8,7 @@ use deployment::{Deployment, Message, Syntax};
 use plan::settings::affects_guarantees;
 use plan::{Original, ScenarioError, Scope};
 use runner::error::CliError;
-use runner::files::{encoding, input};
+use runner::files::input;
 use scenario::{Destination, Properties, Scenario};
 use serve::ClusterSettings;
 
@@ -59,7 +59,7 @@ impl SettingsFile {
             return imported(deployment_files::read(&[path.to_owned()], &options));
         }
         let bytes = input::bytes(path, input::TEXT_LIMIT).map_err(read_error)?;
-        let text = encoding::decode_properties(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
+        let text = encoding::Charset::of_file(path).decode(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
         let input = deployment_files::input(path, text);
         if deployment::syntax_of(&input) != Syntax::Properties {
             return imported(deployment_files::read_inputs(&[input], &options));

@@ -105,8 +105,8 @@ pub(super) fn mounted_file(
 ) -> Result<Option<Settings>, Message> {
     let Some((path, mount)) = container.service.mounts.host_file(path) else { return Ok(None) };
     let file = match mount.is_file {
-        true => Some(source::require(&path, "properties", &mount.location, reader)?),
-        false => source::load(&path, "properties", &mount.location, reader)?,
+        true => Some(source::require(&path, source::PROPERTIES, &mount.location, reader)?),
+        false => source::load(&path, source::PROPERTIES, &mount.location, reader)?,
     };
     let Some(file) = file else {
         if mount.is_parent {

@@ -6,6 +6,9 @@ use std::rc::Rc;
 use crate::reader::Reader;
 use crate::{FileSummary, Input, Location, Message};
 
+/// The format of a file that the broker reads, and not compose.
+pub(super) const PROPERTIES: &str = "properties";
+
 /// Loads a file that the line `reference` names, and lists it as `format`; `None` if the file does not exist.
 pub(super) fn load(
     path: &Path,
@@ -15,7 +18,8 @@ pub(super) fn load(
 ) -> Result<Option<Rc<Input>>, Message> {
     let shown = path.display().to_string();
     let unreadable = |reason| Message::new(reference.clone(), format!("cannot read {shown}: {reason}"));
-    let Some(text) = reader.files.read(path).map_err(unreadable)? else { return Ok(None) };
+    let text = if format == PROPERTIES { reader.files.read(path) } else { reader.files.read_utf_8(path) };
+    let Some(text) = text.map_err(unreadable)? else { return Ok(None) };
     if reader.summaries.iter().all(|summary| summary.path != shown) {
         reader.summaries.push(FileSummary { path: shown, format });
     }

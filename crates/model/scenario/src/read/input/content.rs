@@ -29,7 +29,7 @@ pub(crate) fn content(
         }
         _ => Err(Problem::new(format!("`{key}` must be the path of a file, not {}", item.type_name()))),
     };
-    let text = report.check(item.span, text)?.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = report.check(item.span, text)?.replace("\r\n", "\n").replace('\r', "\n");
     let too_large = || Problem::new(format!("`{key}` must have at most {}", Size(limits::INPUT_FILE_BYTES)));
     report.check(item.span, (text.len() as u64 <= limits::INPUT_FILE_BYTES).then_some(text).ok_or_else(too_large))
 }

@@ -44,6 +44,10 @@ impl Files for WithContents<'_> {
     fn read(&self, path: &Path) -> Result<Option<String>, String> {
         if self.files.contains_key(path) { self.files.read(path) } else { self.machine.read(path) }
     }
+
+    fn read_utf_8(&self, path: &Path) -> Result<Option<String>, String> {
+        if self.files.contains_key(path) { self.files.read(path) } else { self.machine.read_utf_8(path) }
+    }
 }
 
 impl Machine for WithContents<'_> {
