@@ -186,11 +186,10 @@ pub fn describe_attempt(attempt: &Attempt) -> String {
 /// The end of a sentence that has the beginning of a body, on one line.
 pub(crate) fn quote(body: &[u8]) -> String {
     let text = String::from_utf8_lossy(body).split_whitespace().collect::<Vec<_>>().join(" ");
-    let start: String = text.chars().take(MAX_QUOTED_CHARACTERS).collect();
-    match start.len() {
-        0 => " without a body".to_owned(),
-        length => format!(" with `{}{}`", state::one_line(&start), if length < text.len() { "…" } else { "" }),
+    if text.is_empty() {
+        return " without a body".to_owned();
     }
+    format!(" with `{}`", state::one_line(&strings::shorten(&text, MAX_QUOTED_CHARACTERS, "…")))
 }
 
 #[cfg(test)]

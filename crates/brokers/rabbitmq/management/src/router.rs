@@ -247,7 +247,7 @@ fn decode(text: &str) -> Result<String, Response> {
 }
 
 fn shorten(text: &str) -> String {
-    text.chars().take(MAX_LOGGED_LENGTH).collect()
+    strings::shorten(text, MAX_LOGGED_LENGTH, "")
 }
 
 fn authorize(call: &Call, role: Role) -> Result<(), Response> {

@@ -75,8 +75,7 @@ impl<'a> FollowedInput<'a> {
 
 /// Cuts a long text, and marks the cut.
 pub fn shorten(text: &str) -> String {
-    let ellipsis = if text.chars().count() > MAX_TEXT_CHARS { "..." } else { "" };
-    text.chars().take(MAX_TEXT_CHARS).chain(ellipsis.chars()).collect()
+    strings::shorten(text, MAX_TEXT_CHARS, "...")
 }
 
 /// Prefers an input with the same requests before its acknowledgement. Inputs of another kind may take another way through the

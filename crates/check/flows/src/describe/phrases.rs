@@ -64,8 +64,7 @@ pub fn quote(bytes: &[u8]) -> String {
         Ok(text) if !text.contains(state::is_unprintable) => text.to_owned(),
         _ => bytes.escape_ascii().to_string(),
     };
-    let ellipsis = if text.chars().count() > MAX_QUOTED { "..." } else { "" };
-    format!("`{}{ellipsis}`", text.chars().take(MAX_QUOTED).collect::<String>())
+    format!("`{}`", strings::shorten(&text, MAX_QUOTED, "..."))
 }
 
 pub fn count(count: usize, noun: &str) -> String {

@@ -72,9 +72,5 @@ fn format_frame(info: &FrameInfo) -> String {
 /// Shortens a record's text to one line of limited length.
 pub(crate) fn truncate_text(text: &str) -> String {
     const MAX_CHARS: usize = 60;
-    let mut truncated: String = text.chars().take(MAX_CHARS).map(|c| if c.is_control() { ' ' } else { c }).collect();
-    if text.chars().nth(MAX_CHARS).is_some() {
-        truncated.push('\u{2026}');
-    }
-    truncated
+    strings::shorten(text, MAX_CHARS, "\u{2026}").replace(char::is_control, " ")
 }

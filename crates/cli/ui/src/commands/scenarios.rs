@@ -71,7 +71,8 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         }
         for (name, description) in rows {
             let line = format!("{name:<NAME_WIDTH$} {description}");
-            let line = if arguments.wide { line } else { shorten(&line) };
+            let width = if arguments.wide { usize::MAX } else { state::SCREEN_WIDTH.into() };
+            let line = console::truncate_str(&line, width, "...");
             writeln!(out, "{}", state::one_line(&line))?;
         }
     }
@@ -79,15 +80,6 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         writeln!(out, "\n`odradek view NAME` shows one. --all adds the historical bugs and Odradek's own tests.")?;
     }
     Ok(status)
-}
-
-/// Cuts a line that is wider than the screen.
-fn shorten(line: &str) -> String {
-    let width = usize::from(state::SCREEN_WIDTH);
-    match line.chars().count() > width {
-        true => line.chars().take(width - 3).chain("...".chars()).collect(),
-        false => line.to_owned(),
-    }
 }
 
 /// Returns a file's path below `root` without its extension, such as `hazards/slow-poll`.

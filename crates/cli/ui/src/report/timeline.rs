@@ -1,5 +1,6 @@
 //! Draws the lanes of a run as inline SVG.
 
+use console::truncate_str;
 use figures::text::format_time;
 use maud::{Markup, html};
 
@@ -30,7 +31,7 @@ pub fn render(lanes: &Lanes) -> Markup {
             }
             @for (row, lane) in lanes.lanes.iter().enumerate() {
                 @let y = row_top(row);
-                text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (truncate(&lane.name, 24)) }
+                text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (truncate_str(&lane.name, 24, "…")) }
                 @if let Some(chart) = &lane.chart {
                     (chart.render(LABEL_WIDTH, y, WIDTH))
                 } @else {
@@ -74,7 +75,8 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
 
 /// Fits a bar's label: `broker-1 (epoch 2)` loses its remark, and `no leader` becomes `none`.
 fn shorten(bar: &Bar, max_chars: usize) -> String {
-    truncate(if bar.text.chars().count() > max_chars { &bar.short_text } else { &bar.text }, max_chars)
+    let text = if bar.text.chars().count() > max_chars { &bar.short_text } else { &bar.text };
+    truncate_str(text, max_chars, "…").into_owned()
 }
 
 fn rounded(coordinate: f64) -> String {
@@ -87,14 +89,6 @@ fn ticks(end: u64) -> Vec<u64> {
     let steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600, 7_200, 36_000, 86_400];
     let step = steps.into_iter().map(|step| step * second).find(|step| end / step <= 12).unwrap_or(end.max(1));
     (0..=end / step).map(|tick| tick * step).collect()
-}
-
-fn truncate(text: &str, max_chars: usize) -> String {
-    if text.chars().count() <= max_chars {
-        text.to_owned()
-    } else {
-        text.chars().take(max_chars.saturating_sub(1)).collect::<String>() + "…"
-    }
 }
 
 #[cfg(test)]

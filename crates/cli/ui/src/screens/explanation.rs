@@ -114,19 +114,7 @@ fn add_line_of_code(screen: &mut Screen, prefix: &str, line: &Line) {
 /// Cuts a text to a width, but keeps enough to recognise it.
 fn shorten(text: &str, room: usize) -> String {
     const MIN_WIDTH: usize = 30;
-    let room = room.max(MIN_WIDTH);
-    if width(text) <= room {
-        return text.to_owned();
-    }
-    let mut short = String::new();
-    for character in text.chars() {
-        short.push(character);
-        if width(&short) + 3 > room {
-            short.pop();
-            break;
-        }
-    }
-    short + "..."
+    console::truncate_str(&one_line(text), room.max(MIN_WIDTH), "...").into_owned()
 }
 
 pub fn width(text: &str) -> usize {

@@ -143,11 +143,12 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     let first_error = earlier.iter().find(|line| has_no_output && state::is_error_line(&line.text));
     let mut shown = Vec::from_iter(mentions.filter(|line| Some(*line) != first_error).chain(first_error));
     shown.sort_by_key(|line| line.at);
-    let mut chosen: Vec<String> = shown.into_iter().map(|line| shorten(line.to_string())).collect();
+    let mut chosen: Vec<String> =
+        shown.into_iter().map(|line| strings::shorten(&line.to_string(), MAX_CHARS, "...")).collect();
     if !chosen.is_empty() {
         chosen.push(format!("{:>8}", "..."));
     }
-    chosen.extend(last.iter().map(|line| shorten(line.to_string())));
+    chosen.extend(last.iter().map(|line| strings::shorten(&line.to_string(), MAX_CHARS, "...")));
     chosen
 }
 
@@ -165,13 +166,6 @@ fn has_word(text: &str, word: &str) -> bool {
         !text[..at].ends_with(char::is_alphanumeric) && !text[at + word.len()..].starts_with(char::is_alphanumeric)
     };
     !word.is_empty() && text.match_indices(word).any(is_whole)
-}
-
-fn shorten(line: String) -> String {
-    match line.char_indices().nth(MAX_CHARS) {
-        Some((end, _)) => format!("{}...", &line[..end]),
-        None => line,
-    }
 }
 
 #[cfg(test)]
