@@ -1,4 +1,6 @@
 //! Splits a command into words as Bash would. No shell runs, so a variable or a substitution is an error.
+//!
+//! `shlex` would silently misread those, and also the `$'...'` that browsers write for "Copy as cURL".
 
 use std::iter::Peekable;
 use std::str::Chars;

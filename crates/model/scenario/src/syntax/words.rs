@@ -8,51 +8,61 @@ use plan::Problem;
 /// gets `exec` there, since a shell does not pass SIGTERM on to its child.
 ///
 /// # Errors
-/// If the line has no word, or a quote is not closed.
+/// If the line has no word, a quote is not closed, or a backslash ends it.
 pub fn split_command(line: &str) -> Result<Vec<String>, Problem> {
-    let unclosed = |quote| Problem::new(format!("the command has a {quote} that is not closed"));
-    let (mut words, mut word, mut needs_shell) = (Vec::new(), None::<String>, false);
     let line = line.trim();
-    // `command` is the rest of the line from the first word that assigns no variable.
-    let (mut command, mut is_single, mut previous) = (None, true, ' ');
-    let mut characters = line.chars();
-    while let (rest, Some(character)) = (characters.as_str(), characters.next()) {
-        if word.is_none() && !character.is_whitespace() && !is_assignment(rest) {
+    if let Some(script) = shell_script(line)? {
+        return Ok(vec!["sh".into(), "-c".into(), script]);
+    }
+    let words = shlex::split(line).ok_or_else(|| Problem::new("the command ends with a backslash"))?;
+    if words.first().is_none_or(String::is_empty) {
+        return Err(Problem::new("the command is empty"));
+    }
+    Ok(words)
+}
+
+/// The script for `sh -c`; `None` if the line has only words.
+fn shell_script(line: &str) -> Result<Option<String>, Problem> {
+    let mut needs_shell = false;
+    let mut is_single = true;
+    let mut is_first_word = true;
+    let mut begins_word = true;
+    // The rest of the line from the first word that assigns no variable.
+    let mut command = None;
+    let mut quote = None;
+    let mut characters = line.char_indices();
+    while let Some((index, character)) = characters.next() {
+        let (before, rest) = line.split_at(index);
+        if begins_word && !character.is_whitespace() && !is_assignment(rest) {
             command.get_or_insert(rest);
         }
-        let is_redirection = character == '&' && matches!(previous, '<' | '>');
-        // An expansion such as `${A:-b c}` can hide the end of an assignment.
-        let hides_end =
-            command.is_none() && character == '{' && rest.split('}').next().is_some_and(|it| it.contains(' '));
-        is_single &= !hides_end && (is_redirection || !"|&;()`\n".contains(character));
-        previous = character;
-        match character {
-            ' ' | '\t' => words.extend(word.take()),
-            '\\' => word.get_or_insert_default().push(characters.next().unwrap_or('\\')),
-            '\'' | '"' => {
-                let word = word.get_or_insert_default();
-                needs_shell |= read_quoted(&mut characters, character, word).ok_or_else(|| unclosed(character))?;
-            }
-            _ => {
-                let starts_word = word.is_none() && matches!(character, '~' | '#');
-                let assigns_variable = character == '=' && words.is_empty();
-                needs_shell |= starts_word || assigns_variable || "|&;<>()$`*?\n".contains(character);
-                word.get_or_insert_default().push(character);
-            }
+        match (quote, character) {
+            (None | Some('"'), '\\') => needs_shell |= matches!(characters.next(), Some((_, '\n'))),
+            (None, '\'' | '"') => quote = Some(character),
+            (Some('"'), '$' | '`') => needs_shell = true,
+            (Some(_), _) => _ = quote.take_if(|quote| *quote == character),
+            (None, '&') if before.ends_with(['<', '>']) => needs_shell = true,
+            (None, '|' | '&' | ';' | '(' | ')' | '`' | '\n') => (needs_shell, is_single) = (true, false),
+            (None, '<' | '>' | '$' | '*' | '?') => needs_shell = true,
+            (None, '~' | '#') => needs_shell |= begins_word,
+            (None, '=') => needs_shell |= is_first_word,
+            // An expansion such as `${A:-b c}` can hide the end of an assignment.
+            (None, '{') if command.is_none() => is_single &= !rest.split('}').next().unwrap_or(rest).contains(' '),
+            (None, _) => {}
         }
+        begins_word = quote.is_none() && matches!(character, ' ' | '\t');
+        is_first_word &= !begins_word;
     }
-    words.extend(word);
-    match words.first() {
-        _ if needs_shell => {
-            let script = match command.filter(|command| is_single && !is_built_in(command)) {
-                Some(command) => format!("{}exec {command}", &line[..line.len() - command.len()]),
-                None => line.into(),
-            };
-            Ok(vec!["sh".into(), "-c".into(), script])
-        }
-        Some(program) if !program.is_empty() => Ok(words),
-        _ => Err(Problem::new("the command is empty")),
+    if let Some(quote) = quote {
+        return Err(Problem::new(format!("the command has a {quote} that is not closed")));
     }
+    if !needs_shell {
+        return Ok(None);
+    }
+    Ok(Some(match command.filter(|command| is_single && !is_built_in(command)) {
+        Some(command) => format!("{}exec {command}", &line[..line.len() - command.len()]),
+        None => line.into(),
+    }))
 }
 
 /// Whether the text begins with `NAME=`.
@@ -63,25 +73,6 @@ fn is_assignment(text: &str) -> bool {
 /// Whether the shell itself runs the command, so that `exec` would not find it.
 fn is_built_in(command: &str) -> bool {
     matches!(command.split_whitespace().next(), Some("exec" | "eval" | "command" | "source" | "time" | "." | "!"))
-}
-
-/// Appends the text up to the closing quote to `word`. Returns whether a shell would expand a part of it, or `None` if
-/// the quote is not closed.
-fn read_quoted(characters: &mut std::str::Chars<'_>, quote: char, word: &mut String) -> Option<bool> {
-    let mut expands = false;
-    loop {
-        match characters.next()? {
-            character if character == quote => return Some(expands),
-            '\\' if quote == '"' => {
-                let escaped = characters.next()?;
-                word.extend((!"\"\\$`".contains(escaped)).then_some('\\').into_iter().chain([escaped]));
-            }
-            character => {
-                expands |= quote == '"' && matches!(character, '$' | '`');
-                word.push(character);
-            }
-        }
-    }
 }
 
 #[cfg(test)]
@@ -109,6 +100,7 @@ mod tests {
             "exec ./run > log 2>&1",
             "exec ./run \"$HOME\" 'a; b'",
             "exec ~/run",
+            "exec ./run \\\n  --port=1",
         ] {
             assert_eq!(split_command(&script.replace("exec ", "")).expect("the line is valid"), ["sh", "-c", script]);
         }

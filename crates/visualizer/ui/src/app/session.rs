@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use egui::{RichText, Ui};
 use egui_tiles::UiResponse;
+use results::shell_quote;
 use trace::Name;
 
 use crate::app::Settings;
@@ -193,15 +194,6 @@ pub(super) struct AppContext<'a> {
     pub failure: &'a mut Option<String>,
 }
 
-/// Quotes an argument for a POSIX shell.
-fn shell_quote(word: &str) -> String {
-    let is_safe = |c: char| c.is_alphanumeric() || "/._-:=+,@%".contains(c);
-    match !word.is_empty() && word.chars().all(is_safe) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
-    }
-}
-
 /// Paints the toolbar and the headline. A comparison has no `story`, because that describes only one of its runs.
 fn show_bars(scene: &Scene, story: Option<&Story>, ui: &mut Ui, commands: &mut Vec<Command>) {
     let frame = egui::Frame::NONE.fill(scene.tokens.panel).inner_margin(egui::Margin::symmetric(8, 6));
@@ -286,16 +278,5 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
 
     fn gap_width(&self, _: &egui::Style) -> f32 {
         3.0
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::shell_quote;
-
-    #[test]
-    fn a_path_with_spaces_or_quotes_is_quoted_as_one_argument() {
-        assert_eq!(shell_quote("runs/mail/1/trace.jsonl.zst"), "runs/mail/1/trace.jsonl.zst");
-        assert_eq!(shell_quote("it's mine"), r"'it'\''s mine'");
     }
 }

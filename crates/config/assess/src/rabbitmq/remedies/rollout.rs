@@ -4,6 +4,7 @@
 //! (`rabbit_definitions`). The Messaging Topology Operator refuses a change of a queue's type, flags or arguments.
 
 use deployment::rabbitmq::{Changed, Cluster};
+use results::shell_quote;
 
 use super::Target;
 use crate::Rollout;
@@ -28,7 +29,11 @@ pub(super) fn of_arguments(target: &Target<'_>, changed: &[Changed]) -> Rollout 
         steps.push(match is_resource {
             true => format!("Delete the resource of the policy {} with `kubectl delete`.", policy.name),
             false => {
-                let command = format!("rabbitmqctl {command} --vhost {} {}", word(&policy.vhost), word(&policy.name));
+                let command = format!(
+                    "rabbitmqctl {command} --vhost {} {}",
+                    shell_quote(&policy.vhost),
+                    shell_quote(&policy.name)
+                );
                 format!("Delete the policy, which an import leaves in place: `{command}`.")
             }
         });
@@ -144,13 +149,7 @@ fn names(target: &Target<'_>) -> (String, String) {
     let is_declared = first.origin.location().is_some();
     let has_one_vhost = is_declared && target.queues.iter().all(|queue| queue.vhost == first.vhost);
     (
-        if is_declared && target.queues.len() == 1 { word(&first.name) } else { "QUEUE".into() },
-        if has_one_vhost { word(&first.vhost) } else { "VHOST".into() },
+        if is_declared && target.queues.len() == 1 { shell_quote(&first.name) } else { "QUEUE".into() },
+        if has_one_vhost { shell_quote(&first.vhost) } else { "VHOST".into() },
     )
-}
-
-/// A name as one word of a shell.
-fn word(name: &str) -> String {
-    let is_plain = !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || "._-/:".contains(it));
-    if is_plain { name.into() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }
