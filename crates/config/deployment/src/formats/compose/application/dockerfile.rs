@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use parse_dockerfile::{AddInstruction, Command, CopyInstruction, Flag, Instruction, Source, UnescapedString};
+
 use crate::formats::compose::variables::{UNKNOWN, Variables};
 use crate::paths::join;
 use crate::{Location, Options};
 
 /// The maximum number of instructions. Each stage copies its base, so the work grows with their square.
-pub(super) const MAX_INSTRUCTIONS: usize = 1000;
+const MAX_INSTRUCTIONS: usize = 1000;
 
 /// The base images whose entry point is a runtime, so that `CMD` has only its arguments.
 const ENTRY_POINTS: [(&str, &str); 4] = [
@@ -47,30 +49,33 @@ pub(super) struct Copy {
     pub target: PathBuf,
 }
 
-/// Returns the stages; `None` if there are too many instructions. `arguments` are the values of `ARG`.
-pub(super) fn parse(text: &str, arguments: &BTreeMap<String, String>) -> Option<Vec<Stage>> {
-    let instructions = Some(instructions(text)).filter(|all| all.len() <= MAX_INSTRUCTIONS)?;
+/// Returns the stages. `arguments` are the values of `ARG`. An error completes the sentence that begins with the file's name.
+pub(super) fn parse(text: &str, arguments: &BTreeMap<String, String>) -> Result<Vec<Stage>, String> {
+    let file = parse_dockerfile::parse(text).map_err(|error| format!("is invalid: {error}"))?;
+    if file.instructions.len() > MAX_INSTRUCTIONS {
+        return Err(format!("exceeds the limit of {MAX_INSTRUCTIONS} instructions"));
+    }
     let (mut stages, mut declared) = (Vec::<Stage>::new(), BTreeMap::new());
-    for (keyword, rest) in instructions {
-        let env = stages.last().map(|stage| stage.env.clone()).unwrap_or_default();
-        let words = expand(&rest, &declared, env);
-        match (&*keyword, stages.split_last_mut()) {
-            ("ARG", _) => declared.extend(words.iter().filter_map(|word| {
+    for instruction in &file.instructions {
+        let variables = stages.last().map(|stage| stage.env.clone()).unwrap_or_default();
+        let scope = Options { environment: declared.clone(), variables, ..Options::default() };
+        match (instruction, stages.split_last_mut()) {
+            (Instruction::Arg(arg), _) => declared.extend(expand(&arg.arguments, &scope).iter().filter_map(|word| {
                 let (name, default) = word.split_once('=').map_or((&**word, None), |(name, it)| (name, Some(it)));
                 Some((name.to_owned(), arguments.get(name).map(String::as_str).or(default)?.to_owned()))
             })),
-            ("FROM", _) => {
-                let mut words = words.into_iter().filter(|word| !word.starts_with("--"));
-                let (base, name) = (words.next().unwrap_or_default(), words.nth(1).unwrap_or_default().to_lowercase());
+            (Instruction::From(from), _) => {
+                let base = expand(&from.image, &scope).join(" ");
+                let name = from.as_.as_ref().map(|(_, name)| name.value.to_lowercase()).unwrap_or_default();
                 let parent =
                     stages.iter().rfind(|stage| !base.is_empty() && stage.name == base.to_lowercase()).cloned();
                 stages.push(Stage { name, has_own_command: false, ..parent.unwrap_or_else(|| Stage::of_image(base)) });
             }
-            (_, Some((stage, earlier))) => stage.apply(&keyword, &rest, words, earlier),
+            (_, Some((stage, earlier))) => stage.apply(instruction, &scope, earlier),
             (_, None) => {}
         }
     }
-    Some(stages)
+    Ok(stages)
 }
 
 impl Stage {
@@ -80,79 +85,77 @@ impl Stage {
         Stage { base, workdir: "/".into(), entrypoint, ..Stage::default() }
     }
 
-    fn apply(&mut self, keyword: &str, rest: &str, words: Vec<String>, earlier: &[Stage]) {
-        match keyword {
-            "WORKDIR" => self.workdir = join(&self.workdir, words.join(" ")),
-            "ENV" => match words.split_first() {
-                Some((name, value)) if !name.contains('=') => _ = self.env.insert(name.clone(), value.join(" ")),
-                _ => {
+    fn apply(&mut self, instruction: &Instruction<'_>, scope: &Options, earlier: &[Stage]) {
+        match instruction {
+            Instruction::Workdir(it) => self.workdir = join(&self.workdir, expand(&it.arguments, scope).join(" ")),
+            Instruction::Env(it) => match &expand(&it.arguments, scope)[..] {
+                [name, value @ ..] if !name.contains('=') => _ = self.env.insert(name.clone(), value.join(" ")),
+                words => {
                     let pairs = words.iter().filter_map(|word| word.split_once('='));
                     self.env.extend(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
                 }
             },
-            "COPY" | "ADD" => self.copy(&words, earlier),
-            "EXPOSE" => self.exposed.extend(words),
-            "CMD" => (self.command, self.has_own_command) = (command(rest), true),
-            "ENTRYPOINT" => {
-                (self.entrypoint, self.is_shell_entrypoint) = (command(rest), list(rest).is_none());
+            Instruction::Copy(CopyInstruction { options, src, dest, .. })
+            | Instruction::Add(AddInstruction { options, src, dest, .. }) => {
+                self.copy(options, src, dest, scope, earlier)
+            }
+            Instruction::Expose(it) => self.exposed.extend(it.arguments.iter().flat_map(|port| expand(port, scope))),
+            Instruction::Cmd(it) => (self.command, self.has_own_command) = (command(&it.arguments), true),
+            Instruction::Entrypoint(it) => {
+                self.entrypoint = command(&it.arguments);
+                self.is_shell_entrypoint = matches!(it.arguments, Command::Shell(_));
                 self.command.retain(|_| self.has_own_command);
             }
             _ => {}
         }
     }
 
-    fn copy(&mut self, words: &[String], earlier: &[Stage]) {
-        let from = words.iter().find_map(|word| word.strip_prefix("--from=")).map(str::to_lowercase);
+    fn copy(
+        &mut self,
+        flags: &[Flag<'_>],
+        sources: &[Source<'_>],
+        target: &UnescapedString<'_>,
+        scope: &Options,
+        earlier: &[Stage],
+    ) {
+        let from = flags.iter().find(|flag| flag.name.value == "from").and_then(|flag| flag.value.as_ref());
+        let from = from.map(|name| expand(name, scope).join(" ").to_lowercase());
         let index = |name: &String| earlier.iter().rposition(|it| it.name == *name).or_else(|| name.parse().ok());
         let stage = from.as_ref().and_then(index).filter(|index| *index < earlier.len());
-        let paths: Vec<&String> = words.iter().filter(|word| !word.starts_with("--")).collect();
         // The files of another image are not on this machine.
-        let Some((target, sources)) = paths.split_last().filter(|_| from.is_some() == stage.is_some()) else { return };
-        let target = join(&self.workdir, target);
-        let copy = |source| Copy { stage, source: join(Path::new("/"), source), target: target.clone() };
-        self.copies.extend(sources.iter().take(100).map(copy));
+        if from.is_some() && stage.is_none() {
+            return;
+        }
+        let target = join(&self.workdir, expand(target, scope).join(" "));
+        for source in sources.iter().take(100) {
+            if let Source::Path(path) = source {
+                let source = join(Path::new("/"), expand(path, scope).join(" "));
+                self.copies.push(Copy { stage, source, target: target.clone() });
+            }
+        }
     }
 }
 
-/// Each instruction's keyword in upper case, and the rest of its lines.
-fn instructions(text: &str) -> Vec<(String, String)> {
-    let (mut all, mut current) = (Vec::new(), String::new());
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    while let Some(line) = lines.next() {
-        current += line.strip_suffix('\\').unwrap_or(line);
-        if line.ends_with('\\') {
-            continue;
+fn command(command: &Command<'_>) -> Vec<String> {
+    match command {
+        Command::Exec(words) => words.value.iter().map(|word| word.value.to_string()).collect(),
+        Command::Shell(script) => {
+            // The parser leaves the continuations of a script, and the comments between them.
+            let lines = script.value.lines().map(str::trim).filter(|line| !line.starts_with('#'));
+            vec!["sh".into(), "-c".into(), lines.map(|line| line.strip_suffix('\\').unwrap_or(line)).collect()]
         }
-        let instruction = std::mem::take(&mut current);
-        let (keyword, rest) = instruction.split_once(char::is_whitespace).unwrap_or((&instruction, ""));
-        let here_document = rest.split_whitespace().find_map(|word| word.strip_prefix("<<"));
-        if let Some(end) = here_document.map(|word| word.trim_matches(['-', '"', '\''])).filter(|end| !end.is_empty()) {
-            lines.find(|line| *line == end);
-        }
-        all.push((keyword.to_uppercase(), rest.trim().to_owned()));
+        _ => vec![UNKNOWN.into()],
     }
-    all
 }
 
-fn list(text: &str) -> Option<Vec<String>> {
-    serde_json::from_str(text).ok()
-}
-
-fn command(text: &str) -> Vec<String> {
-    list(text).unwrap_or_else(|| vec!["sh".into(), "-c".into(), text.into()])
-}
-
-/// The words of an instruction, with its variables replaced. One without a value becomes [`UNKNOWN`].
-fn expand(text: &str, arguments: &BTreeMap<String, String>, env: BTreeMap<String, String>) -> Vec<String> {
-    let start = text.find('[').filter(|start| text[..*start].split_whitespace().all(|word| word.starts_with("--")));
-    let listed = start.and_then(|start| Some([shlex::split(&text[..start])?, list(&text[start..])?].concat()));
-    let words = listed.or_else(|| shlex::split(text)).unwrap_or_else(|| vec![UNKNOWN.into()]);
-    if !text.contains('$') {
+/// The words of an argument, with its variables replaced. One without a value becomes [`UNKNOWN`].
+fn expand(text: &UnescapedString<'_>, scope: &Options) -> Vec<String> {
+    let words = shlex::split(&text.value).unwrap_or_else(|| vec![UNKNOWN.into()]);
+    if !text.value.contains('$') {
         return words;
     }
     let location = Location { file: "".into(), line: 1 };
-    let options = Options { environment: arguments.clone(), variables: env, ..Options::default() };
-    let variables = Variables::of_process(&options, &location);
+    let variables = Variables::of_process(scope, &location);
     words.iter().map(|word| variables.interpolate(word, &location).value).collect()
 }
 
@@ -167,7 +170,7 @@ mod tests {
     fn a_stage_inherits_from_its_base_and_expands_arguments() {
         let text = "ARG V=3\nFROM python:$V as Base\nworkdir /srv\nENV A=1 \\\n # note\n B=\"x y\"\nENV C two words\n\
                     RUN <<EOF\nCMD wrong\nEOF\nFROM base\nWORKDIR app\nCOPY --chown=1 [\"a b\", \"./\"]\nCMD [\"run\"]";
-        let stages = parse(text, &[("V".to_owned(), "3.12".to_owned())].into()).expect("the file is short");
+        let stages = parse(text, &[("V".to_owned(), "3.12".to_owned())].into()).expect("the file is valid");
         let Stage { base, workdir, env, copies, command, .. } = &stages[1];
         assert_eq!(
             (&**base, &**workdir, &command[..]),
@@ -178,6 +181,14 @@ mod tests {
         assert!(stages[0].command.is_empty());
     }
 
+    #[test]
+    fn a_continued_command_is_one_line_and_an_unknown_instruction_is_an_error() {
+        let stages = parse("FROM a\nCMD run \\\n  # note\n  --fast\n", &BTreeMap::new()).expect("the file is valid");
+        assert_eq!(stages[0].command, ["sh", "-c", "run --fast"]);
+        let error = parse("FROM a\nCOPPY . .\n", &BTreeMap::new()).unwrap_err();
+        assert!(error.starts_with("is invalid") && error.contains("line 2"), "{error}");
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig { cases: 200, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
@@ -186,7 +197,7 @@ mod tests {
             text in "((FROM|COPY|ENV|ARG|CMD|WORKDIR)( (--from=[a01]|as|\
                      a|é|a=\\$a|\\$\\{|\\[|\"|<<a|\\\\|\\.\\.)){0,4}\n){0,9}"
         ) {
-            for (index, stage) in parse(&text, &BTreeMap::new()).expect("the file is short").iter().enumerate() {
+            for (index, stage) in parse(&format!("FROM a\n{text}"), &BTreeMap::new()).iter().flatten().enumerate() {
                 prop_assert!(stage.copies.iter().all(|copy| copy.stage.is_none_or(|from| from < index)));
             }
         }

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use super::dockerfile::{self, Copy, MAX_INSTRUCTIONS, Stage};
+use super::dockerfile::{self, Copy, Stage};
 use crate::application::{EntryKind, Machine};
 use crate::formats::compose::mounts::Source;
 use crate::formats::compose::project::Context;
@@ -48,8 +48,8 @@ impl<'a> FileSystem<'a> {
         let path = join(&context, field("dockerfile").as_deref().unwrap_or("Dockerfile"));
         let read = |text: Option<String>| {
             let text = text.ok_or_else(|| format!("{} does not exist", path.display()))?;
-            let too_long = || format!("{} exceeds the limit of {MAX_INSTRUCTIONS} instructions", path.display());
-            dockerfile::parse(&text, &builds.iter().flat_map(build_arguments).collect()).ok_or_else(too_long)
+            let stages = dockerfile::parse(&text, &builds.iter().flat_map(build_arguments).collect());
+            stages.map_err(|problem| format!("{} {problem}", path.display()))
         };
         let (stages, problem) = match field("dockerfile_inline").map_or_else(|| machine.read(&path), |it| Ok(Some(it)))
         {
