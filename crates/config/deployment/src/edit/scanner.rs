@@ -16,9 +16,9 @@ pub(super) fn scan(layout: &mut Layout<'_>, source: &str, host: Option<Id>) -> O
     let position = host.map_or(0, |host| layout.text.line_end(layout.values[host].range.start));
     let events = |text: &str| {
         let events = Parser::new_from_str(text).map(|it| it.map(|(event, span)| (owned(event), span.start.line())));
-        events.collect::<Result<Vec<_>, _>>().map_err(|error| error.info().to_owned())
+        events.collect::<Result<Vec<_>, _>>()
     };
-    let parse = |text: &str| repair::parse(text, events, String::as_str);
+    let parse = |text: &str| repair::parse(text, events);
     // Maven replaces `@name@` before Spring parses the file, and YAML allows no `@` at the start of a value.
     let events = parse(source).or_else(|_| parse(&source.replace('@', "_"))).ok()?;
     let text = layout.text.all;

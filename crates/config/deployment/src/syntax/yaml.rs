@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
+use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Tag};
 
 use crate::syntax::repair;
 use crate::{Input, Location, Message};
@@ -131,12 +131,15 @@ struct OpenCollection {
 
 /// Parses a file, and returns its documents that are not empty.
 pub(crate) fn parse(input: &Input) -> Result<Vec<Node>, Message> {
-    let help = "correct the commas, quotes or brackets in this line or just before it";
-    let result = repair::parse(&input.text, |text| parse_text(input, text), |error| &error.text);
-    result.map_err(|error| match error.text.strip_prefix("invalid YAML").filter(|_| repair::is_json(&input.text)) {
-        Some(reason) => Message::new(error.location.clone(), format!("invalid JSON{reason}")).help(help),
-        None => error,
-    })
+    let (syntax, help) = if repair::is_json(&input.text) {
+        ("JSON", "correct the commas, quotes or brackets in this line or just before it")
+    } else {
+        ("YAML", "correct the indentation, quotes or brackets in this line or just before it")
+    };
+    let invalid = |error: ScanError| {
+        Message::new(input.at(error.marker().line()), format!("invalid {syntax}: {}", error.info())).help(help)
+    };
+    repair::parse(&input.text, |text| parse_text(input, text, &invalid))
 }
 
 /// Whether a scalar is null.
@@ -144,7 +147,7 @@ pub(crate) fn is_null(text: &str, style: ScalarStyle) -> bool {
     style == ScalarStyle::Plain && matches!(text, "" | "~" | "null" | "Null" | "NULL")
 }
 
-fn parse_text(input: &Input, text: &str) -> Result<Vec<Node>, Message> {
+fn parse_text(input: &Input, text: &str, invalid: &dyn Fn(ScanError) -> Message) -> Result<Vec<Node>, Message> {
     let file = input.at(1).file;
     let at = |line| Location { file: file.clone(), line };
     let suffix = |tag: Option<&Tag>| tag.map(|tag| Rc::from(tag.suffix.as_str()));
@@ -152,10 +155,7 @@ fn parse_text(input: &Input, text: &str) -> Result<Vec<Node>, Message> {
     let (mut expanded_size, mut last_address) = (0, Address::default());
     let mut lines = (1..).zip(text.lines());
     for event in Parser::new_from_str(text) {
-        let (event, span) = event.map_err(|it| {
-            let help = "correct the indentation, quotes or brackets in this line or just before it";
-            Message::new(at(it.marker().line()), format!("invalid YAML: {}", it.info())).help(help)
-        })?;
+        let (event, span) = event.map_err(invalid)?;
         let location = at(span.start.line());
         let is_map = matches!(event, Event::MappingStart(..));
         let (mut node, anchor): (Node, usize) = match event {

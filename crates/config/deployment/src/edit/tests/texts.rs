@@ -165,6 +165,15 @@ fn twenty_thousand_edits_of_one_line_are_applied_together() {
 }
 
 #[test]
+fn only_brackets_that_close_a_list_or_map_are_indented() {
+    let text = "a:\n  script: |\n    f() {\n    }\n  list: [\n    { b: 1 },\n  ]\n  map: {\n    c: [\n      2\n    ]\n  } # end\n";
+    let documents = yaml::parse(&input(text)).unwrap();
+    assert_eq!(documents[0].path(&["a", "script"]).unwrap().text(), Some("f() {\n}\n"));
+    assert_eq!(documents[0].path(&["a", "map", "c"]).unwrap().items()[0].text(), Some("2"));
+    assert_eq!(yaml::parse(&input("a: b\n}\n")).unwrap_err().location.line, 2);
+}
+
+#[test]
 fn json_has_its_surrogates_joined_and_its_errors_named() {
     let root = last_document(r#"{"a": "\ud83d\udce6 \uD55C \\ud83d \ud83d"}"#);
     assert_eq!(root.get("a").unwrap().text(), Some("\u{1F4E6} \u{D55C} \\ud83d \u{FFFD}"));
