@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use super::dockerfile::{self, Copy, Stage};
 use crate::application::{EntryKind, Machine};
@@ -92,12 +92,7 @@ impl<'a> FileSystem<'a> {
     /// The file or folder at a path of the container, as the command sees it from [`FileSystem::dir`].
     pub fn locate(&self, path: &str) -> Option<String> {
         let (found, dir) = (self.find(&join(&self.workdir, path), &|_| true)?, self.dir());
-        let common = dir.components().zip(found.components()).take_while(|(left, right)| left == right).count();
-        let up = dir.components().skip(common).map(|part| matches!(part, Component::Normal(_)).then_some(".."));
-        let relative = match up.collect::<Option<PathBuf>>() {
-            Some(up) => up.join(found.components().skip(common).collect::<PathBuf>()),
-            None => Some(found).filter(|found| found.is_absolute())?,
-        };
+        let relative = pathdiff::diff_paths(found, dir)?;
         let text = relative.components().collect::<PathBuf>().display().to_string();
         Some(if text.is_empty() { ".".to_owned() } else { text })
     }
