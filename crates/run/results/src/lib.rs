@@ -8,6 +8,7 @@ pub mod json;
 mod key;
 pub mod page;
 pub mod programs;
+mod progress;
 mod rabbitmq;
 mod shell;
 pub mod sweep;
@@ -16,5 +17,6 @@ pub mod variants;
 mod verdict_file;
 
 pub use self::key::Key;
+pub use self::progress::ProgressLine;
 pub use self::shell::shell_quote;
 pub use self::verdict_file::VerdictFile;

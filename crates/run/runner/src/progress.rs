@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use plan::Plan;
+use results::ProgressLine;
 
 use crate::Reached;
 
@@ -12,6 +13,8 @@ use crate::Reached;
 const DEFAULT_INTERVAL_SECONDS: u64 = 10;
 /// Overrides the interval. The visualizer shortens it and shows the last line.
 const INTERVAL_ENV: &str = "ODRADEK_PROGRESS_SECONDS";
+/// If set, each line is a [`ProgressLine`] as JSON.
+const JSON_ENV: &str = "ODRADEK_PROGRESS_JSON";
 
 /// Returns the interval between plain progress lines.
 pub fn interval() -> Duration {
@@ -44,9 +47,19 @@ impl LineThrottle {
 
     /// Prints the line if the interval has passed.
     pub fn print(&mut self, line: impl FnOnce() -> String) {
-        if self.last.elapsed() >= self.interval {
-            self.last = Instant::now();
-            errln!("{}", line());
+        self.print_with_fraction(None, line);
+    }
+
+    fn print_with_fraction(&mut self, fraction: Option<f32>, line: impl FnOnce() -> String) {
+        if self.last.elapsed() < self.interval {
+            return;
+        }
+        self.last = Instant::now();
+        let progress = line();
+        if std::env::var_os(JSON_ENV).is_some() {
+            errln!("{}", serde_json::json!(ProgressLine { progress, fraction }));
+        } else {
+            errln!("{progress}");
         }
     }
 }
@@ -199,7 +212,11 @@ impl RunProgress {
             None if reached > end => {
                 self.throttle.print(|| format!("{label}: {reached} s {clock_label}, {end} s planned"))
             }
-            None => self.throttle.print(|| format!("{label}: {reached} s of {end} s {clock_label}")),
+            None => {
+                let fraction = reached as f32 / end.max(1) as f32;
+                self.throttle
+                    .print_with_fraction(Some(fraction), || format!("{label}: {reached} s of {end} s {clock_label}"))
+            }
         }
     }
 

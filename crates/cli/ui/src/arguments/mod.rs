@@ -262,6 +262,9 @@ pub struct Plan {
     /// Print the plan itself, as TOML that `run` accepts.
     #[arg(long)]
     pub toml: bool,
+    /// Print the scenario's name and its variants as JSON.
+    #[arg(long, conflicts_with = "toml")]
+    pub json: bool,
 }
 
 /// `odradek replay`
@@ -305,6 +308,9 @@ pub struct Scenarios {
     /// Print the full descriptions, instead of cutting them at the width of the screen.
     #[arg(long)]
     pub wide: bool,
+    /// Print a line of JSON for each scenario.
+    #[arg(long)]
+    pub json: bool,
 }
 
 /// `odradek explain`

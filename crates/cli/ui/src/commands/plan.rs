@@ -7,6 +7,7 @@ use plan::{Core, FaultKind, Trigger};
 use runner::error::CliError;
 use runner::{Status, shell_quote};
 use scenario::Scenario;
+use serde::Serialize;
 
 use super::several;
 use crate::arguments::Plan;
@@ -15,9 +16,10 @@ use crate::input;
 
 /// Prints the plan of a scenario, or of each one of a folder.
 pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
-    if arguments.toml && input::is_folder(&arguments.scenario) {
+    if (arguments.toml || arguments.json) && input::is_folder(&arguments.scenario) {
+        let option = if arguments.toml { "--toml" } else { "--json" };
         let folder = arguments.scenario.display();
-        return Err(CliError::input(format!("error: --toml prints one plan, but {folder} is a folder; name a file")));
+        return Err(CliError::input(format!("error: {option} prints one plan, but {folder} is a folder; name a file")));
     }
     several::for_each_file(&arguments.scenario, "are valid", &|path| print_file(arguments, path))
 }
@@ -25,6 +27,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
 /// Prints the plan's cluster, phases and faults, or its TOML. Prints each variant if they have no plan in common.
 fn print_file(arguments: &Plan, path: &Path) -> Result<Status, CliError> {
     let scenario = input::scenario(path, &arguments.changes, arguments.variant.as_deref())?;
+    let summary = summary(&scenario);
     let scenarios = match scenario.needs_variant() && !arguments.toml {
         true => scenario.variants.iter().map(|it| scenario.with_variant(&it.name)).collect::<Result<_, _>>()?,
         false => vec![scenario],
@@ -32,6 +35,10 @@ fn print_file(arguments: &Plan, path: &Path) -> Result<Status, CliError> {
     let plans = scenarios.iter().map(|it| input::resolve(it, arguments.seed, None)).collect::<Result<Vec<_>, _>>()?;
     input::warn(&plans);
     let mut out = crate::output::listing();
+    if arguments.json {
+        crate::output::write_json(&mut out, &summary)?;
+        return Ok(Status::Good);
+    }
     if arguments.toml {
         out.write_all(runner::secrets::stored_plan(&plans[0], None).as_bytes())?;
         return Ok(Status::Good);
@@ -43,8 +50,19 @@ fn print_file(arguments: &Plan, path: &Path) -> Result<Status, CliError> {
     Ok(Status::Good)
 }
 
-fn print_variants(out: &mut impl Write, scenario: &Scenario) -> std::io::Result<()> {
+/// A variant of a scenario, as the screen and the JSON list it.
+#[derive(Serialize)]
+struct ListedVariant {
+    name: String,
+    /// The settings that the variant changes.
+    changes: String,
+    /// Whether the variant was named, or runs if none is.
+    is_chosen: bool,
+}
+
+fn list_variants(scenario: &Scenario) -> Vec<ListedVariant> {
     let applied = scenario.variant().or(scenario.default_variant());
+    let mut listed = Vec::new();
     for (variant, (_, system)) in scenario.variants.iter().zip(scenario.variant_systems()) {
         let set: Vec<String> = variant.set.iter().map(|(path, value)| format!("{path} = {value}")).collect();
         let changes = match set.as_slice() {
@@ -53,10 +71,22 @@ fn print_variants(out: &mut impl Write, scenario: &Scenario) -> std::io::Result<
             [] => "as it stands".to_owned(),
             set => set.join(", "),
         };
-        let chosen = if applied == Some(&variant.name) { "  <- this one" } else { "" };
-        writeln!(out, "variant   {}: {changes}{chosen}", variant.name)?;
+        listed.push(ListedVariant { name: variant.name.clone(), changes, is_chosen: applied == Some(&variant.name) });
     }
-    if !scenario.variants.is_empty() && applied.is_none() {
+    listed
+}
+
+fn summary(scenario: &Scenario) -> serde_json::Value {
+    serde_json::json!({ "type": "plan", "scenario": scenario.name(), "variants": list_variants(scenario) })
+}
+
+fn print_variants(out: &mut impl Write, scenario: &Scenario) -> std::io::Result<()> {
+    let variants = list_variants(scenario);
+    for ListedVariant { name, changes, is_chosen } in &variants {
+        let chosen = if *is_chosen { "  <- this one" } else { "" };
+        writeln!(out, "variant   {name}: {changes}{chosen}")?;
+    }
+    if !variants.is_empty() && !variants.iter().any(|variant| variant.is_chosen) {
         writeln!(out, "          Below stands what they have in common; --variant V shows one of them.")?;
     }
     Ok(())

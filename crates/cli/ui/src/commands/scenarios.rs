@@ -56,7 +56,14 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         }
     }
     lessons.sort_by_key(|(name, _)| (!FIRST_LESSONS.contains(&name.as_str()), name.contains('/')));
-    // Scripts and the desktop app read one scenario from each line.
+    if arguments.json {
+        let mut out = output::stdout();
+        for (name, intent) in own.iter().chain(&lessons).chain(&internal) {
+            output::write_json(&mut out, &serde_json::json!({ "type": "scenario", "name": name, "intent": intent }))?;
+        }
+        return Ok(status);
+    }
+    // Scripts read one scenario from each line.
     let is_terminal = output::is_terminal();
     let sections = [
         ("Your scenarios", own),

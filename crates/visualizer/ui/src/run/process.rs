@@ -7,6 +7,8 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use results::ProgressLine;
+
 use super::{FinishedRun, Job};
 
 /// The path of `odradek`: next to this executable if it is there, and otherwise looked up on the `PATH`.
@@ -24,7 +26,9 @@ pub struct Running {
     pub ran: Vec<FinishedRun>,
     /// The last line of standard output that does not describe a run.
     pub answer: Option<String>,
-    /// The lines of standard error.
+    /// The last report of progress.
+    progress: Option<ProgressLine>,
+    /// The other lines of standard error.
     stderr_lines: Vec<String>,
     started_at: Instant,
     child: Child,
@@ -42,6 +46,7 @@ impl Running {
         command
             .args(&job.arguments)
             .env("ODRADEK_PROGRESS_SECONDS", "1")
+            .env("ODRADEK_PROGRESS_JSON", "1")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
@@ -62,6 +67,7 @@ impl Running {
             job,
             ran: Vec::new(),
             answer: None,
+            progress: None,
             stderr_lines: Vec::new(),
             started_at: Instant::now(),
             child,
@@ -70,16 +76,21 @@ impl Running {
         })
     }
 
-    /// The last line of standard error, which shows the progress.
+    /// The progress as text, or before any the last line of standard error.
     pub fn last_message(&self) -> Option<&str> {
-        self.stderr_lines.last().map(String::as_str)
+        self.progress.as_ref().map(|line| &line.progress).or(self.stderr_lines.last()).map(String::as_str)
     }
 
-    /// The share of a single run that is simulated, from a progress line such as `mail seed 1: 30 s of 120 s simulated`.
+    /// The share of a single run that is simulated.
     pub(crate) fn fraction(&self) -> Option<f32> {
-        let (_, progress) = self.last_message()?.rsplit_once(": ")?;
-        let (done, rest) = progress.split_once(" s of ")?;
-        Some(done.parse::<f32>().ok()? / rest.split(' ').next()?.parse::<f32>().ok()?.max(1.0))
+        self.progress.as_ref()?.fraction
+    }
+
+    fn handle_error_line(&mut self, line: String) {
+        match serde_json::from_str(&line) {
+            Ok(progress) => self.progress = Some(progress),
+            Err(_) => self.stderr_lines.push(line),
+        }
     }
 
     fn handle_line(&mut self, line: String) {
@@ -97,7 +108,7 @@ impl Running {
     /// Collects new output. Returns `None` while the process runs, and afterwards success or the error message.
     pub fn poll(&mut self) -> Option<Result<(), String>> {
         self.lines.try_iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_line(line));
-        self.stderr_lines.extend(self.errors.try_iter());
+        self.errors.try_iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_error_line(line));
         let status = match self.child.try_wait() {
             Ok(None) => return None,
             Ok(Some(status)) => status,
@@ -105,8 +116,8 @@ impl Running {
         };
         // Both channels close when the process exits.
         self.lines.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_line(line));
-        self.stderr_lines.extend(self.errors.iter());
-        // Skip the progress lines before the error.
+        self.errors.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_error_line(line));
+        // Skip the warnings before the error.
         let first = self.stderr_lines.iter().position(|line| line.starts_with("error:")).unwrap_or(0);
         let error_text = self.stderr_lines[first..].join("\n").trim().to_owned();
         // Exit status 1 means that a run failed, which is a valid result.
@@ -179,6 +190,14 @@ mod tests {
         assert!(wait_for_exit(&mut start("exit 0", None)).unwrap_err().contains("without a run"));
         let missing = Running::start(Path::new("/no/such/odradek"), Job::default());
         assert!(missing.err().unwrap().contains("cannot start"));
+    }
+
+    #[test]
+    fn progress_gives_the_fraction_and_is_no_part_of_an_error() {
+        let script = r#"echo '{"progress":"a: b","fraction":0.25}' >&2; echo no such seed >&2; exit 2"#;
+        let mut running = start(script, None);
+        assert_eq!(wait_for_exit(&mut running), Err("no such seed".into()));
+        assert_eq!((running.last_message(), running.fraction()), (Some("a: b"), Some(0.25)));
     }
 
     #[test]

@@ -7,13 +7,16 @@ use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
 
-/// A variant of a scenario, as `odradek plan` lists it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+use serde::Deserialize;
+
+/// A variant of a scenario, as `odradek plan --json` lists it.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 pub(crate) struct Variant {
     pub name: String,
     /// The settings that the variant changes.
     pub changes: String,
     /// Whether the variant runs alone if none is named.
+    #[serde(rename = "is_chosen")]
     pub is_default: bool,
 }
 
@@ -42,12 +45,8 @@ impl Scenarios {
         let shared = Arc::new(Shared { program, ..Shared::default() });
         let scenarios = Scenarios(Arc::clone(&shared));
         thread::spawn(move || {
-            // An older program refuses `--all`, and lists everything without it.
-            let text = match output_of(&shared.program, &["scenarios", "--all", "--wide"]) {
-                Ok(text) if text.is_empty() => output_of(&shared.program, &["scenarios"]),
-                text => text,
-            };
-            shared.listing.get_or_init(|| text.map(|text| text.lines().filter_map(parse_scenario).collect()));
+            let text = output_of(&shared.program, &["scenarios", "--all", "--json"]);
+            shared.listing.get_or_init(|| text.map(|text| text.lines().filter_map(read_scenario).collect()));
         });
         scenarios
     }
@@ -77,8 +76,8 @@ impl Scenarios {
         let (shared, scenario) = (Arc::clone(&self.0), scenario.to_owned());
         thread::spawn(move || {
             // An invalid scenario counts as one without variants. Its run reports the error.
-            let text = output_of(&shared.program, &["plan", "--", &scenario]).unwrap_or_default();
-            let variants = Some(parse_variants(&text).into());
+            let text = output_of(&shared.program, &["plan", "--json", "--", &scenario]).unwrap_or_default();
+            let variants = Some(read_variants(&text).into());
             shared.variants.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario, variants);
         });
         None
@@ -90,32 +89,26 @@ fn output_of(program: &Path, arguments: &[&str]) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Parses a line of `odradek scenarios`. A long name is followed by a single space, and a file's name may have spaces.
-fn parse_scenario(line: &str) -> Option<(String, String)> {
-    const SUFFIX: &str = ".toml";
-    let file_end = line
-        .to_ascii_lowercase()
-        .find(".toml ")
-        .filter(|_| line.starts_with("scenarios"))
-        .map(|start| start + SUFFIX.len());
-    let (name, intent) = line.split_at(file_end.or(line.find(' ')).unwrap_or(line.len()));
-    (!name.is_empty()).then(|| (name.to_owned(), intent.trim().to_owned()))
+/// Reads the name and the intent from a line of `odradek scenarios --json`.
+fn read_scenario(line: &str) -> Option<(String, String)> {
+    #[derive(Deserialize)]
+    struct Listed {
+        name: String,
+        intent: String,
+    }
+
+    let Listed { name, intent } = serde_json::from_str(line).ok()?;
+    Some((name, state::one_line(&intent).into_owned()))
 }
 
-/// Parses the output of `odradek plan`, which repeats the list for each variant if they have no plan in common.
-fn parse_variants(plan: &str) -> Vec<Variant> {
-    const MARK: &str = "  <- this one";
-    let mut variants: Vec<Variant> = Vec::new();
-    for (name, rest) in plan.lines().filter_map(|line| line.strip_prefix("variant   ")?.split_once(": ")) {
-        if variants.iter().any(|variant| variant.name == name) {
-            // In repeated lists the mark names the plan that follows, not a default.
-            variants.iter_mut().for_each(|variant| variant.is_default = false);
-            break;
-        }
-        let changes = rest.trim_end_matches(MARK).to_owned();
-        variants.push(Variant { name: name.to_owned(), changes, is_default: rest.ends_with(MARK) });
+/// Reads the output of `odradek plan --json`.
+fn read_variants(json: &str) -> Vec<Variant> {
+    #[derive(Deserialize)]
+    struct Plan {
+        variants: Vec<Variant>,
     }
-    variants
+
+    serde_json::from_str(json).map(|plan: Plan| plan.variants).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -123,22 +116,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_names_and_files_with_spaces_are_parsed() {
-        let pair = |name: &str, intent: &str| Some((name.to_owned(), intent.to_owned()));
-        assert_eq!(parse_scenario("mail      No mail is lost."), pair("mail", "No mail is lost."));
-        assert_eq!(parse_scenario("regressions/long No loss."), pair("regressions/long", "No loss."));
-        assert_eq!(parse_scenario("scenarios/my own.toml   Mine."), pair("scenarios/my own.toml", "Mine."));
-        assert_eq!(parse_scenario(""), None);
+    fn a_file_with_spaces_in_its_name_is_listed_whole() {
+        let line = r#"{"type":"scenario","name":"scenarios/a.toml b.toml","intent":"Mine."}"#;
+        assert_eq!(read_scenario(line), Some(("scenarios/a.toml b.toml".to_owned(), "Mine.".to_owned())));
+        assert_eq!(read_scenario(""), None);
     }
 
     #[test]
     fn the_preferred_variant_is_the_default_or_else_the_first() {
-        let preferred =
-            |plan: &str| Variant::preferred(&parse_variants(plan)).map(|it| (it.name.clone(), it.is_default));
-        assert_eq!(preferred("variant   a: as it stands\nvariant   b: x = 1  <- this one\n"), Some(("b".into(), true)));
-        let repeated = "variant   a: on Kafka  <- this one\nvariant   b: on RabbitMQ\n\nvariant   a: on Kafka\n";
-        assert_eq!(preferred(repeated), Some(("a".into(), false)));
-        assert_eq!(parse_variants(repeated).len(), 2);
-        assert_eq!(preferred("nodes     broker-1\n"), None);
+        let preferred = |is_second_chosen: bool| {
+            let variant = |name, is_chosen| serde_json::json!({ "name": name, "changes": "", "is_chosen": is_chosen });
+            let plan = serde_json::json!({ "variants": [variant("a", false), variant("b", is_second_chosen)] });
+            Variant::preferred(&read_variants(&plan.to_string())).map(|variant| variant.name.clone())
+        };
+        assert_eq!([preferred(true), preferred(false)], [Some("b".into()), Some("a".into())]);
+        assert_eq!(Variant::preferred(&read_variants("")), None);
     }
 }
