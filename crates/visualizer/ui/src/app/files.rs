@@ -19,10 +19,19 @@ const MAX_RECENT: usize = 8;
 pub struct Entry {
     /// A trace file, a run directory or another folder.
     pub path: PathBuf,
-    /// A summary such as `mail, seed 1, eager: PASS: ...`. Empty for a folder without a run.
-    pub detail: String,
+    /// The parts of a run's name, such as `mail`, `seed 1` and `eager`. Empty for anything but a run.
+    pub names: Vec<String>,
+    /// A run's verdict, or the kind of another entry. Empty for a plain folder.
+    pub result: String,
     /// Whether a click opens a trace. Otherwise it lists the folder.
     pub opens: bool,
+}
+
+impl Entry {
+    /// A summary such as `mail, seed 1, eager: PASS: ...`.
+    pub fn detail(&self) -> String {
+        if self.names.is_empty() { self.result.clone() } else { format!("{}: {}", self.names.join(", "), self.result) }
+    }
 }
 
 /// The state of the dialog that opens a trace.
@@ -58,7 +67,7 @@ impl FileDialog {
         }
         let needle = typed.to_lowercase();
         let matches_filter = |entry: &&Entry| {
-            let shown = format!("{} {}", entry.path.display(), entry.detail).to_lowercase();
+            let shown = format!("{} {}", entry.path.display(), entry.detail()).to_lowercase();
             shown.contains(&needle)
         };
         let filter_entries = |all: &[Entry]| all.iter().filter(matches_filter).cloned().collect::<Vec<Entry>>();
@@ -76,7 +85,7 @@ impl FileDialog {
             return Some(typed.into());
         }
         let [_, (_, recent), (_, runs)] = self.lists();
-        let is_exact = |entry: &Entry| entry.detail.split([',', ':']).any(|name| name.trim() == typed);
+        let is_exact = |entry: &Entry| entry.names.contains(&typed);
         recent.into_iter().chain(runs).min_by_key(|entry| !is_exact(entry)).map(|entry| entry.path)
     }
 }
@@ -97,15 +106,16 @@ pub fn remember(recent: &mut Vec<PathBuf>, opened: &Path) {
 /// Builds the entry for a trace or run directory, with the summary from its `verdict.json` if there is one.
 fn entry(path: PathBuf) -> Entry {
     let folder = if path.is_dir() { Some(path.as_path()) } else { path.parent() };
-    let record = folder.and_then(RunRecord::in_folder);
-    let detail = record.map_or(String::new(), |record| {
-        let variant = record.variant.map_or(String::new(), |variant| format!(", {variant}"));
-        let verdict = if record.reason.is_empty() { record.verdict } else { record.reason };
-        let parent = folder.and_then(Path::parent).and_then(|parent| parent.file_name()?.to_str());
-        let fork = parent.filter(|name| name.starts_with("fork-")).map_or(String::new(), |name| format!(", {name}"));
-        format!("{}, seed {}{variant}{fork}: {verdict}", record.scenario, record.seed)
-    });
-    Entry { path, detail, opens: true }
+    let Some(record) = folder.and_then(RunRecord::in_folder) else {
+        return Entry { path, names: Vec::new(), result: String::new(), opens: true };
+    };
+    let parent = folder.and_then(Path::parent).and_then(|parent| parent.file_name()?.to_str());
+    let fork = parent.filter(|name| name.starts_with("fork-"));
+    let mut names = vec![record.scenario, format!("seed {}", record.seed)];
+    names.extend(record.variant);
+    names.extend(fork.map(str::to_owned));
+    let result = if record.reason.is_empty() { record.verdict } else { record.reason };
+    Entry { path, names, result, opens: true }
 }
 
 /// Finds the runs in and below a folder, newest first.
@@ -138,8 +148,12 @@ fn list_folder(typed: &str) -> Vec<Entry> {
         .map(|inside| inside.path())
         .filter(|path| !is_hidden(path))
         .filter_map(|path| match path.is_dir() {
-            true if has_results(&path) => Some(Entry { path, detail: "the results of a sweep".into(), opens: true }),
-            true if trace_in(&path) == path => Some(Entry { path, detail: String::new(), opens: false }),
+            true if has_results(&path) => {
+                Some(Entry { path, names: Vec::new(), result: "the results of a sweep".into(), opens: true })
+            }
+            true if trace_in(&path) == path => {
+                Some(Entry { path, names: Vec::new(), result: String::new(), opens: false })
+            }
             true => Some(entry(path)),
             false => is_trace(&path).then(|| entry(path)),
         })
@@ -175,14 +189,19 @@ mod tests {
         let listed = list_folder(root.to_str().unwrap());
         std::fs::remove_dir_all(&root).unwrap();
         assert_eq!(runs.len(), 1);
-        assert_eq!(runs[0].detail, "storm, seed 7, eager: PASS: all is well");
+        assert_eq!(runs[0].detail(), "storm, seed 7, eager: PASS: all is well");
         assert_eq!(listed.iter().map(|entry| entry.opens).collect::<Vec<_>>(), [false, false]);
     }
 
     #[test]
     fn enter_takes_an_exact_name_before_a_newer_partial_match() {
-        let run = |path: &str, detail: &str| Entry { path: path.into(), detail: detail.into(), opens: true };
-        let runs = vec![run("a", "rabbitmq-mail, seed 1, read-uncommitted: PASS"), run("b", "mail, seed 1: PASS")];
+        let run = |path: &str, names: &[&str]| Entry {
+            path: path.into(),
+            names: names.iter().map(|name| name.to_string()).collect(),
+            result: "PASS".into(),
+            opens: true,
+        };
+        let runs = vec![run("a", &["rabbitmq-mail", "seed 1", "read-uncommitted"]), run("b", &["mail", "seed 1"])];
         let best =
             |text: &str| FileDialog { text: text.into(), runs: runs.clone(), ..FileDialog::default() }.best_match();
         assert_eq!([best("mail"), best("read-unc"), best("nothing")], [Some("b".into()), Some("a".into()), None]);

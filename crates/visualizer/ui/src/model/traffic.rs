@@ -117,6 +117,8 @@ pub struct Traffic {
     /// The clients that are not nodes of the trace, under names made of their group or address, each with the
     /// index of its first event.
     pub(crate) outside: BTreeMap<Name, usize>,
+    /// The group that each of those clients represents, if it represents one.
+    pub(crate) outside_groups: BTreeMap<Name, Name>,
     kafka: kafka::Pending,
     queue: queue::Pending,
     summary: OnceLock<Summary>,
@@ -177,6 +179,15 @@ impl Traffic {
         }
         let name = Name::new(&label());
         self.outside.entry(name).or_insert(index);
+        name
+    }
+
+    /// The name of a group's member. All members outside the trace share one.
+    fn member_name(&mut self, peer: Name, index: usize, group: Name) -> Name {
+        let name = self.client_name(peer, index, || format!("group {group}"));
+        if name != peer {
+            self.outside_groups.insert(name, group);
+        }
         name
     }
 }

@@ -139,7 +139,8 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
 /// Adds the row of a trace or folder, and returns whether it was clicked.
 fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry, is_selected: bool) -> bool {
     let path = entry.path.display();
-    let text = if entry.detail.is_empty() { path.to_string() } else { format!("{}   {path}", entry.detail) };
+    let detail = entry.detail();
+    let text = if detail.is_empty() { path.to_string() } else { format!("{detail}   {path}") };
     let width = ui.available_width();
     let response =
         ui.add(egui::Button::selectable(is_selected, &text).right_text("").truncate().min_size(Vec2::new(width, 18.0)));

@@ -14,6 +14,8 @@ use crate::model::{Model, Severity};
 pub struct Health {
     /// The leader, or how long there has been none: `broker-3 leads`, `no leader for 3.0 s`.
     pub leader: String,
+    /// The same for a narrow panel: `broker-3`.
+    pub short_leader: String,
     /// The ISR: `in sync: 1, 3`.
     pub isr: String,
     /// `Error` without a leader, `Warning` if the partition or one of its groups is blocked.
@@ -45,8 +47,8 @@ impl Health {
                 [format!("{}, lag {}", reader.owner, reader.lag), format!("unread, lag {}", reader.lag)]
             }
             _ => {
-                let worst = if self.severity == Severity::Warning { &self.isr } else { &self.leader };
-                [format!("{}, {}", self.leader, self.isr), worst.trim_end_matches(" leads").to_owned()]
+                let worst = if self.severity == Severity::Warning { &self.isr } else { &self.short_leader };
+                [format!("{}, {}", self.leader, self.isr), worst.clone()]
             }
         }
     }
@@ -80,6 +82,10 @@ fn health_with_lag(state: &ClusterState, partition: Partition, lag: impl Fn(Name
         (None, Some(leader)) => format!("{} leads", broker_name(leader)),
         (None, None) => "no leader".to_owned(),
     };
+    let short_leader = match (partition_state.leaderless_since, partition_state.leader) {
+        (None, Some(leader)) => broker_name(leader).to_string(),
+        _ => leader.clone(),
+    };
     let because = state.obstacle_of_partition(partition, 0).map(|_| describe_problem(state, partition_state));
     let readers: Vec<ReaderHealth> = state
         .groups
@@ -110,7 +116,7 @@ fn health_with_lag(state: &ClusterState, partition: Partition, lag: impl Fn(Name
         .collect();
     let severity = severity(partition_state, because.is_some() || readers.iter().any(|reader| reader.unread));
     let isr = format!("in sync: {}", figures::text::broker_ids(partition_state.isr));
-    Some(Health { leader, isr, severity, because, readers })
+    Some(Health { leader, short_leader, isr, severity, because, readers })
 }
 
 /// Describes why a partition has no working leader, or lacks replicas.

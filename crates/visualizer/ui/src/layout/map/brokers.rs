@@ -115,7 +115,7 @@ impl Builder<'_> {
             crown: match chip.role {
                 ChipRole::Leader => Crown::Filled,
                 ChipRole::StaleLeader => Crown::Outlined,
-                ChipRole::Offline if chip.role_text.starts_with("was ") => Crown::Outlined,
+                ChipRole::Offline if chip.was_leader => Crown::Outlined,
                 _ => Crown::None,
             },
             description: format!("{name}: {role}{figure}"),

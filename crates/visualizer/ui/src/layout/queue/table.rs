@@ -135,8 +135,8 @@ pub fn members(state: &ClusterState, queue: &QueueState) -> Vec<(Name, MemberRol
 /// The details of one queue at an instant.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct QueueDetails {
-    /// Each broker that holds the queue, with its role and its Raft term.
-    pub members: Vec<(Name, String)>,
+    /// Each broker that holds the queue, with its role, and in a Raft group its term and index.
+    pub members: Vec<(Name, &'static str, Option<String>)>,
     /// Each subscription's client, with its broker and its unacknowledged messages.
     pub consumers: Vec<(Name, String)>,
     /// The id and state of the messages that changed last, the latest first.
@@ -148,8 +148,8 @@ pub fn queue_details(model: &Model, state: &ClusterState, index: usize, name: Na
     let Some(queue) = state.queueing.queues.get(&name) else { return QueueDetails::default() };
     let group = state.queueing.raft.get(&queue.index).filter(|group| group.name == name);
     let member = |(node, role): (Name, MemberRole)| match group.and_then(|group| group.members.get(&node)) {
-        Some(it) => (node, format!("{}, term {}, applied {}", role.label(), it.term, grouped(it.applied))),
-        None => (node, state.broker_role(node).unwrap_or(role.label()).to_owned()),
+        Some(it) => (node, role.label(), Some(format!("term {}, applied {}", it.term, grouped(it.applied)))),
+        None => (node, state.broker_role(node).unwrap_or(role.label()), None),
     };
     let consumers = queue.consumers.iter().map(|(id, consumer)| {
         let held = queue.copy().map_or(0, |copy| copy.unacked.values().filter(|holder| *holder == id).count());

@@ -80,14 +80,15 @@ pub(super) fn fault_rows(model: &Model, view: &View, label_rows: usize, max_rows
 
 fn fault_bar(fault: &FaultItem, span: Span) -> Bar {
     let (id, began) = (fault.fault, format_time(fault.at));
+    let noun = Some("fault bar");
     if let Some(reason) = fault.without_effect {
         let labels = [format!("{id}: no effect"), "no effect".to_owned()];
-        return Bar::new(span, Style::Fault, labels, format!("fault bar {id}: no effect at {began}: {reason}"));
+        return Bar { noun, ..Bar::new(span, Style::Fault, labels, format!("{id}: no effect at {began}: {reason}")) };
     }
     let label = format!("{} {}", fault.kind, fault.target);
     let ended = fault.ended.map_or(", never healed".to_owned(), |(_, at)| format!(" to {}", format_time(at)));
-    let description = format!("fault bar {id}: {label}, from {began}{ended}");
-    Bar::new(span, Style::Fault, [label, fault.kind.to_string()], description)
+    let description = format!("{id}: {label}, from {began}{ended}");
+    Bar { noun, ..Bar::new(span, Style::Fault, [label, fault.kind.to_string()], description) }
 }
 
 /// A service's sent and received records, under its waits.

@@ -52,8 +52,10 @@ pub struct Bar {
     pub style: Style,
     /// Alternative labels, longest first.
     pub labels: Vec<String>,
-    /// The tooltip and accessibility label.
+    /// The tooltip.
     pub description: String,
+    /// The kind of bar, for those who cannot see its colour and row.
+    pub noun: Option<&'static str>,
 }
 
 impl Bar {
@@ -62,11 +64,16 @@ impl Bar {
     /// The least width of a fault or an abort, in points.
     const MIN_TROUBLE_WIDTH: f32 = 4.0;
 
+    /// The label for screen readers.
+    pub fn accessible_name(&self) -> String {
+        self.noun.map_or_else(|| self.description.clone(), |noun| format!("{noun} {}", self.description))
+    }
+
     pub fn new(mut span: Span, style: Style, labels: impl Into<Vec<String>>, description: String) -> Bar {
         if style.has_outer_label() {
             span.width = span.width.max(Bar::MIN_TROUBLE_WIDTH);
         }
-        Bar { span, style, labels: labels.into(), description }
+        Bar { span, style, labels: labels.into(), description, noun: None }
     }
 
     /// A glyph that is centred on `x` and stands for the event `index`.

@@ -79,7 +79,7 @@ impl Traffic {
                 }
             }
             EventKind::ShareRecordsAcquired { group, partition, first, last, client: peer, .. } => {
-                let client = self.client_name(peer, index, || format!("group {group}"));
+                let client = self.member_name(peer, index, group);
                 let via = self.via(Channel::Partition(partition), node);
                 let route = self.reads.entry((client, Channel::Partition(partition))).or_default();
                 route.via.set(index, via);
@@ -150,7 +150,7 @@ impl Traffic {
 
     fn assign(&mut self, group: Name, peer: Name, partitions: &[Partition], index: usize) {
         // The members at one address cannot be told apart, so such a group is one client.
-        let client = self.client_name(peer, index, || format!("group {group}"));
+        let client = self.member_name(peer, index, group);
         for partition in partitions {
             let channel = Channel::Partition(*partition);
             let owner = Owner { client, peer, served: -1 };
@@ -164,7 +164,7 @@ impl Traffic {
 
     /// Opens the routes of a share group's member to these partitions, and closes its others. Other members keep theirs.
     fn share(&mut self, group: Name, peer: Name, partitions: &[Partition], index: usize) {
-        let client = self.client_name(peer, index, || format!("group {group}"));
+        let client = self.member_name(peer, index, group);
         let is_former = |(reader, channel): &(Name, Channel)| {
             *reader == peer && !partitions.iter().any(|partition| Channel::Partition(*partition) == *channel)
         };

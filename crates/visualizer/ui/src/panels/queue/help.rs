@@ -1,7 +1,7 @@
 //! The legend and the names of commands for a trace of queues.
 
 use crate::app::command::Command;
-use crate::model::Model;
+use crate::model::{Direction, Jump, Model};
 use crate::panels::legend::Section;
 use crate::panels::palette::Entry;
 use crate::theme::Tokens;
@@ -34,7 +34,8 @@ pub fn palette_entry(model: &Model, (name, command): Entry) -> Option<Entry> {
     let name = match command {
         Command::Pin | Command::Graveyard => return None,
         Command::FindRecord(_) => "Find a message by its name or body".to_owned(),
-        Command::Jump(..) => name.replace("leader change", model.terms().leader_change),
+        Command::Jump(Jump::LeaderChange, Direction::Forward) => format!("Next {}", model.terms().leader_change),
+        Command::Jump(Jump::LeaderChange, Direction::Backward) => format!("Previous {}", model.terms().leader_change),
         Command::Follow => "Node and queue follow the event, or stay".to_owned(),
         _ => name,
     };

@@ -106,16 +106,21 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
     let caption = |ui: &mut Ui, text: &str| {
         ui.label(RichText::new(format!("{text} of {}", row.queue)).small().color(scene.tokens.muted));
     };
-    for (title, nodes) in [(scene.model.terms().members, &details.members), ("consumers", &details.consumers)] {
-        if !nodes.is_empty() {
-            caption(ui, title);
+    if !details.members.is_empty() {
+        caption(ui, scene.model.terms().members);
+    }
+    for (node, role, progress) in &details.members {
+        match progress {
+            // The term and the index change too often to be watched in the compact form.
+            Some(progress) if !is_compact => show_node(scene, ui, *node, &format!("{role}, {progress}"), commands),
+            _ => show_node(scene, ui, *node, role, commands),
         }
-        for (node, text) in nodes {
-            // The role comes first in the text of a member. Its term and index change too often to be watched.
-            let is_shortened = is_compact && title != "consumers";
-            let text = text.split_once(", ").filter(|_| is_shortened).map_or(text.as_str(), |(role, _)| role);
-            show_node(scene, ui, *node, text, commands);
-        }
+    }
+    if !details.consumers.is_empty() {
+        caption(ui, "consumers");
+    }
+    for (node, text) in &details.consumers {
+        show_node(scene, ui, *node, text, commands);
     }
     if let Some(problem) = &row.problem {
         ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());

@@ -194,7 +194,8 @@ fn show_recent(gallery: &Gallery, rect: Rect, ui: &mut Ui, action: &mut Option<A
     for entry in gallery.recent.iter().take(RECENT_ROWS) {
         let path = entry.path.display().to_string();
         let file = entry.path.file_name().unwrap_or_default().to_string_lossy();
-        let (name, verdict) = entry.detail.split_once(": ").unwrap_or((&file, &path));
+        let run = entry.names.join(", ");
+        let (name, verdict): (&str, &str) = if run.is_empty() { (&file, &path) } else { (&run, &entry.result) };
         let (row, response) = ui.allocate_exact_size(vec2(ui.available_width(), 38.0), Sense::click());
         response.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("Open {name}: {verdict}")));
         if response.hovered() || response.has_focus() {

@@ -36,13 +36,12 @@ pub fn paint_bars(frame: &Frame, row: &Row, top: f32, height: f32, commands: &mu
         }
         let salt = ("bar", &row.name, (top - frame.area.top()) as i32, position);
         let response = match frame.has_clickable_bars || glyph.is_some() {
-            true => mark(frame.ui, rect, salt, &bar.description),
-            false => frame.describe(rect, salt, &bar.description),
+            true => mark(frame.ui, rect, salt, &bar.accessible_name()),
+            false => frame.describe(rect, salt, &bar.accessible_name()),
         };
         let response = response.on_hover_ui_at_pointer(|ui| {
-            let text = bar.description.strip_prefix("fault bar ").unwrap_or(&bar.description);
             ui.set_max_width(ui.spacing().tooltip_width);
-            ui.label(crate::app::fonts::readable(ui.ctx(), text).0.as_ref());
+            ui.label(crate::app::fonts::readable(ui.ctx(), &bar.description).0.as_ref());
         });
         commands.extend(response.clicked().then_some(Command::Event(bar.span.index)));
     }

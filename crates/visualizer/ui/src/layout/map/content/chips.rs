@@ -71,14 +71,27 @@ fn topic_key(channel: Channel) -> ChipKey {
     }
 }
 
+fn is_stopped(context: &Context, broker: Name) -> bool {
+    matches!(context.status(broker), Status::Down | Status::Absent)
+}
+
+fn last_process_event(context: &Context, broker: Name) -> Option<usize> {
+    context.model.index_of(context.state.nodes.get(&broker)?.event)
+}
+
+/// Whether the broker is down, and led the channel when it stopped.
+fn was_leader(context: &Context, broker: Name, channel: Channel) -> bool {
+    is_stopped(context, broker)
+        && last_process_event(context, broker).is_some_and(|stop| context.last_leader(channel, stop) == Some(broker))
+}
+
 /// The role of a broker's replica, also in plain words.
 pub(super) fn role(context: &Context, broker: Name, channel: Channel) -> (ChipRole, &'static str) {
-    if matches!(context.status(broker), Status::Down | Status::Absent) {
-        let stop = context.state.nodes.get(&broker).and_then(|process| context.model.index_of(process.event));
-        let text = match stop {
+    if is_stopped(context, broker) {
+        let text = match last_process_event(context, broker) {
             None => NOT_CREATED,
-            Some(stop) if context.last_leader(channel, stop) != Some(broker) => "down",
-            Some(_) => context.model.texts().former_leader,
+            Some(_) if was_leader(context, broker, channel) => context.model.texts().former_leader,
+            Some(_) => "down",
         };
         return (ChipRole::Offline, text);
     }
@@ -100,6 +113,7 @@ fn own_chip(context: &Context, broker: Name, channel: Channel) -> Chip {
         name: channel.to_string(),
         role,
         role_text: role_text.into(),
+        was_leader: was_leader(context, broker, channel),
         figure,
         details,
     }
@@ -132,5 +146,13 @@ fn summary_chip(context: &Context, broker: Name, key: ChipKey, roles: &[ChipRole
     ];
     let lines = counts.into_iter().filter(|it| it.0 > 0).map(|(count, label)| format!("{label}: {}", grouped(count)));
     let heading = format!("{} on {broker} without a chip", counted(roles.len(), noun));
-    Chip { key, name, role, role_text, figure, details: [heading].into_iter().chain(lines).collect() }
+    Chip {
+        key,
+        name,
+        role,
+        role_text,
+        was_leader: false,
+        figure,
+        details: [heading].into_iter().chain(lines).collect(),
+    }
 }

@@ -7,12 +7,13 @@ use super::chips::NOT_CREATED;
 use super::{Channel, ChipRole, Context, counted};
 use crate::layout::{grouped, is_controller};
 
+/// The role of a client that represents a group outside the trace. It stays on the map after its last member has left.
+pub(super) fn group_role(state: &ClusterState, group: Name) -> Option<String> {
+    let group = state.groups.get(&group)?;
+    Some(if group.size == 0 { "no members".into() } else { counted(group.size as usize, "member") })
+}
+
 pub fn node_role(state: &ClusterState, node: Name) -> Option<String> {
-    // A group of clients outside the trace stays on the map with its lag after its last member has left.
-    if let Some(group) = node.as_str().strip_prefix("group ") {
-        let group = state.groups.get(&Name::known(group)?)?;
-        return Some(if group.size == 0 { "no members".into() } else { counted(group.size as usize, "member") });
-    }
     match is_controller(state, node) {
         true if broker_id(node).is_some() => Some("controller".into()),
         true => Some("active".into()),

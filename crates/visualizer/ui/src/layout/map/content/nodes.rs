@@ -82,7 +82,10 @@ pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faul
             (Status::Up, (model.layouts().node_trouble)(state, name).or_else(|| own_faults().find_map(describe_fault)))
         }
     };
-    let role = (model.layouts().node_role)(state, name);
+    let role = match model.traffic().outside_groups.get(&name) {
+        Some(group) => super::kafka::group_role(state, *group),
+        None => (model.layouts().node_role)(state, name),
+    };
     Node { name, status, role: role.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
 }
 

@@ -116,6 +116,8 @@ pub struct Chip {
     pub role: ChipRole,
     /// The role in plain words, such as `leader`, `in sync`, `behind`, `was leader` or `leads 4`.
     pub role_text: String,
+    /// Whether the broker is down, and led the channel when it stopped.
+    pub was_leader: bool,
     /// The log end offset or the queue's depth, such as `1,204` or `37 ready`. May be empty.
     pub figure: String,
     /// The lines of the tooltip.
