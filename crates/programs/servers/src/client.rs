@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use host::{BoxFuture, Connection};
+use plan::Problem;
 use trace::EventId;
 
 use crate::presets::Step;
@@ -26,11 +27,11 @@ pub trait Client {
     fn connect(&self) -> Step<'_, Connection>;
 
     /// Creates a folder in the working folder.
-    fn create_folder(&self, path: &str) -> Result<(), String>;
+    fn create_folder(&self, path: &str) -> Result<(), Problem>;
 
     /// Writes a file in the working folder.
-    fn write(&self, path: &str, text: &str) -> Result<(), String>;
+    fn write(&self, path: &str, text: &str) -> Result<(), Problem>;
 
     /// Writes a file in the temporary folder, and returns its path as a program sees it.
-    fn write_temporary(&self, name: &str, text: &str) -> Result<String, String>;
+    fn write_temporary(&self, name: &str, text: &str) -> Result<String, Problem>;
 }

@@ -1,6 +1,7 @@
 //! Sends a request to a server whose API is HTTP.
 
 use http1::{Response, ResponseParser};
+use plan::Problem;
 
 use crate::Client;
 
@@ -14,7 +15,7 @@ pub async fn send(
     target: &str,
     headers: &str,
     body: &str,
-) -> Result<String, String> {
+) -> Result<String, Problem> {
     let mut connection = client.connect().await?;
     let request = format!(
         "{method} {target} HTTP/1.1\r\nHost: localhost\r\n{headers}Content-Length: {}\r\n\r\n{body}",
@@ -32,7 +33,9 @@ pub async fn send(
     let text = String::from_utf8_lossy(&body).into_owned();
     if status >= 400 {
         const MAX_QUOTED_BYTES: usize = 400;
-        return Err(format!("status {status}: \"{}\"", processes::lines::truncate(text.trim(), MAX_QUOTED_BYTES)));
+        return Err(
+            format!("status {status}: \"{}\"", processes::lines::truncate(text.trim(), MAX_QUOTED_BYTES)).into()
+        );
     }
     Ok(text)
 }

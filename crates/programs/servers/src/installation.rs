@@ -4,7 +4,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 
 use images::Image;
-use plan::Server;
+use plan::{Problem, Server};
 
 /// The places in which a product is installed, and the packages that have it.
 pub struct Product {
@@ -77,11 +77,14 @@ impl Installation {
     /// The path of another executable of this installation, which has one of these names.
     ///
     /// # Errors
-    /// As [`Installation::find`].
-    pub fn tool(&self, names: &[&str]) -> Result<String, String> {
+    /// If it has none of them.
+    pub fn tool(&self, names: &[&str]) -> Result<String, Problem> {
         if let Some(image) = &self.image {
             let missing = || {
-                format!("its image has no `{}` in its PATH\nhelp: write each query and `init` as a command", names[0])
+                Problem::with_help(
+                    format!("its image has no `{}` in its PATH", names[0]),
+                    "write each query and `init` as a command",
+                )
             };
             return names
                 .iter()
@@ -94,7 +97,7 @@ impl Installation {
         let mut files = folders.flat_map(|folder| names.iter().map(|name| folder.join(name)));
         let missing = || {
             let (prefix, help) = (self.prefix(), self.product.describe_installing());
-            format!("the installation in {} has no `{}`\nhelp: {help}", prefix.display(), names[0])
+            Problem::with_help(format!("the installation in {} has no `{}`", prefix.display(), names[0]), help)
         };
         files.find(|file| file.is_file()).map(|file| file.display().to_string()).ok_or_else(missing)
     }

@@ -47,8 +47,7 @@ impl CliError {
 
     /// Like [`CliError::invalid`], with the problem's help.
     pub fn problem(path: &Path, problem: &plan::Problem) -> CliError {
-        let help = problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
-        CliError::invalid(path, format!("{}{help}", problem.message))
+        CliError::invalid(path, problem)
     }
 
     /// Returns the exit status. A closed pipe counts as success.

@@ -6,6 +6,7 @@ use std::{fs, io};
 
 use harness::context::RunContext;
 use host::{Address, BoxFuture, Connection, Host};
+use plan::Problem;
 use processes::{Folder, TEMPORARY};
 use servers::presets::Step;
 use trace::EventId;
@@ -27,14 +28,13 @@ impl Client {
         Client { exec: Exec::new(host.clone(), run.clone(), server.node.clone()), host, run, server }
     }
 
-    /// The errors of presets are texts.
     fn run_for_preset<'a>(&'a self, title: String, command: Vec<String>, env: &'a [(&str, &str)]) -> Step<'a, String> {
-        Box::pin(async move { self.exec.execute(title, command, env).await.map_err(|error| error.without_subject()) })
+        Box::pin(async move { self.exec.execute(title, command, env).await.map_err(|error| error.problem) })
     }
 
-    fn change(&self, path: &str, change: impl FnOnce(std::path::PathBuf) -> io::Result<()>) -> Result<(), String> {
+    fn change(&self, path: &str, change: impl FnOnce(std::path::PathBuf) -> io::Result<()>) -> Result<(), Problem> {
         let changed = self.exec.folder().overlay.working_directory().and_then(|folder| change(folder.join(path)));
-        changed.map_err(|error| format!("cannot write {path}: {error}"))
+        changed.map_err(|error| format!("cannot write {path}: {error}").into())
     }
 }
 
@@ -60,19 +60,19 @@ impl servers::Client for Client {
         Box::pin(async {
             let address = Address::new(self.host.name(), self.server.server.port);
             let connection = self.host.connect(address, listeners::tcp_framing(), self.cause()).await;
-            connection.map_err(|failure| format!("cannot connect to the server: {failure:?}"))
+            connection.map_err(|failure| format!("cannot connect to the server: {failure:?}").into())
         })
     }
 
-    fn create_folder(&self, path: &str) -> Result<(), String> {
+    fn create_folder(&self, path: &str) -> Result<(), Problem> {
         self.change(path, fs::create_dir)
     }
 
-    fn write(&self, path: &str, text: &str) -> Result<(), String> {
+    fn write(&self, path: &str, text: &str) -> Result<(), Problem> {
         self.change(path, |path| fs::write(path, text))
     }
 
-    fn write_temporary(&self, name: &str, text: &str) -> Result<String, String> {
+    fn write_temporary(&self, name: &str, text: &str) -> Result<String, Problem> {
         self.write(&format!("{TEMPORARY}/{name}"), text)?;
         Ok(Folder::shown_temporary().join(name).display().to_string())
     }

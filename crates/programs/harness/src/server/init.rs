@@ -34,7 +34,7 @@ pub fn initial_data(
 ) -> Result<InitialData, String> {
     let dir = Path::new(&server.program.dir).canonicalize().map_err(|error| {
         let help = "set `dir` to a folder, relative to the scenario";
-        InputError::new(format!("cannot read {}: {error}", server.program.dir), help).without_subject()
+        InputError::new(format!("cannot read {}: {error}", server.program.dir), help).problem.to_string()
     })?;
     let mut server = only_inputs(plan, server);
     // Another build of Odradek may simulate differently. The server's own executable is among the files that are read.
@@ -99,7 +99,7 @@ async fn create(run: RunContext, data: PathBuf) -> Result<Vec<Input>, String> {
     let result = match run.state.abort.get() {
         None => Ok(programs.servers.inputs.take().unwrap_or_default()),
         Some(Abort::BadInput(error)) => Err(error.describe("server")),
-        Some(abort) => Err(InputError::new(abort.message(), HELP).without_subject()),
+        Some(abort) => Err(InputError::new(abort.message(), HELP).problem.to_string()),
     };
     run.world.clone().finish();
     result

@@ -21,7 +21,7 @@ pub async fn add_tables(run: &RunContext, node: &Rc<ServerNode>) {
     let skip = |text: String| inventory.borrow_mut().unread.push(run.programs().masker().hide(text));
 
     let mut tables = list(run, node).await.unwrap_or_else(|error| {
-        skip(format!("{server}: {}", error.without_subject()));
+        skip(format!("{server}: {}", error.problem));
         inventory.borrow_mut().effects.add_unread(format!("{server}."));
         Vec::new()
     });
@@ -48,7 +48,7 @@ pub async fn add_tables(run: &RunContext, node: &Rc<ServerNode>) {
                     }
                 }
                 Err(error) => {
-                    skip(format!("{label}: {}", error.without_subject()));
+                    skip(format!("{label}: {}", error.problem));
                     inventory.borrow_mut().effects.add_unread(label);
                 }
             }

@@ -31,7 +31,7 @@ pub fn lock_tables(run: &RunContext, name: Name, task: Rc<AdminTask>) {
         tokio::select! {
             biased;
             () = expiry => {}
-            result = session => { task.last_error.replace(result.err()); }
+            result = session => { task.last_error.replace(result.err().map(|problem| problem.to_string())); }
         }
     });
 }

@@ -168,7 +168,12 @@ impl ServerNode {
         let folder = self.node.folder(run.programs())?;
         if is_first && self.node.container.is_none() {
             let created = self.create_data(host, run, folder).await;
-            created.map_err(|error| self.setup_failure("not-ready", format!("got no data folder: {error}").into()))?;
+            created.map_err(|error| {
+                self.setup_failure(
+                    "not-ready",
+                    error.map_message(|message| format!("got no data folder: {message}")).into(),
+                )
+            })?;
         }
         if matches!(self.status.sign, Sign::Health) {
             let status = self.status.clone();
@@ -186,10 +191,10 @@ impl ServerNode {
         Ok(())
     }
 
-    async fn create_data(self: &Rc<Self>, host: &Host, run: &RunContext, folder: &Folder) -> Result<(), String> {
+    async fn create_data(self: &Rc<Self>, host: &Host, run: &RunContext, folder: &Folder) -> Result<(), plan::Problem> {
         match (&self.initial, &self.preset) {
             (Some(InitialData { data, .. }), _) => (folder.overlay.import_image(data, self.data_folder()))
-                .map_err(|error| format!("cannot copy {}: {error}", data.display())),
+                .map_err(|error| format!("cannot copy {}: {error}", data.display()).into()),
             (None, Some(preset)) => preset.create(&Client::new(host.clone(), run.clone(), self.clone())).await,
             (None, None) => Ok(()),
         }

@@ -1,6 +1,6 @@
 //! Runs ClickHouse, which is queried over HTTP. `clickhouse-client` runs the files of `init`, since a request has only one statement.
 
-use plan::{Server, StoredTable};
+use plan::{Problem, Server, StoredTable};
 use strings::percent_encode;
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, words};
@@ -56,7 +56,7 @@ impl ClickHouse {
         )
     }
 
-    async fn execute(&self, client: &dyn Client, database: &str, statement: &str) -> Result<String, String> {
+    async fn execute(&self, client: &dyn Client, database: &str, statement: &str) -> Result<String, Problem> {
         let [user, password, database] = [&self.server.user, &self.server.password, database].map(percent_encode);
         // Without `wait_end_of_query`, an error may follow a status of 200.
         let target = format!(
@@ -72,7 +72,7 @@ impl Preset for ClickHouse {
         Box::pin(async move {
             let is_name = |character: char| character.is_ascii_alphanumeric() || matches!(character, '_' | '-');
             if !self.server.user.starts_with(char::is_alphabetic) || !self.server.user.chars().all(is_name) {
-                return Err("`user` must begin with a letter, and have only letters, digits, `_` and `-`".to_owned());
+                return Err("`user` must begin with a letter, and have only letters, digits, `_` and `-`".into());
             }
             client.create_folder(DATA)?;
             client.write(&format!("{DATA}/config.xml"), &self.config())
@@ -99,7 +99,7 @@ impl Preset for ClickHouse {
             if self.server.program.container.is_some() && !self.server.settings.is_empty() {
                 return Err(
                     "an image of ClickHouse takes no `settings`; mount them in /etc/clickhouse-server with `volumes`"
-                        .to_owned(),
+                        .into(),
                 );
             }
             let name = self.server.database.replace('\\', "\\\\").replace('`', "\\`");
@@ -126,7 +126,7 @@ impl Preset for ClickHouse {
     fn tables<'a>(&'a self, client: &'a dyn Client) -> Step<'a, Vec<StoredTable>> {
         Box::pin(async move {
             let rows = self.query(client, "default", TABLES).await?;
-            rows.iter().map(|row| serde_json::from_str(row).map_err(|error| error.to_string())).collect()
+            rows.iter().map(|row| serde_json::from_str(row).map_err(|error| error.to_string().into())).collect()
         })
     }
 }

@@ -23,7 +23,7 @@ pub const DATA: &str = "odradek-data";
 const WAIT_FOR_EVER: &str = "sleep 31536000";
 
 /// A step that may fail with the server's or the client's own error.
-pub type Step<'a, T> = BoxFuture<'a, Result<T, String>>;
+pub type Step<'a, T> = BoxFuture<'a, Result<T, plan::Problem>>;
 
 /// One installed server. The methods are listed in the order in which they are called.
 pub trait Preset {

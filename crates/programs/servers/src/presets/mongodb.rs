@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use formats::bson;
 use formats::bson::Value;
-use plan::{Server, StoredTable};
+use plan::{Problem, Server, StoredTable};
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, port_option, settings, words};
 
@@ -38,7 +38,7 @@ struct Session(host::Connection);
 
 impl Session {
     /// Sends a command, and returns the reply unless it reports an error.
-    async fn send(&mut self, client: &dyn Client, database: &str, command: Value) -> Result<Value, String> {
+    async fn send(&mut self, client: &dyn Client, database: &str, command: Value) -> Result<Value, Problem> {
         let document = bson::encode(&command.with("$db", database.into()))?;
         let length = i32::try_from(HEADER_BYTES + document.len()).map_err(|_| "the command is too large")?;
         let header = [length, 0, 0, OP_MSG, 0].map(i32::to_le_bytes);
@@ -52,12 +52,12 @@ impl Session {
         let reply = bson::decode(reply.get(HEADER_BYTES..).unwrap_or_default()).ok_or("the reply is malformed")?;
         let write_error = reply.get("writeErrors").elements().first().unwrap_or(reply.get("writeConcernError"));
         match [&reply, write_error].map(|it| it.get("errmsg")) {
-            [Value::Text(message), _] | [_, Value::Text(message)] => Err(format!("\"{message}\"")),
+            [Value::Text(message), _] | [_, Value::Text(message)] => Err(format!("\"{message}\"").into()),
             _ => Ok(reply),
         }
     }
 
-    async fn wait_for_primary(&mut self, client: &dyn Client) -> Result<(), String> {
+    async fn wait_for_primary(&mut self, client: &dyn Client) -> Result<(), Problem> {
         let hello = || Value::of("isMaster", Value::Integer(1));
         while *self.send(client, ADMIN, hello()).await?.get("ismaster") != Value::Boolean(true) {
             client.sleep(ELECTION_INTERVAL).await;
@@ -170,7 +170,8 @@ impl Preset for MongoDb {
             if reply.get("cursor").get("firstBatch").elements().is_empty() {
                 return Err(format!(
                     "there is no collection `{collection}`; correct the name, or create the collection in `init`"
-                ));
+                )
+                .into());
             }
             Ok(rows)
         })
@@ -211,10 +212,10 @@ fn names(array: &Value) -> impl Iterator<Item = &str> {
         .filter_map(|it| if let Value::Text(name) = it.get("name") { Some(name.as_str()) } else { None })
 }
 
-fn check_command(parsed: serde_json::Result<Value>) -> Result<Value, String> {
+fn check_command(parsed: serde_json::Result<Value>) -> Result<Value, Problem> {
     match parsed {
         Ok(command @ Value::Document(_)) => Ok(command),
-        Ok(_) => Err(format!("a command must be an object; {COMMAND_HELP}")),
-        Err(error) => Err(format!("{error}; {COMMAND_HELP}")),
+        Ok(_) => Err(format!("a command must be an object; {COMMAND_HELP}").into()),
+        Err(error) => Err(format!("{error}; {COMMAND_HELP}").into()),
     }
 }

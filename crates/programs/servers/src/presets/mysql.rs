@@ -1,7 +1,7 @@
 //! Runs MariaDB or MySQL, with its command-line client.
 
 use indexmap::IndexMap;
-use plan::{Server, StoredTable};
+use plan::{Problem, Server, StoredTable};
 
 use super::{Client, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
@@ -61,7 +61,7 @@ impl MySql {
         )
     }
 
-    async fn mysql(&self, client: &dyn Client, database: &str, path: &str) -> Result<String, String> {
+    async fn mysql(&self, client: &dyn Client, database: &str, path: &str) -> Result<String, Problem> {
         let Server { name, port, user, password, .. } = &self.server;
         let mut command = vec![self.installation.tool(&["mariadb", "mysql"])?];
         command.extend(words(&["--no-defaults", "--batch", "--protocol=tcp", "--default-character-set=utf8mb4"]));
@@ -125,12 +125,12 @@ impl Preset for MySql {
 
 /// Converts the output of `--batch`, which has the names of the columns first, to JSON objects of strings. The client
 /// prints a null and the text `NULL` alike, so both become null.
-fn rows(output: &str) -> Result<Vec<String>, String> {
+fn rows(output: &str) -> Result<Vec<String>, Problem> {
     let mut lines = output.split_terminator('\n').map(|line| line.split('\t').collect::<Vec<_>>());
     let columns = lines.next().unwrap_or_default();
     let row = |values: Vec<&str>| {
         if values.len() != columns.len() {
-            return Err(format!("the client printed {} values for {} columns", values.len(), columns.len()));
+            return Err(format!("the client printed {} values for {} columns", values.len(), columns.len()).into());
         }
         let values = values.into_iter().map(|value| (value != "NULL").then(|| unescape(value)));
         let row: IndexMap<&&str, Option<String>> = columns.iter().zip(values).collect();

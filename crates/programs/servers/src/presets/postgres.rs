@@ -1,6 +1,6 @@
 //! Runs PostgreSQL, with `initdb` and `psql`.
 
-use plan::{Server, StoredTable};
+use plan::{Problem, Server, StoredTable};
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, long_options, port_option, subquery, words};
 
@@ -43,7 +43,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    async fn psql(&self, client: &dyn Client, database: &str, input: &[&str]) -> Result<String, String> {
+    async fn psql(&self, client: &dyn Client, database: &str, input: &[&str]) -> Result<String, Problem> {
         let Server { name, port, user, password, .. } = &self.server;
         let (psql, port) = (self.installation.tool(&["psql"])?, port.to_string());
         let options =

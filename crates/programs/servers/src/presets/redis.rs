@@ -1,6 +1,6 @@
 //! Runs Redis or Valkey, with its command-line client.
 
-use plan::{Server, StoredTable};
+use plan::{Problem, Server, StoredTable};
 use serde_json::{Value, json};
 
 use super::{Client, DATA, Installation, Preset, Product, Step, data_path, redis_keys, settings, words};
@@ -27,7 +27,7 @@ impl Redis {
     }
 
     /// Runs one command for each line that is not blank or a comment, and returns their replies.
-    async fn send(&self, client: &dyn Client, database: &str, text: &str) -> Result<Vec<Value>, String> {
+    async fn send(&self, client: &dyn Client, database: &str, text: &str) -> Result<Vec<Value>, Problem> {
         let Server { name, port, password, .. } = &self.server;
         let lines: Vec<&str> =
             text.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#')).collect();
@@ -44,7 +44,7 @@ impl Redis {
         let replies: Vec<Value> = replies.into_iter().skip(1).collect();
         match replies.len() == lines.len() {
             true => Ok(replies),
-            false => Err(format!("the client printed {} replies to {} commands", replies.len(), lines.len())),
+            false => Err(format!("the client printed {} replies to {} commands", replies.len(), lines.len()).into()),
         }
     }
 }
@@ -101,7 +101,7 @@ impl Preset for Redis {
         Box::pin(async move {
             match <[Value; 1]>::try_from(self.send(client, database, text).await?) {
                 Ok([reply]) => Ok(rows(reply)),
-                Err(replies) => Err(format!("a query must be one command, not {}", replies.len())),
+                Err(replies) => Err(format!("a query must be one command, not {}", replies.len()).into()),
             }
         })
     }

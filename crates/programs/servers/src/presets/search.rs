@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::{Server, ServerPreset, StoredTable};
+use plan::{Problem, Server, ServerPreset, StoredTable};
 use serde_json::Value;
 
 use super::search_query::SearchQuery;
@@ -74,19 +74,19 @@ pub fn container_variables(preset: ServerPreset, server: &Server) -> Vec<(&str, 
     settings(&DEFAULTS, server).into_iter().chain([security]).collect()
 }
 
-pub(super) async fn call(client: &dyn Client, method: &str, target: &str, body: &str) -> Result<Value, String> {
+pub(super) async fn call(client: &dyn Client, method: &str, target: &str, body: &str) -> Result<Value, Problem> {
     let text = crate::http::send(client, method, target, "Content-Type: application/json\r\n", body).await?;
     Ok(serde_json::from_str(&text).unwrap_or_default())
 }
 
 /// The server listens before it has loaded its indexes.
-pub(super) async fn wait_for_shards(client: &dyn Client) -> Result<(), String> {
+pub(super) async fn wait_for_shards(client: &dyn Client) -> Result<(), Problem> {
     let target = "/_cluster/health?wait_for_status=yellow&wait_for_no_initializing_shards=true&timeout=50s";
     call(client, "GET", target, "").await.map(drop)
 }
 
 /// Splits a file in the syntax of the Dev Tools console into its requests, each with its method, its target and its body.
-fn requests(text: &str) -> Result<Vec<(&str, String, String)>, String> {
+fn requests(text: &str) -> Result<Vec<(&str, String, String)>, Problem> {
     let mut requests: Vec<(&str, String, String)> = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         match (line.trim().split_once(' '), requests.last_mut()) {
@@ -98,7 +98,8 @@ fn requests(text: &str) -> Result<Vec<(&str, String, String)>, String> {
             (_, None) => {
                 return Err(format!(
                     "line {number} is no request; write one such as `PUT /orders`, and its body below"
-                ));
+                )
+                .into());
             }
         }
     }
@@ -175,9 +176,9 @@ impl Preset for Search {
             for (method, target, body) in requests(text)? {
                 let response = call(client, method, &target, &body)
                     .await
-                    .map_err(|error| format!("{method} {target}: {error}"))?;
+                    .map_err(|error| error.map_message(|message| format!("{method} {target}: {message}")))?;
                 if response["errors"] == true {
-                    return Err(format!("{method} {target}: some of its actions have failed"));
+                    return Err(format!("{method} {target}: some of its actions have failed").into());
                 }
             }
             Ok(())
@@ -223,6 +224,6 @@ mod tests {
             requests,
             [("PUT", "/orders".into(), "{\n \"a\": 1\n}\n".into()), ("POST", "/_refresh".into(), String::new())]
         );
-        assert!(super::requests("{}").unwrap_err().starts_with("line 1 is no request"));
+        assert!(super::requests("{}").unwrap_err().message.starts_with("line 1 is no request"));
     }
 }

@@ -1,5 +1,6 @@
 //! Runs a query of a search engine, whose rows are the documents that a search finds.
 
+use plan::Problem;
 use serde_json::{Map, Value, json};
 use strings::percent_encode;
 
@@ -24,7 +25,7 @@ pub struct SearchQuery<'a> {
 }
 
 impl SearchQuery<'_> {
-    pub fn parse(text: &str) -> Result<SearchQuery<'_>, String> {
+    pub fn parse(text: &str) -> Result<SearchQuery<'_>, Problem> {
         let (indexes, body) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), "{}"));
         let mut body: Map<String, Value> = serde_json::from_str(body).map_err(|error| format!("{error}; {HELP}"))?;
         if let Some(key) = body.keys().find(|key| !KEYS.contains(&key.as_str())) {
@@ -32,30 +33,33 @@ impl SearchQuery<'_> {
                 "`{key}` is not supported, since the rows are the documents that the search finds; use only {}, \
                  or write a command that prints the rows",
                 KEYS.join(", ")
-            ));
+            )
+            .into());
         }
         let limit = match body.remove("size").map(|size| size.as_u64()) {
             None => usize::MAX,
             Some(Some(size @ 1..)) => usize::try_from(size).unwrap_or(usize::MAX),
-            Some(_) => return Err("`size` must be a number above 0; leave it out to read all documents".to_owned()),
+            Some(_) => return Err("`size` must be a number above 0; leave it out to read all documents".into()),
         };
         Ok(SearchQuery { indexes, body, limit })
     }
 
     /// Fails unless each name and each pattern has an index.
-    pub async fn require_indexes(&self, client: &dyn Client) -> Result<(), String> {
+    pub async fn require_indexes(&self, client: &dyn Client) -> Result<(), Problem> {
         wait_for_shards(client).await?;
         for name in self.indexes.split(',').filter(|name| !name.starts_with('-')) {
             let target = format!("/{}/_search?ignore_unavailable=true&size=0", percent_encode(name));
             if call(client, "POST", &target, "{}").await?["_shards"]["total"] == 0 {
-                return Err(format!("there is no index `{name}`; correct the name, or create the index in `init`"));
+                return Err(
+                    format!("there is no index `{name}`; correct the name, or create the index in `init`").into()
+                );
             }
         }
         Ok(())
     }
 
     /// The source of each document, with its `_id`.
-    pub async fn rows(self, client: &dyn Client) -> Result<Vec<String>, String> {
+    pub async fn rows(self, client: &dyn Client) -> Result<Vec<String>, Problem> {
         let indexes = percent_encode(self.indexes);
         wait_for_shards(client).await?;
         // A search sees a write only after a refresh.
@@ -81,14 +85,14 @@ impl SearchQuery<'_> {
 }
 
 /// The hits of a response, unless some may be missing.
-fn hits(page: &Value) -> Result<&Vec<Value>, String> {
+fn hits(page: &Value) -> Result<&Vec<Value>, Problem> {
     if page["_shards"]["failed"] != 0 {
-        return Err(format!("not all shards could be read: {}", page["_shards"]));
+        return Err(format!("not all shards could be read: {}", page["_shards"]).into());
     }
     if page["timed_out"] == true {
-        return Err("the search timed out".to_owned());
+        return Err("the search timed out".into());
     }
-    page["hits"]["hits"].as_array().ok_or_else(|| "the response has no list of hits".to_owned())
+    page["hits"]["hits"].as_array().ok_or_else(|| "the response has no list of hits".into())
 }
 
 #[cfg(test)]
@@ -104,7 +108,7 @@ mod tests {
             (r#"{"_source": false, "fields": ["id"]}"#, "`fields`"),
             (r#"{"size": 0}"#, "`size`"),
         ] {
-            assert!(SearchQuery::parse(&format!("orders {body}")).unwrap_err().starts_with(named), "{body}");
+            assert!(SearchQuery::parse(&format!("orders {body}")).unwrap_err().message.starts_with(named), "{body}");
         }
     }
 
