@@ -26,8 +26,8 @@ pub use self::help::arguments::QueueArgument;
 pub use self::help::glossary::{GLOSSARY, Term};
 pub use self::help::kafka::write_errors::{WRITE_ERRORS, WriteError};
 pub use self::help::templates::ProgramTemplate;
-pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, scenario_of};
-pub use self::import::kafka::properties::{Destination, Properties, Topology};
+pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, Remark, scenario_of};
+pub use self::import::kafka::properties::{Destination, Properties, Topology, Unapplied};
 pub use self::read::variants::Variant;
 #[cfg(not(target_arch = "wasm32"))]
 pub use self::syntax::secret_files::Place as SecretPlace;

@@ -77,7 +77,7 @@ pub fn syntax_of(input: &Input) -> Syntax {
         manifests::recognises(&file) || [terraform::FORMAT, compose::FORMAT].iter().any(|it| (it.recognises)(&file));
     match is_declarative {
         false if (tool_output::FORMAT.recognises)(&file) => Syntax::ToolOutput,
-        false if unknown::other_syntax(input).is_none() => Syntax::Properties,
+        false if scenario::Properties::other_format(&input.text).is_none() => Syntax::Properties,
         _ => Syntax::Structured,
     }
 }

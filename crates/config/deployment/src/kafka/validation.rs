@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plan::{ClientLibrary, Kind, Problem, Scope};
-use scenario::{Properties, Property};
+use plan::{ClientLibrary, Kind, Scope};
+use scenario::{Properties, Property, Unapplied};
 
 use super::{Client, Node, PartTopic, Role};
 use crate::part::Remarks;
@@ -89,21 +89,21 @@ impl Validator {
             settings.insert(name, Sourced { value, origin: given.origin.clone(), site });
         }
 
-        let unapplied: BTreeMap<usize, &Problem> = properties.unapplied().collect();
+        let unapplied: BTreeMap<usize, &Unapplied> = properties.unapplied().collect();
         for (index, (name, entry)) in entries.iter().enumerate() {
             let Some(location) = entry.origin.location() else { continue };
             let line = (location.clone(), name.clone());
-            let Some(problem) = unapplied.get(&index) else {
+            let Some(Unapplied { problem, is_ignored_by_kafka, .. }) = unapplied.get(&index) else {
                 self.understood.insert(line);
                 continue;
             };
-            let says_ignored = |help: &&String| help.contains("Kafka ignores") || help.starts_with("only librdkafka");
             let is_real = properties.is_librdkafka || NOT_IGNORED.contains(&(scope, name));
             let mut warning = Message::new(location.clone(), &problem.message);
             if let Some((setting, _)) = properties.ignored().find(|(_, ignored)| *ignored == index) {
                 warning = warning.ignoring(setting);
             }
-            match problem.help.as_ref().filter(says_ignored) {
+            let why_ignored = if *is_ignored_by_kafka { problem.help.as_ref() } else { None };
+            match why_ignored {
                 Some(_) if is_real => self.warnings.insert(line, warning),
                 Some(help) => {
                     let text = format!("`{}` has no effect on a {}", name.escape_debug(), scope.name());
@@ -136,17 +136,9 @@ impl Validator {
         let marker =
             library.map(|it| if it == ClientLibrary::Librdkafka { "ssl.ca.pem" } else { "ssl.truststore.type" });
         list.extend(marker.map(|name| Property { line: entries.len(), name: name.to_owned(), value: String::new() }));
-        Properties::from_list(list, scope)
-            .map_err(|(index, problem)| without_value(location(index), &entries[index].0, problem))
+        Properties::from_list(list, scope, plan::settings::Quoting::NameOnly).map_err(|(index, problem)| Message {
+            help: problem.help,
+            ..Message::new(location(index), problem.message)
+        })
     }
-}
-
-/// An error without the value that `problem` quotes, which may have come from a variable that holds a secret.
-fn without_value(location: Location, name: &str, problem: Problem) -> Message {
-    let text = match problem.message.split_once(", not `") {
-        _ if problem.message.starts_with("unknown value") => format!("Kafka rejects this value of `{name}`"),
-        Some((statement, _)) => statement.to_owned(),
-        None => problem.message,
-    };
-    Message { help: problem.help, ..Message::new(location, text) }
 }

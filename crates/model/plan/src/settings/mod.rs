@@ -15,3 +15,4 @@ pub use self::kafka::BROKER_DEFAULT_OF;
 pub use self::lookup::find_in_any;
 pub use self::setting::{Fallback, Kind, Scope, Setting};
 pub(crate) use self::setting::{bytes, choice, count, decimal, millis, seconds, switch, text};
+pub use self::validate::Quoting;

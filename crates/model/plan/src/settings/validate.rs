@@ -3,6 +3,15 @@
 use crate::diagnostics::secrets::hide_secrets;
 use crate::{Kind, Problem, Setting, Value};
 
+/// Whether the error for a rejected value quotes it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Quoting {
+    /// The error quotes the value, without the secrets that are recognised in it.
+    Value,
+    /// The error has only the setting's name, because the value may come from a variable that holds a secret.
+    NameOnly,
+}
+
 impl Setting {
     /// Parses a value as written in a properties file, without quotes or units. Returns `None` if Kafka has the setting
     /// or value but the simulator does not, such as a custom class.
@@ -10,6 +19,14 @@ impl Setting {
     /// # Errors
     /// If Kafka rejects the value too.
     pub fn read(&self, text: &str) -> Result<Option<Value>, Problem> {
+        self.read_quoting(text, Quoting::Value)
+    }
+
+    /// Like [`Setting::read`], with a choice of what an error quotes.
+    ///
+    /// # Errors
+    /// If Kafka rejects the value too.
+    pub fn read_quoting(&self, text: &str, quoting: Quoting) -> Result<Option<Value>, Problem> {
         if !self.implemented() {
             return Ok(None);
         }
@@ -19,7 +36,10 @@ impl Setting {
                 Kind::Bytes => "a whole number of bytes".to_owned(),
                 kind => kind.to_string(),
             };
-            Problem::new(format!("`{}` must be {kind}, not `{}`", self.name, hide_secrets(text)))
+            Problem::new(match quoting {
+                Quoting::Value => format!("`{}` must be {kind}, not `{}`", self.name, hide_secrets(text)),
+                Quoting::NameOnly => format!("`{}` must be {kind}", self.name),
+            })
         };
         let value = match self.kind {
             Kind::Boolean if text.eq_ignore_ascii_case("true") => Value::Boolean(true),
@@ -41,7 +61,13 @@ impl Setting {
                 }
             }
         };
-        self.check(&value).map(|()| Some(value))
+        match self.check(&value) {
+            Ok(()) => Ok(Some(value)),
+            Err(problem) if quoting == Quoting::NameOnly && matches!(self.kind, Kind::Choice(_)) => {
+                Err(Problem { message: format!("Kafka rejects this value of `{}`", self.name), ..problem })
+            }
+            Err(problem) => Err(problem),
+        }
     }
 
     /// The spelling that plans use for one of the setting's choices, such as `compact,delete` for `delete, compact`.

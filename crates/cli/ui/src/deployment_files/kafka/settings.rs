@@ -41,8 +41,8 @@ pub fn settings(deployment: &Deployment, destination: Destination<'_>) -> Result
     let list = given.map(|(name, it)| Property { line: line(&it.origin), name: name.clone(), value: it.value.clone() });
     // A broker's scope spares the check that the file is not a topic's.
     let list_scope = if scope == Scope::Cluster { Scope::Broker } else { scope };
-    let mut properties =
-        Properties::from_list(list.collect(), list_scope).map_err(|(_, it)| error(deployment, &it.message))?;
+    let mut properties = Properties::from_list(list.collect(), list_scope, plan::settings::Quoting::Value)
+        .map_err(|(_, it)| error(deployment, &it.message))?;
     properties.is_librdkafka = chosen.is_librdkafka;
 
     let mut warnings: Vec<Message> = remarks(deployment).cloned().collect();

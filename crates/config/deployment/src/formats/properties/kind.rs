@@ -82,7 +82,7 @@ fn properties(input: &Input) -> Option<Vec<Property>> {
 
 /// The result of reading one line in a scope; `None` if only its value is invalid.
 fn read_alone(scope: Scope, property: &Property) -> Option<Properties> {
-    Properties::from_list(vec![property.clone()], scope).ok()
+    Properties::from_list(vec![property.clone()], scope, plan::settings::Quoting::Value).ok()
 }
 
 /// Whether a client of either library has this setting, and it is simulated.

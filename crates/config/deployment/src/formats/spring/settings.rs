@@ -83,7 +83,7 @@ impl<'a, 'b> Keys<'a, 'b> {
             help: problem.help.clone(),
             ..Message::new(location(index), &problem.message)
         };
-        let parsed = Properties::from_list(properties, self.scope)
+        let parsed = Properties::from_list(properties, self.scope, plan::settings::Quoting::Value)
             .map_err(|(index, problem)| values[index].clone().err().unwrap_or_else(|| message(index, &problem)))?;
         let mut settings = Settings::default();
         for Property { line, name, value } in parsed.recognised() {
@@ -101,14 +101,14 @@ impl<'a, 'b> Keys<'a, 'b> {
             };
             settings.insert(name, sourced);
         }
-        for (index, problem) in parsed.unapplied() {
+        for (index, warning) in parsed.unapplied() {
             match (&self.keys[index], &values[index]) {
                 // `kafka::combine` explains a name that is not simulated, as it does for any format.
                 ((_, _, Some(name)), Ok(value)) => settings.insert(*name, value.clone()),
-                ((entry, name, None), _) if problem.message.contains(name.as_str()) => {
+                ((entry, _, None), _) if warning.has_name => {
                     unbound::report_key(entry, Some(self.scope), reader);
                 }
-                _ => reader.warnings.push(message(index, problem)),
+                _ => reader.warnings.push(message(index, &warning.problem)),
             }
         }
         Ok(settings)

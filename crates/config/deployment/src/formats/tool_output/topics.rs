@@ -18,14 +18,13 @@ pub(super) fn is_description(text: &str) -> bool {
 /// Reads `text`, whose lines are those of `input`.
 pub(super) fn read(input: &Input, text: &str, warnings: &mut Vec<Message>) -> Result<Vec<PartTopic>, Message> {
     let mut remarks = Vec::new();
-    let described = DescribedCluster::topics(text, &mut remarks).map_err(|problem| {
-        let (line, text) = split_line(&problem.message);
-        Message { help: problem.help.clone(), ..Message::new(input.at(line.unwrap_or(1)), text) }
+    let described = DescribedCluster::topics(text, &mut remarks).map_err(|(line, problem)| Message {
+        help: problem.help,
+        ..Message::new(input.at(line.unwrap_or(1)), problem.message)
     })?;
     for remark in remarks {
-        let topic = remark.split('`').skip(1).step_by(2).find_map(|name| described.get(name));
-        let line = topic.map(|topic| topic.line).or(split_line(&remark).0);
-        let warning = Message::new(input.at(line.unwrap_or(1)), remark);
+        let topic = remark.topic.and_then(|name| described.get(&name));
+        let warning = Message::new(input.at(remark.line), remark.text);
         // The names are known only by topic, so each remark on a topic carries all of them.
         match topic.filter(|topic| !topic.ignored.is_empty()) {
             Some(topic) => warnings.push(warning.ignoring(&topic.ignored.join(", "))),
@@ -35,14 +34,6 @@ pub(super) fn read(input: &Input, text: &str, warnings: &mut Vec<Message>) -> Re
     let mut topics: Vec<PartTopic> = described.into_iter().map(|(name, it)| topic(input, name, &it)).collect();
     topics.sort_by_key(|topic| topic.location.line);
     Ok(topics)
-}
-
-/// The number in a message that begins with `line N`, and the message without `line N: `.
-fn split_line(message: &str) -> (Option<usize>, &str) {
-    let Some((number, rest)) = message.strip_prefix("line ").and_then(|rest| rest.split_once(' ')) else {
-        return (None, message);
-    };
-    (number.trim_end_matches(':').parse().ok(), if number.ends_with(':') { rest } else { message })
 }
 
 fn topic(input: &Input, name: String, described: &DescribedTopic) -> PartTopic {

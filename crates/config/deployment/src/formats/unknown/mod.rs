@@ -64,14 +64,9 @@ pub(crate) fn skip(file: &File<'_>) -> Result<Message, Message> {
     if key.is_some() || first.starts_with(['{', '-']) {
         file.yaml()?;
     }
-    let subject = other_syntax(input).map_or("this file".to_owned(), |syntax| format!("this looks like {syntax}, but"));
+    let subject = scenario::Properties::other_format(&input.text)
+        .map_or("this file".to_owned(), |syntax| format!("this looks like {syntax}, but"));
     Err(Message::new(input.at(1), format!("{subject} describes no cluster, topic or client")).help(FORMATS_HELP))
-}
-
-/// The name of a file's syntax, if that is evidently not the one of properties.
-pub(super) fn other_syntax(input: &Input) -> Option<String> {
-    let (_, problem) = scenario::Properties::lines(&input.text).err()?;
-    Some(problem.message.strip_prefix("this looks like ")?.split(',').next()?.to_owned())
 }
 
 /// Returns one remark for all documents, scripts and source files.

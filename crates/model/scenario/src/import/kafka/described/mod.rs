@@ -14,7 +14,7 @@ use plan::{Config, OFFSETS_TOPIC, Problem, Value, limits};
 use self::topics::{no_topics, read};
 use crate::Scenario;
 
-pub use self::topics::DescribedTopic;
+pub use self::topics::{DescribedTopic, Remark};
 
 /// The maximum number of topics that get a producer and a consumer. The others stay idle.
 const MAX_ACTIVE_TOPICS: usize = 8;
@@ -37,17 +37,23 @@ impl DescribedCluster {
     /// If `described` has no topic, a field cannot be parsed, a topic has a setting that Kafka would reject, or the
     /// cluster exceeds the limits of a scenario.
     pub fn read(name: &str, described: &str) -> Result<DescribedCluster, Problem> {
-        let mut warnings = Vec::new();
-        let topics = DescribedCluster::topics(described, &mut warnings)?;
-        DescribedCluster::from_topics(name, &topics, warnings)
+        let mut remarks = Vec::new();
+        let topics = DescribedCluster::topics(described, &mut remarks).map_err(|(line, problem)| match line {
+            Some(line) => problem.map_message(|message| format!("line {line}: {message}")),
+            None => problem,
+        })?;
+        DescribedCluster::from_topics(name, &topics, remarks.into_iter().map(|remark| remark.text).collect())
     }
 
     /// Parses a description, and returns its topics by name. Adds warnings about its missing or ignored parts.
     ///
     /// # Errors
-    /// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
-    pub fn topics(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, DescribedTopic>, Problem> {
-        read(described, warnings)
+    /// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject. Includes the line, from 1.
+    pub fn topics(
+        described: &str,
+        remarks: &mut Vec<Remark>,
+    ) -> Result<BTreeMap<String, DescribedTopic>, (Option<usize>, Problem)> {
+        read(described, remarks)
     }
 
     /// Generates a scenario called `name` with these topics.

@@ -30,6 +30,17 @@ pub struct DescribedTopic {
     keeps_everything: bool,
 }
 
+/// A warning about a missing or ignored part of a description.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Remark {
+    /// The line that is left out, or the first that names the topic, from 1.
+    pub line: usize,
+    /// The topic that is concerned, if any.
+    pub topic: Option<String>,
+    /// The warning as a sentence.
+    pub text: String,
+}
+
 /// The error for a description without topics.
 pub(super) fn no_topics() -> Problem {
     Problem::with_help(
@@ -42,27 +53,33 @@ pub(super) fn no_topics() -> Problem {
 ///
 /// # Errors
 /// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
-pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, DescribedTopic>, Problem> {
+pub(super) fn read(
+    described: &str,
+    remarks: &mut Vec<Remark>,
+) -> Result<BTreeMap<String, DescribedTopic>, (Option<usize>, Problem)> {
     let (records, skipped) = records(described);
     if let Some(first) = skipped.first() {
-        warnings.push(match skipped.len() - 1 {
+        let text = match skipped.len() - 1 {
             0 => format!("line {first} is not understood, and is left out"),
             more => format!("line {first} and {more} more are not understood, and are left out"),
-        });
+        };
+        remarks.push(Remark { line: *first, topic: None, text });
     }
     let mut topics: BTreeMap<String, DescribedTopic> = BTreeMap::new();
     for record in &records {
         let name = &record.fields["topic"];
         let topic = topics.entry(name.clone()).or_insert_with(|| DescribedTopic::new(record.line, 0, 0));
-        let at_line =
-            |problem: Problem| Problem { message: format!("line {}: {}", record.line, problem.message), ..problem };
-        topic.add(name, record, warnings).map_err(at_line)?;
+        let mut warnings = Vec::new();
+        topic.add(name, record, &mut warnings).map_err(|problem| (Some(record.line), problem))?;
+        remarks.extend(warnings.into_iter().map(|text| topic.remark(name, text)));
     }
     for (name, topic) in &mut topics {
-        topic.finish(name, warnings);
+        let mut warnings = Vec::new();
+        topic.finish(name, &mut warnings);
+        remarks.extend(warnings.into_iter().map(|text| topic.remark(name, text)));
     }
     topics.retain(|_, topic| topic.partitions > 0 && topic.replication > 0);
-    if topics.is_empty() { Err(no_topics()) } else { Ok(topics) }
+    if topics.is_empty() { Err((None, no_topics())) } else { Ok(topics) }
 }
 
 impl DescribedTopic {
@@ -79,6 +96,10 @@ impl DescribedTopic {
             has_summary: false,
             keeps_everything: false,
         }
+    }
+
+    fn remark(&self, name: &str, text: String) -> Remark {
+        Remark { line: self.line, topic: Some(name.to_owned()), text }
     }
 
     fn add(&mut self, name: &str, record: &Record, warnings: &mut Vec<String>) -> Result<(), Problem> {
@@ -188,15 +209,20 @@ mod tests {
         let text = format!(
             "Topic: a PartitionCount: 1 ReplicationFactor: 1 Configs: {configs}\nTopic: a Partition: 0 Replicas: 1"
         );
-        let mut warnings = Vec::new();
-        read(&text, &mut warnings).map(|topics| (plan::write::settings(&topics["a"].config), warnings))
+        let mut remarks = Vec::new();
+        let topics = read(&text, &mut remarks).map_err(|(line, problem)| {
+            assert_eq!(line, Some(1));
+            problem
+        })?;
+        assert!(remarks.iter().all(|remark| remark.line == 1 && remark.topic.as_deref() == Some("a")), "{remarks:?}");
+        Ok((plan::write::settings(&topics["a"].config), remarks.into_iter().map(|remark| remark.text).collect()))
     }
 
     #[test]
     fn values_may_contain_commas_and_harmless_settings_are_dropped() {
         let read = settings("remote.storage.enable=false,cleanup.policy=delete,compact,retention.ms=5");
         assert_eq!(read, Ok(("{ cleanup.policy = \"compact,delete\", retention.ms = 5 }".into(), vec![])));
-        assert!(settings("retention.ms=soon").expect_err("a refusal").message.starts_with("line 1: `retention.ms`"));
+        assert!(settings("retention.ms=soon").expect_err("a refusal").message.starts_with("`retention.ms`"));
     }
 
     #[test]

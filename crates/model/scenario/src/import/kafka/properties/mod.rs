@@ -11,7 +11,7 @@ mod unknown;
 use std::collections::BTreeMap;
 
 use plan::secrets::{continuations, hide_secrets};
-use plan::settings::Scope;
+use plan::settings::{Quoting, Scope};
 use plan::write::text;
 use plan::{Diagnostic, Problem, ScenarioError, Value, limits, setting};
 
@@ -55,6 +55,17 @@ const TRANSACTIONAL_ID: &str = "transactional.id";
 /// The maximum number of warnings per file. One further warning counts the rest.
 const MAX_WARNINGS: usize = 20;
 
+/// The warning about a line that is not applied and may change a result.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Unapplied {
+    /// The warning, which quotes no value.
+    pub problem: Problem,
+    /// Whether the warning quotes the line's name.
+    pub has_name: bool,
+    /// Whether Kafka's Java programs ignore the name too, for the reason that the help gives.
+    pub is_ignored_by_kafka: bool,
+}
+
 /// The parsed settings of a properties file.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Properties {
@@ -72,7 +83,7 @@ pub struct Properties {
     /// The recognised settings, under Java's names and with their lines.
     recognised: Vec<Property>,
     /// The lines that are not applied and may change a result.
-    unapplied: Vec<(Property, Problem)>,
+    unapplied: Vec<(Property, Unapplied)>,
     /// Those of `unapplied` that affect durability, replication or timeouts.
     ignored: Vec<Property>,
 }
@@ -88,7 +99,7 @@ impl Properties {
         let lines: Vec<&str> = text.split('\n').collect();
         let properties = effective_lines(&text, &lines)?;
         let continues_secret = continuations(lines.into_iter());
-        Properties::classify(properties, scope, |line| continues_secret[line - 1])
+        Properties::classify(properties, scope, Quoting::Value, |line| continues_secret[line - 1])
     }
 
     /// The lines of a properties file that take effect, in any scope.
@@ -100,13 +111,25 @@ impl Properties {
         effective_lines(&text, &text.split('\n').collect::<Vec<_>>())
     }
 
+    /// The name of the format for which [`Properties::lines`] refuses a text, if it has another one.
+    pub fn other_format(text: &str) -> Option<&'static str> {
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let lines: Vec<&str> = text.split('\n').collect();
+        let (_, format) = other_formats::find(&lines, &format::parse(&text).ok()?)?;
+        Some(format.name())
+    }
+
     /// As [`Properties::parse`], for settings that were read from another format. The caller chooses the meaning of
     /// [`Property::line`].
     ///
     /// # Errors
     /// If Kafka would reject a setting, or the settings are not for `scope`. Includes the setting's line.
-    pub fn from_list(properties: Vec<Property>, scope: Scope) -> Result<Properties, (usize, Problem)> {
-        Properties::classify(properties, scope, |_| false)
+    pub fn from_list(
+        properties: Vec<Property>,
+        scope: Scope,
+        quoting: Quoting,
+    ) -> Result<Properties, (usize, Problem)> {
+        Properties::classify(properties, scope, quoting, |_| false)
     }
 
     /// The settings that are simulated or that correspond to a key of a scenario, under Java's names.
@@ -115,13 +138,14 @@ impl Properties {
     }
 
     /// The lines that are not applied and may change a result, each with a warning that quotes no value.
-    pub fn unapplied(&self) -> impl Iterator<Item = (usize, &Problem)> {
-        self.unapplied.iter().map(|(property, problem)| (property.line, problem))
+    pub fn unapplied(&self) -> impl Iterator<Item = (usize, &Unapplied)> {
+        self.unapplied.iter().map(|(property, warning)| (property.line, warning))
     }
 
     fn classify(
         properties: Vec<Property>,
         scope: Scope,
+        quoting: Quoting,
         continues_secret: impl Fn(usize) -> bool,
     ) -> Result<Properties, (usize, Problem)> {
         let mut parsed = Properties {
@@ -134,7 +158,7 @@ impl Properties {
             if is_stray && !unknown::is_known_setting(scope, &property) {
                 parsed.add_stray_line(property);
             } else {
-                parsed.add(scope, property)?;
+                parsed.add(scope, property, quoting)?;
             }
         }
         parsed.unapplied.sort_by_key(|(property, _)| property.line);
@@ -180,7 +204,7 @@ impl Properties {
         Ok(last_of_each_name(translated.into_iter().map(|(_, property)| property).collect()))
     }
 
-    fn add(&mut self, scope: Scope, mut property: Property) -> Result<(), (usize, Problem)> {
+    fn add(&mut self, scope: Scope, mut property: Property, quoting: Quoting) -> Result<(), (usize, Problem)> {
         if matches!(scope, Scope::Producer | Scope::Consumer) {
             let Some(value) = librdkafka::java_value(&property.name, &property.value) else {
                 self.add_unsupported_value(property);
@@ -192,8 +216,9 @@ impl Properties {
         // The addresses of a real cluster mean nothing in a run, so only the names of its own brokers apply.
         let has_other_hosts = name == "bootstrap.servers" && !text.split(',').all(|it| broker_at(it).is_some());
         let setting = if has_other_hosts { None } else { setting(scope, name) };
-        let value =
-            setting.map_or(Ok(None), |setting| setting.read(text)).map_err(|problem| (property.line, problem))?;
+        let value = setting
+            .map_or(Ok(None), |setting| setting.read_quoting(text, quoting))
+            .map_err(|problem| (property.line, problem))?;
         // `changes` and `conflicts` handle the settings that correspond to keys of a scenario.
         let is_scenario_key = match scope {
             Scope::Producer => name == TRANSACTIONAL_ID,
@@ -214,34 +239,34 @@ impl Properties {
     }
 
     fn add_unknown(&mut self, scope: Scope, property: Property) {
-        let problem = unknown::warning(scope, &property);
-        let is_plain = problem.help.is_none() && unknown::looks_like_setting(&property);
-        self.add_unapplied(property, problem, is_plain);
+        let warning = unknown::warning(scope, &property);
+        let is_plain = warning.problem.help.is_none() && unknown::looks_like_setting(&property);
+        self.add_unapplied(property, warning, is_plain);
     }
 
     fn add_unsupported_value(&mut self, property: Property) {
         let message = format!("`{}` is not applied, and may change the result", property.name);
-        self.add_unapplied(property, Problem::with_help(message, "this value is not simulated"), true);
+        let problem = Problem::with_help(message, "this value is not simulated");
+        self.add_unapplied(property, Unapplied { problem, has_name: true, is_ignored_by_kafka: false }, true);
     }
 
-    /// `is_plain` says that the line is a setting, and that `problem` has nothing to add to its name.
-    fn add_unapplied(&mut self, property: Property, problem: Problem, is_plain: bool) {
+    /// `is_plain` says that the line is a setting, and that `warning` has nothing to add to its name.
+    fn add_unapplied(&mut self, property: Property, warning: Unapplied, is_plain: bool) {
         if ignored::is_decisive(&property) {
             self.ignored.push(property.clone());
         } else if is_plain {
             self.not_simulated.push(property.name.clone());
         }
-        self.unapplied.push((property, problem));
+        self.unapplied.push((property, warning));
     }
 
     /// Warns once about continuation lines of a secret that parse as separate settings.
     fn add_stray_line(&mut self, property: Property) {
         let message = "this line continues a secret value, and Kafka reads it as a setting of its own";
-        if self.unapplied.last().is_none_or(|(_, problem)| problem.message != message) {
-            self.unapplied.push((
-                property,
-                Problem::with_help(message, "end each line of the value but the last with a backslash"),
-            ));
+        let problem = Problem::with_help(message, "end each line of the value but the last with a backslash");
+        let warning = Unapplied { problem, has_name: false, is_ignored_by_kafka: false };
+        if self.unapplied.last().is_none_or(|(_, last)| *last != warning) {
+            self.unapplied.push((property, warning));
         }
     }
 
@@ -262,7 +287,8 @@ impl Properties {
     pub fn warnings_except(&self, file: &str, is_applied: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
         let needs_warning = |name: &String| !is_applied(name) && !self.not_simulated.contains(name);
         let unapplied = self.unapplied.iter().filter(|(property, _)| needs_warning(&property.name));
-        let mut warnings: Vec<Diagnostic> = unapplied.map(|(it, problem)| diagnostic(file, it.line, problem)).collect();
+        let mut warnings: Vec<Diagnostic> =
+            unapplied.map(|(it, warning)| diagnostic(file, it.line, &warning.problem)).collect();
         if self.given.is_empty() {
             warnings.push(Diagnostic::of_file(file, "no settings found", None));
         }

@@ -4,11 +4,39 @@ use plan::Problem;
 
 use crate::systems::kafka::properties::format::Property;
 
+/// A format that is not that of properties.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    Yaml,
+    Toml,
+    Json,
+    Xml,
+}
+
+impl Format {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Format::Yaml => "YAML",
+            Format::Toml => "TOML",
+            Format::Json => "JSON",
+            Format::Xml => "XML",
+        }
+    }
+}
+
 /// Checks the first line of each property for signs of another format.
 ///
 /// # Errors
 /// The first line with such a sign, from 1.
 pub(super) fn check(lines: &[&str], properties: &[Property]) -> Result<(), (usize, Problem)> {
+    let Some((line, format)) = find(lines, properties) else { return Ok(()) };
+    let help = "copy the settings of one broker, topic or client into a file of NAME=VALUE lines";
+    let format = if format == Format::Toml { "TOML, or INI with several sections" } else { format.name() };
+    Err((line, Problem::with_help(format!("this looks like {format}, and only properties files are read"), help)))
+}
+
+/// The first line with a sign of another format, from 1, and the name of that format.
+pub(super) fn find(lines: &[&str], properties: &[Property]) -> Option<(usize, Format)> {
     let indent = |line: &str| line.len() - line.trim_start().len();
     let mut sections = 0;
     for (index, property) in properties.iter().enumerate() {
@@ -23,17 +51,13 @@ pub(super) fn check(lines: &[&str], properties: &[Property]) -> Result<(), (usiz
         let is_section = text.starts_with('[') && text.ends_with(']');
         sections += usize::from(is_section);
         let format = match text.chars().next() {
-            _ if is_nested || text == "---" || text.starts_with("- ") => "YAML",
-            _ if is_section && sections > 1 => "TOML, or INI with several sections",
-            Some('{' | '[') if index == 0 && (!is_section || text.contains('{') || text.contains('"')) => "JSON",
-            Some('<') if index == 0 => "XML",
+            _ if is_nested || text == "---" || text.starts_with("- ") => Format::Yaml,
+            _ if is_section && sections > 1 => Format::Toml,
+            Some('{' | '[') if index == 0 && (!is_section || text.contains('{') || text.contains('"')) => Format::Json,
+            Some('<') if index == 0 => Format::Xml,
             _ => continue,
         };
-        let help = "copy the settings of one broker, topic or client into a file of NAME=VALUE lines";
-        return Err((
-            property.line,
-            Problem::with_help(format!("this looks like {format}, and only properties files are read"), help),
-        ));
+        return Some((property.line, format));
     }
-    Ok(())
+    None
 }

@@ -4,7 +4,7 @@ use plan::settings::{BROKER_DEFAULT_OF, Scope};
 use plan::{Problem, setting};
 use strsim::damerau_levenshtein;
 
-use super::{GROUP_ID, topology};
+use super::{GROUP_ID, Unapplied, topology};
 use crate::systems::kafka::properties::format::Property;
 use crate::systems::kafka::properties::harmless::is_harmless;
 use crate::systems::kafka::properties::librdkafka;
@@ -47,15 +47,19 @@ pub(super) fn check_is_cluster_file(properties: &[Property]) -> Result<(), (usiz
 }
 
 /// The warning for a line that is not applied. It quotes no value, and no name that could be a part of a secret.
-pub(super) fn warning(scope: Scope, property: &Property) -> Problem {
+pub(super) fn warning(scope: Scope, property: &Property) -> Unapplied {
     let name = property.name.as_str();
-    let help = help_for(scope, property);
-    let subject = if looks_like_setting(property) || help.is_some() {
-        format!("`{}`", name.escape_debug())
+    let is_rack = name == "broker.rack" && setting(scope, name).is_none();
+    let help = if is_rack {
+        Some("give each broker its `rack` in [[cluster.broker]]".to_owned())
     } else {
-        "this line".to_owned()
+        why_kafka_ignores(scope, property)
     };
-    Problem { message: format!("{subject} is not applied, and may change the result"), help }
+    let is_ignored_by_kafka = !is_rack && help.is_some();
+    let has_name = looks_like_setting(property) || help.is_some();
+    let subject = if has_name { format!("`{}`", name.escape_debug()) } else { "this line".to_owned() };
+    let problem = Problem { message: format!("{subject} is not applied, and may change the result"), help };
+    Unapplied { problem, has_name, is_ignored_by_kafka }
 }
 
 /// Whether a line looks like a Kafka setting. No line of a key, a password or a JAAS entry does.
@@ -66,16 +70,13 @@ pub(super) fn looks_like_setting(Property { name, value, .. }: &Property) -> boo
         && name.chars().all(|c| c.is_ascii_alphanumeric() || ".-_[]".contains(c))
 }
 
-fn help_for(scope: Scope, property: &Property) -> Option<String> {
+fn why_kafka_ignores(scope: Scope, property: &Property) -> Option<String> {
     let name = property.name.as_str();
     if setting(scope, name).is_some() {
         return None;
     }
     if let Some(java) = librdkafka::java_name(scope, name) {
         return Some(format!("only librdkafka has this name; Java's is `{java}`"));
-    }
-    if name == "broker.rack" {
-        return Some("give each broker its `rack` in [[cluster.broker]]".to_owned());
     }
     let renamed = BROKER_DEFAULT_OF.iter().find_map(|(topic, broker)| match scope {
         Scope::Topic => (*broker == name).then_some(*topic),
