@@ -10,18 +10,30 @@ use crate::Status;
 #[derive(Debug)]
 pub struct CliError {
     status: Status,
+    /// Whether `error: ` is printed before the message. Other messages have a label of their own.
+    needs_label: bool,
     message: String,
 }
 
 impl CliError {
     /// Bad usage or input.
     pub fn input(message: impl fmt::Display) -> CliError {
-        CliError { status: Status::BadInput, message: message.to_string() }
+        CliError { status: Status::BadInput, needs_label: false, message: message.to_string() }
+    }
+
+    /// Bad input, for a reason that a caller may quote: see [`CliError::without_label`].
+    pub fn refusal(reason: impl fmt::Display) -> CliError {
+        CliError { status: Status::BadInput, needs_label: true, message: reason.to_string() }
+    }
+
+    /// The reason of a refusal, for use inside another error.
+    pub fn without_label(self) -> String {
+        self.message
     }
 
     /// A run hung, aborted or hit an internal error.
     pub fn broken(message: impl fmt::Display) -> CliError {
-        CliError { status: Status::Broken, message: message.to_string() }
+        CliError { status: Status::Broken, needs_label: false, message: message.to_string() }
     }
 
     /// The checkpoints of this work were rejected. Their scope discards this error, and repeats the work.
@@ -37,12 +49,12 @@ impl CliError {
             io::ErrorKind::IsADirectory => "; this is a folder, so name a file",
             _ => "",
         };
-        CliError::input(format!("error: cannot {action} {}: {error}{hint}", path.display()))
+        CliError::refusal(format!("cannot {action} {}: {error}{hint}", path.display()))
     }
 
     /// The content of a file is invalid.
     pub fn invalid(path: &Path, reason: impl fmt::Display) -> CliError {
-        CliError::input(format!("error: {}: {reason}", path.display()))
+        CliError::refusal(format!("{}: {reason}", path.display()))
     }
 
     /// Like [`CliError::invalid`], with the problem's help.
@@ -63,7 +75,8 @@ impl CliError {
 
 impl fmt::Display for CliError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
+        let label = if self.needs_label { "error: " } else { "" };
+        write!(f, "{label}{}", self.message)
     }
 }
 
@@ -76,7 +89,7 @@ impl From<plan::ScenarioError> for CliError {
 impl From<sim::RunError> for CliError {
     fn from(error: sim::RunError) -> CliError {
         let status = if matches!(error, sim::RunError::Program(_)) { Status::BadInput } else { Status::Broken };
-        CliError { status, message: format!("error: {error}") }
+        CliError { status, needs_label: true, message: format!("{error}") }
     }
 }
 
@@ -84,6 +97,6 @@ impl From<sim::RunError> for CliError {
 impl From<io::Error> for CliError {
     fn from(error: io::Error) -> CliError {
         let status = if error.kind() == io::ErrorKind::BrokenPipe { Status::Good } else { Status::Broken };
-        CliError { status, message: format!("error: cannot write to standard output: {error}") }
+        CliError { status, needs_label: true, message: format!("cannot write to standard output: {error}") }
     }
 }

@@ -89,7 +89,7 @@ impl Collected {
         }
         self.add_folder(path, path)?;
         match self.inputs.is_empty() && self.named.len() == 1 {
-            true => Err(CliError::input(format!("error: {}: this folder has no text files", path.display()))),
+            true => Err(CliError::refusal(format!("{}: this folder has no text files", path.display()))),
             false => Ok(()),
         }
     }
@@ -135,8 +135,8 @@ impl Collected {
             (_, true) => format!("{} MiB of text", MAX_FOLDER_BYTES >> 20),
             _ => return Ok(()),
         };
-        Err(CliError::input(format!(
-            "error: {}: this folder has more than the limit of {limit}\nhelp: name the files or subfolders that describe the cluster",
+        Err(CliError::refusal(format!(
+            "{}: this folder has more than the limit of {limit}\nhelp: name the files or subfolders that describe the cluster",
             root.display()
         )))
     }
@@ -186,7 +186,7 @@ fn text_in(path: &Path, charset: Charset) -> Result<String, CliError> {
 /// As [`read`].
 pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
     let deployment = deployment::read(inputs, &Disk, options);
-    let deployment = deployment.map_err(|message| CliError::input(format!("error: {message}")))?;
+    let deployment = deployment.map_err(CliError::refusal)?;
     // The other files of a folder stay unprotected, so that a report can replace an earlier one.
     deployment.files.iter().for_each(|summary| input::protect(Path::new(&summary.path)));
     Ok(deployment)
@@ -212,7 +212,7 @@ impl Files for Disk {
 fn referenced_text(path: &Path, charset: Charset) -> Result<Option<String>, String> {
     // Opening a named pipe or a device could block.
     let text = path.is_file().then(|| text_in(path, charset)).transpose();
-    text.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
+    text.map_err(CliError::without_label)
 }
 
 /// The bytes of a text file in a folder, or the reason why it is skipped.

@@ -71,7 +71,7 @@ impl Source {
 /// Reads a file that a scenario names.
 pub fn read_named_file(path: &Path, limit: u64) -> Result<String, String> {
     let bytes = input::file::bytes(path, limit);
-    let bytes = bytes.map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())?;
+    let bytes = bytes.map_err(runner::error::CliError::without_label)?;
     encoding::decode(&bytes).map_err(|reason| format!("{}: {reason}", path.display()))
 }
 

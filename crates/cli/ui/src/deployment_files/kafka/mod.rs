@@ -20,7 +20,7 @@ pub fn kafka_cluster(deployment: &Deployment) -> Result<&kafka::Cluster, CliErro
 /// An error about the files as a whole.
 pub fn error(deployment: &Deployment, text: &str) -> CliError {
     let file = deployment.files.first().map_or("", |file| &file.path);
-    CliError::input(format!("error: {file}: {text}"))
+    CliError::refusal(format!("{file}: {text}"))
 }
 
 /// The lines that have no effect or are not applied.

@@ -37,9 +37,8 @@ impl SettingsFile {
     pub fn read(argument: &str) -> Result<SettingsFile, String> {
         let (destination, file) = Destination::split(argument);
         // clap adds its own "error: " prefix.
-        let without_prefix = |error: CliError| error.to_string().trim_start_matches("error: ").to_owned();
         let read_error = |error: CliError| {
-            let why = without_prefix(error);
+            let why = error.without_label();
             match destination == Destination::CLUSTER && file.contains('=') {
                 true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can come before `=`"),
                 false => why,
@@ -52,7 +51,7 @@ impl SettingsFile {
         };
         let imported = |deployment: Result<Deployment, CliError>| {
             let imported = deployment.and_then(|deployment| super::settings(&deployment, destination));
-            let Imported { properties, file, warnings } = imported.map_err(without_prefix)?;
+            let Imported { properties, file, warnings } = imported.map_err(CliError::without_label)?;
             Ok(new(file, properties, warnings))
         };
         if path.is_dir() {
@@ -103,8 +102,8 @@ impl SettingsFile {
         if names.is_empty() {
             return Ok(());
         }
-        Err(CliError::input(format!(
-            "error: {}: `serve` does not apply {}, so its verdict would not hold for this file\n\
+        Err(CliError::refusal(format!(
+            "{}: `serve` does not apply {}, so its verdict would not hold for this file\n\
              help: pass a copy without these settings, or leave out --control",
             self.file,
             names.join(", ")
@@ -136,7 +135,7 @@ impl SettingsFile {
     pub fn broker_settings(&self, zookeepers: u32, controllers: u32) -> Result<Vec<String>, CliError> {
         let (properties, (path, file)) = (&self.properties, self.path_and_file());
         if path != Destination::CLUSTER.path {
-            return Err(CliError::input(format!("error: --properties {}: only a scenario has {path}", self.argument)));
+            return Err(CliError::refusal(format!("--properties {}: only a scenario has {path}", self.argument)));
         }
         self.print_not_simulated(properties.not_simulated.iter().filter(|name| !is_serve_only(name)));
         for warning in properties.warnings_except(file, is_serve_only) {
