@@ -13,7 +13,6 @@ mod fingerprint;
 mod journey;
 mod kept;
 mod kind;
-mod line;
 mod name;
 mod node;
 mod queue;

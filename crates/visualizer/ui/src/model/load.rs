@@ -387,7 +387,8 @@ fn parse_chunk(chunk: Chunk) -> ParsedChunk {
 fn parse_lines(bytes: &[u8], at_end: bool) -> ParsedChunk {
     let mut parsed = ParsedChunk { events: Vec::with_capacity(bytes.len() / 120), bytes: 0, problem: None };
     for text in bytes.split_inclusive(|byte| *byte == b'\n') {
-        match Event::from_line(text) {
+        // `from_slice` checks the UTF-8 of each string by itself, which is slower than checking the line.
+        match str::from_utf8(text).map_or_else(|_| serde_json::from_slice(text), serde_json::from_str) {
             Ok(event) => parsed.events.push(event),
             Err(_) if at_end && !text.ends_with(b"\n") => {
                 parsed.problem = Some(LineError::Truncated);
