@@ -47,7 +47,8 @@ chaos = "5s"
 settle = "10s"
 "#
     );
-    let scenario = Scenario::parse("pipeline.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::parse("pipeline.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }
 

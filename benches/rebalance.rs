@@ -70,7 +70,8 @@ consumer = "worker"
 allow = ["redelivery"]
 "#
     );
-    let scenario = Scenario::parse("rebalance.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::parse("rebalance.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))
 }
 

@@ -196,13 +196,13 @@ fn plan_scenario_and_flows_have_no_large_cycle_of_files() {
 
 #[test]
 fn each_module_of_plan_uses_only_earlier_ones() {
-    let modules = "diagnostics values settings checks expressions fault keys tables plan write secrets link systems";
+    let modules = "diagnostics values settings checks expressions fault keys tables plan write secrets systems";
     assert_layers("crates/model/plan/src", modules);
 }
 
 #[test]
 fn each_module_of_scenario_uses_only_earlier_ones() {
-    let modules = "syntax help table names draw read lint systems templates api import link";
+    let modules = "options syntax help table names draw read lint systems templates api import";
     assert_layers("crates/model/scenario/src", modules);
 }
 

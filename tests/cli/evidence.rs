@@ -2,7 +2,8 @@
 
 use std::process::Output;
 
-use ::plan::{Options, Plan};
+use ::plan::Plan;
+use scenario::Options;
 use serde_json::Value;
 use trace::{Event, EventKind};
 

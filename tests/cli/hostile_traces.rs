@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use ::plan::Options;
 use proptest::prelude::*;
+use scenario::Options;
 use state::{Causes, ClusterState, describe};
 use trace::{Header, SCHEMA_VERSION, TraceReader, TraceWriter};
 

@@ -91,7 +91,11 @@ const SUBSCRIBERS: &str = include_str!("../cases/input/many-messages.toml");
 fn large_runs_that_fit_are_not_refused() {
     let exceeds = |text: &str, set: &[&str], traced| {
         let plan = resolve_text(text, set, 1);
-        plan.exceeds_memory(4_096_000_000, traced).or(plan.exceeds_resident_memory(2_500_000_000, traced))
+        scenario::exceeds_memory(&plan, 4_096_000_000, traced).or(scenario::exceeds_resident_memory(
+            &plan,
+            2_500_000_000,
+            traced,
+        ))
     };
     let quorum = include_str!("../cases/verdicts/rabbitmq-memory.toml");
     assert_eq!(exceeds(SUBSCRIBERS, &[], true), None);

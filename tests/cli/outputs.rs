@@ -50,7 +50,7 @@ fn intents(root: &Path) -> Vec<(String, String)> {
     let plans = contents(root).into_iter().filter(|(path, _)| path.ends_with("plan.toml"));
     let intent = |(path, text): (PathBuf, Vec<u8>)| {
         let name = path.strip_prefix(root).unwrap().iter().next().unwrap().to_str().unwrap();
-        let plan = plan::Plan::parse("plan.toml", std::str::from_utf8(&text).unwrap()).unwrap();
+        let plan = scenario::parse_plan("plan.toml", std::str::from_utf8(&text).unwrap()).unwrap();
         (name.split_inclusive('@').next().unwrap().to_owned(), plan.intent)
     };
     plans.map(intent).collect()

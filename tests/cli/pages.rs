@@ -174,7 +174,7 @@ fn the_program_accepts_every_command_that_a_page_shows_without_output() {
 #[test]
 #[ignore = "slow"]
 fn the_sample_lines_of_the_trace_format_are_in_a_trace() {
-    let plan = crate::support::plan("acks-one-loses", 1, None, &plan::Options::default());
+    let plan = crate::support::plan("acks-one-loses", 1, None, &scenario::Options::default());
     let outcome = run_traced(&plan);
     let mut writer = trace::TraceWriter::new(Vec::new(), &outcome.trace_header(&plan, "abc"), false).unwrap();
     outcome.events.iter().for_each(|event| writer.event(event).unwrap());

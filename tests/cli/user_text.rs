@@ -40,7 +40,7 @@ fn notes_and_intents_are_printed_escaped_and_stored_unchanged() {
     let plan = String::from_utf8(command(&folder.0, &["plan", "it", "--toml"]).output().unwrap().stdout).unwrap();
     assert_escaped("plan --toml", &plan);
     for text in [plan, folder.read("r/plan.toml")] {
-        assert_eq!(plan::Plan::parse("plan.toml", &text).unwrap().intent, HOSTILE);
+        assert_eq!(scenario::parse_plan("plan.toml", &text).unwrap().intent, HOSTILE);
     }
 }
 

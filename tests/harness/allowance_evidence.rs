@@ -46,7 +46,8 @@ fn each_scenario_has_the_allowances_of_its_rows_and_needs_them_on_the_built_in_b
             }
         }
         for (name, allowances) in allowances {
-            let plan = Scenario::parse(&name, &read(&name)).and_then(|scenario| scenario.resolve(1, None));
+            let plan = Scenario::parse(&name, &read(&name), &Default::default())
+                .and_then(|scenario| scenario.resolve(1, None));
             let mut plan = plan.unwrap_or_else(|error| panic!("{error}"));
             let allowed: BTreeSet<String> = plan.expect.allow.iter().cloned().collect();
             assert_eq!(allowed, allowances, "the `allow` of {name}");

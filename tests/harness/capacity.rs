@@ -1,9 +1,9 @@
 //! Runs machines out of network, disk and memory, and checks what each run says about it.
 
-use ::plan::Options;
 use harness::options::RunOptions;
 use harness::services::user::UserServices;
 use outcome::Verdict;
+use scenario::Options;
 
 use crate::support::{assert_contains, plan, read_file, resolve_text, run};
 

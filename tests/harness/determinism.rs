@@ -69,7 +69,9 @@ fn an_unexpected_violation_has_the_same_time_with_and_without_a_trace() {
     let mut plan = plan("split-brain", 1, None, &Options::default());
     // Remove the notes, so that nothing in the plan hints at the failure.
     plan.notes.clear();
-    plan.expect.never.push(Condition::parse("leader-epoch(orders/0) > 0").expect("a condition"));
+    plan.expect
+        .never
+        .push(Condition::parse(plan::System::Kafka, "leader-epoch(orders/0) > 0", None).expect("a condition"));
     let found = [Mode::None, Mode::Ring].map(|trace| {
         let outcome = sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).expect("the plan runs");
         (outcome.record.fingerprint, outcome.digest.render(true))

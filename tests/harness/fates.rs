@@ -127,7 +127,8 @@ fn the_fates_of_all_records_add_up_to_what_was_acknowledged() {
     let config = Config { cases: 24, failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let outcome = runner.run(&scenario(), |text| {
-        let plan = Scenario::parse("drawn.toml", &text).and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
+        let plan = Scenario::parse("drawn.toml", &text, &Default::default())
+            .and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
         let plan = plan.unwrap_or_else(|error| panic!("{error}"));
         let outcome = run_traced(&plan);
         let rows = &outcome.record.fates;

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use ::plan::{Options, Plan};
+use ::plan::Plan;
 use outcome::Verdict;
 use sim::{DetailedOutcome, RunRequest};
 
@@ -48,7 +48,8 @@ const QUEUE_CHAOS: [&str; 2] = ["rabbitmq/chaos", "activemq/chaos"];
 /// A scenario's variants, or the scenario itself if it has none.
 fn variants(name: &str) -> Vec<Option<String>> {
     let text = read_file(&format!("scenarios/{name}.toml"));
-    let scenario = scenario::Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        scenario::Scenario::parse(name, &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let variants: Vec<_> = scenario.variants.iter().map(|variant| Some(variant.name.clone())).collect();
     if variants.is_empty() { vec![None] } else { variants }
 }
@@ -603,7 +604,7 @@ fn every_regression_plan_passes() {
             continue;
         }
         let text = std::fs::read_to_string(&path).expect("a plan can be read");
-        let plan = ::plan::Plan::parse(&path.display().to_string(), &text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan(&path.display().to_string(), &text).unwrap_or_else(|error| panic!("{error}"));
         let outcome = run(&plan);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}: {}", path.display(), outcome.record.reason);
     }

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ::plan::{Fallback, Kind, Options, Plan, System};
+use ::plan::{Fallback, Kind, Plan, System};
+use scenario::Options;
 use serde::Deserialize;
 use toml::{Table, Value};
 

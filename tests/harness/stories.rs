@@ -1,8 +1,8 @@
 //! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
 use outcome::Outcome;
-use plan::{Options, Plan};
-use scenario::Scenario;
+use plan::Plan;
+use scenario::{Options, Scenario};
 use state::Causes;
 use trace::{Event, EventKind};
 
@@ -10,7 +10,7 @@ use crate::support::{assert_contains, read_file, run_traced};
 
 fn plan(case: &str, schedule_seed: Option<u64>) -> Plan {
     let text = read_file(&format!("tests/cases/{case}.toml"));
-    let scenario = Scenario::parse_with(case, &text, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse(case, &text, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, schedule_seed).unwrap_or_else(|error| panic!("{error}"))
 }
 

@@ -1,7 +1,6 @@
 //! Checks that a service that exits is restarted if its scenario sets `restart`.
 
-use plan::Options;
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 use trace::{EventKind, Name, StopReason};
 
 use crate::support::{overrides, read_file, run_traced};
@@ -10,7 +9,7 @@ use crate::support::{overrides, read_file, run_traced};
 fn count_exits_and_starts(set: &[&str]) -> (usize, usize) {
     let text = read_file("scenarios/flaws/static-duplicate-instance.toml");
     let options = Options { without_flaws: true, ..overrides(set) };
-    let plan = Scenario::parse_with("it", &text, &options).unwrap().resolve(1, None).unwrap();
+    let plan = Scenario::parse("it", &text, &options).unwrap().resolve(1, None).unwrap();
     let outcome = run_traced(&plan);
     let own = || outcome.events.iter().filter(|event| event.node == Name::new("mail-service-0"));
     let exited = |kind: &EventKind| *kind == EventKind::NodeStopped { reason: StopReason::Exit };

@@ -34,6 +34,6 @@ fn every_group_flaw_has_a_scenario_with_a_group() {
     for flaw in plan::FLAWS.iter().filter(|flaw| flaw.implemented && flaw.needs_group()) {
         let path = file(&format!("scenarios/flaws/{}.toml", flaw.name));
         let text = std::fs::read_to_string(&path).unwrap();
-        assert!(Scenario::parse(flaw.name, &text).unwrap().has_group(), "{}", flaw.name);
+        assert!(Scenario::parse(flaw.name, &text, &Default::default()).unwrap().has_group(), "{}", flaw.name);
     }
 }

@@ -11,7 +11,7 @@ use crate::support::{overrides, read_file, run};
 
 fn plan(name: &str, set: &[&str]) -> Plan {
     let text = read_file(&format!("tests/cases/{name}.toml"));
-    let scenario = Scenario::parse_with(name, &text, &overrides(set)).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse(name, &text, &overrides(set)).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(scenario.seed.unwrap_or(1), None).unwrap_or_else(|error| panic!("{error}"))
 }
 

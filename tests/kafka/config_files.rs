@@ -30,8 +30,10 @@ impl Cases {
         let output = odradek(&self.0.0, &[&["plan", scenario, "--toml"], arguments].concat());
         let messages = String::from_utf8(output.stderr).unwrap();
         assert!(matches!(output.status.code(), Some(0 | 2)), "{messages}");
-        let plan =
-            output.status.success().then(|| Plan::parse("plan", &String::from_utf8(output.stdout).unwrap()).unwrap());
+        let plan = output
+            .status
+            .success()
+            .then(|| scenario::parse_plan("plan", &String::from_utf8(output.stdout).unwrap()).unwrap());
         PlanResult { plan, messages }
     }
 

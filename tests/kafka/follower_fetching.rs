@@ -1,6 +1,6 @@
 //! Tests fetching from a follower (KIP-392).
 
-use ::plan::Options;
+use scenario::Options;
 use trace::{EventKind, Name};
 
 use crate::support::{plan, run_traced};

@@ -1,6 +1,6 @@
 //! Checks that consumers of many partitions use fetch sessions (KIP-227).
 
-use ::plan::Options;
+use scenario::Options;
 use trace::{EventKind, Name};
 
 use crate::support::{plan, run_traced};

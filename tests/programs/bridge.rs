@@ -159,7 +159,7 @@ fn a_program_that_never_reaches_a_broker_proves_nothing() {
 fn a_plan_with_a_program_is_refused_on_real_sockets_and_beside_a_rust_service() {
     let script = Script::new("refused", "", PRODUCER);
     let plan = String::from_utf8(odradek(&script.path("service"), &["plan", "s.toml", "--toml"]).stdout).unwrap();
-    let (plan, options) = (plan::Plan::parse("plan.toml", &plan).unwrap(), harness::options::RunOptions::default());
+    let (plan, options) = (scenario::parse_plan("plan.toml", &plan).unwrap(), harness::options::RunOptions::default());
     let error = sim::run_plan_on_sockets(&plan, &options, &script.path("tmp")).unwrap_err();
     assert!(error.to_string().contains("runs only in simulated time"), "{error}");
     let mut services = harness::services::user::UserServices::default();

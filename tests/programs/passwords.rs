@@ -20,7 +20,7 @@ fn a_password_is_in_no_output_of_a_run() {
     assert!(odradek(&folder, &["report", "."]).status.success());
     let header =
         trace::TraceReader::new(fs::File::open(folder.join("trace.jsonl.zst")).unwrap()).unwrap().header().clone();
-    assert!(plan::Plan::parse("plan.toml", &header.plan).is_ok());
+    assert!(scenario::parse_plan("plan.toml", &header.plan).is_ok());
     assert!(!run.text.contains("hunt") && !header.plan.contains("hunt"), "{}{}", run.text, header.plan);
     for file in fs::read_dir(&folder).unwrap().map(Result::unwrap) {
         let has_password = String::from_utf8_lossy(&fs::read(file.path()).unwrap()).contains("hunt");

@@ -188,12 +188,13 @@ fn the_search_of_a_new_scenario_draws_each_failure_at_steps_and_its_plans_read_b
             scenario::ProgramTemplate { system, name, command: list("true"), dir, reads: list("a"), writes: list("b") };
         let text = template.render_ordered();
         let written = resolve_text(&text, &[], 1);
-        let options = plan::Options { variant: Some("search".into()), ..Default::default() };
+        let options = scenario::Options { variant: Some("search".into()), ..Default::default() };
         let search =
-            Scenario::parse_with("", &(text + &scenario::search_variant_for_programs(&written, true)), &options)
-                .unwrap();
+            Scenario::parse("", &(text + &scenario::search_variant_for_programs(&written, true)), &options).unwrap();
         let plans: Vec<Plan> = (0..40).map(|seed| search.resolve(seed, None).unwrap()).collect();
-        plans.iter().for_each(|plan| assert_eq!(Plan::parse("", &plan.to_toml()).unwrap().faults, plan.faults));
+        plans
+            .iter()
+            .for_each(|plan| assert_eq!(scenario::parse_plan("", &plan.to_toml()).unwrap().faults, plan.faults));
         let kinds = || plans.iter().flat_map(|plan| &plan.faults).map(|fault| &fault.kind);
         for wanted in
             [FaultType::StallConnection, FaultType::ErrorResponse, FaultType::RepeatInput, FaultType::AddMember]

@@ -58,7 +58,11 @@ fn a_mechanism_that_is_not_served_or_has_no_user_gets_a_warning() {
         let text =
             format!("schema = 1\nname = 's'\nintent = 'A test.'{}{user}", PRODUCER.replace("[cluster]", &cluster));
         let plan = resolve_text(&text, &[], 1);
-        plan.warnings().into_iter().map(|it| it.message).find(|it| it.contains("mechanism")).unwrap_or_default()
+        scenario::warnings(&plan)
+            .into_iter()
+            .map(|it| it.message)
+            .find(|it| it.contains("mechanism"))
+            .unwrap_or_default()
     };
     assert_eq!(warning("PLAIN, SCRAM-SHA-512", USER), "");
     assert_eq!(warning("PLAIN,OAUTHBEARER", USER), "the SASL mechanism `OAUTHBEARER` is not served");

@@ -265,7 +265,9 @@ fn a_scenario_from_a_compose_file_gets_the_values_that_compose_would_pass() {
     let text = ["GIVEN", "FROM_SHELL", "SHELL_TOKEN"]
         .iter()
         .fold(text, |text, name| format!("{text}\n[[secret]]\nname = '{name}'\nvalue = 'of {name}'\n"));
-    let scenario = scenario::Scenario::parse_in_folder("composed.toml", &text, &Default::default(), &folder, read);
+    let options =
+        scenario::Options { folder: Some(scenario::Folder { path: folder.clone(), read }), ..Default::default() };
+    let scenario = scenario::Scenario::parse("composed.toml", &text, &options);
     let plan = scenario.unwrap_or_else(|error| panic!("{error}")).resolve(1, None).unwrap();
     let program = plan.program("app").unwrap();
     assert_eq!(plan.servers[0].password, "MADEUPinCompose");

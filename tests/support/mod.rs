@@ -11,8 +11,8 @@ use std::process::{Command, Output, Stdio};
 
 use harness::options::RunOptions;
 use outcome::Outcome;
-use plan::{Options, Plan};
-use scenario::Scenario;
+use plan::Plan;
+use scenario::{Options, Scenario};
 use serde_json::Value;
 
 /// Returns the root of the repository.
@@ -32,24 +32,25 @@ pub fn read_file(path: &str) -> String {
 
 /// The options with these values of `--set`.
 pub fn overrides(set: &[&str]) -> Options {
-    Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() }
+    let set = set.iter().map(ToString::to_string).collect();
+    Options { set, encoders: Some(&formats::AllEncoders), ..Options::default() }
 }
 
 /// Parses the text of a valid scenario, and resolves it with these values of `--set`.
 pub fn resolve_text(text: &str, set: &[&str], seed: u64) -> Plan {
-    let plan = Scenario::parse_with("it.toml", text, &overrides(set)).and_then(|it| it.resolve(seed, None));
+    let plan = Scenario::parse("it.toml", text, &overrides(set)).and_then(|it| it.resolve(seed, None));
     plan.unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Parses the text of a valid plan.
 pub fn parse_plan(text: &str) -> Plan {
-    Plan::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"))
+    scenario::parse_plan("plan.toml", text).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Resolves `scenarios/NAME.toml` to a plan.
 pub fn plan(name: &str, seed: u64, schedule_seed: Option<u64>, options: &Options) -> Plan {
     let text = read_file(&format!("scenarios/{name}.toml"));
-    let scenario = Scenario::parse_with(name, &text, options).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse(name, &text, options).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(seed, schedule_seed).unwrap_or_else(|error| panic!("{error}"))
 }
 

@@ -50,7 +50,7 @@ chaos = "2s"
 settle = "6s"
 "#
     );
-    let scenario = Scenario::parse("compared.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("compared.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
     let record = run_plan(&plan, &RunOptions::default()).expect("a run").record;
     assert!(record.violations.is_empty(), "{}", record.reason);

@@ -5,12 +5,12 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::{Flaw, Options};
+use plan::Flaw;
 use runner::error::CliError;
 use runner::files::{input, output};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 
-pub const PLAN: output::Kind = output::Kind("a plan", |file| plan::Plan::parse("", &output::text_of(file)).is_ok());
+pub const PLAN: output::Kind = output::Kind("a plan", |file| scenario::parse_plan("", &output::text_of(file)).is_ok());
 
 /// The seeds under which a directed scenario is run.
 pub const DIRECTED_SEEDS: std::ops::Range<u64> = 1..4;
@@ -44,7 +44,7 @@ impl Bench {
         let load_scenario = |without_flaws| {
             let options = Options { without_flaws, ..Options::default() };
             let text = input::text(&path)?;
-            Ok::<_, CliError>(Scenario::parse_with(&path.display().to_string(), &text, &options)?)
+            Ok::<_, CliError>(Scenario::parse(&path.display().to_string(), &text, &options)?)
         };
         let directed = if path.exists() { Some([load_scenario(false)?, load_scenario(true)?]) } else { None };
         let mut set = vec![format!("cluster.flaws=[\"{}\"]", flaw.name)];
@@ -54,7 +54,7 @@ impl Bench {
         let options = Options { set, ..Options::default() };
         let mut chaos = Vec::new();
         for path in files(&folder.join("chaos"))? {
-            let scenario = Scenario::parse_with(&path.display().to_string(), &input::text(&path)?, &options)?;
+            let scenario = Scenario::parse(&path.display().to_string(), &input::text(&path)?, &options)?;
             if scenario.original().is_selected() {
                 without_original(&scenario)?;
             }

@@ -4,6 +4,6 @@ use scenario::Scenario;
 
 /// A plan with ZooKeeper and no flaw.
 pub fn plan() -> plan::Plan {
-    let scenario = Scenario::parse("small.toml", include_str!("../tests/small.toml")).unwrap();
+    let scenario = Scenario::parse("small.toml", include_str!("../tests/small.toml"), &Default::default()).unwrap();
     scenario.resolve(1, None).unwrap()
 }

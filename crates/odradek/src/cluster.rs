@@ -9,8 +9,8 @@ use encoding::Charset;
 use harness::options::RunOptions;
 use harness::services::user::{Broken, Check, ObserverFn, UserServices};
 use outcome::Outcome;
-use plan::{Diagnostic, Options, Plan};
-use scenario::{Destination, Properties, Scenario};
+use plan::{Diagnostic, Plan};
+use scenario::{Destination, Options, Properties, Scenario};
 use trace::Mode;
 
 use crate::checks::Facts;
@@ -248,7 +248,8 @@ impl Cluster {
     }
 
     fn parse(&self, options: &Options) -> Scenario {
-        Scenario::parse_with(&self.file.display().to_string(), &self.text, options).unwrap_or_else(|mut error| {
+        let options = Options { encoders: Some(&formats::AllEncoders), ..options.clone() };
+        Scenario::parse(&self.file.display().to_string(), &self.text, &options).unwrap_or_else(|mut error| {
             self.properties.iter().for_each(|it| it.properties.cite(&it.file, &it.path, &mut error));
             panic_with(&error)
         })

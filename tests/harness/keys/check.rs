@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use harness::options::RunOptions;
-use plan::{Options, Plan, Scope};
-use scenario::Scenario;
+use plan::{Plan, Scope};
+use scenario::{Options, Scenario};
 use toml::{Table, Value};
 
 use super::case::{Case, Cases, Mode};
@@ -110,7 +110,7 @@ fn changed(document: &Table, key: &Key, of: Option<&str>, value: &Value) -> Tabl
 /// Parses and resolves the document as the program does a scenario file.
 fn resolve(document: &Table, case: &Case) -> Result<Plan, String> {
     let options = Options { variant: case.variant.clone(), without_flaws: case.without_flaws, ..Options::default() };
-    let scenario = Scenario::parse_with("keys.toml", &document.to_string(), &options).map_err(|it| it.to_string())?;
+    let scenario = Scenario::parse("keys.toml", &document.to_string(), &options).map_err(|it| it.to_string())?;
     scenario.resolve(scenario.seed.unwrap_or(1), scenario.schedule_seed).map_err(|error| error.to_string())
 }
 
@@ -130,7 +130,7 @@ fn sweep(document: &Table) -> String {
 /// Checks that the plan has a "has no effect" warning for the key if and only if `expected` is true.
 fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String> {
     let text = format!("`{}` has no effect", key.name);
-    let is_warned = plan.warnings().iter().any(|warning| warning.message.contains(&text));
+    let is_warned = scenario::warnings(&plan).iter().any(|warning| warning.message.contains(&text));
     let source = "crates/model/scenario/src/systems/kafka/warnings/unapplied.rs";
     require(is_warned == expected, || match expected {
         true => format!("not applied, and the parser does not warn: see {source}"),

@@ -29,8 +29,8 @@ mod events;
 use std::collections::{BTreeMap, BTreeSet};
 
 use outcome::Verdict;
-use plan::{Fallback, Options, Scope, Setting, System};
-use scenario::Scenario;
+use plan::{Fallback, Scope, Setting, System};
+use scenario::{Options, Scenario};
 use toml::Value;
 
 use crate::support::{read_file, run, run_traced};
@@ -118,7 +118,7 @@ fn activemq_starts_with_the_least_and_with_the_largest_values_that_a_scenario_ac
         let settings = System::ActiveMq.catalogue().settings.iter().copied().flatten();
         let numeric = settings.filter(|it| matches!(it.default, Fallback::Integer(_)));
         let set = numeric.map(|it| format!("cluster.config.{}={}", it.name, bound(it))).collect();
-        let scenario = Scenario::parse_with("keys.toml", &base, &Options { set, ..Options::default() });
+        let scenario = Scenario::parse("keys.toml", &base, &Options { set, ..Options::default() });
         let plan = scenario.expect("the values are valid").resolve(1, None).expect("1 is a seed");
         let outcome = run_traced(&plan);
         assert_eq!(events::select(&outcome.events, "PrimaryChanged").total, 1, "{}", outcome.record.reason);
@@ -180,7 +180,8 @@ fn assert_foreign_keys_are_refused(system: System) {
             for name in foreign {
                 Key { name, ..*key }.set(&mut document, case.of.as_deref(), &Value::Integer(1));
             }
-            let error = Scenario::parse(section, &document.to_string()).err().map(|it| it.to_string());
+            let error =
+                Scenario::parse(section, &document.to_string(), &Options::default()).err().map(|it| it.to_string());
             let error = error.unwrap_or_default();
             let accepted = foreign.iter().filter(|name| !error.contains(&format!("unknown key `{name}`")));
             failures.extend(
@@ -199,7 +200,8 @@ fn every_setting_that_is_not_simulated_is_refused_by_name() {
         let key = Key::of_setting(setting);
         let mut document = cases.baseline(&key, &case, Mode::ZooKeeper);
         key.set(&mut document, None, &case.to);
-        let error = Scenario::parse("keys", &document.to_string()).expect_err(setting.name).to_string();
+        let error =
+            Scenario::parse("keys", &document.to_string(), &Options::default()).expect_err(setting.name).to_string();
         assert!(error.contains(&format!("`{}`", setting.name)), "{error}");
     }
 }
@@ -222,7 +224,7 @@ fn more_network_loss_makes_records_slower_until_the_run_does_not_pass() {
     let text = read_file("tests/cases/verdict/network-loss.toml");
     let [none, some, most] = ["0%", "20%", "99%"].map(|loss| {
         let set = vec![format!("network.loss=\"{loss}\""), "phases.chaos=\"10s\"".to_owned()];
-        let scenario = Scenario::parse_with("network-loss.toml", &text, &Options { set, ..Options::default() });
+        let scenario = Scenario::parse("network-loss.toml", &text, &Options { set, ..Options::default() });
         run(&scenario.expect("the scenario is valid").resolve(1, None).expect("1 is a seed")).record
     });
     assert_eq!(none.verdict, Verdict::Pass, "{}", none.reason);

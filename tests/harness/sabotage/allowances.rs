@@ -3,8 +3,8 @@
 //! A row is a variant in `allowances/SYSTEM.toml`, and serves the entries of its `allow`.
 
 use outcome::Verdict;
-use plan::{Options, Plan, System};
-use scenario::Scenario;
+use plan::{Plan, System};
+use scenario::{Options, Scenario};
 
 use super::harm::Harm;
 use crate::support::{read_file, run, runs_all_seeds};
@@ -27,7 +27,7 @@ fn rows(system: System) -> Vec<(String, Plan)> {
     let text = read_file(&path);
     let parse = |variant| {
         let options = Options { variant, ..Options::default() };
-        Scenario::parse_with(&path, &text, &options).unwrap_or_else(|error| panic!("{error}"))
+        Scenario::parse(&path, &text, &options).unwrap_or_else(|error| panic!("{error}"))
     };
     let resolve = |name: &String| parse(Some(name.clone())).resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
     parse(None).variants.iter().map(|variant| (variant.name.clone(), resolve(&variant.name))).collect()

@@ -10,7 +10,7 @@ use crate::support::{run, runs_all_seeds, take};
 
 /// Runs the scenario as it is and with each harm, and describes the wrong results.
 fn wrong_results(Generated { label, text }: &Generated, seed: u64, harms: &[Harm]) -> Vec<String> {
-    let plan = Scenario::parse(label, text).and_then(|scenario| scenario.resolve(seed, None));
+    let plan = Scenario::parse(label, text, &Default::default()).and_then(|scenario| scenario.resolve(seed, None));
     let plan = plan.unwrap_or_else(|error| panic!("{error}"));
     let control = run(&plan).record;
     let mut wrong = Vec::from_iter((control.verdict != Verdict::Pass).then(|| format!("no harm: {}", control.reason)));

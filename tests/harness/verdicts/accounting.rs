@@ -81,7 +81,8 @@ fn with_lost_disks_the_lost_records_are_those_acknowledged_and_not_read_at_the_e
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let (with_loss, without_loss) = (Cell::new(0), Cell::new(0));
     let result = runner.run(&lost_disks(), |text| {
-        let plan = Scenario::parse("drawn.toml", &text).and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
+        let plan = Scenario::parse("drawn.toml", &text, &Default::default())
+            .and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
         let Outcome { record, events, .. } = run_traced(&plan.unwrap_or_else(|error| panic!("{error}")));
         let missing = count_missing(&events);
         prop_assert_eq!(record.records.lost, missing, "{}", record.reason);

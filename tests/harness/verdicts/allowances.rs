@@ -1,15 +1,15 @@
 //! Checks that an allowance covers only what its cause did, and only in the versions that have that cause.
 
 use outcome::Verdict;
-use plan::{Options, Plan, ScenarioError, System};
-use scenario::Scenario;
+use plan::{Plan, ScenarioError, System};
+use scenario::{Options, Scenario};
 
 use super::assert_verdict;
 use crate::support::{overrides, read_file, run, run_traced};
 
 fn resolve(path: &str, variant: Option<&str>, set: &[&str]) -> Result<Plan, ScenarioError> {
     let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
-    Scenario::parse_with(path, &read_file(path), &options)?.resolve(1, None)
+    Scenario::parse(path, &read_file(path), &options)?.resolve(1, None)
 }
 
 fn case(name: &str, set: &[&str]) -> Plan {
@@ -137,6 +137,7 @@ fn every_signature_of_kafka_is_accepted() {
 fn a_stored_plan_with_an_unknown_suffix_opens_with_a_warning() {
     let mut plan = case("java-4-expired-id", &[]);
     plan.expect.allow.push("liveness/stray-log".into());
-    let stored = Scenario::parse("plan.toml", &plan.to_toml()).and_then(|it| it.resolve(1, None)).unwrap();
-    assert!(format!("{:?}", stored.warnings()).contains("did you mean `stray-log`?"));
+    let stored =
+        Scenario::parse("plan.toml", &plan.to_toml(), &Options::default()).and_then(|it| it.resolve(1, None)).unwrap();
+    assert!(format!("{:?}", scenario::warnings(&stored)).contains("did you mean `stray-log`?"));
 }

@@ -14,7 +14,7 @@ fn outcome(name: &str, set: &[&str]) -> Outcome {
 }
 
 fn warnings(name: &str, set: &[&str]) -> String {
-    format!("{:?}", super::plan(&format!("brokers/{name}"), "", set).warnings())
+    format!("{:?}", scenario::warnings(&super::plan(&format!("brokers/{name}"), "", set)))
 }
 
 fn count_enqueued(outcome: &Outcome, name: &str) -> usize {

@@ -23,7 +23,7 @@ use crate::support::{assert_contains, overrides, read_file, run};
 /// The plan of a scenario under tests/cases/verdicts, with `more` appended to its text and `set` applied.
 fn try_plan(name: &str, more: &str, set: &[&str]) -> Result<Plan, ScenarioError> {
     let text = read_file(&format!("tests/cases/verdicts/{name}.toml")) + more;
-    Scenario::parse_with(name, &text, &overrides(set))?.resolve(1, None)
+    Scenario::parse(name, &text, &overrides(set))?.resolve(1, None)
 }
 
 fn plan(name: &str, more: &str, set: &[&str]) -> Plan {

@@ -33,7 +33,11 @@ fn auto_commit_loses_the_record_in_progress_with_librdkafka_and_not_with_java() 
 #[test]
 #[ignore = "slow"]
 fn repeats_after_fencing_name_the_instance_id_and_not_idempotence() {
-    let scenario = Scenario::parse("fenced", include_str!("../../cases/verdicts/members-fence-each-other.toml"));
+    let scenario = Scenario::parse(
+        "fenced",
+        include_str!("../../cases/verdicts/members-fence-each-other.toml"),
+        &Default::default(),
+    );
     let plan = scenario.and_then(|it| it.resolve(7, None)).expect("the case is valid");
     assert_causes(&run(&plan), &["processed again", "group.instance.id"]);
 }

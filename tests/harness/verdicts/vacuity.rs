@@ -8,7 +8,7 @@ use crate::support::{assert_contains, run};
 const NOTHING: &str = "the run proved nothing";
 
 fn warnings(plan: &::plan::Plan) -> String {
-    plan.warnings().iter().map(ToString::to_string).collect()
+    scenario::warnings(plan).iter().map(ToString::to_string).collect()
 }
 
 #[test]

@@ -17,7 +17,7 @@ const SYSTEMS: [(&str, &[&str]); 3] = [
 
 fn run((case, system): (&str, &[&str]), more: &str, set: &[&str]) -> (Outcome, Vec<RunWarning>) {
     let plan = plan(case, more, &[system, set].concat());
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).expect("the plan parses"), plan);
+    assert_eq!(scenario::parse_plan("plan.toml", &plan.to_toml()).expect("the plan parses"), plan);
     sim::run_plan_with_warnings(&plan, &RunOptions::default(), &UserServices::default()).expect("the run ends")
 }
 

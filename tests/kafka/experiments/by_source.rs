@@ -2,8 +2,8 @@
 //! tests/cases/kraft.
 
 use outcome::{Outcome, Verdict};
-use plan::{Options, Plan};
-use scenario::Scenario;
+use plan::Plan;
+use scenario::{Options, Scenario};
 use trace::{Event, EventKind, QuorumRole, TransactionState};
 
 use crate::support::{assert_contains, overrides, read_file, resolve_text, run, run_traced};
@@ -13,7 +13,7 @@ const ELIGIBLE_LEADERS: &str = "scenarios/eligible-leaders.toml";
 
 fn resolve(path: &str, variant: Option<&str>, set: &[&str]) -> Result<Plan, String> {
     let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
-    let plan = Scenario::parse_with(path, &read_file(path), &options).and_then(|scenario| scenario.resolve(1, None));
+    let plan = Scenario::parse(path, &read_file(path), &options).and_then(|scenario| scenario.resolve(1, None));
     plan.map_err(|error| error.to_string())
 }
 
@@ -72,8 +72,9 @@ fn eligible_leader_replicas_are_refused_before_4_0_with_zookeeper_and_at_an_unkn
 
 #[test]
 fn a_stored_plan_for_4_0_has_eligible_leader_replicas_unless_it_states_the_level() {
-    let level =
-        |text: &str| Plan::parse("plan.toml", text).unwrap().cluster.config.integer("eligible.leader.replicas.version");
+    let level = |text: &str| {
+        scenario::parse_plan("plan.toml", text).unwrap().cluster.config.integer("eligible.leader.replicas.version")
+    };
     let written = eligible_leaders(Some("4.0"), None).unwrap().to_toml();
     assert_eq!(level(&written), 0);
     assert_eq!(level(&written.replace("eligible.leader.replicas.version = 0, ", "")), 1);

@@ -1,7 +1,7 @@
 //! Compares brokers and ZooKeeper under faults with Apache Kafka.
 
 use ::outcome::{Outcome, Verdict};
-use ::plan::Options;
+use scenario::Options;
 use state::ClusterState;
 use trace::{Name, Partition};
 

@@ -1,8 +1,8 @@
 //! Compares KRaft clusters of three controllers and three brokers with Kafka 4.3.2 and its defaults. Simulated
 //! processes start at once; the real ones took two to four seconds.
 
-use ::plan::Options;
 use outcome::Verdict;
+use scenario::Options;
 use trace::{EventKind, Name, QuorumRole};
 
 use super::faults::{FaultRun, run_with_faults};

@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn switching_a_flaw_on_keeps_the_kafka_version() {
         let flawed = with_flaw(&plan(), ::plan::flaw("no-dir-fsync").unwrap()).unwrap();
-        let flawed = Plan::parse("plan.toml", &flawed.to_toml()).unwrap();
+        let flawed = scenario::parse_plan("plan.toml", &flawed.to_toml()).unwrap();
         assert_eq!(flawed.cluster.flaws, ["no-dir-fsync"]);
         assert_eq!(flawed.cluster.config.value(KAFKA_VERSION), plan().cluster.config.value(KAFKA_VERSION));
     }

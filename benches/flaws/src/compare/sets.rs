@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::{Options, System};
+use plan::System;
 use runner::error::CliError;
 use runner::files::input;
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 
 use crate::arguments::SearchKind;
 use crate::bench::{files, without_original};
@@ -43,14 +43,14 @@ impl ScenarioSet {
 
 /// The default variant of a scenario, or all its variants if none is the default.
 fn variants(name: &str, text: &str) -> Result<Vec<Scenario>, CliError> {
-    let scenario = Scenario::parse_with(name, text, &Options::default())?;
+    let scenario = Scenario::parse(name, text, &Options::default())?;
     if scenario.default_variant().is_some() || scenario.variants.is_empty() {
         return Ok(vec![scenario]);
     }
     let mut all = Vec::new();
     for variant in &scenario.variants {
         let options = Options { variant: Some(variant.name.clone()), ..Options::default() };
-        all.push(Scenario::parse_with(name, text, &options)?);
+        all.push(Scenario::parse(name, text, &options)?);
     }
     Ok(all)
 }

@@ -3,6 +3,7 @@
 mod avro;
 pub mod bson;
 mod decoded;
+mod examples;
 mod generator;
 mod odd;
 mod plain;
@@ -12,6 +13,7 @@ mod registry;
 mod tests;
 
 pub use decoded::Decoded;
+pub use examples::AllEncoders;
 pub use generator::{Generator, Record};
 pub use odd::{INPUTS_WITH_ODD_ONES, OddInput};
 pub use plain::PlainDecoder;

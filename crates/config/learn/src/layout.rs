@@ -238,7 +238,8 @@ mod tests {
     use super::*;
 
     fn plan(text: &str) -> String {
-        let scenario = Scenario::parse("s.toml", text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        let scenario =
+            Scenario::parse("s.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
         scenario.resolve(1, None).unwrap().to_toml()
     }
 
@@ -252,8 +253,8 @@ mod tests {
     fn templates_with_short_names_fit_and_stay_as_they_are() {
         for system in System::ALL.iter().copied() {
             let program = template(system, "s");
-            for text in [system.template("s"), program.render(), program.render_for_requests(80, "/")] {
-                let text = text + &system.search_variant(false);
+            for text in [scenario::template(system, "s"), program.render(), program.render_for_requests(80, "/")] {
+                let text = text + &scenario::search_variant(system, false);
                 assert!(!has_wide_line(&text), "{text}");
                 assert_eq!(with_short_lines(&text), text);
             }
@@ -263,7 +264,7 @@ mod tests {
     #[test]
     fn templates_with_long_names_are_broken_and_keep_their_plans() {
         for system in System::ALL.iter().copied() {
-            let text = template(system, &"long-name".repeat(5)).render() + &system.search_variant(false);
+            let text = template(system, &"long-name".repeat(5)).render() + &scenario::search_variant(system, false);
             let laid_out = with_short_lines(&with_input_and_checks_first(&text));
             assert!(has_wide_line(&text) && !has_wide_line(&laid_out), "{laid_out}");
             assert_eq!(plan(&laid_out), plan(&text));

@@ -158,7 +158,7 @@ service = [{ name = "api", command = ["api"], env = { A = "1" } }, { name = "sho
     }
 
     fn plan(text: &str) -> Plan {
-        scenario::Scenario::parse("s", text).and_then(|it| it.resolve(1, None)).unwrap()
+        scenario::Scenario::parse("s", text, &Default::default()).and_then(|it| it.resolve(1, None)).unwrap()
     }
 
     #[test]

@@ -33,7 +33,9 @@ struct Application<'a> {
 
 impl Runner for Application<'_> {
     fn resolve(&mut self, text: &str, seed: u64) -> Result<Plan, String> {
-        scenario::Scenario::parse("s", text).and_then(|it| it.resolve(seed, None)).map_err(|error| error.to_string())
+        scenario::Scenario::parse("s", text, &Default::default())
+            .and_then(|it| it.resolve(seed, None))
+            .map_err(|error| error.to_string())
     }
 
     fn run(&mut self, _: &str, plan: &Plan) -> Result<RunResult, String> {

@@ -7,7 +7,6 @@ mod diagnostics;
 mod expressions;
 pub mod fault;
 pub mod keys;
-pub mod link;
 mod plan;
 pub mod secrets;
 pub mod settings;
@@ -29,6 +28,7 @@ pub use expressions::condition::Condition;
 pub use expressions::function::{Argument, Function, Unit};
 pub use expressions::selector::{ClusterView, Draw, Selector};
 pub use expressions::selector_form::SelectorForm;
+pub use expressions::vocabulary::NameKind;
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
@@ -38,11 +38,12 @@ pub use keys::{Key, TableForm};
 pub use plan::allowances::check_suffix;
 pub use plan::bounds::{Bound, Bounds};
 pub use plan::catalogue::{Catalogue, LongOutages, find_setting};
+pub use plan::encoders::{Encoders, InvalidRecord};
 pub use plan::events::{self, EventForm};
+pub use plan::expressions::ExplainName;
 pub use plan::grammar::find_table;
 pub use plan::learning::{Learning, StoredTable};
 pub use plan::nodes::NodeGroup;
-pub use plan::options::Options;
 pub use plan::system::System;
 pub use plan::terms::Terms;
 pub use plan::undisturbed::ARRIVAL;

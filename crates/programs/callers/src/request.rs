@@ -117,7 +117,8 @@ mod tests {
             "schema = 1\nname = 's'\nintent = 'A test.'\nseed = 1\nservice = [{{ name = 'api', port = 81, command = ['a'] }}]\n\
              [[caller]]\nname = 'c'\nurl = '{{url:api}}/o/{{n}}'\nrate = '1/s'\n{keys}"
         );
-        let plan: Plan = scenario::Scenario::parse("s.toml", &text).unwrap().resolve(1, None).unwrap();
+        let plan: Plan =
+            scenario::Scenario::parse("s.toml", &text, &Default::default()).unwrap().resolve(1, None).unwrap();
         let caller = &plan.callers[0];
         Request::new(caller, &caller.parse_url(&plan).unwrap(), &Placeholders::new(1, "c-0", 7, 0), &Session::default())
     }

@@ -76,7 +76,7 @@ mod tests {
         let real = RealPlan::for_original(&on_original(plan), &outcome.events);
         let offsets = real.plan.topics.iter().find(|topic| topic.name == OFFSETS_TOPIC).unwrap();
         assert_eq!(offsets.assignment.as_ref().map(Vec::len), Some(2));
-        assert_eq!(Plan::parse("plan.toml", &real.plan.to_toml()).unwrap(), real.plan);
+        assert_eq!(scenario::parse_plan("plan.toml", &real.plan.to_toml()).unwrap(), real.plan);
     }
 
     #[test]

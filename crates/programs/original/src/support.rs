@@ -23,7 +23,7 @@ pub fn is_observable(plan: &Plan, condition: &Condition) -> bool {
 
 /// Whether the plan's original shows that a run has reached a mark of `expect.sometimes`.
 pub fn can_show(plan: &Plan, mark: &str) -> bool {
-    Condition::parse_for(plan.system, mark).is_ok_and(|reached| is_observable(plan, &reached))
+    Condition::parse(plan.system, mark, None).is_ok_and(|reached| is_observable(plan, &reached))
 }
 
 /// The reason why a fault cannot be injected into the plan's original, if any.

@@ -46,7 +46,8 @@ pub fn plan(cluster: &str, rest: &str) -> Plan {
 
 /// The plan of a valid scenario, with seed 1.
 pub fn resolve(text: &str) -> Plan {
-    let scenario = Scenario::parse("compared.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::parse("compared.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }
 

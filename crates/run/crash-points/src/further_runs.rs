@@ -14,7 +14,8 @@ use crate::explore::Search;
 /// Reads a saved plan, with the secrets and the programs' folders of `current`, since the project may have moved after a reused cell was stored.
 fn saved_plan(directory: &Path, current: &Plan) -> Option<Plan> {
     let text = input::peek(&directory.join(PLAN), input::TEXT_LIMIT)?;
-    let mut plan = Plan::parse(PLAN, &plan::secrets::with_secrets_of(str::from_utf8(&text).ok()?, current)).ok()?;
+    let mut plan =
+        scenario::parse_plan(PLAN, &plan::secrets::with_secrets_of(str::from_utf8(&text).ok()?, current)).ok()?;
     plan.secrets.clone_from(&current.secrets);
     plan.all_programs_mut().zip(current.all_programs()).for_each(|(saved, it)| saved.dir.clone_from(&it.dir));
     Some(plan)

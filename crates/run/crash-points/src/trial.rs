@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn chaos_outlasts_the_inputs_of_a_last_backlog_even_if_the_fault_is_over_at_once() {
         let text = "schema = 1\nname = 'a'\nintent = 'b'\nphases.inputs_stop = '1s'\nservice = [{ name = 'app', command = ['true'] }]";
-        let plan = Scenario::parse("a.toml", text).unwrap().resolve(1, None).unwrap();
+        let plan = Scenario::parse("a.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
         let base = BaseRun { plan, load: Load::LastBacklog, steps: Vec::new(), flows: Vec::new() };
         let kind = json!({ "service": "app", "name": "COMMIT", "role": steps::Role::Commit, "is_received": false, "occurrences": [{ "at_ns": 5 }] });
         let (kind, node) = (serde_json::from_value(kind).unwrap(), Selector::emitter());

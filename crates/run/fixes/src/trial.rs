@@ -5,10 +5,10 @@
 use std::time::Duration;
 
 use outcome::{Conclusion, RunRecord, ViolationRecord};
-use plan::{Options, Plan};
+use plan::Plan;
 use results::explanation::{Fix, worst_violation};
 use runner::{Job, Worker};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 use state::story::Wait;
 
 use crate::candidate::Candidate;
@@ -108,7 +108,7 @@ fn propose(plan: &Plan, record: &RunRecord, wait: Option<&Wait>) -> Vec<Candidat
 /// `None` if the changed plan is invalid or cannot be run.
 fn run_with(worker: &mut Worker, plan: &Plan, candidates: &[Candidate], timeout: Duration) -> Option<RunRecord> {
     let options = Options { set: candidates.iter().flat_map(Candidate::changes).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with("plan.toml", &plan.to_toml(), &options).ok()?;
+    let scenario = Scenario::parse("plan.toml", &plan.to_toml(), &options).ok()?;
     let changed = scenario.resolve(plan.seed, Some(plan.schedule_seed)).ok()?;
     Some(worker.run(&Job::new(&changed, timeout)).ok()?.record)
 }

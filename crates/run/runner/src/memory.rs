@@ -54,9 +54,12 @@ pub fn refusal(plan: &Plan) -> Option<String> {
     }
     // A worker streams its events, so it holds no trace.
     let traced = false;
-    let address_space = || Some((plan.exceeds_memory(getrlimit(Resource::As).current?, traced)?, "`ulimit -v`"));
-    let resident =
-        || RESIDENT_LIMIT.and_then(|(limit, source)| Some((plan.exceeds_resident_memory(limit, traced)?, source)));
+    let address_space =
+        || Some((scenario::exceeds_memory(plan, getrlimit(Resource::As).current?, traced)?, "`ulimit -v`"));
+    let resident = || {
+        RESIDENT_LIMIT
+            .and_then(|(limit, source)| Some((scenario::exceeds_resident_memory(plan, limit, traced)?, source)))
+    };
     let (excess, source) = address_space().or_else(resident)?;
     let help = "lower `rate` or `value`, shorten [phases], or raise the limit";
     Some(format!("{excess} ({source})\nhelp: {help}; {skip}"))

@@ -126,7 +126,7 @@ mod tests {
             consumer = [{ name = "mailer", queues = ["mail"] }]
             phases = { warmup = "3s", chaos = "3s", settle = "4s" }
         "#;
-        scenario::Scenario::parse("spool.toml", text).unwrap().resolve(1, None).unwrap()
+        scenario::Scenario::parse("spool.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap()
     }
 
     fn run_streamed(plan: &Plan, writer: &SpoolWriter) -> Outcome {

@@ -6,7 +6,7 @@ const SCENARIO: &str = "schema = 1\nname = \"s\"\nintent = \"i\"\n[cluster]\nbro
                         [phases]\nchaos = \"20s\"\n[chaos]\nweights = { crash = 1, pause = 1 }\n";
 
 fn parse(text: &str) -> Scenario {
-    Scenario::parse("s.toml", text).unwrap_or_else(|error| panic!("{error}"))
+    Scenario::parse("s.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The result of a passing run that reaches each state after as many seconds as its id.

@@ -34,7 +34,7 @@ impl ShrinkTarget {
             let mut candidate = plan.clone();
             candidate.schedule_seed = (plan.schedule_seed + attempt * 7_919) % SEED_LIMIT;
             // A candidate may be invalid: an expectation may name something that was removed.
-            Plan::parse("plan.toml", &candidate.to_toml()).ok()?;
+            scenario::parse_plan("plan.toml", &candidate.to_toml()).ok()?;
             if runner.fails(&candidate, &self.wanted) {
                 return Some(candidate);
             }
@@ -273,7 +273,7 @@ mod tests {
             "schema = 1\nname = \"it\"\nintent = \"A crash.\"\nseed = 1\n[cluster]\nbrokers = 3\nzookeepers = 3\n[[topic]]\nname = \"t\"\n\
              [[producer]]\nname = \"p\"\ntopic = \"t\"\nrate = \"1/s\"\nvalue = \"1B\"\n{faults}"
         );
-        let plan = Plan::parse("plan.toml", &text).expect("a plan");
+        let plan = scenario::parse_plan("plan.toml", &text).expect("a plan");
         let small = search("lost-write").expect("the signature can be shrunk").shrink(plan);
         let left: Vec<&str> = small.faults.iter().map(|fault| fault.kind.name()).collect();
         assert_eq!(left, ["crash"]);
@@ -286,7 +286,7 @@ mod tests {
                     [[consumer]]\nname = \"mine\"\ncount = 2\ngroup = \"g\"\ntopics = [\"in\"]\n\
                     [[consumer]]\nname = \"other\"\ntopics = [\"in\"]\n\
                     [[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
-        let plan = Plan::parse("plan.toml", text).expect("a plan");
+        let plan = scenario::parse_plan("plan.toml", text).expect("a plan");
         let search = search("lost-write").expect("the signature can be shrunk");
         let small = search.with_user_services(vec!["mine".into()]).shrink(plan.clone());
         let topics: Vec<_> = small.topics.iter().map(|topic| (topic.name.as_str(), topic.partitions)).collect();

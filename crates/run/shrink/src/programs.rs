@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn a_plan_with_a_program_loses_faults_and_nodes_in_few_runs_and_keeps_all_that_the_program_may_use() {
-        let plan = Plan::parse("plan.toml", BILLING).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan("plan.toml", BILLING).unwrap_or_else(|error| panic!("{error}"));
         let target = ShrinkTarget { wanted: "flow/missing".into(), schedules: 1 };
         let mut search = Search::new(target, vec![NeedsKill], 1_000).expect("a flow can be shrunk");
         let small = search.shrink(plan.clone());
@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn a_removed_fault_takes_its_upgrade_along() {
         let text = BILLING.replace("node = \"broker-1\"", "node = \"broker-1\", upgrade_to = \"4.3.2\"");
-        let plan = Plan::parse("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
+        let plan = scenario::parse_plan("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
         let target = ShrinkTarget { wanted: "flow/missing".into(), schedules: 1 };
         let small = Search::new(target, vec![NeedsKill], 1_000).unwrap().shrink(plan);
         assert_eq!(small.original.releases().collect::<Vec<_>>(), ["3.9.1"]);

@@ -97,7 +97,7 @@ mod tests {
     }
 
     fn shrink(signature: &str) -> Plan {
-        let plan = Plan::parse("plan.toml", FANOUT).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan("plan.toml", FANOUT).unwrap_or_else(|error| panic!("{error}"));
         let target = ShrinkTarget { wanted: signature.into(), schedules: 1 };
         Search::new(target, vec![NeedsMail], 1_000).expect("the signature can be shrunk").shrink(plan)
     }
@@ -107,7 +107,7 @@ mod tests {
         let small = shrink("lost-write/confirmed");
         assert!(Size::of(&small).to_string().ends_with("1 client, 1 queue, 1 broker"), "{}", Size::of(&small));
         assert!(small.queueing.queues[0].arguments.is_empty());
-        assert_eq!(Plan::parse("plan.toml", &small.to_toml()).ok(), Some(small));
+        assert_eq!(scenario::parse_plan("plan.toml", &small.to_toml()).ok(), Some(small));
     }
 
     const TOPICS: &str = r#"
@@ -131,14 +131,14 @@ mod tests {
 
     impl Runner for NeedsSubscription {
         fn fails(&mut self, plan: &Plan, _: &str) -> bool {
-            assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).ok().as_ref(), Some(plan));
+            assert_eq!(scenario::parse_plan("plan.toml", &plan.to_toml()).ok().as_ref(), Some(plan));
             plan.has_writer("mailer-0:VirtualTopic.V")
         }
     }
 
     #[test]
     fn shrinking_removes_the_topics_subscriptions_and_selectors_that_the_failure_does_not_need() {
-        let plan = Plan::parse("plan.toml", TOPICS).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan("plan.toml", TOPICS).unwrap_or_else(|error| panic!("{error}"));
         let target = ShrinkTarget { wanted: "lost-write".into(), schedules: 1 };
         let small = Search::new(target, vec![NeedsSubscription], 1_000).expect("a loss can be shrunk").shrink(plan);
         assert!(Size::of(&small).to_string().ends_with("2 clients, 1 queue, 1 broker"), "{}", Size::of(&small));

@@ -254,7 +254,7 @@ mod tests {
              [phases]\nwarmup = \"2s\"\nchaos = \"{chaos}\"\nsettle = \"{settle}\"\n\
              [[fault]]\nid = \"dead\"\nat = \"6s\"\nkind = \"crash\"\nnode = \"broker-1\"\ndown = \"2s\"\n"
         );
-        Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"))
+        scenario::parse_plan("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"))
     }
 
     #[test]
@@ -274,7 +274,7 @@ mod tests {
                     [[topic]]\nname = \"t\"\npartitions = 4\nreplication = 1\n\
                     [[consumer]]\nname = \"c\"\ncount = 2\ngroup = \"g\"\ntopics = [\"t\"]\n\
                     [phases]\nwarmup = \"2s\"\nchaos = \"1s\"\nsettle = \"5s\"\n";
-        Plan::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"))
+        scenario::parse_plan("plan.toml", text).unwrap_or_else(|error| panic!("{error}"))
     }
 
     #[test]
@@ -308,9 +308,9 @@ mod tests {
             consumer = [{ name = "c", share_group = "g", topics = ["t"], fails = [1] }]
             group = [{ name = "g", config = { share.delivery.count.limit = 3 } }]
         "#;
-        let plan = Plan::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan("plan.toml", text).unwrap_or_else(|error| panic!("{error}"));
         for smaller in fewer_clients(&plan).into_iter().chain(fewer_nodes(&plan)) {
-            assert_eq!(Plan::parse("plan.toml", &smaller.to_toml()).ok(), Some(smaller));
+            assert_eq!(scenario::parse_plan("plan.toml", &smaller.to_toml()).ok(), Some(smaller));
         }
     }
 

@@ -211,7 +211,8 @@ mod tests {
             node = "broker-1"
             down = "2s"
         "#;
-        let scenario = Scenario::parse("it", &format!("{CLUSTER}{faults}")).unwrap_or_else(|error| panic!("{error}"));
+        let scenario = Scenario::parse("it", &format!("{CLUSTER}{faults}"), &Default::default())
+            .unwrap_or_else(|error| panic!("{error}"));
         let plan = scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
         let (real, skipped) = for_real(&plan);
         assert_eq!(real.faults.iter().map(|fault| fault.id.as_str()).collect::<Vec<_>>(), ["first"]);

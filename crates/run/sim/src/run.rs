@@ -262,7 +262,7 @@ fn provisional_queue_warning(queue: &str) -> Warning {
 }
 
 pub(crate) fn conclude(plan: &Plan, options: &RunOptions, mut recording: Recording) -> Concluded {
-    for (path, Problem { message, help }) in plan.unapplied() {
+    for (path, Problem { message, help }) in scenario::unapplied(plan) {
         let reason = help.map_or(message.clone(), |help| format!("{message}; {help}"));
         recording.left_out.add(CheckRecord::held(CheckKind::Applied, path).not_checked(reason));
     }

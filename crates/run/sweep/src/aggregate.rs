@@ -281,7 +281,7 @@ pub(crate) mod tests {
             "schema = 1\nname = \"{scenario}\"\nintent = \"i\"\nseed = {seed}\n[cluster]\nbrokers = 1\nzookeepers = 1\n\
              [phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"1s\"\n"
         );
-        let plan = plan::Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let plan = scenario::parse_plan("plan.toml", &text).unwrap_or_else(|error| panic!("{error}"));
         let again = format!("odradek run s.toml --seed {seed}");
         let job = Job { variant: Some("v"), again, ..Job::new(&plan, Duration::ZERO) };
         let mut record = runner::report::error_record(&job, &WorkerError::Hung(Duration::from_secs(9)));

@@ -144,7 +144,7 @@ mod tests {
         let scenario = |name: &str| {
             let text =
                 format!("schema = 1\nname = \"{name}\"\nintent = \"i\"\n[cluster]\nbrokers = 1\nzookeepers = 1\n");
-            Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"))
+            Scenario::parse(name, &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"))
         };
         let scenarios = [(Path::new("a.toml"), scenario("a")), (Path::new("b.toml"), scenario("b"))];
         let again = |file: &Path, _: Option<&str>, seed| format!("odradek run {} --seed {seed}", file.display());

@@ -147,7 +147,7 @@ mod tests {
     fn error_explanations_name_only_existing_settings() {
         let text = "schema = 1\nname = 'a'\nintent = 'a'\n[cluster]\nbrokers = 1\ncontrollers = 1\n[[topic]]\nname = 't'\n\
                     [[producer]]\nname = 'p'\ntopic = 't'\nrate = '1/s'\nvalue = '1B'";
-        let plan = scenario::Scenario::parse("a.toml", text)
+        let plan = scenario::Scenario::parse("a.toml", text, &Default::default())
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");

@@ -223,7 +223,7 @@ mod tests {
             value = "10B"
         "#
         );
-        let plan = Scenario::parse("expiring.toml", &text)
+        let plan = Scenario::parse("expiring.toml", &text, &Default::default())
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");

@@ -21,11 +21,14 @@ const PIPELINE: &str = r#"
 
 #[track_caller]
 fn assert_excuses(topic: &str, group: Option<&str>, excused: &[&str], required: &[&str]) {
-    let plan = Scenario::parse("pipeline.toml", PIPELINE).expect("a scenario").resolve(1, None).expect("a plan");
+    let plan = Scenario::parse("pipeline.toml", PIPELINE, &Default::default())
+        .expect("a scenario")
+        .resolve(1, None)
+        .expect("a plan");
     let exemption =
         LivenessExemption { partition: Partition::new(topic, 0), group: group.map(Name::new), proof: String::new() };
     for text in excused.iter().chain(required) {
-        let missed = Condition::parse(text).expect("the condition parses");
+        let missed = Condition::parse(plan::System::Kafka, text, None).expect("the condition parses");
         assert_eq!(is_excused(&missed, &[&exemption], &plan, &Kafka::default()), excused.contains(text), "{text}");
     }
 }

@@ -129,7 +129,7 @@ pub struct Side {
 impl Side {
     /// A side without runs.
     pub fn new(plan: Plan, guarantees: Guarantees) -> Side {
-        let warnings = plan.warnings().into_iter().map(|warning| warning.message).collect();
+        let warnings = scenario::warnings(&plan).into_iter().map(|warning| warning.message).collect();
         Side { plan, other_files: BTreeMap::new(), guarantees, warnings, runs: Vec::new() }
     }
 

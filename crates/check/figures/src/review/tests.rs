@@ -1,5 +1,4 @@
-use plan::Options;
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 
 use super::*;
 
@@ -16,7 +15,7 @@ fault = [{ id = "down", at = "1s", kind = "crash", node = "broker-1", down = "5s
 /// The scenario with one change, and a table in which so many cells fail.
 fn side(set: Option<&str>, failed_cells: usize) -> Side {
     let options = Options { set: Vec::from_iter(set.map(str::to_owned)), ..Options::default() };
-    let plan = Scenario::parse_with("a.toml", SCENARIO, &options).unwrap().resolve(1, None).unwrap();
+    let plan = Scenario::parse("a.toml", SCENARIO, &options).unwrap().resolve(1, None).unwrap();
     Side { runs: vec![Figures::of_table(false, failed_cells, 0)], ..Side::of_trace(&plan, &[], None) }
 }
 

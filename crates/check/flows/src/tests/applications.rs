@@ -57,7 +57,7 @@ impl Run {
             flows = [{ from = 'fact(accepted)', to = 'fact(stored)', by = 'id', times = 'exactly-once' },
                      { from = 'fact(stored)', to = 'fact(mailed)', by = 'id' }]";
         let rows: Vec<String> = rows.iter().map(|row| format!(r#"{{"id":{row}}}"#)).collect();
-        self.judge(&Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap(), &rows)
+        self.judge(&Scenario::parse("it.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap(), &rows)
     }
 
     /// Ends the run with these rows of the query `stored`.

@@ -86,7 +86,7 @@ impl Run {
             expect = {{ allow = [{}], flows = [{{ from = 'orders', to = 'invoices', by = 'id' }}] }}",
             self.allow
         );
-        let plan = Scenario::parse("it.toml", &text).unwrap().resolve(1, None).unwrap();
+        let plan = Scenario::parse("it.toml", &text, &Default::default()).unwrap().resolve(1, None).unwrap();
         let (mut history, Stamp { event: id, at }) = (History::default(), stamp(100));
         let kind = EventKind::PhaseBegan { phase: Phase::Verify };
         history.observe(&Event { id, at, node: Name::new("harness"), cause: EventId::ROOT, kind });

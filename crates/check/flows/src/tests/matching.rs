@@ -22,9 +22,9 @@ fn flow(keys: &str) -> Flow {
         producer = [{{ name = 'shop', topic = 'orders', rate = '1/s', value = '10B' }}]
         expect = {{ flows = [{{ from = 'orders', times = 'exactly-once', {keys} }}] }}"
     );
-    let read = |text: &str| Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap();
+    let read = |text: &str| Scenario::parse("it.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
     let mut plan = read(&text);
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap().expect.flows, plan.expect.flows);
+    assert_eq!(scenario::parse_plan("plan.toml", &plan.to_toml()).unwrap().expect.flows, plan.expect.flows);
     plan.expect.flows.remove(0)
 }
 

@@ -67,7 +67,8 @@ fn example(times: Times, inputs: &[Item], outputs: &[Item]) -> Example {
         topic = [{ name = 'orders' }, { name = 'invoices' }]
         producer = [{ name = 'shop', topic = 'orders', rate = '1/s', value = '10B' }]
         expect = { flows = [{ from = 'orders', to = 'invoices', by = 'key' }] }";
-    let mut flow = Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap().expect.flows.remove(0);
+    let mut flow =
+        Scenario::parse("it.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap().expect.flows.remove(0);
     flow.times = times;
     let end = |items: &[Item]| End { items: items.to_vec(), ..End::default() };
     let run = Circumstances { end: 100 * SECOND, services: vec!["billing"], ..Circumstances::default() };

@@ -149,7 +149,7 @@ fn plan(id: &str, times: &str, per: &str) -> Plan {
         from = 'fact(accepted)'\nto = 'fact(stored)'\nby = {{ from = '{id}', to = 'id' }}
         where = {{ response.approved = true }}\ntimes = '{times}'\nper = '{per}'"
     );
-    Scenario::parse("it.toml", &text).unwrap().resolve(1, None).unwrap()
+    Scenario::parse("it.toml", &text, &Default::default()).unwrap().resolve(1, None).unwrap()
 }
 
 #[test]

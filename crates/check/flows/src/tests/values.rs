@@ -10,8 +10,8 @@ pub(super) fn flow_with(keys: &str, outputs: &[Item]) -> Example {
         producer = [{{ name = 'shop', topic = 'orders', rate = '1/s', value = '10B' }}]
         expect = {{ flows = [{{ from = 'orders', to = 'invoices', by = 'key', {keys} }}] }}"
     );
-    let plan = Scenario::parse("it.toml", &text).unwrap().resolve(1, None).unwrap();
-    let written = Scenario::parse("plan.toml", &plan.to_toml()).unwrap().resolve(1, None).unwrap();
+    let plan = Scenario::parse("it.toml", &text, &Default::default()).unwrap().resolve(1, None).unwrap();
+    let written = Scenario::parse("plan.toml", &plan.to_toml(), &Default::default()).unwrap().resolve(1, None).unwrap();
     assert_eq!(written.expect.flows, plan.expect.flows, "a plan keeps the keys");
     let inputs = [with_value(done("a", 10), r#"{"id":"o-1","amount":10}"#)];
     Example { flow: plan.expect.flows[0].clone(), ..example(Times::AtLeastOnce, &inputs, outputs) }
@@ -94,7 +94,7 @@ fn values_do_not_permit_a_flow_that_has_its_own_source_as_an_alternative() {
             producer = [{{ name = 'shop', topic = 'orders', rate = '1/s', value = '10B' }}]
             expect = {{ flows = [{{ from = 'orders', by = 'key', {keys} }}] }}"
         );
-        Scenario::parse("it.toml", &text).err().map(|error| error.to_string())
+        Scenario::parse("it.toml", &text, &Default::default()).err().map(|error| error.to_string())
     };
     assert_eq!(error("to = 'orders', values = { v = 1 }"), None);
     assert!(error("to = ['orders', 'invoices'], values = { v = 1 }").unwrap().contains("would check nothing"));

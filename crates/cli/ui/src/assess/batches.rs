@@ -43,7 +43,7 @@ impl Runner for PoolRunner<'_> {
 
 /// Resolves a scenario of an assessment.
 pub fn plan(file: &ScenarioFile, seed: u64) -> Result<Plan, plan::ScenarioError> {
-    Scenario::parse(&file.name, &file.text)?.resolve(seed, None)
+    Scenario::parse(&file.name, &file.text, &Default::default())?.resolve(seed, None)
 }
 
 fn run_one(worker: &mut Worker, Run { scenario, seed }: &Run) -> Result<RunResult, Error> {

@@ -40,7 +40,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     }
     let text = match (&arguments.topics, &arguments.command[..]) {
         (Some(path), _) => crate::brokers::kafka::topics::topics(arguments, path)?,
-        (None, []) => arguments.system.template(&arguments.name),
+        (None, []) => scenario::template(arguments.system, &arguments.name),
         (None, [command]) => with_stubs(arguments, &program_scenario(arguments, command, sample.as_ref())?)?,
         (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),
     };
@@ -55,7 +55,9 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     if arguments.command.is_empty() {
         writeln!(out, "try:   {} run {}", program(), path.display())?;
     } else {
-        if Scenario::parse("", &text).and_then(|it| it.resolve(1, None)).is_ok_and(|plan| plan.expect.flows.is_empty())
+        if Scenario::parse("", &text, &Default::default())
+            .and_then(|it| it.resolve(1, None))
+            .is_ok_and(|plan| plan.expect.flows.is_empty())
         {
             writeln!(out, "next:  switch on `facts` and `flows` in the file, so that the service's work is checked")?;
         }
@@ -95,10 +97,15 @@ fn check_options(New { learn, command, from, writes, stub, .. }: &New) -> Result
     }
 }
 
+/// Parses the text of a new scenario, and tries its schemas and records.
+pub(super) fn parse(text: &str) -> Result<Scenario, plan::ScenarioError> {
+    Scenario::parse("", text, &scenario::Options { encoders: Some(&formats::AllEncoders), ..Default::default() })
+}
+
 /// Adds the stubs of the arguments to a new scenario, which must be valid.
 pub(super) fn with_stubs(arguments: &New, text: &str) -> Result<String, CliError> {
     let text = learn::add_stubs(text, &arguments.stub).map_err(CliError::input)?;
-    match Scenario::parse("", &text) {
+    match parse(&text) {
         Ok(_) => Ok(text),
         Err(error) => Err(CliError::input(format!("error: --stub: {}", error.diagnostics[0].message))),
     }
@@ -163,7 +170,7 @@ fn program_scenario(arguments: &New, command: &str, sample: Option<&Sample>) -> 
         None if arguments.ordered => template.render_ordered(),
         None => template.render(),
     };
-    match Scenario::parse("", &text) {
+    match parse(&text) {
         Ok(_) => Ok(text),
         Err(error) => Err(CliError::input(format!("error: {}", error.diagnostics[0].message))),
     }

@@ -11,7 +11,7 @@ use plan::Problem;
 use plan::secrets::Document;
 use runner::Status;
 use runner::error::CliError;
-use scenario::{ProgramTemplate, Scenario};
+use scenario::ProgramTemplate;
 
 use super::new::create;
 use crate::arguments::New;
@@ -53,7 +53,7 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
     let text = write(&application, &arguments.name, Path::new(".."));
     let variant = application.system().map(|system| super::new::search_variant(system, &text, true));
     let text = text + variant.as_deref().unwrap_or("\n# [chaos]\n");
-    if let Err(error) = Scenario::parse("", &text) {
+    if let Err(error) = super::new::parse(&text) {
         let first = &error.diagnostics[0];
         let line =
             if first.source.is_empty() { String::new() } else { format!("\nthe line would be: {}", first.source) };

@@ -8,11 +8,11 @@ use learn::layout::{has_wide_line, with_input_and_checks_first, with_short_lines
 use learn::samples::{Message, Sample};
 use learn::{Additions, Learned, RunResult, Runner};
 use outcome::{CheckResult, Conclusion};
-use plan::{Options, Plan};
+use plan::Plan;
 use runner::error::CliError;
 use runner::files::output as files;
 use runner::{Checkpoints, Job, Report, Status, Worker, shell_quote};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 
 use super::new_secrets::Referring;
 use crate::arguments::New;

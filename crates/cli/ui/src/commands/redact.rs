@@ -96,7 +96,7 @@ impl EarlierRun {
         }
         // The plan is replaced, so it must not count as an input.
         let text = output::text_of(&path);
-        let plan = Plan::parse(&path.display().to_string(), &without_references(&text))?;
+        let plan = scenario::parse_plan(&path.display().to_string(), &without_references(&text))?;
         let mut secrets = Vec::from_iter(plan.document().values().map(str::to_owned));
         if secrets.is_empty() && !folder.join(REDACTED).exists() {
             return Ok(None);

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use outcome::RunRecord;
-use plan::{Plan, System};
+use plan::System;
 use runner::directory::{DIGEST, PLAN, REPORT, TRACE};
 use runner::error::CliError;
 use runner::report::main_violation;
@@ -84,7 +84,7 @@ pub(super) fn write_run(
 ) -> Result<(), CliError> {
     let path = directory.join(PLAN);
     let text = input::text(&path)?;
-    let plan = Plan::parse(&path.display().to_string(), &plan::secrets::without_references(&text))?;
+    let plan = scenario::parse_plan(&path.display().to_string(), &plan::secrets::without_references(&text))?;
     let digest = directory.join(DIGEST);
     let digest = if digest.exists() { input::text(&digest)? } else { String::new() };
     output::check(report_path, HTML)?;

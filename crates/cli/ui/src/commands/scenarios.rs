@@ -51,7 +51,7 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
     for (name, text) in embedded::scenarios().filter(|(name, _)| !own_names.contains(*name)) {
         let is_internal = INTERNAL_FOLDERS.iter().any(|folder| name.starts_with(folder));
         if arguments.all || !is_internal {
-            let row = (name.to_owned(), Scenario::parse(name, text)?.intent().to_owned());
+            let row = (name.to_owned(), Scenario::parse(name, text, &Default::default())?.intent().to_owned());
             if is_internal { &mut internal } else { &mut lessons }.push(row);
         }
     }

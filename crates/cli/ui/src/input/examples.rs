@@ -9,7 +9,7 @@ use runner::{Job, WorkerError};
 pub fn plan() -> plan::Plan {
     let text = "schema = 1\nname = \"x\"\nintent = \"x\"\nseed = 1\n[cluster]\nbrokers = 1\nzookeepers = 1\n[[topic]]\n\
                 name = \"t\"\npartitions = 1\nreplication = 1\n[phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"9s\"\n";
-    plan::Plan::parse("x.toml", text).unwrap_or_else(|error| panic!("{error}"))
+    scenario::parse_plan("x.toml", text).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The record of a run that timed out, as a release without lists of checks stored it.

@@ -13,9 +13,9 @@ pub mod viewer;
 
 use std::path::{Path, PathBuf};
 
-use plan::{Options, Plan};
+use plan::Plan;
 pub use runner::files::input::{self as file, text};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 use trace::{Event, EventKind, Header, TraceError, TraceReader};
 
 pub use folders::{is_folder, scenario_files, scenarios_below};
@@ -50,7 +50,8 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
             .chain(files.iter().flat_map(SettingsFile::changes))
             .chain(set.iter().cloned());
         let set = set.chain(original.as_ref().map(Release::change)).collect();
-        let options = Options { set, without_flaws: *without_flaws, variant: variant.map(str::to_owned) };
+        let options =
+            Options { set, without_flaws: *without_flaws, variant: variant.map(str::to_owned), ..Options::default() };
         source.parse(&options).map_err(|mut error| {
             files.iter().for_each(|file| file.cite(&mut error));
             original.iter().for_each(|release| release.cite(&mut error));
@@ -119,7 +120,7 @@ pub fn plan_with(path: &Path, changes: &Changes) -> Result<Plan, CliError> {
 /// Warns of settings in these plans that are legal but probably unintended. Prints each warning once.
 pub fn warn<'a>(plans: impl IntoIterator<Item = &'a Plan>) {
     let mut printed = std::collections::BTreeSet::new();
-    for warning in plans.into_iter().flat_map(Plan::warnings) {
+    for warning in plans.into_iter().flat_map(scenario::warnings) {
         let warning = warning.to_string();
         if !printed.contains(&warning) {
             errln!("warning: {warning}");
@@ -176,7 +177,7 @@ impl StoredRun {
 
 /// The plan in a trace's header. The trace of a served cluster has none.
 pub fn plan_of(header: &Header) -> Option<plan::Plan> {
-    plan::Plan::parse("plan.toml", &header.plan).ok()
+    scenario::parse_plan("plan.toml", &header.plan).ok()
 }
 
 /// The kind of broker that recorded a trace.
@@ -258,7 +259,8 @@ mod tests {
     fn a_plan_keeps_its_schedule_seed_when_its_own_seed_is_given() {
         let text = "schema = 1\nname = \"s\"\nintent = \"i\"\nseed = 3\nschedule_seed = 6\n\
                     [cluster]\nbrokers = 1\nzookeepers = 1\n";
-        let scenario = Scenario::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"));
+        let scenario =
+            Scenario::parse("plan.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         let seeds = |seed, schedule_seed| {
             let plan = resolve(&scenario, seed, schedule_seed).unwrap_or_else(|error| panic!("{error}"));
             (plan.seed, plan.schedule_seed)

@@ -127,8 +127,8 @@ mod tests {
     #[test]
     fn only_the_default_timeout_grows_on_an_original() {
         let text = "schema = 1\nname = \"s\"\nintent = \"i\"\nseed = 1\ncluster = { brokers = 1, zookeepers = 1 }\n";
-        let built_in = Plan::parse("plan.toml", text).unwrap();
-        let on_original = Plan::parse("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
+        let built_in = scenario::parse_plan("plan.toml", text).unwrap();
+        let on_original = scenario::parse_plan("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
         let short = Duration::from_secs(1);
         assert_eq!([timeout(None, short, [&built_in]), timeout(Some(short), short, [&on_original])], [short; 2]);
         assert!(timeout(None, short, [&built_in, &on_original]) > BASE_TIMEOUT);

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::{Options, ScenarioError};
+use plan::ScenarioError;
 pub use runner::files::input::{is_standard_input, on_disk};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 
 use super::embedded;
 use crate::input;
@@ -64,7 +64,9 @@ impl Source {
 
     /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
-        Scenario::parse_in_folder(&self.name, &self.text, options, &self.folder, read_named_file)
+        let folder = Some(scenario::Folder { path: self.folder.clone(), read: read_named_file });
+        let options = Options { folder, encoders: Some(&formats::AllEncoders), ..options.clone() };
+        Scenario::parse(&self.name, &self.text, &options)
     }
 }
 

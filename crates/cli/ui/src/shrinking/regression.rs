@@ -43,7 +43,7 @@ pub fn save(plan: &Plan, signature: &str, source: &str, name: Option<&str>) -> R
     });
     let (path, text) = (path_of(&name), text_as(&name));
     if !is_saved(&name) {
-        Plan::parse(&path.display().to_string(), &plan::secrets::without_references(&text))?;
+        scenario::parse_plan(&path.display().to_string(), &plan::secrets::without_references(&text))?;
         output::create_new(&path, &text)?;
     }
     Ok(path)

@@ -22,7 +22,7 @@ pub fn lines(plan: &Plan, report: &Report) -> Vec<String> {
     };
     let of_run = report.warnings.iter().map(|warning| &warning.signature).filter(is_stable).cloned();
     // The warnings about a program's command name paths of the machine.
-    let of_plan = plan.warnings().into_iter().map(|warning| warning.message);
+    let of_plan = scenario::warnings(plan).into_iter().map(|warning| warning.message);
     let of_plan = of_plan.filter(|text| plan.all_programs().all(|program| !text.contains(&program.dir)));
     let warnings = BTreeSet::from_iter(of_plan.chain(of_run))
         .into_iter()

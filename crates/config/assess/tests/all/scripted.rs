@@ -39,7 +39,8 @@ impl<F: Fn(&Plan) -> Answer> ScriptedRunner<F> {
     }
 
     fn answer(&mut self, Run { scenario, seed }: &Run) -> RunResult {
-        let parsed = Scenario::parse(&scenario.name, &scenario.text).unwrap_or_else(|error| panic!("{error}"));
+        let parsed = Scenario::parse(&scenario.name, &scenario.text, &Default::default())
+            .unwrap_or_else(|error| panic!("{error}"));
         let plan = parsed.resolve(*seed, None).unwrap_or_else(|error| panic!("{error}"));
         let (acked, lost) = match (self.decide)(&plan) {
             Answer::Fine => (100, 0),

@@ -12,7 +12,8 @@ pub struct SerialRunner;
 impl Runner for SerialRunner {
     fn run(&mut self, _stage: &str, runs: &[Run]) -> Result<Vec<RunResult>, Error> {
         let run = |Run { scenario, seed }: &Run| {
-            let parsed = Scenario::parse(&scenario.name, &scenario.text).unwrap_or_else(|error| panic!("{error}"));
+            let parsed = Scenario::parse(&scenario.name, &scenario.text, &Default::default())
+                .unwrap_or_else(|error| panic!("{error}"));
             let plan = parsed.resolve(*seed, None).unwrap_or_else(|error| panic!("{error}"));
             let options =
                 harness::options::RunOptions { trace: trace::Mode::None, ..harness::options::RunOptions::default() };

@@ -58,7 +58,7 @@ impl ClusterTables {
     pub fn remove_invalid(&mut self) -> Option<String> {
         let head = "schema = 1\nname = \"a\"\nintent = \"a\"\nservice = [{ name = \"_\", command = [\"a\"] }]\n";
         let text = self.tables.iter().fold(head.to_owned(), |text, table| text + &table.render());
-        let error = Scenario::parse("", &text).err().filter(|_| self.tables.len() > 1)?;
+        let error = Scenario::parse("", &text, &Default::default()).err().filter(|_| self.tables.len() > 1)?;
         self.tables.truncate(1);
         self.destination = None;
         Some(error.diagnostics[0].message.clone())

@@ -64,7 +64,9 @@ pub fn text(application: &Application) -> String {
 }
 
 pub fn parse(text: &str) -> Plan {
-    Scenario::parse("", text).and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    Scenario::parse("", text, &Default::default())
+        .and_then(|it| it.resolve(1, None))
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// The plan, after a service has been added.

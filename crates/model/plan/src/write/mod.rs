@@ -21,7 +21,7 @@ pub use crate::values::toml::{inline_table, key, string_array, text};
 use crate::{Config, Plan, SCHEMA, Secret, System};
 
 impl Plan {
-    /// The plan as TOML, which [`Plan::parse`] reads back as an equal plan. It has the secrets, so a file gets [`Plan::to_stored_toml`].
+    /// The plan as TOML, which `scenario::parse_plan` reads back as an equal plan. It has the secrets, so a file gets [`Plan::to_stored_toml`].
     pub fn to_toml(&self) -> String {
         without_secret_tables(self) + &secret_tables(&self.secrets)
     }

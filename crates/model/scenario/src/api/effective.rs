@@ -9,14 +9,12 @@ use crate::syntax::changes::{apply_flag, apply_overrides};
 use crate::syntax::document::{self, Item};
 use crate::syntax::overrides;
 use crate::syntax::variants::{self, Layout};
-use crate::table::files::Files;
 use crate::{read, systems};
 
 /// A valid scenario after `[control]`, `[chaos] vary`, the variant and `--set`.
 pub(crate) struct Effective<'a> {
     file: &'a str,
-    text: &'a str,
-    files: &'a Files,
+    source: &'a Source,
     /// The overrides that were applied as flags. Spans refer to them by number.
     flags: Vec<String>,
     document: Item,
@@ -25,15 +23,15 @@ pub(crate) struct Effective<'a> {
 impl<'a> Effective<'a> {
     /// Takes the arguments of a call of [`super::parse::draft`] that succeeded.
     pub(crate) fn new(file: &'a str, source: &'a Source, drawn_settings: &[String]) -> Effective<'a> {
-        let Source { text, options, files, .. } = source;
+        let Source { text, options, .. } = source;
         let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
-        let mut report = new_report(file, text, &flags, files);
+        let mut report = new_report(file, source, &flags);
         let mut document = document::parse(0, text, &mut report).expect("the text was parsed before");
         let layout = Layout::of(&document);
         let variant = layout.choose(options.variant.as_deref());
         variants::apply_tables(&mut document, variant);
         apply_overrides(&mut document, options, variant, drawn_settings, &mut report);
-        Effective { file, text, files, flags, document }
+        Effective { file, source, flags, document }
     }
 }
 
@@ -45,7 +43,7 @@ impl Overridable for Effective<'_> {
     fn with(&self, overrides: &[String]) -> Option<(Self, Plan)> {
         let flags: Vec<String> = self.flags.iter().chain(overrides).cloned().collect();
         let mut document = self.document.clone();
-        let mut report = new_report(self.file, self.text, &flags, self.files);
+        let mut report = new_report(self.file, self.source, &flags);
         for (index, flag) in flags.iter().enumerate().skip(self.flags.len()) {
             apply_flag(&mut document, index + 1, flag, &mut report);
         }

@@ -5,5 +5,6 @@ pub(crate) mod explain;
 pub(crate) mod keys;
 mod parse;
 pub(crate) mod paths;
+pub(crate) mod plans;
 pub(crate) mod scenario;
 mod source;

@@ -1,29 +1,27 @@
 //! Parses a scenario: applies its overrides, reads its sections, and validates every variant and range.
 
 use plan::diagnostic::unknown;
-use plan::{Options, Plan, Problem, ScenarioError, System};
+use plan::{Plan, Problem, ScenarioError, System};
 
 use super::source::Source;
+use crate::options::Options;
 use crate::syntax::changes::apply_overrides;
 use crate::syntax::document::{self, Item};
 use crate::syntax::variants::{self, Layout};
-use crate::table::files::Files;
 use crate::table::report::Report;
 use crate::{Scenario, draw, read, systems};
 
 /// Reads and checks a scenario or plan.
-pub(super) fn scenario(file: &str, text: &str, options: &Options, files: &Files) -> Result<Scenario, ScenarioError> {
-    let mut report = new_report(file, text, &options.set, files);
-    let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
-    let (scenario, report) = read(file, document.clone(), options, &[], report);
+pub(super) fn scenario(file: &str, source: Source) -> Result<Scenario, ScenarioError> {
+    let mut report = new_report(file, &source, &source.options.set);
+    let Some(document) = document::parse(0, &source.text, &mut report) else { return Err(report.into_error()) };
+    let (scenario, report) = read(file, document.clone(), &source.options, &[], report);
     if !report.is_empty() {
         return Err(report.into_error());
     }
     let scenario = scenario.expect("a scenario without errors was read");
-    let scenario = Scenario {
-        source: Source { text: text.into(), options: options.clone(), files: files.clone(), ..Source::default() },
-        ..scenario
-    };
+    let scenario = Scenario { source, ..scenario };
+    let options = &scenario.source.options;
     if let Some(chaos) = &scenario.chaos {
         // Validate both ends of every range now, rather than when some seed draws one.
         for settings in draw::settings::extremes(chaos) {
@@ -45,11 +43,11 @@ pub(super) fn scenario(file: &str, text: &str, options: &Options, files: &Files)
             // The release decides which settings and faults are valid in all of them.
             let set =
                 options.set.iter().filter(|set| is_selected || set.starts_with("original.release=")).cloned().collect();
-            let other = Options { set, without_flaws, variant: variant.clone() };
+            let other = Options { set, without_flaws, variant: variant.clone(), ..options.clone() };
             if other == *options {
                 continue; // read above
             }
-            let report = read(file, document.clone(), &other, &[], new_report(file, text, &other.set, files)).1;
+            let report = read(file, document.clone(), &other, &[], new_report(file, &scenario.source, &other.set)).1;
             if !report.is_empty() {
                 return Err(report.into_error());
             }
@@ -59,13 +57,10 @@ pub(super) fn scenario(file: &str, text: &str, options: &Options, files: &Files)
 }
 
 /// Reads only the draft plan, with the settings that a seed drew.
-pub(super) fn draft(
-    file: &str,
-    Source { text, options, files, .. }: &Source,
-    drawn_settings: &[String],
-) -> Result<Plan, ScenarioError> {
+pub(super) fn draft(file: &str, source: &Source, drawn_settings: &[String]) -> Result<Plan, ScenarioError> {
+    let Source { text, options, .. } = source;
     let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
-    let mut report = new_report(file, text, &flags, files);
+    let mut report = new_report(file, source, &flags);
     let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
     match read(file, document, options, drawn_settings, report) {
         (Some(scenario), report) if report.is_empty() => Ok(scenario.draft),
@@ -102,6 +97,8 @@ fn read(
 }
 
 /// A report with the help of the default system, until `[cluster]` has been read.
-pub(super) fn new_report(file: &str, text: &str, flags: &[String], files: &Files) -> Report {
-    Report::new(file, text, flags, files, systems::of_system(System::default()))
+pub(super) fn new_report(file: &str, source: &Source, flags: &[String]) -> Report {
+    let mut report = Report::new(file, &source.text, flags, &source.files, systems::of_system(System::default()));
+    report.encoders = source.options.encoders;
+    report
 }

@@ -1,19 +1,20 @@
 //! Defines a parsed scenario, and resolves it to a plan for a seed.
 
-use std::path::Path;
+use std::collections::BTreeMap;
 
 use plan::diagnostic::ScenarioError;
-use plan::{Chaos, Diagnostic, Options, Plan, SEED_LIMIT, System, random};
+use plan::{Chaos, Diagnostic, Plan, SEED_LIMIT, System, random};
 
 use super::effective::Effective;
 use super::parse;
 use super::source::Source;
 use crate::draw::extend::Continuation;
+use crate::options::Options;
 use crate::read::CrashPoints;
 use crate::read::Sections;
 use crate::read::variants::Variant;
 use crate::syntax::variants::Layout;
-use crate::table::files::{Files, ReadFile};
+use crate::table::files::Files;
 use crate::{draw, systems};
 
 /// A parsed and validated scenario.
@@ -90,40 +91,10 @@ impl Scenario {
     /// Parses a scenario or a plan. `file` is used only in diagnostics.
     ///
     /// # Errors
-    /// If the text is invalid. All errors are reported together.
-    pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
-        Scenario::parse_with(file, text, &Options::default())
-    }
-
-    /// Parses a scenario with overrides from the command line.
-    ///
-    /// # Errors
-    /// As [`Scenario::parse`], and if an override is invalid. That error names the flag.
-    pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
-        parse::scenario(file, text, options, &Files::default())
-    }
-
-    /// Like [`Scenario::parse_with`] and [`Scenario::in_folder`], for a scenario that may name files of `samples` and
-    /// schemas. `read` is called once for each, and the plans embed their content.
-    ///
-    /// # Errors
-    /// As [`Scenario::parse_with`], and if such a file cannot be read or is invalid.
-    pub fn parse_in_folder(
-        file: &str,
-        text: &str,
-        options: &Options,
-        folder: &Path,
-        read: ReadFile,
-    ) -> Result<Scenario, ScenarioError> {
-        Ok(parse::scenario(file, text, options, &Files::new(folder, read))?.in_folder(folder))
-    }
-
-    /// Names the folder of the scenario's file, by its canonical path. In the scenario's plans, the `dir` of each program and
-    /// the paths of `[original]` are then absolute.
-    #[must_use]
-    pub fn in_folder(mut self, folder: &Path) -> Scenario {
-        self.source.folder = Some(folder.to_owned());
-        self
+    /// If the text, an override or a file that the text names is invalid. All errors are reported together.
+    pub fn parse(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
+        let files = Files::new(options.folder.clone());
+        parse::scenario(file, Source { text: text.into(), options: options.clone(), files, digests: BTreeMap::new() })
     }
 
     /// The scenario's name.
@@ -149,12 +120,10 @@ impl Scenario {
     /// The same text and overrides with this variant.
     ///
     /// # Errors
-    /// As [`Scenario::parse_with`].
+    /// As [`Scenario::parse`].
     pub fn with_variant(&self, name: &str) -> Result<Scenario, ScenarioError> {
         let options = Options { variant: Some(name.to_owned()), ..self.source.options.clone() };
-        let mut scenario = parse::scenario(&self.draft.origin.file, &self.source.text, &options, &self.source.files)?;
-        scenario.source.folder.clone_from(&self.source.folder);
-        Ok(scenario)
+        parse::scenario(&self.draft.origin.file, Source { options, digests: BTreeMap::new(), ..self.source.clone() })
     }
 
     /// Whether a variant has tables of its own, besides `set`.
@@ -238,7 +207,7 @@ impl Scenario {
         };
         draw::extend::apply(systems::of_plan(&plan), chaos, &mut plan, self.draft.faults.len(), continuations);
         // A fault that stays may name a node that only a removed fault would have added.
-        Plan::parse(&format!("a continued plan of {file}"), &plan.to_toml())?;
+        Scenario::parse(&format!("a continued plan of {file}"), &plan.to_toml(), &Options::default())?;
         Ok(plan)
     }
 

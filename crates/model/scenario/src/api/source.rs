@@ -1,11 +1,12 @@
 //! Keeps the input of a scenario, which is parsed again with the settings that a seed draws.
 
 use std::collections::BTreeMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path};
 
-use plan::{Options, Plan};
+use plan::Plan;
 
 use super::paths::original_paths;
+use crate::options::Options;
 use crate::table::files::Files;
 
 /// The text of a scenario and its command-line overrides.
@@ -13,8 +14,6 @@ use crate::table::files::Files;
 pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) options: Options,
-    /// See [`Scenario::in_folder`].
-    pub(crate) folder: Option<PathBuf>,
     pub(crate) files: Files,
     /// See [`Scenario::set_digest`].
     pub(crate) digests: BTreeMap<String, String>,
@@ -28,9 +27,9 @@ impl Source {
                 container.digest = Some(digest.clone());
             }
         }
-        let Some(folder) = &self.folder else { return };
+        let Some(folder) = &self.options.folder else { return };
         let locate = |path: &mut String| {
-            let (mut absolute, mut rest) = (folder.clone(), Path::new(path).components().peekable());
+            let (mut absolute, mut rest) = (folder.path.clone(), Path::new(path).components().peekable());
             // Only a leading `..` can be removed, since any other may follow a symbolic link.
             while let Some(part) = rest.next_if(|part| matches!(part, Component::CurDir | Component::ParentDir)) {
                 if part == Component::ParentDir {

@@ -235,7 +235,8 @@ weights = { crash = 2, partition = 2, power-loss = 2, replace-disk = 2 }
 
     /// Pairs of a seed's plan and its continuation at `at_ms`.
     fn continued(at_ms: u32) -> impl Iterator<Item = (Plan, Plan)> {
-        let scenario = Scenario::parse("s.toml", SCENARIO).unwrap_or_else(|error| panic!("{error}"));
+        let scenario =
+            Scenario::parse("s.toml", SCENARIO, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         (0..60).map(move |seed| {
             let plan = scenario.resolve(seed, None).unwrap();
             let continued = scenario.continue_plan(plan.clone(), &[Continuation { seed: seed + 100, at_ms }]);
@@ -279,7 +280,8 @@ weights = { crash = 2, partition = 2, power-loss = 2, replace-disk = 2 }
 
     #[test]
     fn a_scenario_without_chaos_cannot_be_continued() {
-        let scenario = Scenario::parse("s.toml", SCENARIO.split("[chaos]").next().unwrap()).unwrap();
+        let scenario =
+            Scenario::parse("s.toml", SCENARIO.split("[chaos]").next().unwrap(), &Default::default()).unwrap();
         let continued = scenario.continue_plan(scenario.resolve(1, None).unwrap(), &["1@0ms".parse().unwrap()]);
         assert!(continued.unwrap_err().to_string().contains("has [chaos]"));
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod arguments;
 pub(crate) mod dialect;
+pub(crate) mod expressions;
 pub(crate) mod foreign;
 pub(crate) mod glossary;
 pub(crate) mod kafka;

@@ -204,7 +204,6 @@ fn finish_draft(reader: &mut Reader, document: &Item) -> Option<Plan> {
     caller::check::check(document, &draft, &mut reader.report);
     original::upgrades::check_targets(document, &draft, &mut reader.report);
     size::check_volume(document, &draft, &mut reader.report)?;
-    #[cfg(not(target_arch = "wasm32"))]
     input::check(document, &draft, &mut reader.report)?;
     Some(draft)
 }

@@ -1,10 +1,11 @@
 //! Applies the changes of `[control]`, a variant and the command line to a document.
 
-use plan::{Options, Problem};
+use plan::Problem;
 
 use super::document::{self, Entry, ErrorSink, Item, Node};
 use super::span::Span;
 use super::{overrides, variants};
+use crate::options::Options;
 
 /// Applies `[control]`, the drawn settings, the variant and `--set`, in this order. Then removes the flaws for a
 /// control run.

@@ -1,18 +1,18 @@
 //! Gets the text of the files that a scenario names, from the caller.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+#[cfg(not(target_arch = "wasm32"))]
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use plan::{Problem, limits};
 
-/// Reads and decodes a text file of at most so many bytes. An error is a sentence that names the file.
-pub type ReadFile = fn(&Path, u64) -> Result<String, String>;
+use crate::options::Folder;
 
 /// The source of a scenario's files. Each is read once, so that all seeds and variants have the same content.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
-    source: Option<(PathBuf, ReadFile)>,
+    folder: Option<Folder>,
     texts: Arc<Mutex<BTreeMap<String, Result<String, String>>>>,
 }
 
@@ -23,13 +23,13 @@ impl PartialEq for Files {
 }
 
 impl Files {
-    pub(crate) fn new(folder: &Path, read: ReadFile) -> Files {
-        Files { source: Some((folder.to_owned(), read)), texts: Arc::default() }
+    pub(crate) fn new(folder: Option<Folder>) -> Files {
+        Files { folder, texts: Arc::default() }
     }
 
     /// The content of the file with this name.
     pub(crate) fn text(&self, name: &str) -> Result<String, Problem> {
-        let Some((folder, read)) = &self.source else {
+        let Some(Folder { path: folder, read }) = &self.folder else {
             let help = "write the content into the scenario, as { text = \"...\" }; `odradek plan` does that";
             return Err(Problem::with_help(format!("cannot read {name}: this scenario was given without files"), help));
         };
@@ -55,7 +55,7 @@ impl Files {
     /// paths, and the checkout of a base branch lacks the files that git ignores.
     #[cfg(not(target_arch = "wasm32"))]
     fn moved_text(&self, name: &Path) -> Option<String> {
-        let (folder, read) = self.source.as_ref()?;
+        let Folder { path: folder, read } = self.folder.as_ref()?;
         let (moved, rest) = if name.is_absolute() { (name, None) } else { (folder.as_path(), Some(name)) };
         let projects = Vec::from_iter(moved.ancestors().skip(1));
         let in_project = projects.into_iter().rev().filter_map(|project| moved.strip_prefix(project).ok());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use plan::limits::REPORTED_ERRORS;
 use plan::location::{Location, SourceText, locate};
 use plan::secrets::hide_secrets;
-use plan::{Diagnostic, Problem, ScenarioError, System};
+use plan::{Diagnostic, Encoders, Problem, ScenarioError, System};
 
 use super::files::Files;
 use crate::help::dialect::Help;
@@ -30,6 +30,8 @@ pub(crate) struct Report {
     pub(crate) variant: Option<String>,
     /// The source of the files that the scenario names.
     pub(crate) files: Files,
+    /// See [`Options::encoders`](crate::Options::encoders).
+    pub(crate) encoders: Option<&'static dyn Encoders>,
     file: String,
     text: Arc<SourceText>,
     flags: Vec<String>,
@@ -46,6 +48,7 @@ impl Report {
             examples: Examples::default(),
             variant: None,
             files: files.clone(),
+            encoders: None,
             file: file.into(),
             text: SourceText::new(text),
             flags,

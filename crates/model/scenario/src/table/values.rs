@@ -11,6 +11,7 @@ use plan::{
 
 use super::Table;
 use super::report::Report;
+use crate::help::expressions::{parse_condition, parse_selector};
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 
@@ -221,13 +222,13 @@ read_text! {
 impl Read for Condition {
     const EXPECTED: &'static str = "a condition";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
-        let system = report.system;
+        let dialect = report.help;
         let example = report.examples.condition;
         let problem = || {
             let help = format!("write for example \"{example}\"");
             Problem::with_help(format!("expected a condition, not {}", item.type_name()), help)
         };
-        report.check(item.span, item.text().ok_or_else(problem).and_then(|text| Condition::parse_for(system, text)))
+        report.check(item.span, item.text().ok_or_else(problem).and_then(|text| parse_condition(dialect, text)))
     }
 }
 
@@ -249,7 +250,7 @@ impl Read for Selector {
     const EXPECTED: &'static str = "a selector, or a list of them";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match &item.node {
-            Node::Text(text) => report.check(item.span, Selector::parse_for(report.system, text)),
+            Node::Text(text) => report.check(item.span, parse_selector(report.help, text)),
             Node::Array(_) => {
                 let parts = Vec::<Selector>::read(item, report)?;
                 if parts.is_empty() {

@@ -7,8 +7,9 @@ use crate::draw::swarm::{MARK_FAMILIES, families};
 use crate::help::templates::SearchVariant;
 use crate::systems;
 
-/// The text of [`System::search_variant`].
-pub(crate) fn search_variant(system: System, keeps_cluster: bool) -> String {
+/// Returns two variants to append to a new scenario: its default, and `search`, in which each seed draws faults and
+/// settings in place of the written faults. With `keeps_cluster`, no setting of the brokers is drawn.
+pub fn search_variant(system: System, keeps_cluster: bool) -> String {
     render(system, keeps_cluster, "", "")
 }
 

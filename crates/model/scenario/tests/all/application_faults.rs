@@ -26,7 +26,7 @@ fn scenarios(rest: &str) -> impl Iterator<Item = String> {
 
 /// Each drawn fault on the server or the service, as its kind, its targets and its limit.
 fn drawn(text: &str) -> BTreeSet<String> {
-    let scenario = Scenario::parse("s.toml", text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("s.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let mut drawn = BTreeSet::new();
     for plan in (0..12).map(|seed| scenario.resolve(seed, None).unwrap()) {
         assert_round_trips(&plan);
@@ -78,7 +78,7 @@ fn chaos_without_weights_reaches_a_server_with_every_kind_that_keeps_its_data() 
 fn the_disk_of_a_server_or_service_can_be_replaced_with_any_cluster() {
     for node in ["db", "servers", "api", "api-1"] {
         for text in scenarios(&format!("fault = [{{ at = '1s', kind = 'replace-disk', node = '{node}' }}]")) {
-            Scenario::parse("s.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+            Scenario::parse("s.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         }
     }
 }
@@ -86,6 +86,6 @@ fn the_disk_of_a_server_or_service_can_be_replaced_with_any_cluster() {
 #[test]
 fn a_fault_of_a_log_directory_is_refused_for_a_server_by_name() {
     let text = scenarios("fault = [{ at = '1s', kind = 'log-dir-error', node = 'db' }]").next().unwrap();
-    let error = Scenario::parse("s.toml", &text).err().unwrap().to_string();
+    let error = Scenario::parse("s.toml", &text, &Default::default()).err().unwrap().to_string();
     assert!(error.contains("`log-dir-error` cannot act on the server `db`"), "{error}");
 }

@@ -13,7 +13,9 @@ fn parse(keys: &str) -> Result<Plan, String> {
          [[caller]]\nname = 'browser'\n{}{keys}",
         if keys.contains("rate") { "" } else { "rate = '5/s'\n" }
     );
-    Scenario::parse("s.toml", &text).and_then(|it| it.resolve(1, None)).map_err(|error| error.to_string())
+    Scenario::parse("s.toml", &text, &Default::default())
+        .and_then(|it| it.resolve(1, None))
+        .map_err(|error| error.to_string())
 }
 
 #[test]

@@ -8,8 +8,8 @@ use plan::{FaultKind, Plan, Selector};
 use crate::support::assert_round_trips;
 
 fn scenario(chaos: &str) -> Scenario {
-    let text = format!("{}\n[chaos]\n{chaos}\n", template("t"));
-    Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"))
+    let text = format!("{}\n[chaos]\n{chaos}\n", template(plan::System::Kafka, "t"));
+    Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn plans(chaos: &str, seeds: u64) -> Vec<Plan> {
@@ -27,8 +27,8 @@ fn a_seed_always_draws_the_same_plan_and_the_plan_round_trips() {
     let again = plans("kinds = \"1..6\"", 60);
     for (plan, again) in plans("kinds = \"1..6\"", 60).iter().zip(&again) {
         assert_eq!(plan, again);
-        let read =
-            Plan::parse("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{}\n{error}", plan.to_toml()));
+        let read = odradek_scenario::parse_plan("plan.toml", &plan.to_toml())
+            .unwrap_or_else(|error| panic!("{}\n{error}", plan.to_toml()));
         assert_eq!(*plan, read);
         assert!(plan.faults.iter().filter(|fault| fault.id.starts_with("chaos-")).all(|fault| fault.optional));
     }
@@ -106,9 +106,9 @@ fn settings_vary_within_their_ranges_and_the_command_line_wins() {
         let lag = plan.cluster.config.duration("replica.lag.time.max.ms").millis();
         assert!((2_000..=30_000).contains(&lag), "{lag}");
     }
-    let text = format!("{}\n[chaos]\n{vary}\n", template("t"));
-    let options = plan::Options { set: vec!["cluster.brokers=7".into()], ..Default::default() };
-    let scenario = Scenario::parse_with("t.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
+    let text = format!("{}\n[chaos]\n{vary}\n", template(plan::System::Kafka, "t"));
+    let options = odradek_scenario::Options { set: vec!["cluster.brokers=7".into()], ..Default::default() };
+    let scenario = Scenario::parse("t.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
     assert!((0..9).all(|seed| scenario.resolve(seed, None).unwrap().cluster.brokers == 7));
 }
 
@@ -119,8 +119,8 @@ fn invalid_vary_ranges_are_rejected_at_parse_time() {
         "vary = { brokers = \"0..3\" }",
         "vary = { \"topic.nope.partitions\" = \"1..2\" }",
     ] {
-        let text = format!("{}\n[chaos]\n{wrong}\n", template("t"));
-        assert!(Scenario::parse("t.toml", &text).is_err(), "{wrong}");
+        let text = format!("{}\n[chaos]\n{wrong}\n", template(plan::System::Kafka, "t"));
+        assert!(Scenario::parse("t.toml", &text, &Default::default()).is_err(), "{wrong}");
     }
 }
 
@@ -154,8 +154,8 @@ fn half_of_all_seeds_enable_a_quarter_of_the_buggify_marks() {
 #[test]
 fn the_same_seed_draws_different_marks_in_another_scenario() {
     let marks = |name: &str| {
-        let text = format!("{}\n[chaos]\nkinds = \"1\"\n", template(name));
-        let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let text = format!("{}\n[chaos]\nkinds = \"1\"\n", template(plan::System::Kafka, name));
+        let scenario = Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         (0..20).map(|seed| scenario.resolve(seed, None).expect("a seed").buggify).collect::<Vec<_>>()
     };
     assert_eq!(marks("mail"), marks("mail"));
@@ -199,9 +199,10 @@ fn correlated_power_loss_is_opt_in_and_never_combined_with_disk_replacement() {
 
 #[test]
 fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
-    let text = template("t").replace("settle = \"30s\"", "settle = { for = \"30s\", core = \"random\" }");
+    let text =
+        template(plan::System::Kafka, "t").replace("settle = \"30s\"", "settle = { for = \"30s\", core = \"random\" }");
     assert!(text.contains("core"), "the template has a settle phase to change");
-    let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let mut cores = BTreeSet::new();
     for seed in 0..40 {
         let plan = scenario.resolve(seed, None).unwrap();
@@ -219,7 +220,7 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
 fn transactional_requests_are_held_only_with_transactions_v2() {
     let text = &crate::read_shipped("chaos/transactions");
     let held_apis = |text: &str| -> BTreeSet<String> {
-        let scenario = Scenario::parse("t.toml", text).unwrap_or_else(|error| panic!("{error}"));
+        let scenario = Scenario::parse("t.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         let plans = (0..200).map(|seed| scenario.resolve(seed, None).expect("a seed"));
         let apis = plans.flat_map(|plan| plan.faults).filter_map(|fault| match fault.kind {
             FaultKind::Hold { api, .. } => Some(api),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plan::{Condition, Function, Metrics, Target};
+use plan::{Function, Metrics, Target};
 
 /// Fake metrics, keyed by the text of function and target.
 struct FakeMetrics(BTreeMap<&'static str, i64>);
@@ -50,9 +50,14 @@ fn comparisons_evaluate_against_the_metrics() {
 
 /// Asserts the condition's result, and that it round-trips through its text.
 fn assert_evaluates(text: &str, metrics: &dyn Metrics, expected: Option<bool>) {
-    let condition = Condition::parse(text).unwrap_or_else(|problem| panic!("{text}: {problem:?}"));
+    let condition = odradek_scenario::parse_condition(plan::System::Kafka, text)
+        .unwrap_or_else(|problem| panic!("{text}: {problem:?}"));
     assert_eq!(condition.holds(metrics), expected, "{text}");
-    assert_eq!(Condition::parse(&condition.to_string()), Ok(condition), "{text} round-trips through its text");
+    assert_eq!(
+        odradek_scenario::parse_condition(plan::System::Kafka, &condition.to_string()),
+        Ok(condition),
+        "{text} round-trips through its text"
+    );
 }
 
 #[test]
@@ -90,14 +95,21 @@ fn a_compound_condition_prints_as_it_was_written() {
         "send-failed or not reached(leader-changed) == 0",
         "failed(t) > 0 and refused(t/0, NOT_ENOUGH_REPLICAS) == 0 and failed(t/*, DELIVERY_TIMEOUT) == 0",
     ] {
-        assert_eq!(Condition::parse(text).map(|condition| condition.to_string()).as_deref(), Ok(text));
+        assert_eq!(
+            odradek_scenario::parse_condition(plan::System::Kafka, text)
+                .map(|condition| condition.to_string())
+                .as_deref(),
+            Ok(text)
+        );
     }
 }
 
 #[test]
 fn truths_reports_the_result_of_each_comparison() {
     let metrics = FakeMetrics(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5)]));
-    let condition = Condition::parse("isr(t/0) == 3 and not (lag(mail) == 0 or hw(t/0) > 0)").expect("a condition");
+    let condition =
+        odradek_scenario::parse_condition(plan::System::Kafka, "isr(t/0) == 3 and not (lag(mail) == 0 or hw(t/0) > 0)")
+            .expect("a condition");
     let truths: Vec<(String, Option<bool>)> =
         condition.truths(&metrics).into_iter().map(|(part, truth)| (part.to_string(), truth)).collect();
     let expected = [("isr(t/0) == 3", Some(true)), ("lag(mail) == 0", Some(false)), ("hw(t/0) > 0", None)];
@@ -141,7 +153,7 @@ fn an_invalid_condition_is_rejected_with_help() {
         ("send-faild", "unknown function or mark `send-faild`", "did you mean `send-failed`?"),
         ("in-sync(t, u)", "`in-sync` takes one argument, or none", "write for example `in-sync()`"),
     ] {
-        let problem = Condition::parse(text).expect_err(text);
+        let problem = odradek_scenario::parse_condition(plan::System::Kafka, text).expect_err(text);
         assert_eq!((problem.message.as_str(), problem.help.as_deref().unwrap_or_default()), (message, help));
     }
 }

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use formats::{Generator, Record};
-use odradek_scenario::Scenario;
-use plan::{Options, Plan};
+use odradek_scenario::{Options, Scenario};
+use plan::Plan;
 
 use crate::support::assert_round_trips;
 
@@ -27,7 +27,9 @@ fn read(path: &Path, _: u64) -> Result<String, String> {
 /// The producer's `keys` begin in line 10.
 fn parse(system: &str, keys: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = \"s\"\nintent = \"i\"\n{system}\nname = \"p\"\nrate = \"9/s\"\n{keys}");
-    let scenario = Scenario::parse_in_folder("s.toml", &text, &Options::default(), Path::new("/shop"), read);
+    let folder = Some(odradek_scenario::Folder { path: "/shop".into(), read });
+    let options = Options { folder, encoders: Some(&formats::AllEncoders), ..Options::default() };
+    let scenario = Scenario::parse("s.toml", &text, &options);
     scenario.and_then(|scenario| scenario.resolve(1, None)).map_err(|error| error.to_string())
 }
 

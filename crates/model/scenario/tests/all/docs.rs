@@ -298,11 +298,12 @@ fn every_complete_scenario_in_the_reference_resolves_without_warnings() {
     let complete_scenarios: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();
     assert!(!complete_scenarios.is_empty());
     for example in complete_scenarios {
-        let scenario = Scenario::parse("the manual", example).unwrap_or_else(|error| panic!("{error}"));
+        let scenario =
+            Scenario::parse("the manual", example, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         let variant = |it: &scenario::Variant| scenario.with_variant(&it.name).expect("the variant is valid");
         let variants: Vec<Scenario> = scenario.variants.iter().map(variant).collect();
         for runnable in variants.iter().chain([&scenario]).filter(|it| !it.needs_variant()) {
-            assert_eq!(runnable.resolve(1, None).expect("1 is a seed").warnings(), []);
+            assert_eq!(odradek_scenario::warnings(&runnable.resolve(1, None).expect("1 is a seed")), []);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! `[[service]]`, ports, aliases and the placeholders that name them.
 
-use plan::{Options, Plan};
+use odradek_scenario::{Options, Scenario};
 
 const SERVICES: &str = r#"
 schema = 1
@@ -59,7 +59,10 @@ fn a_name_that_leads_nowhere_or_to_two_places_is_an_error() {
         ("fault=[{ at = '1s', kind = 'add-member', consumer = 'api' }]", "cannot act on the service `api`"),
     ] {
         let options = Options { set: vec![set.to_owned()], ..Options::default() };
-        let error = Plan::parse_with("s", &format!("{SERVICES}{}", CLUSTERS[0]), &options).expect_err(set).to_string();
+        let error = Scenario::parse("s", &format!("{SERVICES}{}", CLUSTERS[0]), &options)
+            .and_then(|it| it.resolve(it.seed.expect("a plan"), it.schedule_seed))
+            .expect_err(set)
+            .to_string();
         assert!(error.contains(message), "{set}: {error}");
     }
 }

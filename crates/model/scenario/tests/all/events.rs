@@ -41,7 +41,7 @@ fn held(plans: &[Plan]) -> BTreeSet<(&str, bool)> {
 }
 
 fn error_of(producer: &str, rest: &str) -> Option<String> {
-    Scenario::parse("t.toml", &text(KRAFT, producer, rest)).err().map(|error| error.to_string())
+    Scenario::parse("t.toml", &text(KRAFT, producer, rest), &Default::default()).err().map(|error| error.to_string())
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn a_count_of_events_is_printed_as_it_is_parsed() {
     for (text, since) in
         [("events(vote) >= 3", Duration::ZERO), ("events(vote, 1500ms) >= 3", Duration::from_millis(1_500))]
     {
-        let condition = Condition::parse(text).unwrap();
+        let condition = odradek_scenario::parse_condition(System::Kafka, text).unwrap();
         assert_eq!(condition, Condition::events_at_least(System::Kafka, "vote", since, 3));
         assert_eq!(condition.to_string(), text);
     }

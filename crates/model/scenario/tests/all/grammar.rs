@@ -113,7 +113,7 @@ set = {}
 
 #[test]
 fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
-    let error = Scenario::parse("f.toml", FULL_GRAMMAR).expect_err("one setting is unsupported");
+    let error = Scenario::parse("f.toml", FULL_GRAMMAR, &Default::default()).expect_err("one setting is unsupported");
     let messages: Vec<&str> = error.diagnostics.iter().map(|diagnostic| diagnostic.message.as_str()).collect();
     let expected = ["topic setting `segment.index.bytes` is not supported yet"];
     assert_eq!(messages, expected, "{error}");
@@ -122,7 +122,8 @@ fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
 /// Replaces `old` with `new`, and asserts that `expected` is among the errors.
 fn assert_has_error(old: &str, new: &str, expected: &str) {
     assert_eq!(FULL_GRAMMAR.matches(old).count(), 1, "`{old}` occurs once");
-    let error = Scenario::parse("f.toml", &FULL_GRAMMAR.replace(old, new)).expect_err("the scenario is invalid");
+    let error = Scenario::parse("f.toml", &FULL_GRAMMAR.replace(old, new), &Default::default())
+        .expect_err("the scenario is invalid");
     let found = summarize(&error.diagnostics);
     assert!(found.iter().any(|message| message == expected), "{expected}\nis not among\n{found:#?}");
 }

@@ -1,5 +1,6 @@
 //! The grammar of the consumer protocol and of share groups.
 
+use odradek_scenario::Scenario;
 use plan::{CommitOffset, Plan, Selector};
 
 use crate::support::{assert_round_trips, overrides};
@@ -23,7 +24,9 @@ fault = [{ at = "1s", kind = "crash", node = "share-coordinator(jobs, orders/0)"
 
 /// Parses a plan with changes, and asserts that it reads back as it is written.
 pub fn parse(text: &str, set: &[&str]) -> Result<Plan, String> {
-    let plan = Plan::parse_with("plan.toml", text, &overrides(set)).map_err(|error| error.to_string())?;
+    let plan = Scenario::parse("plan.toml", text, &overrides(set))
+        .and_then(|it| it.resolve(it.seed.expect("a plan"), it.schedule_seed))
+        .map_err(|error| error.to_string())?;
     assert_round_trips(&plan);
     Ok(plan)
 }
@@ -50,7 +53,7 @@ fn a_plan_keeps_the_options_and_settings_of_its_groups() {
 fn librdkafka_has_no_default_assignor_with_the_consumer_protocol() {
     let plan = parse(PLAN, &["consumer.modern.client=librdkafka"]).unwrap();
     assert!(!plan.consumers[0].config.gives("partition.assignment.strategy"));
-    assert!(plan.warnings().iter().all(|warning| !warning.message.contains("librdkafka refuses")));
+    assert!(odradek_scenario::warnings(&plan).iter().all(|warning| !warning.message.contains("librdkafka refuses")));
 }
 
 #[test]
@@ -91,5 +94,9 @@ fn settings_that_real_clients_or_brokers_refuse_are_errors() {
 fn a_group_setting_of_another_protocol_gets_a_warning() {
     let plan = parse(PLAN, &["group.jobs.config.consumer.session.timeout.ms=50s"]).unwrap();
     let expected = "`consumer.session.timeout.ms` has no effect in a share group";
-    assert!(plan.warnings().iter().any(|warning| warning.message.ends_with(expected)), "{:?}", plan.warnings());
+    assert!(
+        odradek_scenario::warnings(&plan).iter().any(|warning| warning.message.ends_with(expected)),
+        "{:?}",
+        odradek_scenario::warnings(&plan)
+    );
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use odradek_scenario::Scenario;
-use plan::{Duration, Payload, Plan, Size, limits};
+use plan::{Duration, Payload, Size, limits};
 
 use crate::support::{resolve, try_resolve};
 
@@ -22,7 +22,7 @@ fn assert_refused(text: &str, set: &[&str], expected: &str) {
 /// Asserts that there is one warning for each of `expected`, which contains it.
 #[track_caller]
 fn assert_warnings(text: &str, set: &[&str], expected: &[&str]) {
-    let found: Vec<String> = resolve(text, set).warnings().iter().map(ToString::to_string).collect();
+    let found: Vec<String> = odradek_scenario::warnings(&resolve(text, set)).iter().map(ToString::to_string).collect();
     assert_eq!(found.len(), expected.len(), "{found:#?}");
     assert!(found.iter().zip(expected).all(|(found, expected)| found.contains(expected)), "{found:#?}");
 }
@@ -94,7 +94,7 @@ fn with_faults(count: usize, node: &str) -> String {
 fn thousands_of_faults_keep_their_ids_and_lines() {
     let plan = resolve(&with_faults(5_000, "broker-1"), &[]);
     assert_eq!(plan.faults[4_999].id, "pause-5000");
-    let last = plan.warnings().pop().expect("a short pause gets a warning");
+    let last = odradek_scenario::warnings(&plan).pop().expect("a short pause gets a warning");
     assert_eq!(last.line, case("base").lines().count() + 4_999 * 5 + 3);
 }
 
@@ -105,7 +105,7 @@ fn too_many_faults_or_errors_give_a_short_message() {
         &[],
         "50001 faults, and the limit is 50000",
     );
-    let error = Scenario::parse("f.toml", &with_faults(500, "nobody")).expect_err("unknown nodes");
+    let error = Scenario::parse("f.toml", &with_faults(500, "nobody"), &Default::default()).expect_err("unknown nodes");
     assert_eq!(error.diagnostics.len(), limits::REPORTED_ERRORS + 1);
     assert!(error.to_string().ends_with("there are more errors than these 100"));
 }
@@ -146,7 +146,7 @@ fn transactions_that_cannot_begin_get_a_warning_with_the_setting() {
 fn an_assignment_may_be_uneven_if_replication_is_that_of_its_shortest_list() {
     let (base, uneven) = (case("base"), "topic.orders.assignment=[[1], [2, 3, 1]]");
     let accepted = resolve(&base, &[uneven, "topic.orders.replication=1"]);
-    assert_eq!(Plan::parse("p", &accepted.to_toml()), Ok(accepted));
+    assert_eq!(odradek_scenario::parse_plan("p", &accepted.to_toml()), Ok(accepted));
     assert_refused(&base, &[uneven], "partition 0 needs 3 different replicas");
     assert_refused(
         &base,

@@ -16,7 +16,7 @@ const PROCESSOR: &str = "[[processor]]\nname = 'x'\ngroup = 'h'\nfrom = ['a']\nt
 
 fn try_plan(services: &[&str], keys: &str) -> Result<Plan, ScenarioError> {
     let tables: Vec<String> = services.iter().map(|table| format!("{table}{keys}\n")).collect();
-    let scenario = Scenario::parse("t.toml", &format!("{BASE}{}", tables.concat()))?;
+    let scenario = Scenario::parse("t.toml", &format!("{BASE}{}", tables.concat()), &Default::default())?;
     Ok(scenario.resolve(1, None).expect("1 is a seed"))
 }
 
@@ -32,7 +32,7 @@ fn assert_settings(config: &Config, expected: &str) {
 
 /// Asserts that one warning contains `expected`, and that it points to a line.
 fn assert_warns(plan: &Plan, expected: &str) {
-    let warnings = plan.warnings();
+    let warnings = odradek_scenario::warnings(&plan);
     assert!(warnings.iter().any(|it| it.message.contains(expected) && it.line > 0), "{expected}: {warnings:?}");
 }
 
@@ -40,7 +40,7 @@ fn assert_warns(plan: &Plan, expected: &str) {
 fn every_library_survives_the_round_trip_through_a_plan() {
     for library in ClientLibrary::ALL {
         let written = plan(&[PRODUCER, CONSUMER, PROCESSOR], &format!("client = '{}'", library.name())).to_toml();
-        let read = Plan::parse("p", &written).unwrap_or_else(|error| panic!("{error}"));
+        let read = odradek_scenario::parse_plan("p", &written).unwrap_or_else(|error| panic!("{error}"));
         let output = read.consumers[1].output.as_ref().expect("a processor");
         let configs = [&read.producers[0].config, &read.consumers[0].config, &read.consumers[1].config, &output.config];
         assert_eq!(configs.map(Config::library), [library; 4]);
@@ -111,13 +111,15 @@ fn a_setting_that_librdkafka_lacks_or_refuses_gives_a_warning_by_name() {
         (CONSUMER, "config.partition.assignment.strategy = 'range,cooperative-sticky'", "cooperative and eager"),
     ] {
         assert_warns(&plan(&[service], &format!("client = 'librdkafka'\n{keys}")), expected);
-        assert!(plan(&[service], keys).warnings().iter().all(|it| !it.message.contains("librdkafka")));
+        assert!(
+            odradek_scenario::warnings(&plan(&[service], keys)).iter().all(|it| !it.message.contains("librdkafka"))
+        );
     }
 }
 
 #[test]
 fn librdkafkas_poll_interval_is_compared_with_the_time_for_one_record() {
     let slow = |process: &str| plan(&[CONSUMER], &format!("client = 'librdkafka'\nprocess = '{process}'"));
-    assert!(slow("1s").warnings().iter().all(|it| !it.message.contains("max.poll.interval.ms")));
+    assert!(odradek_scenario::warnings(&slow("1s")).iter().all(|it| !it.message.contains("max.poll.interval.ms")));
     assert_warns(&slow("301s"), "one record takes `c`");
 }

@@ -58,8 +58,8 @@ fn faults_and_conditions_on_programs_and_stubs_are_accepted_without_warnings() {
     ];
     let plan = plan(SERVICES, &set, 1);
     assert_eq!((plan.faults.len(), plan.producers[0].topic.as_str()), (4, ""));
-    assert_eq!(plan.warnings(), []);
-    assert_eq!(plan.exceeds_memory(1 << 30, true), None);
+    assert_eq!(odradek_scenario::warnings(&plan), []);
+    assert_eq!(odradek_scenario::exceeds_memory(&plan, 1 << 30, true), None);
 }
 
 #[test]
@@ -128,7 +128,8 @@ fn a_misspelt_node_gets_the_nearest_program_or_stub() {
 #[test]
 fn warnings_name_no_broker() {
     let plan = plan(SERVICES, &["producer.job.env = { A = '{instanse}' }"], 1);
-    let text: String = plan.warnings().iter().map(|it| format!("{} {:?}\n", it.message, it.suggestion)).collect();
+    let text: String =
+        odradek_scenario::warnings(&plan).iter().map(|it| format!("{} {:?}\n", it.message, it.suggestion)).collect();
     assert!(text.contains("did you mean `{instance}`?"), "{text}");
     assert!(!text.contains("Kafka") && !text.contains("record"), "{text}");
 }

@@ -1,7 +1,5 @@
 //! The table `[original]`, the settings that are passed to an original, and `upgrade_to`.
 
-use std::path::Path;
-
 use odradek_scenario::{Destination, Properties, Scenario};
 use plan::{Original, Plan, Scope, Trigger};
 
@@ -23,14 +21,17 @@ cluster = { system = "rabbitmq", brokers = 3 }
 const RELEASE: &str = "original.release=4.3.2";
 
 fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
-    Scenario::parse_with("s.toml", text, &overrides(set)).map_err(|error| error.to_string())
+    Scenario::parse("s.toml", text, &overrides(set)).map_err(|error| error.to_string())
 }
 
 /// Resolves a scenario in the folder `/app`, and asserts that its plan reads back.
 fn plan(text: &str, set: &[&str]) -> Plan {
-    let scenario = parse(text, set).unwrap_or_else(|error| panic!("{error}"));
-    let plan = scenario.in_folder(Path::new("/app")).resolve(1, None).unwrap();
-    assert_eq!(Plan::parse("plan.toml", &plan.to_toml()).unwrap().original, plan.original);
+    let folder =
+        odradek_scenario::Folder { path: "/app".into(), read: |path, _| Err(format!("no {}", path.display())) };
+    let options = odradek_scenario::Options { folder: Some(folder), ..overrides(set) };
+    let scenario = Scenario::parse("s.toml", text, &options).unwrap_or_else(|error| panic!("{error}"));
+    let plan = scenario.resolve(1, None).unwrap();
+    assert_eq!(odradek_scenario::parse_plan("plan.toml", &plan.to_toml()).unwrap().original, plan.original);
     plan
 }
 
@@ -40,7 +41,7 @@ fn assert_refused(text: &str, set: &[&str], expected: &str) {
 }
 
 fn warnings(plan: &Plan) -> Vec<String> {
-    let messages = plan.warnings().into_iter().map(|warning| warning.message);
+    let messages = odradek_scenario::warnings(plan).into_iter().map(|warning| warning.message);
     messages.filter(|message| message.contains("original")).collect()
 }
 
@@ -57,8 +58,12 @@ fn with_a_release_other_settings_are_passed_with_one_warning_that_has_no_values(
     assert_eq!(plan.original.topic_configs["shop.orders"]["segment.index.bytes"], "1024");
     let listed = "audit.password, num.network.threads, segment.index.bytes of shop.orders";
     assert!(matches!(warnings(&plan).as_slice(), [only] if only.ends_with(listed)), "{:?}", warnings(&plan));
-    assert!(!format!("{:?}", plan.warnings()).contains("hunter2"));
-    assert_eq!(warnings(&Plan::parse("plan.toml", &plan.to_toml()).unwrap()), [""; 0], "[original] asks for it");
+    assert!(!format!("{:?}", odradek_scenario::warnings(&plan)).contains("hunter2"));
+    assert_eq!(
+        warnings(&odradek_scenario::parse_plan("plan.toml", &plan.to_toml()).unwrap()),
+        [""; 0],
+        "[original] asks for it"
+    );
 }
 
 #[test]

@@ -46,7 +46,8 @@ fn assert_error(set: &str, expected: &str) {
 
 #[track_caller]
 fn assert_warning(set: &[&str], expected: &str) {
-    let warnings: Vec<String> = resolve(&text(System::Kafka), set).warnings().iter().map(ToString::to_string).collect();
+    let warnings: Vec<String> =
+        odradek_scenario::warnings(&resolve(&text(System::Kafka), set)).iter().map(ToString::to_string).collect();
     assert!(warnings.len() == 1 && warnings[0].contains(expected), "{warnings:#?}");
 }
 
@@ -60,7 +61,7 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
         let kind = if *system == System::Kafka { "topic" } else { "queue" };
         let producer = format!("producer.shop={{ name = \"shop\", {kind} = \"orders\", command = [\"./shop\"] }}");
         let mut plan = resolve(&text(*system), &[&producer, "consumer.billing.restart=5s", "expect.flows.0.by=.key"]);
-        assert_eq!(plan.warnings(), []);
+        assert_eq!(odradek_scenario::warnings(&plan), []);
         assert_eq!(
             plan.nodes().last_chunk(),
             Some(&["shop-0", "billing-0", "billing-1", "payments"].map(String::from))
@@ -206,7 +207,7 @@ fn a_generated_scenario_for_requests_has_a_service_with_a_caller_and_a_flow_to_i
             (&*generated.callers[0].url, generated.expect.flows[0].name()),
             ("{url:shop}/orders", "fact(accepted) to orders".into())
         );
-        assert_eq!(generated.warnings(), []);
+        assert_eq!(odradek_scenario::warnings(&generated), []);
     }
 }
 
@@ -226,7 +227,7 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_says
             (&generated.programs().next().unwrap().command, generated.expect.flows.len()),
             (&template.command, has_flow.into())
         );
-        assert_eq!(generated.warnings(), [], "{text}");
+        assert_eq!(odradek_scenario::warnings(&generated), [], "{text}");
         assert_eq!(text.contains("# Nothing checks the service's work yet"), !has_flow, "{text}");
         // A kill would repair a client that the restart of a broker has left stuck.
         let kinds = generated.faults.iter().map(|fault| fault.kind.name());
@@ -236,7 +237,7 @@ fn a_generated_scenario_has_a_flow_if_the_service_reads_and_writes_and_else_says
             let text = ["facts", "flows", "group"]
                 .iter()
                 .fold(text, |text, key| text.replace(&format!("\n# {key} ="), &format!("\n{key} =")));
-            assert_eq!(resolve(&text.replace("# [chaos]", "[chaos]"), &[]).warnings(), [], "{text}");
+            assert_eq!(odradek_scenario::warnings(&resolve(&text.replace("# [chaos]", "[chaos]"), &[])), [], "{text}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Property tests: parsing never panics, and every parsed scenario round-trips through its plan.
 
-use odradek_scenario::{Scenario, explain, template};
-use plan::{Condition, Duration, Options, Plan, Rate, Selector, Size};
+use odradek_scenario::{Options, Scenario, explain, template};
+use plan::{Duration, Rate, Size};
 use proptest::prelude::*;
 
 /// A plan that uses every part of the grammar that is supported.
@@ -212,10 +212,11 @@ set = { "topic.orders.config.flush.messages" = 2, "producer.template.config.acks
 
 #[test]
 fn every_part_of_the_grammar_round_trips_through_a_plan() {
-    let scenario = Scenario::parse("f.toml", ALL_FEATURES).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::parse("f.toml", ALL_FEATURES, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(3, Some(4)).expect("small seeds");
     let written = plan.to_toml();
-    let read = Plan::parse("plan.toml", &written).unwrap_or_else(|error| panic!("{written}\n{error}"));
+    let read = odradek_scenario::parse_plan("plan.toml", &written).unwrap_or_else(|error| panic!("{written}\n{error}"));
     assert_eq!(plan, read, "{written}");
     assert_eq!((read.seed, read.schedule_seed), (3, 4));
     let ids: Vec<&str> = read.faults.iter().map(|fault| fault.id.as_str()).collect();
@@ -249,9 +250,11 @@ fn every_part_of_the_grammar_round_trips_through_a_plan() {
 
 #[test]
 fn a_plan_is_a_scenario_that_resolves_to_itself() {
-    let plan =
-        Scenario::parse("f.toml", ALL_FEATURES).expect("the scenario is valid").resolve(3, None).expect("a small seed");
-    let pinned = Scenario::parse("plan.toml", &plan.to_toml()).expect("a plan is a scenario");
+    let plan = Scenario::parse("f.toml", ALL_FEATURES, &Options::default())
+        .expect("the scenario is valid")
+        .resolve(3, None)
+        .expect("a small seed");
+    let pinned = Scenario::parse("plan.toml", &plan.to_toml(), &Options::default()).expect("a plan is a scenario");
     assert!(pinned.is_plan());
     let again = pinned.resolve(pinned.seed.expect("it is a plan"), pinned.schedule_seed).expect("the same seeds");
     assert_eq!(plan, again);
@@ -260,10 +263,14 @@ fn a_plan_is_a_scenario_that_resolves_to_itself() {
 #[test]
 fn a_plan_and_its_scenario_have_the_same_control_run() {
     let options = Options { without_flaws: true, ..Options::default() };
-    let scenario = Scenario::parse_with("f.toml", ALL_FEATURES, &options).expect("the scenario is valid");
-    let flawed =
-        Scenario::parse("f.toml", ALL_FEATURES).expect("the scenario is valid").resolve(3, None).expect("a small seed");
-    let plan = Plan::parse_with("plan.toml", &flawed.to_toml(), &options).expect("the scenario is valid");
+    let scenario = Scenario::parse("f.toml", ALL_FEATURES, &options).expect("the scenario is valid");
+    let flawed = Scenario::parse("f.toml", ALL_FEATURES, &Options::default())
+        .expect("the scenario is valid")
+        .resolve(3, None)
+        .expect("a small seed");
+    let plan = Scenario::parse("plan.toml", &flawed.to_toml(), &options)
+        .and_then(|it| it.resolve(it.seed.expect("a plan"), it.schedule_seed))
+        .expect("the scenario is valid");
     assert_eq!(scenario.resolve(3, None).expect("a small seed"), plan);
     assert_eq!(plan.topics[0].config.integer("flush.messages"), 2, "quoted and dotted names are the same setting");
     assert_eq!(plan.cluster.rack(2), Some("c"));
@@ -271,15 +278,15 @@ fn a_plan_and_its_scenario_have_the_same_control_run() {
 
 /// Passes `text` to every parser, to check that none panics.
 fn read_all(text: &str) {
-    let _ = Scenario::parse("f.toml", text).map_err(|error| error.to_string());
+    let _ = Scenario::parse("f.toml", text, &Options::default()).map_err(|error| error.to_string());
     let _ = Duration::parse(text).map(|it| it.to_string());
     let _ = Rate::parse(text).map(|it| (it.to_string(), it.interval()));
     let _ = Size::parse(text).map(|it| it.to_string());
-    let _ = Selector::parse(text).map(|it| it.to_string());
-    let _ = Condition::parse(text).map(|it| it.to_string());
+    let _ = odradek_scenario::parse_selector(plan::System::Kafka, text).map(|it| it.to_string());
+    let _ = odradek_scenario::parse_condition(plan::System::Kafka, text).map(|it| it.to_string());
     let _ = explain(text);
     let options = Options { set: vec![text.to_string()], without_flaws: true, ..Options::default() };
-    let _ = Scenario::parse_with("f.toml", ALL_FEATURES, &options).map_err(|error| error.to_string());
+    let _ = Scenario::parse("f.toml", ALL_FEATURES, &options).map_err(|error| error.to_string());
 }
 
 fn mutated(text: &str, at: usize, length: usize, insert: &str) -> String {
@@ -298,10 +305,16 @@ fn deep_nesting_is_an_error() {
         read_all(&deep);
         read_all(&format!("schema = 1\nname = {deep}\n"));
     }
-    assert!(Selector::parse(&format!("{}t{}", "any(".repeat(5_000), ")".repeat(5_000))).is_err());
+    assert!(
+        odradek_scenario::parse_selector(
+            plan::System::Kafka,
+            &format!("{}t{}", "any(".repeat(5_000), ")".repeat(5_000))
+        )
+        .is_err()
+    );
     let flag = format!("{}=1", "a.".repeat(1_000_000) + "a");
     let options = Options { set: vec![flag], ..Options::default() };
-    assert!(Scenario::parse_with("f.toml", ALL_FEATURES, &options).is_err());
+    assert!(Scenario::parse("f.toml", ALL_FEATURES, &options).is_err());
 }
 
 proptest! {
@@ -323,10 +336,10 @@ proptest! {
     #[ignore = "slow"]
     fn a_mutated_scenario_never_panics(at in 0usize..4000, length in 0usize..40, insert in "\\PC{0,6}") {
         let text = mutated(ALL_FEATURES, at, length, &insert);
-        if let Ok(scenario) = Scenario::parse("f.toml", &text) {
+        if let Ok(scenario) = Scenario::parse("f.toml", &text, &Options::default()) {
             let plan = scenario.resolve(1, None).expect("1 is a seed");
-            let _ = plan.warnings();
-            let read = Plan::parse("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{text}\n{error}"));
+            let _ = odradek_scenario::warnings(&plan);
+            let read = odradek_scenario::parse_plan("plan.toml", &plan.to_toml()).unwrap_or_else(|error| panic!("{text}\n{error}"));
             prop_assert_eq!(plan, read);
         }
     }
@@ -351,6 +364,6 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn parsing_the_template_never_panics_for_any_name(name in "\\PC{0,20}") {
-        let _ = Scenario::parse("f.toml", &template(&name)).map_err(|error| error.to_string());
+        let _ = Scenario::parse("f.toml", &template(plan::System::Kafka, &name), &Options::default()).map_err(|error| error.to_string());
     }
 }

@@ -7,7 +7,10 @@ use crate::support::assert_round_trips;
 
 fn parse(cluster: &str, rest: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = 's'\nintent = 'A test.'\n[cluster]\nbrokers = 2\n{cluster}\n{rest}");
-    Ok(Scenario::parse("s.toml", &text).map_err(|error| error.to_string())?.resolve(1, None).unwrap())
+    Ok(Scenario::parse("s.toml", &text, &Default::default())
+        .map_err(|error| error.to_string())?
+        .resolve(1, None)
+        .unwrap())
 }
 
 const SERVICE: &str = "[[service]]\nname = 'app'\ncommand = ['true']\n";
@@ -40,7 +43,7 @@ fn with_tls_the_placeholders_name_its_schemes_and_ports() {
 fn a_placeholder_without_a_value_stays_and_gets_a_warning() {
     let plan = parse("controllers = 1", &format!("{USER}{SERVICE}env = {{ A = '{{ca}} {{password:shp}}' }}")).unwrap();
     assert_eq!(plan.expand("{ca} {password:shp}", "app-0"), "{ca} {password:shp}");
-    let warnings: String = plan.warnings().iter().map(ToString::to_string).collect();
+    let warnings: String = odradek_scenario::warnings(&plan).iter().map(ToString::to_string).collect();
     assert!(warnings.contains("write `tls = true`") && warnings.contains("add a [[user]] named \"shp\""), "{warnings}");
 }
 

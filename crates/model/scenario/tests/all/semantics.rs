@@ -64,10 +64,14 @@ fn names(names: &[&str]) -> Vec<String> {
 
 /// Resolves with a draw that always returns 0, which drops the first candidates.
 fn assert_resolves(text: &str, from: &[&str], expected: &[&str]) {
-    let selector = Selector::parse(text).expect("a selector");
+    let selector = odradek_scenario::parse_selector(plan::System::Kafka, text).expect("a selector");
     let found = selector.resolve(&View, &mut |_: usize| 0, &names(from));
     assert_eq!(found, names(expected), "{text}");
-    assert_eq!(Selector::parse(&selector.to_string()), Ok(selector), "{text} round-trips through its text");
+    assert_eq!(
+        odradek_scenario::parse_selector(plan::System::Kafka, &selector.to_string()),
+        Ok(selector),
+        "{text} round-trips through its text"
+    );
 }
 
 #[test]
@@ -91,7 +95,7 @@ fn selectors_resolve_to_the_nodes_they_name() {
 
 #[test]
 fn any_reaches_every_candidate() {
-    let selector = Selector::parse("any(brokers)").expect("a selector");
+    let selector = odradek_scenario::parse_selector(plan::System::Kafka, "any(brokers)").expect("a selector");
     let mut reached = BTreeSet::new();
     for first in 0..3 {
         for second in 0..2 {
@@ -122,7 +126,8 @@ fn each_spelling_of_a_cleanup_policy_and_a_flush_interval_of_zero_are_accepted()
             "schema = 1\nname = 'a'\nintent = 'b'\ncluster = {{ brokers = 3, controllers = 1, config.log.flush.interval.ms = 0 }}
             topic = [{{ name = 't', config = {{ cleanup.policy = '{policy}', flush.ms = 0 }} }}]"
         );
-        scenario::Scenario::parse("a.toml", &text).map(|it| it.resolve(1, None).unwrap().topics[0].config.clone())
+        scenario::Scenario::parse("a.toml", &text, &Default::default())
+            .map(|it| it.resolve(1, None).unwrap().topics[0].config.clone())
     };
     for policy in ["delete,compact", "compact, delete", "delete,compact,delete"] {
         let config = config(policy).unwrap();
@@ -171,8 +176,9 @@ fn settings_fall_back_from_topic_to_broker_and_from_broker_to_cluster() {
 
 /// The template's plan for seed 1, after a change to its text.
 fn plan(change: impl Fn(String) -> String) -> Plan {
-    let text = change(template("t"));
-    let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let text = change(template(plan::System::Kafka, "t"));
+    let scenario =
+        Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     scenario.resolve(1, None).expect("1 is a seed")
 }
 
@@ -187,7 +193,8 @@ fn a_plan_lists_brokers_then_controllers_then_clients() {
 
 #[test]
 fn the_schedule_seed_follows_the_seed_unless_it_is_given() {
-    let scenario = Scenario::parse("t.toml", &template("t")).expect("the scenario is valid");
+    let scenario = Scenario::parse("t.toml", &template(plan::System::Kafka, "t"), &Default::default())
+        .expect("the scenario is valid");
     let schedule_seed_of = |seed, schedule| scenario.resolve(seed, schedule).expect("small seeds").schedule_seed;
     assert_eq!(schedule_seed_of(1, None), schedule_seed_of(1, None));
     assert_ne!(schedule_seed_of(1, None), schedule_seed_of(2, None));
@@ -285,7 +292,7 @@ fn every_documented_key_is_known_to_the_reader() {
                   [[user]]\nname = \"billing\"\npassword = \"p\"\n\
                   [[server]]\nname = \"db\"\npreset = \"postgres\"\n\
                   [[secret]]\nname = \"TOKEN\"\nfile = \"f\"\n[[stub]]\nname = \"payments\"\nroutes = [{}]\n[[caller]]\nname = \"browser\"\n";
-    let text = format!("{}{processor}{others}{fault}", template("t"));
+    let text = format!("{}{processor}{others}{fault}", template(plan::System::Kafka, "t"));
     for key in scenario::keys() {
         let element = match key.table {
             "topic" => "orders.",
@@ -318,8 +325,9 @@ fn every_documented_key_is_known_to_the_reader() {
             "phases.settle" => format!("{{ {} = {} }}", key.name, key.example),
             _ => key.example.to_owned(),
         };
-        let options = plan::Options { set: vec![format!("{path}={value}")], ..plan::Options::default() };
-        if let Err(error) = Scenario::parse_with("t", &text, &options) {
+        let options =
+            odradek_scenario::Options { set: vec![format!("{path}={value}")], ..odradek_scenario::Options::default() };
+        if let Err(error) = Scenario::parse("t", &text, &options) {
             // Some keys exclude each other, or refer to names that the template lacks.
             let error = error.to_string();
             assert!(
@@ -333,7 +341,7 @@ fn every_documented_key_is_known_to_the_reader() {
 #[test]
 fn every_fault_kind_parses_with_its_required_parameters() {
     for form in plan::FAULTS {
-        let mut text = template("t");
+        let mut text = template(plan::System::Kafka, "t");
         text.push_str(&format!("\n[[fault]]\nat = \"1s\"\nkind = \"{}\"\n", form.name));
         for parameter in form.parameters.iter().filter(|parameter| parameter.required) {
             let value = match (parameter.takes, parameter.name) {
@@ -368,8 +376,11 @@ fn every_fault_kind_parses_with_its_required_parameters() {
         if in_group {
             text = text.replace("name   = \"mail-service\"\n", "name   = \"mail-service\"\ngroup  = \"mail\"\n");
         }
-        let options = plan::Options { set: vec!["cluster.brokers=4".to_owned()], ..plan::Options::default() };
-        match Scenario::parse_with("t.toml", &text, &options) {
+        let options = odradek_scenario::Options {
+            set: vec!["cluster.brokers=4".to_owned()],
+            ..odradek_scenario::Options::default()
+        };
+        match Scenario::parse("t.toml", &text, &options) {
             Ok(scenario) => {
                 let plan = scenario.resolve(0, None).expect("0 is a seed");
                 assert_eq!(plan.faults.last().map(|fault| fault.kind.name()), Some(form.name));
@@ -403,7 +414,8 @@ fn a_plan_without_brokers_has_no_node_groups_no_oracles_and_no_cluster_table() {
         topic = [{ name = "orders" }]
         producer = [{ name = "shop", topic = "orders", command = ["./shop"] }]
     "#;
-    let mut plan = odradek_scenario::Scenario::parse("alone.toml", text).unwrap().resolve(1, None).unwrap();
+    let mut plan =
+        odradek_scenario::Scenario::parse("alone.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
     assert_eq!(plan.node_groups().map(|group| group.name).collect::<Vec<_>>(), ["brokers", "controllers"]);
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "broker-3", "shop-0"]);
 

@@ -7,7 +7,9 @@ use crate::support::{assert_round_trips, summarize};
 
 fn read(text: &str) -> Result<Plan, String> {
     let text = format!("schema = 1\nname = \"t\"\nintent = \"A test.\"\n{text}");
-    Scenario::parse("t", &text).and_then(|scenario| scenario.resolve(1, None)).map_err(|error| error.to_string())
+    Scenario::parse("t", &text, &Default::default())
+        .and_then(|scenario| scenario.resolve(1, None))
+        .map_err(|error| error.to_string())
 }
 
 const SERVERS: &str = r#"
@@ -77,11 +79,9 @@ fn a_key_that_cannot_apply_is_an_error() {
 #[test]
 fn a_setting_that_redirects_the_log_of_postgresql_gets_a_warning() {
     let warnings = |setting: &str| {
-        summarize(
-            &read(&format!("[[server]]\nname = 'db'\npreset = 'postgres'\nsettings.{setting} = 'on'"))
-                .unwrap()
-                .warnings(),
-        )
+        summarize(&odradek_scenario::warnings(
+            &read(&format!("[[server]]\nname = 'db'\npreset = 'postgres'\nsettings.{setting} = 'on'")).unwrap(),
+        ))
     };
     let is_warned = |setting: &str| warnings(setting).iter().any(|warning| warning.contains("is not applied"));
     assert!(is_warned("logging_collector") && is_warned("Log_Destination"));
@@ -91,6 +91,6 @@ fn a_setting_that_redirects_the_log_of_postgresql_gets_a_warning() {
 #[test]
 fn a_stored_plan_whose_preset_names_a_data_folder_opens_with_private_files() {
     let text = "schema = 1\nname = 's'\nintent = 'i'\nseed = 1\nserver = [{ name = 'db', preset = 'redis', settings.dir = '/a' }]";
-    let plan = Plan::parse("plan.toml", text).unwrap();
+    let plan = odradek_scenario::parse_plan("plan.toml", text).unwrap();
     assert_eq!(plan.servers[0].program.shared_folders, [""; 0]);
 }

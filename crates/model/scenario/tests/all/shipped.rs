@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use odradek_scenario as scenario;
-use odradek_scenario::Scenario;
-use plan::{Options, Plan};
+use odradek_scenario::{Options, Scenario};
+use plan::Plan;
 
 /// Every scenario file, also in subfolders.
 fn files(folder: &Path) -> Vec<PathBuf> {
@@ -33,7 +33,7 @@ fn shipped_scenarios() -> Vec<(String, String)> {
 }
 
 fn parse(file: &str, text: &str, options: &Options) -> Scenario {
-    Scenario::parse_with(file, text, options).unwrap_or_else(|error| panic!("{error}"))
+    Scenario::parse(file, text, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The scenario without a chosen variant, or with its first one if it needs one.
@@ -52,7 +52,8 @@ fn every_shipped_scenario_round_trips_through_its_plan() {
     for (file, text) in shipped_scenarios() {
         let plan = runnable(&file, &text, &Options::default()).resolve(7, None).expect("7 is a seed");
         let written = plan.to_toml();
-        let read = Plan::parse("plan.toml", &written).unwrap_or_else(|error| panic!("{file}:\n{written}\n{error}"));
+        let read = odradek_scenario::parse_plan("plan.toml", &written)
+            .unwrap_or_else(|error| panic!("{file}:\n{written}\n{error}"));
         assert_eq!(plan, read, "{file}");
         assert_eq!(written, read.to_toml(), "{file}");
     }
@@ -67,7 +68,7 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         for variant in &scenario.variants {
             let options = Options { variant: Some(variant.name.clone()), ..Options::default() };
             let plan = parse(&file, &text, &options).resolve(0, None).expect("0 is a seed");
-            let mut warnings = plan.warnings();
+            let mut warnings = odradek_scenario::warnings(&plan);
             // The missing binding is the subject of this scenario.
             warnings.retain(|it| !(plan.name == "topic-routing" && it.message.contains("`refunds`")));
             assert_eq!(warnings, [], "{file}, variant {}", variant.name);
@@ -79,7 +80,7 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         assert!(plan.name == stem || plan.name == format!("{prefix}-{stem}"), "{file}: {}", plan.name);
         // A scenario with variants is only run as one of them.
         if scenario.variants.is_empty() {
-            let warnings: Vec<String> = plan.warnings().iter().map(ToString::to_string).collect();
+            let warnings: Vec<String> = odradek_scenario::warnings(&plan).iter().map(ToString::to_string).collect();
             assert_eq!(warnings, [""; 0], "{file}");
         }
         assert!(text.starts_with("# Intent: "), "{file} opens with its intent");
@@ -121,10 +122,10 @@ fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
 #[test]
 fn the_template_is_a_valid_scenario_with_the_given_name() {
     for name in ["mine", "a.b_c-1"] {
-        let text = scenario::template(name);
+        let text = scenario::template(plan::System::Kafka, name);
         let plan = parse("new.toml", &text, &Options::default()).resolve(0, None).expect("0 is a seed");
         assert_eq!(plan.name, name);
-        assert_eq!(plan.warnings(), []);
-        assert_eq!(plan, Plan::parse("plan.toml", &plan.to_toml()).expect("a plan that was written"));
+        assert_eq!(odradek_scenario::warnings(&plan), []);
+        assert_eq!(plan, odradek_scenario::parse_plan("plan.toml", &plan.to_toml()).expect("a plan that was written"));
     }
 }

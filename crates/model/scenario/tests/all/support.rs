@@ -1,16 +1,17 @@
 //! Reads scenarios that a test holds in memory.
 
-use odradek_scenario::Scenario;
-use plan::{Diagnostic, Fault, Options, Plan, ScenarioError};
+use odradek_scenario::{Options, Scenario};
+use plan::{Diagnostic, Fault, Plan, ScenarioError};
 
 /// The options with these values of `--set`.
 pub fn overrides(set: &[&str]) -> Options {
-    Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() }
+    let set = set.iter().map(ToString::to_string).collect();
+    Options { set, encoders: Some(&formats::AllEncoders), ..Options::default() }
 }
 
 /// Parses a text as `f.toml`, with these values of `--set`.
 pub fn parse_text(text: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
-    Scenario::parse_with("f.toml", text, &overrides(set))
+    Scenario::parse("f.toml", text, &overrides(set))
 }
 
 /// Resolves a text with seed 1, or renders its errors.
@@ -44,6 +45,6 @@ pub fn summarize(diagnostics: &[Diagnostic]) -> Vec<String> {
 
 pub fn assert_round_trips(plan: &Plan) {
     let text = plan.to_toml();
-    let read = Plan::parse("plan.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let read = odradek_scenario::parse_plan("plan.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert_eq!(read, *plan, "{text}");
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use odradek_scenario::{ProgramTemplate, Scenario};
-use plan::{ClientLibrary, Duration, Fault, Options, Plan, System, Trigger};
+use odradek_scenario::{Options, ProgramTemplate, Scenario};
+use plan::{ClientLibrary, Duration, Fault, Plan, System, Trigger};
 
 use crate::support::{assert_round_trips, overrides, resolve_seeds};
 
@@ -25,12 +25,12 @@ chaos = { gap = "1h", swarm = ["topology", "timeouts", "snapshots", "clients", "
 
 fn parse(text: &str, set: &[&str], variant: Option<&str>) -> Result<Scenario, String> {
     let options = Options { variant: variant.map(str::to_owned), ..overrides(set) };
-    Scenario::parse_with("t.toml", text, &options).map_err(|error| error.to_string())
+    Scenario::parse("t.toml", text, &options).map_err(|error| error.to_string())
 }
 
 fn assert_valid(plan: &Plan) {
     assert_round_trips(plan);
-    let mut warnings = plan.warnings();
+    let mut warnings = odradek_scenario::warnings(&plan);
     // groups.toml gives two members one name on purpose.
     warnings.retain(|it| !it.message.contains("have the same group.instance.id"));
     assert_eq!(warnings, [], "{}", plan.to_toml());
@@ -175,8 +175,8 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
         let (reads, writes) = (vec!["in".into()], vec!["out".into()]);
         let program =
             ProgramTemplate { system, name: "s".into(), command: vec!["s".into()], dir: ".".into(), reads, writes };
-        for written in [system.template("s"), program.render()] {
-            let text = written.clone() + &system.search_variant(false);
+        for written in [odradek_scenario::template(system, "s"), program.render()] {
+            let text = written.clone() + &odradek_scenario::search_variant(system, false);
             assert_eq!(resolve_seeds(&text, &[], 1), resolve_seeds(&written, &[], 1));
             let search = parse(&text, &[], Some("search")).unwrap();
             for plan in (0..5).map(|seed| search.resolve(seed, None).unwrap()) {
@@ -190,10 +190,11 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
 #[test]
 fn the_search_variant_keeps_the_allowances_of_its_scenario() {
     for &system in System::ALL {
-        let template = system.template("s");
+        let template = odradek_scenario::template(system, "s");
         let mut lines: Vec<&str> = template.lines().filter(|line| !line.starts_with("always")).collect();
         lines.insert(lines.iter().position(|line| line.starts_with("[expect]")).unwrap() + 1, "allow = ['redelivery']");
-        let search = parse(&(lines.join("\n") + &system.search_variant(false)), &[], Some("search")).unwrap();
+        let search =
+            parse(&(lines.join("\n") + &odradek_scenario::search_variant(system, false)), &[], Some("search")).unwrap();
         let allow = search.resolve(1, None).unwrap().expect.allow;
         assert!(allow.contains(&"redelivery".to_owned()), "{allow:?}");
         assert_eq!(allow.contains(&"duplicate/forgotten".to_owned()), system == System::Kafka);

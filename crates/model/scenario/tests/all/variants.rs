@@ -1,7 +1,7 @@
 //! Variants with tables of their own, on other systems, and as the default.
 
-use odradek_scenario::Scenario;
-use plan::{Options, Plan, ScenarioError, System};
+use odradek_scenario::{Options, Scenario};
+use plan::{Plan, ScenarioError, System};
 
 use crate::support::overrides;
 
@@ -27,7 +27,7 @@ fault = [{ id = "crash", node = "broker-2" }]
 "#;
 
 fn parse(text: &str, variant: Option<&str>, set: &[&str]) -> Result<Scenario, ScenarioError> {
-    Scenario::parse_with("f.toml", text, &Options { variant: variant.map(str::to_owned), ..overrides(set) })
+    Scenario::parse("f.toml", text, &Options { variant: variant.map(str::to_owned), ..overrides(set) })
 }
 
 fn plan(text: &str, variant: Option<&str>, set: &[&str]) -> Plan {
@@ -53,7 +53,10 @@ fn a_variants_tables_are_merged_by_key_and_by_name_and_new_elements_come_last() 
     assert_eq!(rabbitmq.producers[0].rate, kafka.producers[0].rate);
     let targets = [&kafka, &rabbitmq].map(|plan| plan.faults[0].kind.selectors().0.to_string());
     assert_eq!(targets, ["broker-1", "broker-2"]);
-    assert_eq!(Plan::parse("plan.toml", &rabbitmq.to_toml()).expect("a plan that was written"), rabbitmq);
+    assert_eq!(
+        odradek_scenario::parse_plan("plan.toml", &rabbitmq.to_toml()).expect("a plan that was written"),
+        rabbitmq
+    );
 }
 
 #[test]

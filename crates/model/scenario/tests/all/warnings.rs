@@ -5,13 +5,15 @@ use plan::Plan;
 
 /// The plan of the template with ZooKeeper for seed 1, after a change to its text.
 fn plan(change: impl Fn(String) -> String) -> Plan {
-    let text =
-        template("t").replace("controllers = 3  ", "zookeepers = 3  ").replace("broker.session", "zookeeper.session");
+    let text = template(plan::System::Kafka, "t")
+        .replace("controllers = 3  ", "zookeepers = 3  ")
+        .replace("broker.session", "zookeeper.session");
     plan_of(&change(text))
 }
 
 fn plan_of(text: &str) -> Plan {
-    let scenario = Scenario::parse("t.toml", text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let scenario =
+        Scenario::parse("t.toml", text, &Default::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     scenario.resolve(1, None).expect("1 is a seed")
 }
 
@@ -21,16 +23,26 @@ fn assert_warning(old: &str, new: &str, expected: &str) {
         assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once in the template");
         text.replace(old, new)
     });
-    let found: Vec<String> = plan.warnings().iter().map(|warning| warning.message.clone()).collect();
+    let found: Vec<String> = odradek_scenario::warnings(&plan).iter().map(|warning| warning.message.clone()).collect();
     assert_eq!(found, [expected], "after `{old}` became `{new}`");
-    assert!(plan.warnings().iter().all(|warning| warning.line > 0), "{:?}", plan.warnings());
-    assert!(Plan::parse("p", &plan.to_toml()).expect("a plan that was written").warnings().len() == 1);
+    assert!(
+        odradek_scenario::warnings(&plan).iter().all(|warning| warning.line > 0),
+        "{:?}",
+        odradek_scenario::warnings(&plan)
+    );
+    assert!(
+        odradek_scenario::warnings(
+            &odradek_scenario::parse_plan("p", &plan.to_toml()).expect("a plan that was written")
+        )
+        .len()
+            == 1
+    );
 }
 
 #[test]
 fn warnings_for_a_kraft_cluster_use_kraft_timeouts() {
     let warnings_after = |old: &str, new: &str| {
-        let warnings = plan_of(&template("t").replace(old, new)).warnings();
+        let warnings = odradek_scenario::warnings(&plan_of(&template(plan::System::Kafka, "t").replace(old, new)));
         warnings.iter().map(|warning| warning.message.clone()).collect::<Vec<_>>()
     };
     assert_eq!(
@@ -117,8 +129,8 @@ fn group_warnings(changes: &[(&str, &str)]) -> Vec<String> {
         assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once");
         text.replace(old, new)
     });
-    let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    let warnings = scenario.resolve(1, None).expect("1 is a seed").warnings();
+    let scenario = Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
+    let warnings = odradek_scenario::warnings(&scenario.resolve(1, None).expect("1 is a seed"));
     let summarize = |it: &plan::Diagnostic| match &it.suggestion {
         Some(help) => format!("{}: {} [{help}]", it.line, it.message),
         None => format!("{}: {}", it.line, it.message),

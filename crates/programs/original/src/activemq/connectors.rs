@@ -53,7 +53,8 @@ mod tests {
              producer = [{{ name = 'shop', queue = 'mail', rate = '1/s', client = 'jms' }}]\n\
              [[consumer]]\nname = 'mailer'\nqueues = ['mail']\n{consumer}"
         );
-        let plan = Scenario::parse("mail.toml", &text).and_then(|scenario| scenario.resolve(1, None));
+        let plan =
+            Scenario::parse("mail.toml", &text, &Default::default()).and_then(|scenario| scenario.resolve(1, None));
         plan.unwrap_or_else(|error| panic!("{error}"))
     }
 

@@ -49,7 +49,7 @@ fn find(folder: &Path) -> Result<ActiveMq, String> {
 }
 
 fn with_archive(release: &ActiveMq, train: Train<'_>) -> Result<Runnable, String> {
-    let training = Scenario::parse("training.toml", include_str!("training.toml"));
+    let training = Scenario::parse("training.toml", include_str!("training.toml"), &Default::default());
     let training = training.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"));
     let mut runnable = Runnable::new(release)?;
     let new = new_original(vec![("training".into(), runnable.clone())]);

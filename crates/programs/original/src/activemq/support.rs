@@ -36,7 +36,8 @@ mod tests {
              [[consumer]]\nname = 'mailer'\nqueues = ['mail']\n\
              [[producer]]\nname = 'shop'\nqueue = 'mail'\nrate = '1/s'\n{rest}"
         );
-        let plan = Scenario::parse("mail.toml", &text).and_then(|scenario| scenario.resolve(1, None));
+        let plan =
+            Scenario::parse("mail.toml", &text, &Default::default()).and_then(|scenario| scenario.resolve(1, None));
         plan.unwrap_or_else(|error| panic!("{error}"))
     }
 

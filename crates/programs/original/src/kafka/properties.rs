@@ -195,7 +195,7 @@ mod tests {
             value = "10B"
         "#
         );
-        Scenario::parse("it.toml", &text)
+        Scenario::parse("it.toml", &text, &Default::default())
             .expect("invalid scenario")
             .resolve(1, None)
             .expect("cannot resolve the scenario")

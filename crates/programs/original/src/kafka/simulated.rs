@@ -8,9 +8,9 @@ use harness::context::Observer;
 use harness::context::RunContext;
 use host::{Framing, Host, LocalBoxFuture};
 use judge::ScannedReplica;
-use plan::{Options, Plan};
+use plan::Plan;
 use program_harness::original::{Launch, Original, Probe};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 use trace::{EventId, Name};
 
 use super::election::first_vote;
@@ -63,7 +63,7 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
 fn with_archive(plan: &Plan, kafka: Kafka, train: Train<'_>) -> Result<Runnable, String> {
     let mode = if plan.cluster.controllers > 0 { "cluster.controllers=1" } else { "cluster.zookeepers=3" };
     let options = Options { set: vec![mode.into(), "original.release=\"training\"".into()], ..Options::default() };
-    let training = Scenario::parse_with("training.toml", include_str!("training.toml"), &options);
+    let training = Scenario::parse("training.toml", include_str!("training.toml"), &options);
     let training = training.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"));
     let release = Runnable { jars: java::jars(&kafka.jars)?, kafka, archive: ClassArchive::default() };
     let formatted = Formatted::get(&training, &release)?;

@@ -11,9 +11,9 @@ use std::sync::{Arc, Mutex};
 
 use harness::context::RunContext;
 use host::{Host, LocalBoxFuture};
-use plan::{Options, Plan, QueueType};
+use plan::{Plan, QueueType};
 use program_harness::original::{CachedFolder, Launch, Original, Probe, folder_of};
-use scenario::Scenario;
+use scenario::{Options, Scenario};
 use sorted::Map;
 use trace::{Name, broker_name};
 
@@ -101,7 +101,7 @@ fn plan_of(scenario: &str, release: &Runnable, brokers: u32) -> Plan {
         format!("cluster.version=\"{version}\""),
         format!("original.release=\"{RELEASE}\""),
     ];
-    let parsed = Scenario::parse_with("training.toml", scenario, &Options { set, ..Options::default() });
+    let parsed = Scenario::parse("training.toml", scenario, &Options { set, ..Options::default() });
     parsed.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -232,7 +232,7 @@ mod tests {
     #[test]
     fn the_scenarios_of_the_trainings_are_valid() {
         for text in [include_str!("modules.toml"), include_str!("cluster.toml")] {
-            Scenario::parse("training.toml", text).and_then(|it| it.resolve(1, None)).unwrap();
+            Scenario::parse("training.toml", text, &Options::default()).and_then(|it| it.resolve(1, None)).unwrap();
         }
     }
 }

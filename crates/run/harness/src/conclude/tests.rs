@@ -6,7 +6,7 @@ use crate::judge::Folds;
 /// Concludes a plan with one service, after `change` has edited an empty recording.
 fn conclude_with(change: impl FnOnce(&mut Recording)) -> RunRecord {
     let text = "schema = 1\nname = 's'\nintent = 'i'\n[[service]]\nname = 'api'\ncommand = ['true']\n";
-    let plan = scenario::Scenario::parse("s.toml", text).unwrap().resolve(1, None).unwrap();
+    let plan = scenario::Scenario::parse("s.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
     let mut folds = Folds::new(&plan, Default::default(), new_digest(&plan), Vec::new(), Default::default());
     let mut recording = Recording::new(folds.take_results(&plan));
     change(&mut recording);

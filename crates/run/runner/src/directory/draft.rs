@@ -77,7 +77,7 @@ impl Draft {
         match &report.programs {
             Some(programs) => {
                 // This plan has the hashes of the programs' files.
-                self.write(PLAN, &stored_plan(&Plan::parse(PLAN, &programs.plan)?, source))?;
+                self.write(PLAN, &stored_plan(&scenario::parse_plan(PLAN, &programs.plan)?, source))?;
                 self.write(OUTPUT, &programs.output)?;
             }
             None => self.write(PLAN, &stored_plan(plan, source))?,
@@ -151,7 +151,7 @@ pub(super) fn is_replaceable(directory: &Path) -> bool {
 pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
     let normalize = |text: &str| {
-        let mut plan = Plan::parse(PLAN, &plan::secrets::without_references(text)).ok()?;
+        let mut plan = scenario::parse_plan(PLAN, &plan::secrets::without_references(text)).ok()?;
         plan.all_programs_mut().for_each(plan::Program::clear_version);
         Some(plan.document().anonymous())
     };

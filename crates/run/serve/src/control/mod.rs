@@ -243,7 +243,7 @@ impl Control {
 
     /// Resolves a selector against the current state. `field` names the JSON field in errors.
     fn select(&self, field: &str, text: &str) -> Result<Vec<Node>, String> {
-        let selector = Selector::parse_for(self.system, text).map_err(|problem| field_error(field, problem))?;
+        let selector = scenario::parse_selector(self.system, text).map_err(|problem| field_error(field, problem))?;
         let nodes_of = |group: &str| nodes_in_group(&self.nodes, group);
         let roles = Roles { state: &self.state, nodes_of: &nodes_of, includes_deleted: false };
         let mut draw = |bound: usize| (RandomState::new().hash_one(0) % bound as u64) as usize;

@@ -15,7 +15,7 @@ fn plan() -> Plan {
     #[allow(clippy::disallowed_methods)]
     let text =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios/chaos/replication.toml"));
-    Scenario::parse("chaos.toml", &text.unwrap()).unwrap().resolve(1, None).unwrap()
+    Scenario::parse("chaos.toml", &text.unwrap(), &Default::default()).unwrap().resolve(1, None).unwrap()
 }
 
 /// Collects events of a Kafka cluster that are one second apart.

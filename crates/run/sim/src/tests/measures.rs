@@ -3,8 +3,8 @@
 use harness::meter::Meter;
 use judge::{Fate, FateRow, FreshRead};
 use outcome::Measures;
-use plan::{Options, Plan};
-use scenario::Scenario;
+use plan::Plan;
+use scenario::{Options, Scenario};
 use trace::{Event, EventId, EventKind, Name, Partition, PublishFailure, Text};
 
 use crate::assemble::components;
@@ -43,7 +43,7 @@ use Step::{Accept, FindAtEnd, GiveUp, Process, Send};
 
 fn plan(variant: &str) -> Plan {
     let options = Options { variant: Some(variant.into()), ..Options::default() };
-    let scenario = Scenario::parse_with("measured.toml", SCENARIO, &options).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("measured.toml", SCENARIO, &options).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, None).expect("1 is a seed")
 }
 

@@ -15,7 +15,7 @@ fn plan(tables: &str) -> plan::Plan {
         "schema = 1\nname = 'it'\nintent = 'A test.'\ncluster = {{ system = 'rabbitmq', brokers = 3 }}\n\
          phases = {{ warmup = '2s', chaos = '6s', settle = '6s' }}\n{SHOP}\n{tables}"
     );
-    let scenario = Scenario::parse("it.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("it.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }
 

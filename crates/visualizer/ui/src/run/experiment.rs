@@ -1,6 +1,6 @@
 //! Defines the changes that the rows of records and the lessons offer, each of which forks the run.
 
-use plan::{Plan, Value};
+use plan::Value;
 use trace::Name;
 
 use super::Job;
@@ -57,7 +57,8 @@ impl Experiment {
             Experiment::AddConsumer(_) | Experiment::AddPartition(..) => unreachable!("these experiments are faults"),
         };
         let text = plan.to_toml();
-        Plan::parse("the plan", &text).map_err(|error| format!("{change} does not fit this scenario: {error}"))?;
+        scenario::parse_plan("the plan", &text)
+            .map_err(|error| format!("{change} does not fit this scenario: {error}"))?;
         Ok(job_for(&plan, text, &change))
     }
 }

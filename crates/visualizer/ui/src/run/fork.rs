@@ -115,7 +115,7 @@ pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
     // Append the fault as text, so that a parse error can quote its lines.
     let hidden = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n", plan.to_toml());
     let text = format!("{hidden}{fault}\n");
-    let forked = Plan::parse("the plan", &text).map_err(|error| {
+    let forked = scenario::parse_plan("the plan", &text).map_err(|error| {
         let messages = error.diagnostics.iter().map(|diagnostic| render(diagnostic, hidden.lines().count()));
         messages.collect::<Vec<_>>().join("\n\n")
     })?;
@@ -184,7 +184,7 @@ mod tests {
     fn inject(model: &Model, seconds: u64, fault: QuickFault) -> Result<Plan, String> {
         let now = model.index_at(seconds * SECOND);
         let job = fork(model, now, &fault.to_toml(model, now)?)?;
-        Ok(Plan::parse("plan", &job.input.unwrap()).unwrap())
+        Ok(scenario::parse_plan("plan", &job.input.unwrap()).unwrap())
     }
 
     #[test]

@@ -143,7 +143,7 @@ mod tests {
     fn plan(scenario: &str) -> Plan {
         let text =
             std::fs::read_to_string(format!("{}/../../../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR")));
-        scenario::Scenario::parse(scenario, &text.unwrap()).unwrap().resolve(1, None).unwrap()
+        scenario::Scenario::parse(scenario, &text.unwrap(), &Default::default()).unwrap().resolve(1, None).unwrap()
     }
 
     #[test]
@@ -156,7 +156,8 @@ mod tests {
                 // A topic can be created only if the plan leaves it out at the start.
                 for fault_type in offered_faults(Some(&plan)).into_iter().filter(|it| *it != FaultType::CreateTopic) {
                     let fault = targets.template(fault_type.form());
-                    let parsed = Plan::parse("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
+                    let parsed =
+                        scenario::parse_plan("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
                     problems.extend(parsed.err().map(|error| format!("{}: {error}", plan.name)));
                 }
             }

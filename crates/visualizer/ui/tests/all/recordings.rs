@@ -65,6 +65,6 @@ fn each_lesson_has_a_valid_plan_for_its_experiment() {
     let plans = experiment_plans(&model).unwrap();
     assert_eq!(plans.len(), 5);
     for (name, text) in plans {
-        assert_ne!(Some(&plan::Plan::parse(&name, &text).unwrap()), model.plan());
+        assert_ne!(Some(&scenario::parse_plan(&name, &text).unwrap()), model.plan());
     }
 }

@@ -285,7 +285,8 @@ fn assert_views_agree(shard: usize) {
     collect_scenarios(Path::new(SCENARIOS), &mut scenarios);
     scenarios.sort();
     for (name, text) in scenarios.iter().filter(|(name, _)| filter.is_some() || is_selected(name)) {
-        let variants = Scenario::parse(name, text).unwrap_or_else(|error| panic!("{error}")).variants;
+        let variants =
+            Scenario::parse(name, text, &Default::default()).unwrap_or_else(|error| panic!("{error}")).variants;
         runs.extend(variants.is_empty().then(|| (name.clone(), text, None)));
         runs.extend(variants.into_iter().map(|variant| (format!("{name}/{}", variant.name), text, Some(variant.name))));
     }

@@ -192,7 +192,7 @@ mod tests {
             rate = "1/s"
             value = "10B"
         "#;
-        let plan = Scenario::parse("audited.toml", text)
+        let plan = Scenario::parse("audited.toml", text, &Default::default())
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");

@@ -30,7 +30,7 @@ impl Run {
             producer = [{ name = 'shop', queue = 'orders', rate = '1/s' }]
             consumer = [{ name = 'billing', queues = ['orders'] }]
             expect = { flows = [{ from = 'orders', to = 'invoices', by = 'order', times = 'exactly-once' }] }";
-        let plan = Scenario::parse("it.toml", text).unwrap().resolve(1, None).unwrap();
+        let plan = Scenario::parse("it.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
         let (state, history) = (initial_state(&plan), History::default());
         let folds = [Box::new(QueueFold::new(&plan, QueueMarks::default())) as _];
         Run { plan, state, history, folds, contents: Contents::default(), events: 0 }

@@ -41,7 +41,8 @@ const JMS: &str = "client = 'jms'";
 fn start((target, source): (&str, &str), producer: &str, consumer: &str) -> TestRun {
     let text = SCENARIO.replace("#producer", &format!("{target}{producer}"));
     let text = text.replace("#consumer", &format!("{source}{consumer}"));
-    let scenario = Scenario::parse("activemq.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        Scenario::parse("activemq.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(1, None).expect("the scenario resolves");
     let (context, queue) = (Context::for_queues(&plan, Visibility::All), Name::new(&plan.consumers[0].topics[0]));
     let mut run = TestRun { plan, context, events: Vec::new(), now: 0, queue };

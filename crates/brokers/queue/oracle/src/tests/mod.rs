@@ -78,7 +78,8 @@ impl TestRun {
         let target = if producer.contains("exchange") { "" } else { "queue = \"mail\"\n" };
         let text = SCENARIO.replace("#queue", queue).replace("#consumer", consumer);
         let text = text.replace("#producer", &format!("{target}{producer}"));
-        let scenario = Scenario::parse("queues.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+        let scenario =
+            Scenario::parse("queues.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
         let plan = scenario.resolve(1, None).expect("the scenario resolves");
         let context = Context::for_queues(&plan, Visibility::All);
         let mut run = TestRun { plan, context, events: Vec::new(), now: 0, queue: Name::new("mail") };

@@ -161,7 +161,7 @@ fn with_primary() -> TestRun {
 fn with_primary_and(tables: &str) -> TestRun {
     let text =
         "schema = 1\nname = 'a'\nintent = 'A.'\n[cluster]\nsystem = 'activemq'\nbrokers = 2\n[[queue]]\nname = 'mail'";
-    let plan = Scenario::parse("a.toml", &format!("{text}\n{tables}"))
+    let plan = Scenario::parse("a.toml", &format!("{text}\n{tables}"), &Default::default())
         .expect("a valid scenario")
         .resolve(1, None)
         .expect("a plan");

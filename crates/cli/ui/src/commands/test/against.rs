@@ -300,7 +300,8 @@ fn resolve(case: &Case, seed: u64) -> Result<Plan, CliError> {
 }
 
 fn side(case: &Case, report: &Report) -> Result<Side, CliError> {
-    let with_hashes = report.programs.as_ref().map(|programs| Plan::parse("plan.toml", &programs.plan)).transpose()?;
+    let with_hashes =
+        report.programs.as_ref().map(|programs| scenario::parse_plan("plan.toml", &programs.plan)).transpose()?;
     let mut side = Side::new(with_hashes.unwrap_or_else(|| case.plan.clone()), report.guarantees.clone());
     side.runs.push(Figures::of(&report.record));
     Ok(side)

@@ -129,7 +129,7 @@ fn find<'a>(clients: &'a [Client], index: Option<usize>, row: &RowSpec) -> Optio
 fn check(cluster: &Cluster, client: &Client, table: &str, required_keys: &str, keys: &str) -> Result<(), Error> {
     let cluster = format!("schema = 1\nname = \"check\"\nintent = \"Check.\"\n{}", minimal_cluster_table(cluster)?);
     let text = format!("{cluster}\n[[topic]]\nname = \"t\"\n[[{table}]]\nname = \"client\"\n{required_keys}\n{keys}");
-    let Err(error) = Scenario::parse("check", &text) else { return Ok(()) };
+    let Err(error) = Scenario::parse("check", &text, &Default::default()) else { return Ok(()) };
     let message = error.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
     let named = client.settings.entries.iter().filter(|(_, entry)| entry.origin.location().is_some());
     let first_named = named.filter_map(|(name, entry)| Some((message.find(name)?, entry))).min_by_key(|(at, _)| *at);

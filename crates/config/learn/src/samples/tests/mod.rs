@@ -51,7 +51,8 @@ fn send(value: &str, files: &[(&str, &str)], uniqueness: Uniqueness) -> Result<S
         input.port().unwrap(),
         input.with_unique_values(uniqueness).keys()
     );
-    let scenario = scenario::Scenario::parse("s.toml", &text).unwrap_or_else(|error| panic!("{error}"));
+    let scenario =
+        scenario::Scenario::parse("s.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(1, None).unwrap();
     let (caller, values) = (&plan.callers[0], plan::input::Placeholders::new(1, "c-0", 7, 0));
     let request = callers::Request::new(caller, &caller.parse_url(&plan).unwrap(), &values, &Default::default());

@@ -78,12 +78,12 @@ fn seconds(duration: Duration) -> f64 {
     duration.nanos().max(1) as f64 / 1e9
 }
 
-/// The result of [`Plan::exceeds_memory`].
+/// The result of [`crate::exceeds_memory`].
 pub(crate) fn exceeds_address_space(estimate: &Estimate, limit: u64, traced: bool) -> Option<String> {
     describe_excess(estimate, Estimate::address_space, limit, traced)
 }
 
-/// The result of [`Plan::exceeds_resident_memory`].
+/// The result of [`crate::exceeds_resident_memory`].
 pub(crate) fn exceeds_resident(estimate: &Estimate, limit: u64, traced: bool) -> Option<String> {
     describe_excess(estimate, Estimate::resident, limit, traced)
 }

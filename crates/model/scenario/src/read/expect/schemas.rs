@@ -30,14 +30,3 @@ pub(super) fn read(reader: &mut Reader, expect: &mut Table<'_>) -> IndexMap<Stri
     }
     schemas
 }
-
-#[cfg(not(target_arch = "wasm32"))]
-fn check(schema: &Schema) -> Result<(), Problem> {
-    formats::PlainDecoder::new(schema).map(drop).map_err(|reason| Problem::new(format!("invalid schema: {reason}")))
-}
-
-/// The viewer for browsers reads only plans that have run.
-#[cfg(target_arch = "wasm32")]
-fn check(_: &Schema) -> Result<(), Problem> {
-    Ok(())
-}

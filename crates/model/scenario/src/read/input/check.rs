@@ -1,18 +1,12 @@
-//! Generates example records of each producer, to report before the run what cannot be encoded or judged.
+//! Reports before the run which records of a producer cannot be encoded or judged.
 
-use formats::{EncodeError, Generator, Part, Record};
 use plan::input::Input;
-use plan::{Plan, Problem, Producer, Size, limits};
+use plan::{Encoders, InvalidRecord, Plan, Problem, Producer, Size, limits};
 
 use super::varies_by_record;
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 use crate::table::report::Report;
-
-/// A time with as many digits as any time of a run, in milliseconds since 1970.
-const EXAMPLE_TIME: u64 = 1_999_999_999_999;
-/// The number of keys that are tried, besides the last one.
-const EXAMPLE_KEYS: u32 = 256;
 
 /// Checks the inputs of a plan that is otherwise valid. Returns `None` after an error.
 pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) -> Option<()> {
@@ -25,7 +19,8 @@ pub(crate) fn check(document: &Item, plan: &Plan, report: &mut Report) -> Option
             let message = format!("all `samples` and schemas together must have at most {}", Size(limits::INPUT_BYTES));
             Err((span_of(table, &["samples", "schema"]), Problem::new(message)))
         } else {
-            check_conflicts(plan, producer, input, table).and_then(|()| check_examples(plan, producer, input, table))
+            check_conflicts(plan, producer, input, table)
+                .and_then(|()| check_examples(report.encoders, plan, producer, table))
         };
         result.unwrap_or_else(|(span, problem)| report.error(span, problem));
     }
@@ -87,23 +82,22 @@ fn check_sizes(record: &Record, table: &Item) -> Result<(), (Span, Problem)> {
 }
 
 /// Finds the key that causes an error: the innermost one on the path of a field, or else the samples.
-fn locate(error: &EncodeError, table: &Item, sample: Option<usize>) -> (Span, Problem) {
-    let items = error.path.iter().scan(table.get("fields"), |item, name| {
+fn locate(InvalidRecord { keys, field, sample, message }: InvalidRecord, table: &Item) -> (Span, Problem) {
+    let items = field.iter().scan(table.get("fields"), |item, name| {
         *item = match &(*item)?.node {
             Node::Array(items) => items.get(name.parse::<usize>().ok()?),
             _ => (*item)?.get(name),
         };
         *item
     });
-    let field = items.last();
-    let span = match (error.part, field) {
-        (Part::Key, _) => span_of(table, &["key", "key_format"]),
-        (Part::Schema, _) => span_of(table, &["schema"]),
-        (Part::Value, Some(field)) => field.span,
-        (Part::Value, None) => span_of(table, &["samples", "fields", "template"]),
+    if let Some(field) = items.last() {
+        return (field.span, Problem::new(message));
+    }
+    let message = match sample {
+        Some(index) => format!("sample {}: {message}", index + 1),
+        None => message,
     };
-    let sample = sample.filter(|_| error.part == Part::Value && field.is_none());
-    (span, Problem::new(sample.map_or(error.to_string(), |index| format!("sample {}: {error}", index + 1))))
+    (span_of(table, keys), Problem::new(message))
 }
 
 /// The span of the value of the first of `keys` that the table has.

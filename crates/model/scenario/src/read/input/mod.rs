@@ -1,6 +1,5 @@
 //! Reads the content that built-in clients send: fields, samples, formats, schemas, headers and properties.
 
-#[cfg(not(target_arch = "wasm32"))]
 mod check;
 pub(crate) mod content;
 pub(crate) mod fields;
@@ -8,7 +7,6 @@ pub(crate) mod fields;
 mod metadata;
 mod value;
 
-#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use check::check;
 pub(crate) use metadata::{check_queue_header, kafka_headers, message_type, properties};
 pub(crate) use value::{key, value};

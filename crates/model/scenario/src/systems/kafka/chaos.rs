@@ -104,7 +104,7 @@ impl Generator for FaultGenerator<'_> {
             _ => format!("isr({topic}/{partition}) == 1"),
         };
         self.trigger_partition = Some((topic, partition));
-        let condition = Condition::parse(&text).expect("the generated condition is valid");
+        let condition = Condition::parse(plan.system, &text, None).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 

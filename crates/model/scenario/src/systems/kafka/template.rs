@@ -1,7 +1,7 @@
 //! The commented scenario that `odradek new` writes.
 
 /// Returns a commented example scenario with this name.
-pub fn template(name: &str) -> String {
+pub(crate) fn template(name: &str) -> String {
     TEMPLATE.replace("NAME", &toml::Value::String(name.to_string()).to_string())
 }
 

@@ -45,7 +45,7 @@ impl Generator for FaultGenerator<'_> {
             1 => format!("redelivered({queue}) >= {}", self.stream.between(1, 10)),
             _ => "leader-changed".to_owned(),
         };
-        let condition = Condition::parse_for(plan.system, &text).expect("the generated condition is valid");
+        let condition = Condition::parse(plan.system, &text, None).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 

@@ -1,7 +1,7 @@
 //! Errors, with their positions and their advice.
 
-use odradek_scenario::Scenario;
-use plan::{Options, System};
+use odradek_scenario::{Options, Scenario};
+use plan::System;
 
 use super::{fault, parse};
 use crate::support::summarize;
@@ -71,7 +71,7 @@ fn a_name_of_activemq_in_another_scenario_is_attributed_to_activemq() {
         );
         for set in names {
             let options = Options { set: vec![set.replace(".0.", ".c.")], ..Options::default() };
-            let error = Scenario::parse_with("f.toml", &text, &options).expect_err(set).to_string();
+            let error = Scenario::parse("f.toml", &text, &options).expect_err(set).to_string();
             assert!(error.contains("is for ActiveMQ: write system = \"activemq\""), "{system}: {error}");
         }
     }

@@ -22,7 +22,7 @@ fn the_defaults_are_amqp_clients_persistent_messages_and_durable_subscriptions()
     assert!(plan.producers.iter().flat_map(|it| &it.publisher).all(|it| it.persistent && it.confirms));
     assert!(plan.activemq_clients().all(|(_, client)| client == ActiveMqClient::Amqp));
     assert!(queueing.subscriptions["audit-0:orders"].durable);
-    assert_eq!(plan.warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan), []);
     assert_round_trips(&plan);
 }
 
@@ -89,7 +89,7 @@ fn a_virtual_topic_copies_only_to_its_own_consumer_queues() {
 fn the_dead_letter_queue_can_be_read_and_may_be_declared() {
     let reader = "[[consumer]]\nname = 'replay'\nqueues = ['ActiveMQ.DLQ']\n";
     let implicit = plan(reader, &["expect.never=['depth(ActiveMQ.DLQ) > 0', 'dead-letters(mail) > 0']"]);
-    assert_eq!(implicit.warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&implicit), []);
     assert_eq!(plan(&format!("{reader}[[queue]]\nname = 'ActiveMQ.DLQ'\n"), &[]).queueing, implicit.queueing);
 }
 
@@ -165,7 +165,9 @@ impl ClusterView for Cluster {
 #[test]
 fn selectors_resolve_to_the_primary_its_standbys_and_the_store() {
     let view = Cluster(plan("", &["cluster.brokers=3"]));
-    let resolve = |text| Selector::parse_for(System::ActiveMq, text).unwrap().resolve(&view, &mut |_| 0, &[]).join(" ");
+    let resolve = |text| {
+        odradek_scenario::parse_selector(System::ActiveMq, text).unwrap().resolve(&view, &mut |_| 0, &[]).join(" ")
+    };
     let found = ["primary", "standby", "all(standby)", "store"].map(resolve);
     assert_eq!(found, ["broker-2", "broker-3", "broker-1 broker-3", "store-1"]);
 }
@@ -193,9 +195,12 @@ fn no_two_systems_have_a_setting_of_the_same_name() {
 
 #[test]
 fn the_template_has_no_warnings() {
-    let text = System::ActiveMq.template("mine");
-    let scenario = Scenario::parse("new.toml", &text).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!((scenario.name(), scenario.resolve(1, None).unwrap().warnings()), ("mine", Vec::new()));
+    let text = odradek_scenario::template(System::ActiveMq, "mine");
+    let scenario = Scenario::parse("new.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
+    assert_eq!(
+        (scenario.name(), odradek_scenario::warnings(&scenario.resolve(1, None).unwrap())),
+        ("mine", Vec::new())
+    );
 }
 
 #[test]

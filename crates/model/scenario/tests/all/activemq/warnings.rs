@@ -6,7 +6,7 @@ use crate::support::summarize;
 /// Asserts that there is one warning, and that it contains `part`.
 #[track_caller]
 fn assert_warns(extra: &str, set: &[&str], part: &str) {
-    let found = summarize(&plan(extra, set).warnings());
+    let found = summarize(&odradek_scenario::warnings(&plan(extra, set)));
     assert!(matches!(found.as_slice(), [only] if only.contains(part)), "{found:#?}");
 }
 
@@ -21,7 +21,7 @@ fn a_topic_without_a_subscription_and_a_consumer_queue_without_its_topic_are_nam
 fn a_list_of_brokers_that_omits_a_possible_primary_is_reported() {
     assert_warns("", &["producer.shop.brokers=[1]"], "`shop` has no connection while broker-2 is the primary");
     assert_warns("", &["consumer.mailer.brokers=[2]"], "`mailer` has no connection while broker-1 is the primary");
-    assert_eq!(plan("", &["producer.shop.brokers=[2, 1]"]).warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan("", &["producer.shop.brokers=[2, 1]"])), []);
 }
 
 #[test]
@@ -29,14 +29,14 @@ fn a_selector_that_matches_no_message_is_explained() {
     assert_warns("", &["consumer.mailer.selector=\"regio = 'eu'\""], "no producer sets `regio`");
     assert_warns("", &["consumer.mailer.selector=\"region = 1\""], "a header is a string");
     assert_warns("", &["consumer.audit.selector=\"shelf = 's4'\""], "matches no message");
-    assert_eq!(plan("", &["consumer.audit.selector=\"shelf = 's3'\""]).warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan("", &["consumer.audit.selector=\"shelf = 's3'\""])), []);
 }
 
 #[test]
 fn a_setting_or_a_delay_that_no_service_notices_is_reported() {
     let audit = "cluster.config.maxFailoverProducersToTrack=0";
     assert_warns("", &[audit], "has no producer with client = \"jms\"");
-    assert_eq!(plan("", &[audit, "producer.shop.client=jms"]).warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan("", &[audit, "producer.shop.client=jms"])), []);
     let delay = ["consumer.mailer.client=jms", "consumer.mailer.redelivery_delay=5s"];
     assert_warns("", &delay, "`redelivery_delay` has no effect");
 }
@@ -50,5 +50,5 @@ fn a_fault_without_an_effect_is_reported_and_its_counterpart_on_the_store_is_not
     let crash = fault("kind = 'crash'; node = 'primary'");
     assert_warns(&crash, &["cluster.config.lockAcquireSleepInterval=10m"], "none takes over");
     let faults = ["kind = 'full-disk'; node = 'store'", "kind = 'partition'; from = 'store-1'; to = 'leader(mail)'"];
-    assert_eq!(plan(&faults.map(fault).concat(), &[]).warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan(&faults.map(fault).concat(), &[])), []);
 }

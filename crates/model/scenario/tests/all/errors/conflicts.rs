@@ -1,7 +1,6 @@
 //! Errors in values that are valid alone but conflict with the rest of the scenario.
 
 use odradek_scenario::Scenario;
-use plan::Plan;
 
 use super::{VALID_SCENARIO, assert_error};
 
@@ -165,7 +164,7 @@ fn conflicting_group_settings_are_errors() {
 
 #[test]
 fn a_plan_needs_a_seed_and_a_schedule_seed_needs_a_plan() {
-    let error = Plan::parse("f.toml", VALID_SCENARIO).expect_err("no seed");
+    let error = odradek_scenario::parse_plan("f.toml", VALID_SCENARIO).expect_err("no seed");
     assert_eq!(
         error.to_string(),
         "f.toml: this is a scenario, not a plan: it has no `seed`\nhelp: resolve it first: `odradek plan SCENARIO --seed N`"
@@ -176,7 +175,7 @@ fn a_plan_needs_a_seed_and_a_schedule_seed_needs_a_plan() {
         "2:1: `schedule_seed` without `seed` [a plan has both; a scenario has neither]",
     );
     assert_error("name = \"good\"", "seed = 9007199254740992\nname = \"good\"", "2:8: `seed` must be below 2^53");
-    let scenario = Scenario::parse("f.toml", VALID_SCENARIO).expect("the scenario is valid");
+    let scenario = Scenario::parse("f.toml", VALID_SCENARIO, &Default::default()).expect("the scenario is valid");
     let error = scenario.resolve(1 << 53, None).expect_err("too large");
     assert_eq!(error.to_string(), "f.toml: the seed 9007199254740992 must be below 2^53");
 }

@@ -53,7 +53,7 @@ eventually = [{ that = "isr(orders/*) == 3", within = "20s" }]
 "#;
 
 fn errors(text: &str) -> ScenarioError {
-    match Scenario::parse("f.toml", text) {
+    match Scenario::parse("f.toml", text, &Default::default()) {
         Ok(_) => panic!("no error in:\n{text}"),
         Err(error) => error,
     }

@@ -173,7 +173,7 @@ fn only_anomalies_and_oracles_can_be_allowed() {
     );
     let allowed =
         VALID_SCENARIO.replace("[\"default\"]", "[\"default\"]\nallow = [\"lost-write/acked-one\", \"log-matching\"]");
-    assert!(Scenario::parse("f.toml", &allowed).is_ok());
+    assert!(Scenario::parse("f.toml", &allowed, &Default::default()).is_ok());
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! `--set`, `[control]` and variants: their precedence and their errors.
 
-use odradek_scenario::Scenario;
-use plan::{Options, Plan, Scope};
+use odradek_scenario::{Options, Scenario};
+use plan::{Plan, Scope};
 
 use super::{VALID_SCENARIO, assert_error, errors, summarize};
 use crate::support::try_resolve;
@@ -98,7 +98,7 @@ fn every_variant_must_be_valid_before_any_is_run() {
 fn an_unknown_variant_is_an_error_that_cites_the_flag() {
     let variant_error = |name: &str, text: &str| {
         let options = Options { variant: Some(name.into()), ..Options::default() };
-        Scenario::parse_with("f.toml", text, &options).expect_err("there is none").to_string()
+        Scenario::parse("f.toml", text, &options).expect_err("there is none").to_string()
     };
     let two = VALID_SCENARIO
         .replace("[expect]", "[[variant]]\nname = \"acks-1\"\n[[variant]]\nname = \"acks-all\"\n[expect]");
@@ -119,8 +119,8 @@ fn a_variant_overrides_control_and_chaos_and_set_overrides_the_variant() {
     );
     let plan = |variant: Option<&str>, set: &[&str], without_flaws| {
         let set = set.iter().map(|flag| flag.to_string()).collect();
-        let options = Options { set, without_flaws, variant: variant.map(str::to_owned) };
-        let scenario = Scenario::parse_with("f.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
+        let options = Options { set, without_flaws, variant: variant.map(str::to_owned), ..Options::default() };
+        let scenario = Scenario::parse("f.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(scenario.variants.len(), 1);
         assert_eq!(scenario.variant(), variant);
         scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))

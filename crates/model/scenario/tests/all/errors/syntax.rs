@@ -6,7 +6,7 @@ use super::{VALID_SCENARIO, assert_error, errors, summarize};
 
 #[test]
 fn the_base_scenario_parses() {
-    Scenario::parse("f.toml", VALID_SCENARIO).unwrap_or_else(|error| panic!("{error}"));
+    Scenario::parse("f.toml", VALID_SCENARIO, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]

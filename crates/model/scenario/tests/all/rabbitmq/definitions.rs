@@ -30,7 +30,7 @@ fn a_queue_has_the_effect_of_its_policy_and_is_declared_without_it() {
     let (effective, declared) = (&plan.queueing.queues[0], &plan.declared_topology().queues[0]);
     assert_eq!([effective.integer("x-max-length"), effective.integer("x-message-ttl")], [Some(3), Some(2_000)]);
     assert_eq!([declared.integer("x-max-length"), declared.integer("x-message-ttl")], [Some(9), None]);
-    assert_eq!(plan.warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan), []);
     assert_round_trips(&plan);
 }
 
@@ -62,7 +62,7 @@ fn the_entities_of_an_export_can_be_named_and_are_routed_in_their_virtual_hosts(
     // A policy gives these two an alternate exchange.
     assert_eq!([route("orders", "other"), route("amq.direct", "")], [["dead"], ["dead"]]);
     assert_eq!(plan.queueing.queue("shop/carts").unwrap().text("x-dead-letter-exchange"), Some("shop/dlx"));
-    assert_eq!(summarize(&plan.warnings()), [""; 0]);
+    assert_eq!(summarize(&odradek_scenario::warnings(&plan)), [""; 0]);
     assert_round_trips(&plan);
     let mut again = plan.clone();
     again.apply_definitions();
@@ -78,7 +78,7 @@ fn the_plan_for_a_trace_has_no_password_or_hash_of_the_file() {
         assert!(plan.to_toml().contains(secret) && !header.contains(secret) && !format!("{plan:?}").contains(secret));
         assert!(!plan.masker().hide(format!("login {secret}")).contains(secret));
     }
-    assert_eq!(Plan::parse("header", &header).unwrap().queueing, plan.queueing);
+    assert_eq!(odradek_scenario::parse_plan("header", &header).unwrap().queueing, plan.queueing);
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn a_policy_without_its_whole_effect_gets_a_warning() {
         ),
         (tied.clone() + &tied.replace("'a'", "'b'"), "the policy `b` matches `mail` with the priority of `a`"),
     ] {
-        let warnings = summarize(&plan(&policies, &[]).warnings());
+        let warnings = summarize(&odradek_scenario::warnings(&plan(&policies, &[])));
         assert!(warnings.len() == 1 && warnings[0].contains(expected), "{warnings:?}");
     }
 }

@@ -1,7 +1,7 @@
 //! The message and help of errors.
 
-use odradek_scenario::Scenario;
-use plan::{Options, System};
+use odradek_scenario::{Options, Scenario};
+use plan::System;
 
 use super::{MAIL, fault, parse};
 use crate::support::summarize;
@@ -15,7 +15,7 @@ fn assert_error(extra: &str, set: &[&str], part: &str) {
 
 #[test]
 fn kafkas_key_is_shown_in_its_line_with_the_key_to_use() {
-    let error = Scenario::parse("f.toml", &MAIL.replace("queues =", "topics =")).unwrap_err();
+    let error = Scenario::parse("f.toml", &MAIL.replace("queues =", "topics ="), &Options::default()).unwrap_err();
     let expected = "f.toml:33:1: unknown key `topics` in [[consumer]]\n33 | topics = [\"mail\"]\n   | ^^^^^^\n\
                     help: `topics` is for Kafka: write `queues`";
     assert_eq!(error.to_string(), expected);
@@ -71,7 +71,9 @@ fn rabbitmqs_names_in_a_kafka_scenario_say_to_set_the_system() {
         "expect.violation=['single-active-consumer']",
     ] {
         let options = Options { set: vec![set.into()], ..Options::default() };
-        let error = Scenario::parse_with("f.toml", &System::Kafka.template("t"), &options).expect_err(set).to_string();
+        let error = Scenario::parse("f.toml", &odradek_scenario::template(System::Kafka, "t"), &options)
+            .expect_err(set)
+            .to_string();
         assert!(error.ends_with("is for RabbitMQ: write system = \"rabbitmq\" in [cluster]"), "{error}");
     }
 }

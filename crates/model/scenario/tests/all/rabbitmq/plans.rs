@@ -32,7 +32,7 @@ fn the_defaults_are_a_quorum_queue_confirms_and_acks_after_processing() {
     );
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "broker-3", "shop-0", "mailer-0"]);
     assert!(plan.oracles().contains(&"one-holder") && !plan.oracles().contains(&"isr-safety"));
-    assert_eq!(plan.warnings(), []);
+    assert_eq!(odradek_scenario::warnings(&plan), []);
     assert_round_trips(&plan);
 }
 
@@ -97,7 +97,7 @@ fn a_variant_selects_version_3_without_quotes() {
     let text =
         format!("{MAIL}[[variant]]\nname = 'old'\nset = {{ cluster.version = 3.10, queue.mail.type = 'mirrored' }}");
     let options = Options { variant: Some("old".into()), ..Options::default() };
-    let plan = Scenario::parse_with("f.toml", &text, &options).unwrap().resolve(1, None).unwrap();
+    let plan = Scenario::parse("f.toml", &text, &options).unwrap().resolve(1, None).unwrap();
     assert!(plan.queueing.is_rabbitmq_3());
     assert_eq!(plan.queueing.queues[0].queue_type, QueueType::Mirrored);
     assert_round_trips(&plan);
@@ -172,7 +172,7 @@ fn selectors_resolve_to_the_members_of_a_queue() {
         ("all(follower(mail))", "broker-2 broker-3"),
         ("metadata-leader", "broker-2"),
     ] {
-        let selector = Selector::parse_for(System::RabbitMq, text).unwrap();
+        let selector = odradek_scenario::parse_selector(System::RabbitMq, text).unwrap();
         assert_eq!(selector.resolve(&Queues, &mut |_| 0, &[]).join(" "), nodes);
         assert_eq!(selector.to_string(), text);
     }
@@ -187,7 +187,7 @@ fn the_example_of_every_function_and_every_mark_round_trips() {
             &cut,
             &[&format!("expect.never=['{text}']"), "network.card=1Gbit/s", "disk.size=1GB", "disk.bandwidth=1Gbit/s"],
         );
-        assert_eq!(plan.expect.never, [Condition::parse_for(System::RabbitMq, text).unwrap()]);
+        assert_eq!(plan.expect.never, [odradek_scenario::parse_condition(System::RabbitMq, text).unwrap()]);
         assert_round_trips(&plan);
     }
 }
@@ -213,8 +213,12 @@ fn every_setting_has_a_valid_default_and_a_name_that_kafka_lacks() {
 #[test]
 fn the_template_has_no_warnings() {
     let scenario =
-        Scenario::parse("new.toml", &System::RabbitMq.template("mine")).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!((scenario.name(), scenario.resolve(1, None).unwrap().warnings()), ("mine", Vec::new()));
+        Scenario::parse("new.toml", &odradek_scenario::template(System::RabbitMq, "mine"), &Default::default())
+            .unwrap_or_else(|error| panic!("{error}"));
+    assert_eq!(
+        (scenario.name(), odradek_scenario::warnings(&scenario.resolve(1, None).unwrap())),
+        ("mine", Vec::new())
+    );
 }
 
 #[test]

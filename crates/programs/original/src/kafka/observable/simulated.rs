@@ -144,10 +144,10 @@ mod tests {
         let functions = FUNCTIONS.map(|name| format!("{name}(orders/0) > 0"));
         let marks = MARKS.map(|mark| format!("reached({mark})"));
         for text in functions.into_iter().chain(marks).chain(EVENTS.map(|kind| format!("events({kind}) > 0"))) {
-            let condition = Condition::parse_for(System::Kafka, &text).unwrap_or_else(|error| panic!("{error:?}"));
+            let condition = Condition::parse(System::Kafka, &text, None).unwrap_or_else(|error| panic!("{error:?}"));
             assert_eq!(unsupported_reason(&plan, &condition), None);
         }
-        let vote = Condition::parse_for(System::Kafka, "events(vote) > 0").unwrap();
+        let vote = Condition::parse(System::Kafka, "events(vote) > 0", None).unwrap();
         assert_eq!(
             unsupported_reason(&plan, &vote).unwrap(),
             "`events(vote) > 0` cannot be observed on the original Kafka"

@@ -227,7 +227,7 @@ fn callers_services_and_servers_have_their_own_captions_status_lines_and_connect
     builder.emit("db", 0, EventKind::ServerReady);
     builder.fault("cut", "partition", "api-0 <-> db");
     let unplanned = builder.model();
-    plan::Plan::parse("plan.toml", PLAN).expect("failed to parse the plan");
+    scenario::parse_plan("plan.toml", PLAN).expect("failed to parse the plan");
     let model = Model::new(Header { plan: PLAN.into(), ..unplanned.header().clone() }, unplanned.events().into(), None);
     let at = |event| map_at(&model, &model.state_at(event), event, &options(PANE, model.at(event)));
 

@@ -220,7 +220,7 @@ mod tests {
             text in "((Topic: [aİ]|Partition:|PartitionCount:|ReplicationFactor:|Replicas:|Adding|Configs:|Configuration|Partition \\| Replicas|[0-3,|=]{1,3})[ \n]){0,24}"
         ) {
             if let Ok(scenario) = crate::scenario_of("a", &text) {
-                prop_assert!(crate::Scenario::parse("a", &scenario).is_ok(), "{scenario}");
+                prop_assert!(crate::Scenario::parse("a", &scenario, &Default::default()).is_ok(), "{scenario}");
             }
         }
     }

@@ -66,7 +66,7 @@ impl DescribedCluster {
         warnings: Vec<String>,
     ) -> Result<DescribedCluster, Problem> {
         let scenario = write(name, topics, &warnings)?;
-        if let Err(error) = Scenario::parse(name, &scenario) {
+        if let Err(error) = Scenario::parse(name, &scenario, &Default::default()) {
             let first = &error.diagnostics[0];
             let message = format!("the generated scenario is invalid: {}", first.message);
             return Err(Problem {

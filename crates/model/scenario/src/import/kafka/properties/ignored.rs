@@ -36,7 +36,7 @@ impl Properties {
 }
 
 impl Scenario {
-    /// The override that adds entries to `expect.ignored_settings`, in the format of [`Options::set`](plan::Options::set).
+    /// The override that adds entries to `expect.ignored_settings`, in the format of [`Options::set`](crate::Options::set).
     /// `None` if there are none.
     pub fn change_that_ignores(&self, entries: Vec<String>) -> Option<String> {
         if entries.is_empty() {

@@ -299,7 +299,7 @@ impl Properties {
         warnings
     }
 
-    /// The overrides for a scenario, in the format of [`Options::set`](plan::Options::set).
+    /// The overrides for a scenario, in the format of [`Options::set`](crate::Options::set).
     pub fn changes(&self, path: &str) -> impl Iterator<Item = String> {
         self.named_changes(path).map(|(_, change)| change)
     }

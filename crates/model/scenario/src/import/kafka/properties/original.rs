@@ -20,7 +20,7 @@ const OF_OWN_CLUSTER: &str = "
 
 impl Properties {
     /// Moves the settings that are not simulated, and that the original can take, into `original`. Returns the override
-    /// that gives a scenario this table, in the format of [`Options::set`](plan::Options::set). `None` if the file has no
+    /// that gives a scenario this table, in the format of [`Options::set`](crate::Options::set). `None` if the file has no
     /// such setting.
     pub fn pass_to(&self, destination: Destination<'_>, original: &mut Original) -> Option<String> {
         let passed = self.passed(destination.scope);
